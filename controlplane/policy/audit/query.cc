@@ -6,8 +6,12 @@ namespace aurora::audit {
 namespace {
 
 // People know a key by its name, not by its id. So the name that it had stands in `detail`, and finds it too.
+// A credit shows its amount and reason there.
 constexpr std::string_view kList =
-    "SELECT a.seq, a.at_ms, a.actor, a.action, a.kind, a.id, CASE WHEN a.kind != 'AuthKey' OR a.detail != '' "
+    "SELECT a.seq, a.at_ms, a.actor, a.action, a.kind, a.id, "
+    "CASE WHEN a.kind = 'Credit' AND json_valid(l.value_after) THEN printf('%.15g USD: %s%s', "
+    "json_extract(l.value_after, '$.amount_usd'), json_extract(l.value_after, '$.reason'), "
+    "'; ' || NULLIF(a.detail, '')) WHEN a.kind != 'AuthKey' OR a.detail != '' "
     "THEN a.detail WHEN json_valid(l.value_after) THEN json_extract(l.value_after, '$.name') "
     "WHEN json_valid(l.value_before) THEN json_extract(l.value_before, '$.name') ELSE '' END AS shown, "
     "COALESCE(l.address, '') "

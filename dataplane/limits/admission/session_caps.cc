@@ -21,15 +21,17 @@ void KeepLowerCap(const model::CountedLimit& limit, const model::CountedLimit*& 
 
 }  // namespace
 
-std::string SessionNameOf(std::string_view id) {
+void SetSession(std::string_view id, model::UsageRecord& record) {
   constexpr size_t kBytesMax = decltype(model::UsageRecord::session)::kBytesMax;
-  std::string name(id.substr(0, kBytesMax));
-  std::erase_if(name, [](char c) { return c < ' ' || c > '~'; });
-  if (name.size() == id.size()) {
-    return name;
+  const auto unprintable = [](char c) { return c < ' ' || c > '~'; };
+  if (id.size() <= kBytesMax && std::none_of(id.begin(), id.end(), unprintable)) {
+    record.session = id;
+    return;
   }
+  std::string name(id.substr(0, kBytesMax));
+  std::erase_if(name, unprintable);
   const std::string mark = "~" + std::to_string(SessionHash(id));
-  return name.substr(0, kBytesMax - mark.size()) + mark;
+  record.session = name.substr(0, kBytesMax - mark.size()) + mark;
 }
 
 bool FindSession(const model::SharedLimits& shared, const model::UsageRecord& record, bool budgets, SessionHold& out) {

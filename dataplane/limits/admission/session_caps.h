@@ -28,8 +28,8 @@ void ForEachSessionCap(const model::SharedLimits& shared, std::string_view key_i
   }
 }
 
-// A client's id as the request log has it: printable, and with a hash in place of what does not fit.
-std::string SessionNameOf(std::string_view id);
+// Records a client's id as the request log has it: printable, and with a hash in place of what does not fit.
+void SetSession(std::string_view id, model::UsageRecord& record);
 // False: no cap limits the request. Without `budgets`, those in USD do not.
 bool FindSession(const model::SharedLimits& shared, const model::UsageRecord& record, bool budgets, SessionHold& out);
 Refusal ReserveInSession(agent_sessions::Counter& counter, const SessionHold& session, agent_sessions::Amount amount);

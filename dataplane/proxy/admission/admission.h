@@ -89,7 +89,7 @@ class Admission {
   charges::Person PersonOf(const model::UsageRecord& record) const {
     return {person_ == Person::kNamed ? record.user_path.view() : std::string_view(), awaits_person(), &record};
   }
-  // Sets record.session if a SessionCap may cover the request. Requires has_limits().
+  // Sets record.session if a header names one.
   void IdentifySession(std::span<const http::Header> headers, model::UsageRecord& record) const;
   // The request has a token that should name a person and does not.
   bool lacks_claim() const { return person_ == Person::kUnclaimed; }

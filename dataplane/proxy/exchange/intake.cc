@@ -61,9 +61,7 @@ Rejected Intake::AdmitEarly(const http::Head& head, const heads::Match& match) {
       return unnamed;
     }
   }
-  if (s_.admission.has_limits()) [[unlikely]] {
-    s_.admission.IdentifySession(head.all(), s_.record());
-  }
+  s_.admission.IdentifySession(head.all(), s_.record());
   if (s_.request.route().handling == routes::Handling::kUnsupported) {
     return admission::ClientError(
         400, "unsupported_operation",

@@ -52,7 +52,7 @@ def test_a_credit_raises_a_budget_once_and_is_audited(shared):
     assert b"a budget of 2 USD per month plus a credit of 3 USD" in call(shared, key).body
     own = request(shared.proxy, "GET", "/v1/key", None, {"authorization": f"Bearer {key}"}).json()
     assert own["budgets"][0].items() >= {"limit_usd": 5, "credit_usd": 3, "remaining_usd": 0}.items()
-    assert "Load tests" in shared.ctl("audit", "list", "--kind", "Credit").stdout
+    assert "3 USD: Load tests" in shared.ctl("audit", "list", "--kind", "Credit").stdout
     shared.ctl("credits", "delete", "/credited@launch")
     assert b"credit of" not in call(shared, key).body
 
@@ -107,7 +107,7 @@ def test_a_model_budget_follows_the_bill_of_its_models(shared):
     assert served(shared, key, model=CHEAP) == 8
     shared.ctl("model-budgets", "set", "/models@dear", "--models", DEAR, "--usd", "3")
     await_spent([shared], "path:/models@dear", 2)
-    assert [served(shared, key, model=model) for model in (DEAR, CHEAP)] == [1, 8]
+    assert [served(shared, key, model=model) for model in (DEAR, "demo/DEMO", CHEAP)] == [1, 0, 8]
     assert b"the budget 'dear' of 3 USD per month for demo/demo," in call(shared, key).body
     assert call(shared, key, model=CHEAP, models=["demo"]).status == 403
     eventually(lambda: billed(shared, "path:/models@month")[0], 7 * USD)
@@ -129,7 +129,7 @@ def test_each_person_has_a_model_budget_beside_their_budget(shared):
     assert [served(shared, key, user=user) for user in ("ann", "bob", "cy")] == [1, 4, 2]
 
 
-def test_an_alias_skips_a_spent_model_and_does_not_cache_its_substitute():
+def test_an_alias_skips_a_spent_model_and_does_not_cache_its_substitute(tmp_path):
     node = Node(AURORA_CACHE_MAX_BYTES="8MiB")
     try:
         key = spend([node.start()], "/alias", 0)
@@ -142,7 +142,8 @@ def test_an_alias_skips_a_spent_model_and_does_not_cache_its_substitute():
         assert node.chat(key, "failing").json()["model"] == "demo"
         assert [node.chat(key, "smart", text).json()["model"] for text in "ab"] == ["demo", "demo-tool"]
         assert node.chat(key, "failing", "c").status >= 500
-        assert "sent to demo/demo-tool" in node.ctl("explain", "--key", "k", "--model", "smart").stdout
+        (tmp_path / "body.json").write_text(json.dumps({**CHAT, "model": "smart"}))
+        assert "sent to demo/demo-tool" in node.ctl("explain", "--as", "k", "-f", tmp_path / "body.json").stdout
         put(node, "model-budgets/path:/alias@dear", models=[DEAR], limit_usd=3)
         assert node.chat(key, "smart", "b").json()["model"] == "demo"
     finally:
@@ -177,6 +178,15 @@ def test_a_cap_stops_one_session_and_the_log_is_grouped_by_session(shared):
     rows = table(shared, "usage", "summary", "--group-by", "session", "--key", "agent", "--no-total")
     costs = sorted((row["group"][:3], float(row["cost_usd"])) for row in rows)
     assert costs == [("a", 3), ("job", 2), *[("xxx", 3)] * 2]
+
+
+def test_the_log_has_sessions_without_any_limit(node):
+    key = spend([node], "/free", 0)
+    for header in ("X-Claude-Code-Session-Id", "session_id", "x-request-id"):
+        assert call(node, key, "one", header).status == 200
+    eventually(lambda: billed(node, "path:/free@month")[1], 3)
+    rows = table(node, "usage", "summary", "--group-by", "session", "--no-total")
+    assert [(row["group"], row["requests"]) for row in rows] == [("one", "2")]
 
 
 def test_a_session_counts_a_client_that_leaves_and_no_request_that_a_budget_rejects(shared):
@@ -265,7 +275,7 @@ def test_a_team_only_tightens_its_own_rules(shared):
     token = admin(shared, "POST", "admin-tokens", {"name": "lead", "role": "team", "user_path": "/own"})["value"]
     assert write(shared, token, CREDIT, SPECS[CREDIT]).status == 403
     for path, looser, tighter in (
-        (MODELS, {"models": ["a*"], "limit_usd": 6, "period": "day", "enabled": False}, {"models": ["a*", "b*", "c*"]}),
+        (MODELS, {"models": ["a*", "b*", "c*"], "limit_usd": 6, "period": "day", "enabled": False}, {"limit_usd": 4}),
         (CREDIT, {"amount_usd": 6, "expires_at": "2100-01-01T00:00:00Z", "model_budget": "m"}, {"amount_usd": 4}),
         (CAP, {"limit_usd": 0, "max_requests": 6, "require_session": False, "header": "x"}, {"max_requests": 4}),
     ):
@@ -277,6 +287,13 @@ def test_a_team_only_tightens_its_own_rules(shared):
         assert write(shared, token, path, None).status == (200 if path == CREDIT else 403)
         assert write(shared, token, path.replace("/own", "/own/ann"), SPECS[path]).status == 201
         assert write(shared, token, path.replace("/own", "/other"), SPECS[path]).status == 403
+
+
+def test_a_team_cannot_start_an_inherited_model_budget_again(shared):
+    token = admin(shared, "POST", "admin-tokens", {"name": "heir", "role": "team", "user_path": "/org/a"})["value"]
+    put(shared, "model-budgets/path:/org/*@m", **SPECS[MODELS])
+    statuses = [write(shared, token, f"model-budgets/path:/org/a@{name}", SPECS[MODELS]).status for name in "mn"]
+    assert statuses == [403, 201]
 
 
 @pytest.mark.parametrize(

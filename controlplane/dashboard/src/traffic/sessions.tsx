@@ -19,7 +19,7 @@ export function Sessions({ filter, range, refresh, open }: { filter: UsageQuery;
     return (
       <Empty title="No sessions">
         <p>
-          Sessions are recorded for the keys that a <Link to="/policy?kind=session-caps">session cap</Link> covers.
+          Claude Code and Codex name their sessions. Other clients send x-session-id, or the header of their <Link to="/policy?kind=session-caps">session cap</Link>.
         </p>
       </Empty>
     );
