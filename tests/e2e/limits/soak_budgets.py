@@ -102,7 +102,8 @@ def test_budgets_exceed_the_report_only_by_lost_rows_after_kills_partitions_and_
         net.hub.run("ip", "link", "set", "client", "master", "br0", "up")
         make = type("BridgedNode", (NetNode,), {"net": net, "request": Node.request})
         hosts = [net.address(k) for k in range(6)]
-        with elastic(make, hosts[:3], AURORA_METRICS_DATAPLANE_LISTEN="127.0.0.1:9091") as cluster:
+        env = {"AURORA_METRICS_DATAPLANE_LISTEN": "127.0.0.1:9091", "AURORA_ADMIN_ALLOW_INSECURE": "true"}
+        with elastic(make, hosts[:3], **env) as cluster:
             leaf = cluster.join("leaf", hosts[3], CLUSTER_HUB="never")
             run = RandomRun(cluster, seed)
             for number in range(10):
