@@ -190,6 +190,7 @@ def test_an_upgrade_keeps_the_stored_amount_and_older_nodes_enforce_a_base():
         for node in nodes[1:]:
             upgrade(node)
         await_spent(nodes, name, 3)
+        put_budget(nodes[0], name, 100)  # after a rollback, a node enforces the amount from before the repricing
         put(nodes[0], "model-budgets/path:/team@tiny", models=["demo/demo"], limit_usd=0.1)
         put(nodes[0], "session-caps/path:/team", max_requests=1)
         upgrade(nodes[2], released.programs(released.WITH_LEAVES))
