@@ -5,8 +5,7 @@
 
 namespace aurora::dialect {
 
-const Decision& MessagesDecisions() {
-  static const DecisionTree kTree(R"(
+constexpr std::string_view kMessagesDecisions = R"(
 conversation messages.content
 conversation messages.content.source
 conversation messages.content.tool
@@ -108,7 +107,10 @@ rejected The provider would not enforce this restriction.
   messages.content.transformations: oversized_image=error
 rejected The provider would generate a response, which the request rules out.
   : max_tokens=0
-)");
+)";
+
+const Decision& MessagesDecisions() {
+  static const DecisionTree kTree(kMessagesDecisions);
   return kTree.root();
 }
 

@@ -5,8 +5,7 @@
 
 namespace aurora::dialect {
 
-const Decision& ConverseDecisions() {
-  static const DecisionTree kTree(R"(
+constexpr std::string_view kConverseDecisions = R"(
 conversation messages.content
 conversation messages.content.image.source
 conversation messages.content.document.source
@@ -83,7 +82,10 @@ rejected Change toolConfig instead.
   messages.content: {toolAddition} {toolRemoval}
 rejected The provider needs a limit of at least 1.
   inferenceConfig: maxTokens=0
-)");
+)";
+
+const Decision& ConverseDecisions() {
+  static const DecisionTree kTree(kConverseDecisions);
   return kTree.root();
 }
 

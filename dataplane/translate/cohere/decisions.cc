@@ -5,8 +5,7 @@
 
 namespace aurora::dialect {
 
-const Decision& CohereDecisions() {
-  static const DecisionTree kTree(R"(
+constexpr std::string_view kCohereDecisions = R"(
 conversation messages.content
 conversation messages.tool_calls
 listed tools.function tools
@@ -48,7 +47,10 @@ rejected The response would lack the output that it requests.
   : logprobs
 rejected The provider needs a limit of at least 1.
   : max_tokens=0
-)");
+)";
+
+const Decision& CohereDecisions() {
+  static const DecisionTree kTree(kCohereDecisions);
   return kTree.root();
 }
 

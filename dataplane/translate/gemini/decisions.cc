@@ -5,8 +5,7 @@
 
 namespace aurora::dialect {
 
-const Decision& GeminiDecisions() {
-  static const DecisionTree kTree(R"(
+constexpr std::string_view kGeminiDecisions = R"(
 conversation contents.parts
 listed contents.parts parts
 listed generationConfig
@@ -88,7 +87,10 @@ rejected Send the complete call.
   contents.parts.functionCall: partialArgs willContinue
 rejected The provider needs a limit of at least 1.
   generationConfig: maxOutputTokens=0
-)");
+)";
+
+const Decision& GeminiDecisions() {
+  static const DecisionTree kTree(kGeminiDecisions);
   return kTree.root();
 }
 

@@ -4,8 +4,7 @@
 
 namespace aurora::dialect {
 
-const Decision& ChatDecisions() {
-  static const DecisionTree kTree(R"(
+constexpr std::string_view kChatDecisions = R"(
 conversation messages.content
 conversation messages.tool_calls
 listed tools.function tools
@@ -40,7 +39,7 @@ whole
   : cache_control
   messages: cache_control images
   messages.content: cache_control thinking document
-  messages.tool_calls: extra_content
+  messages.tool_calls: extra_content cache_control
   response_format.json_schema: schema
   tools: cache_control
   tools.function: parameters
@@ -89,7 +88,10 @@ rejected The provider needs a limit of at least 1.
 rejected It refers to state that only the client's own vendor has.
   messages: audio
   messages.content.file: file_id
-)");
+)";
+
+const Decision& ChatDecisions() {
+  static const DecisionTree kTree(kChatDecisions);
   return kTree.root();
 }
 

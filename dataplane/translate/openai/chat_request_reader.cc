@@ -234,6 +234,7 @@ class ChatRequestReader : RequestReaderBase {
       Block& out = request_.Add(BlockKind::kToolCall);
       out.id = Plain(call["id"].text(), arena_);
       out.name = Plain(body["name"].text(), arena_);
+      out.cache = CacheMarkOf(call);
       out.free_text = custom;
       if (custom) {
         out.text = body["input"].text();

@@ -4,8 +4,7 @@
 
 namespace aurora::dialect {
 
-const Decision& ResponsesDecisions() {
-  static const DecisionTree kTree(R"(
+constexpr std::string_view kResponsesDecisions = R"(
 conversation input
 conversation input.content
 translated
@@ -118,7 +117,10 @@ rejected Set it at the top of the request instead.
 rejected The provider would generate a response, which the request rules out.
   : max_output_tokens=0
   prompt_cache_options: prewarm
-)");
+)";
+
+const Decision& ResponsesDecisions() {
+  static const DecisionTree kTree(kResponsesDecisions);
   return kTree.root();
 }
 

@@ -8,7 +8,6 @@ import subprocess
 import tempfile
 
 import pytest
-from support.billed_cluster import admin
 from support.polyglot import MODELS, MORE_MODELS
 from support.suites import install_npm
 
@@ -75,7 +74,7 @@ def test_an_agent_that_prints_events_finishes_its_task(place, program, provider)
 @pytest.mark.parametrize("provider", [name for name in MODELS if name != "responses"])
 @pytest.mark.parametrize("name", ("gpt-5.5", "gpt-5.6-sol", "gpt-6.3-astra"))
 def test_codex_finishes_its_task_with_the_tools_that_it_gives_to_openais_models(place, name, provider):  # noqa: F811
-    admin(place[0], "PUT", f"aliases/{name}?wait=all", {"targets": [{"model": TARGETS[provider]}]})
+    place[0].ctl("aliases", "set", name, "--models", TARGETS[provider], "--wait", "all")
     events = run(codex, place, name)
     said = json.dumps(events[-3:])
     assert "It says: " in said and "one two" in said, events

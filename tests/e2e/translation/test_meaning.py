@@ -146,6 +146,14 @@ def test_the_items_with_which_codex_steers_a_model_arrive(rig):
     admin(rig.node, "DELETE", "guardrails/g?wait=all")
 
 
+def test_opencodes_cache_mark_on_a_call_reaches_claude(rig):
+    mark = {"type": "ephemeral"}
+    call = {"id": "c", "type": "function", "function": {"name": "f", "arguments": "{}"}, "cache_control": mark}
+    turn = [{"role": "assistant", "tool_calls": [call]}, {"role": "tool", "tool_call_id": "c", "content": "ok"}]
+    rig.send("chat", "messages", {"messages": [HI, *turn], "tools": [{"type": "function", "function": {"name": "f"}}]})
+    assert rig.sent["messages"][1]["content"][0]["cache_control"] == mark
+
+
 def test_mistral_has_its_own_parts_for_thinking_and_documents(rig):
     content = [{"type": "thinking", "thinking": [{"type": "text", "text": "Hm"}]}, {"type": "text", "text": "ok"}]
     response = rig.send("chat", "messages", {"messages": [HI, {"role": "assistant", "content": content}, HI]})
