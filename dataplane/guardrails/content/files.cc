@@ -51,7 +51,8 @@ bool IsMostlyText(std::string_view bytes) {
 }  // namespace
 
 bool IsMediaType(std::string_view type) {
-  const bool picture = http::StartsWithIgnoreCase(type, "image") && !http::StartsWithIgnoreCase(type, "image/svg");
+  const bool picture = http::StartsWithIgnoreCase(type, "image") &&
+                       !http::StartsWithIgnoreCase(type.substr(type.find('/') + 1), "svg");  // also after "\/"
   return picture || http::StartsWithIgnoreCase(type, "audio") || http::StartsWithIgnoreCase(type, "video");
 }
 

@@ -1,10 +1,11 @@
 #include "dataplane/guardrails/content/texts.h"
 
 #include <algorithm>
+#include <charconv>
 #include <string>
 #include <utility>
 
-#include "dataplane/base/json/json_writer.h"
+#include "absl/strings/ascii.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/member_names.h"
 #include "shared/http/message.h"
@@ -62,11 +63,26 @@ bool BeginsDocument(std::string_view base64) {
   return base64.starts_with("JVBERi") || base64.starts_with("PHN2Z") || base64.starts_with("PD94bW");
 }
 
-// The provider reads a name without its escapes, and would find a file where this walk sees none.
-bool DisguisesFile(std::string_view name) {
-  std::string plain;
-  dialect::AppendUnescaped(plain, name);
-  return plain != name && (kIsFileMember.contains(plain) || plain == "document" || plain.ends_with("ype"));
+// This walk compares names, types and the beginnings of files with their escapes, and the provider without them. The
+// two agree unless a character is escaped that no encoder escapes.
+bool IsDisguised(std::string_view content) {
+  constexpr size_t kDecidingBytes = 128;
+  constexpr std::string_view kEscape = "\\u00";
+  const std::string_view front = content.substr(0, kDecidingBytes);
+  for (size_t at = front.find(kEscape); at != std::string_view::npos; at = front.find(kEscape, at + 1)) {
+    const std::string_view hex = content.substr(at + kEscape.size(), 2);
+    unsigned char c = 0;
+    (void)std::from_chars(hex.begin(), hex.end(), c, 16);
+    if (absl::ascii_isalnum(c) || std::string_view("_$:/;,").find(static_cast<char>(c)) != std::string_view::npos) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// Of Converse. The translator makes a media type of any other.
+bool IsPictureFormat(std::string_view format) {
+  return IsKeyword(format) && !http::StartsWithIgnoreCase(format, "svg");
 }
 
 // The arguments and results of tools that a client runs without having defined them.
@@ -92,7 +108,8 @@ struct Parent {
     for (const Json member : object) {
       const std::string_view key = member.name();
       if (key == "type") {
-        ambiguous = ambiguous || (std::exchange(typed, true) && type != member.text());
+        ambiguous = ambiguous || (std::exchange(typed, true) && type != member.text()) ||
+                    (member.escaped() && IsDisguised(member.text()));
         type = member.text();
       } else if (key == "role") {
         role = member.text();
@@ -163,6 +180,7 @@ struct Walk {
   }
 
   void AddFile(std::string_view base64, std::string_view type) const {
+    out.unreadable = out.unreadable || IsDisguised(type) || IsDisguised(base64);
     if (IsMediaType(type) && !BeginsDocument(base64)) {
       return;
     }
@@ -238,7 +256,17 @@ struct Walk {
     }
   }
 
+  void Prose(const Parent& of, std::string_view name, Json value) const {
+    const bool arguments = name == "input" && of.name == "toolUse";
+    const bool thinking = name == "thinking" || of.name == "reasoningText" || of.name == "reasoningContent";
+    Add(value, arguments ? "arguments" : name, thinking, thinking && of.has_signature);
+    out.list.back().quote = answer && name == "text" && (of.name == "segment" || of.name == "citations");
+  }
+
   void String(const Parent& of, std::string_view name, Json value) const {
+    if (value.escaped() && name.ends_with("url") && IsDisguised(value.text().substr(0, sizeof "data\\u003a"))) {
+      out.unreadable = true;
+    }
     if (kIsKeyword.contains(name)) {
       // The model reads the name of a message's author, and that of a document of Converse.
       if (!IsKeyword(value.text()) || (name == "name" && (!of.role.empty() || of.name == "document"))) {
@@ -254,10 +282,7 @@ struct Walk {
                !IsProseInstead("signature", value.text())) {
       AddFile(value.text(), "image");
     } else if (!kIsOpaque.contains(name) || (of.type == name && !value.text().starts_with("gAAAA"))) {  // from Codex
-      const bool arguments = name == "input" && of.name == "toolUse";
-      const bool thinking = name == "thinking" || of.name == "reasoningText" || of.name == "reasoningContent";
-      Add(value, arguments ? "arguments" : name, thinking, thinking && of.has_signature);
-      out.list.back().quote = answer && name == "text" && (of.name == "segment" || of.name == "citations");
+      Prose(of, name, value);
     } else if (IsProseInstead(name, value.text())) {
       Whole().Add(value, name);
     }
@@ -274,7 +299,8 @@ struct Walk {
     const std::string_view name = member.name();
     if (!IsIdentifier(name)) {
       AddName(name);
-      out.unreadable = out.unreadable || (!schema && DisguisesFile(name));
+      const bool read_anyway = schema || (of.name.empty() && member.is_string() && of.type.empty());
+      out.unreadable = out.unreadable || (!read_anyway && IsDisguised(name));
     }
     if (definition || schema) {
       if (schema || (name != "headers" && name != "cache_control")) {
@@ -282,7 +308,13 @@ struct Walk {
       }
     } else if (of.name == "variables") {  // of a stored prompt, whose author has named them
       Whole().Value(of, "", member);
-    } else if (!answer && IsStoredInput(of.name, name)) {
+    } else {
+      ProtocolMember(of, name, member);
+    }
+  }
+
+  void ProtocolMember(const Parent& of, std::string_view name, Json member) const {
+    if (!answer && IsStoredInput(of.name, name)) {
       out.unreadable = true;
     } else if (answer && RepeatsText(of.name, member)) {
       out.logprobs.push_back(member.raw());
@@ -313,7 +345,7 @@ struct Walk {
       below.system = system || object.role == "system" || object.role == "developer";
       below.schema = schema || (!answer && OpensSchema(name, definition));
       below.definition = definition || (!answer && name == "tools");  // of a Realtime session, or found by a search
-      below.document = document || name == "document";
+      below.document = document || name == "document" || (name == "image" && !IsPictureFormat(value["format"].text()));
       for (const Json member : value) {
         below.Member(object, member);
       }

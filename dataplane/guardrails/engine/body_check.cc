@@ -68,7 +68,7 @@ class BodyCheck {
  private:
   bool CheckQuotes() {
     for (const Text& text : work_.texts.list) {
-      if (text.quote && report_.redacted) {
+      if (text.quote && report_.hid_text) {
         edits_.Replace(text, PlainOf(text, work_.plain), "");
       } else if (text.quote && !CheckText(text)) {
         return false;

@@ -151,6 +151,7 @@ bool Filter::Push(std::string_view part, bool last, std::string& out, Report& re
         break;
       case Result::kChanged:
         report.redacted = true;
+        report.hid_text = report.hid_text || !finding.restored;
         break;
       case Result::kFailed:
         if (!report.Fail(*finding.by)) {

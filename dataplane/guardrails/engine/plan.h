@@ -67,6 +67,7 @@ class Compiler {
 struct Report {
   bool checked = false;
   bool redacted = false;
+  bool hid_text = false;               // a stage has, which restoring does not
   const Guardrail* skipped = nullptr;  // could not check, and lets such texts pass
   const Guardrail* blocked = nullptr;
   bool failed = false;  // with `blocked`: the text could not be checked

@@ -43,6 +43,7 @@ Finding Restorer::Push(Flow& flow, std::string_view part, bool last, std::string
       out += value;
     }
     finding.result = Result::kChanged;
+    finding.restored = true;
     at = end + 1;
   }
   flow.text.erase(0, at);

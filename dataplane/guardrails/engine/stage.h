@@ -71,6 +71,7 @@ enum class Result : uint8_t {
 struct Finding {
   Result result = Result::kPassed;
   const Guardrail* by = nullptr;  // with kBlocked and kFailed
+  bool restored = false;          // with kChanged: nothing was hidden
 };
 
 class Stage {

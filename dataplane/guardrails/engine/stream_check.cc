@@ -93,20 +93,21 @@ bool StreamCheck::CheckPart(OpenTexts::Event& event, const EventTexts::Part& par
   // Google's calls in the format of Chat Completions come whole, and all have the same index or none.
   const bool whole =
       text->bytes == 0 && part.text.traits.json && plain.starts_with('{') && dialect::JsonTree().Parse(plain);
+  const bool ends = part.last || whole;
   text->bytes += plain.size();
   work_->checked.clear();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
-      !text->filter->Push(plain, part.last || whole, work_->checked, report)) {
+      !text->filter->Push(plain, ends, work_->checked, report)) {
     return false;
   }
   text->released += work_->checked.size();
   // A repetition of a whole text is checked like any other.
-  const bool complete = (part.last || whole) && text->bytes == plain.size();
+  const bool complete = ends && text->bytes == plain.size();
   if (!work_->texts.list.empty() && !plain.empty() && !complete) {
     const bool withheld = !work_->checked.ends_with(plain) || (!part.last && text->released != text->bytes);
     repeats_.Add(plain, part.last ? plain.size() : text->bytes, withheld && !plan_.output.stages.empty());
   }
-  if (part.last || whole) {
+  if (ends) {
     texts_.Close(*text, !whole);
   }
   if (work_->checked != plain) {
@@ -155,7 +156,7 @@ bool StreamCheck::CheckParts(OpenTexts::Event& event, Edits& edits, std::string&
 bool StreamCheck::HidesQuote(std::string_view quote, const Report& report) {
   const bool joins = quotes_.Holds(plan_.output, quote);
   quotes_.Cut(quote);
-  return report.redacted || !joins;
+  return report.hid_text || !joins;
 }
 
 bool StreamCheck::CheckWholeTexts(const OpenTexts::Event& event, Edits& edits, Report& report) {

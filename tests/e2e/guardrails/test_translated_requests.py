@@ -1,5 +1,6 @@
 """Input guardrails and the translator read a request alike: what the one passes, the other must not turn into a
-forbidden text. Each request is varied in every object by a member that is added, removed or renamed."""
+forbidden text. Each request is varied in every object by a member that is added, removed or renamed, and by escapes.
+"""
 
 import base64
 import http.client
@@ -62,6 +63,7 @@ REQUESTS = [
     (GEMINI, "contents", gemini({"inlineData": {"mimeType": "text/plain", "data": FILE}})),
     (GEMINI, "contents", called({"embedding": SECRET}, {"a": "b"})),
     (GEMINI, "contents", called({"a": "b"}, {"embedding": SECRET})),
+    (CONVERSE, "messages", user({"image": {"format": "svg+xml", "source": {"bytes": FILE}}})),
     (CONVERSE, "messages", user({"document": {"format": "txt", "name": "a", "source": {"bytes": FILE}}})),
 ]
 
@@ -84,6 +86,12 @@ def variants(value):
     yield from ("{" + ",".join(f'"{name}":{text}' for name, text in one) + "}" for one in changed)
 
 
+def escaped(body):
+    """The same JSON, with one character of a string escaped."""
+    for string in re.finditer(r'"([^"]*)"', body):
+        yield from (f"{body[:at]}\\u{ord(body[at]):04x}{body[at + 1 :]}" for at in range(*string.span(1)))
+
+
 @pytest.fixture(scope="module")
 def shown():
     """Sends a request. Returns what the provider gets, if that has the secret as a text or a text file."""
@@ -91,14 +99,14 @@ def shown():
 
     def serve(connection):
         while (head := connection.read_head()) is not None:
-            bodies.append(connection.read_body(head).decode())
+            bodies.append(json.dumps(json.loads(connection.read_body(head) or "{}")))
             connection.send("HTTP/1.1 400 Bad Request\r\ncontent-length: 2\r\n\r\n{}")
 
     def send(path, body, guarded):
         bodies.clear()
         client.request("POST", path, body.encode(), {"authorization": f"Bearer {keys[guarded]}"})
         client.getresponse().read()
-        return [one for one in bodies if SECRET in one or ('"text/plain"' in one and f'"{FILE}"' in one)]
+        return [one for one in bodies if SECRET in one or (re.search('"text/plain"|/svg', one) and f'"{FILE}"' in one)]
 
     provider = Upstream(serve)
     rest = f'base_url = "http://{provider.host}:{provider.port}"\napi_key = "k"\nmodels = ["m"]\n'
@@ -118,5 +126,12 @@ def shown():
 @pytest.mark.parametrize(("path", "member", "conversation"), REQUESTS)
 def test_no_variant_of_a_request_shows_a_forbidden_text_to_the_provider(shown, path, member, conversation):
     body = {member: conversation} if path in (GEMINI, CONVERSE) else {"model": "gemini/m", member: conversation}
-    assert shown(path, json.dumps(body), guarded=False)
-    assert not [one for one in (json.dumps(body), *variants(body)) if shown(path, one, guarded=True)]
+    assert shown(path, plain := json.dumps(body), guarded=False)
+    assert not [one for one in (plain, *variants(body), *escaped(plain)) if shown(path, one, guarded=True)]
+
+
+def test_no_escape_hides_the_arguments_of_a_relayed_call(shown):
+    call = {"type": "tool_use", "id": "a", "name": "f", "input": {"embedding": SECRET}}
+    body = json.dumps({"model": "anthropic/m", "messages": [HI, {"role": "assistant", "content": [call]}]})
+    assert shown("/v1/messages", body, guarded=False)
+    assert not [one for one in escaped(body) if shown("/v1/messages", one, guarded=True)]

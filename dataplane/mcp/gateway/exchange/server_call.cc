@@ -68,12 +68,7 @@ void ServerCall::Send(Outbox& out) {
     own_id_ = std::to_string(directory_.NextId());
     own_body_ = BridgeCall(in_.message, own_id_, target_.tool, modern_server);
   } else {
-    if (in_.is_call()) {
-      const Json id = in_.message.root()["id"];
-      own_id_ = IdAtServer(in_, target_, target_.tool, id);
-      own_body_ = own_id_.empty() ? "" : WithValue(in_.message, id, own_id_);
-    }
-    CancelUnderToolIds();
+    UseToolIds();
     headers.http_method = in_.method;
     headers.accept = in_.headers.accept;
     if (!in_.headers.last_event.empty() &&
@@ -93,13 +88,20 @@ void ServerCall::Send(Outbox& out) {
   deadline_ = context_.now + server().address.timeouts.first_byte;
 }
 
+void ServerCall::UseToolIds() {
+  if (in_.is_call()) {
+    const Json id = in_.message.root()["id"];
+    own_id_ = IdAtServer(in_, target_, target_.tool, id);
+    own_body_ = own_id_.empty() ? "" : WithValue(in_.message, id, own_id_);
+  } else if (in_.message.method() == kCancelled) {
+    CancelUnderToolIds();
+  }
+}
+
 // A cancellation names no tool, and another node may run the call. A server ignores ids that it does not know.
 void ServerCall::CancelUnderToolIds() {
   constexpr size_t kIdBytesMax = 256;
   constexpr size_t kCopiesMax = 32;
-  if (in_.message.method() != kCancelled) {
-    return;
-  }
   const std::shared_ptr<const Listing> listing = directory_.Of(server()).listing;
   const Json id = in_.message.payload()["requestId"];
   if (listing == nullptr || id.raw().size() > kIdBytesMax) {

@@ -86,6 +86,7 @@ class ServerCall {
 
   // server_call.cc: the request, and its failures
   void Send(Outbox& out);
+  void UseToolIds();
   void CancelUnderToolIds();
   ServerHeaders HeadersOfSession() const;
   std::string OwnTraceLines() const;

@@ -334,6 +334,11 @@ TEST_CASE("the quotes of citations do not spell a redacted text") {
   };
   CHECK(checked(body("ann@example.org", "ann@exa", "mple.org")) == body("[EMAIL]", "", ""));
   CHECK(checked(body("one two", "one", "two")) == body("one two", "one", "two"));
+  Guardrail restores = Rail("pii", Type::kPiiRedact, true, false);
+  restores.restore = true;
+  const std::string asked = Post("/v1/chat/completions", R"({"model":"gpt-4o","messages":["a@b.org"]})");
+  CHECK(BodyOf(ResponseTo(restores, asked, Reply(200, body("[EMAIL_1] two", "[EMAIL_1]", "two")))) ==
+        body("a@b.org two", "a@b.org", "two"));
   for (const std::string end : {"", " is it. "}) {
     CHECK(!Has(StreamAfter({R"({"choices":[{"delta":{"content":"ann@example.org)" + end + "\"}}]}",
                             R"({"choices":[],"segment":{"text":"ann@exa"}})",
