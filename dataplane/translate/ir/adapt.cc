@@ -119,6 +119,9 @@ class Adapter {
 
   void StructuredOutput() {
     AnswerFormat& format = request_.format;
+    if (format.format == Format::kSchema && !format.schema.json) {  // it is optional in Chat Completions
+      format.format = Format::kJson;
+    }
     if (format.format == Format::kSchema && can_.structured_output == Capabilities::StructuredOutput::kTool) {
       AddFormatTool();
     } else if (format.format == Format::kSchema && can_.structured_output != Capabilities::StructuredOutput::kNative) {

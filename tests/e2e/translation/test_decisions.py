@@ -60,7 +60,7 @@ def test_a_request_with_each_part_of_the_sdk_is_treated_as_the_page_says(rig, pr
             body |= {"tool_choice": body.get("tool_choice", {"type": "none"} if protocol == "messages" else "none")}
         response = rig.send(protocol, other_than(protocol), body, stream="stream_options" in body)
         seen[part.name] = (body, dropped(response), response.body[:300])
-        assert b"does not know it" not in response.body, seen[part.name]
+        assert response.status < 500 and b"does not know it" not in response.body, seen[part.name]
         names = (row.name.strip("[]"), row.place) if part.tag else (row.name,)
         listed = any(name.endswith(names) for name in dropped(response))
         if {

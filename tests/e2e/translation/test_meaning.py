@@ -154,6 +154,12 @@ def test_opencodes_cache_mark_on_a_call_reaches_claude(rig):
     assert rig.sent["messages"][1]["content"][0]["cache_control"] == mark
 
 
+def test_a_format_without_a_schema_requests_any_json(rig):
+    body = {"response_format": {"type": "json_schema", "json_schema": {"name": "a"}}}
+    for provider in MODELS.keys() - {"chat"}:
+        assert rig.send("chat", provider, body).status == 200 and "json" in json.dumps(rig.sent).lower()
+
+
 def test_mistral_has_its_own_parts_for_thinking_and_documents(rig):
     content = [{"type": "thinking", "thinking": [{"type": "text", "text": "Hm"}]}, {"type": "text", "text": "ok"}]
     response = rig.send("chat", "messages", {"messages": [HI, {"role": "assistant", "content": content}, HI]})
