@@ -222,10 +222,14 @@ absl::Status BudgetCorrector::Raise(const Shortfall& shortfall) {
   if (!arrived || reconnecting || !driver_.ready() || driver_.hub() != nullptr) {
     return Unavailable("the counts of other hubs have not arrived");
   }
-  bool current_prices = false;
-  driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
-    current_prices = shortfall.complete && quota::Repricings(keeper, now) == shortfall.repricings;
-  });
+  int64_t repricings = 0;
+  driver_.WithLedger(
+      [&](quota::Keeper& keeper, const quota::Moment& now) { repricings = quota::Repricings(keeper, now); });
+  const bool current_prices = shortfall.complete && repricings == shortfall.repricings;
+  // A budget that is newer than a repricing has no record of it, and a base is never lowered.
+  if (!current_prices && repricings > 0 && !shortfall.urgent) {
+    return Unavailable("the report may hold old prices");
+  }
   for (const BudgetStatement& budget : shortfall.budgets) {
     const int64_t before = BalanceOf(driver_, budget.limit).spent();
     driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
