@@ -19,7 +19,7 @@ struct Six : Fleet {
       : Fleet(3, 3, {{kDaily, daily}, {kPerMinute, 60}, {kConcurrent, 12}},
               {.policy = policy, .keep_lost = kKeepLost}) {}
 
-  Grant Ask(size_t i, std::vector<Part> parts) {
+  Grant Ask(size_t i, const std::vector<Part>& parts) {
     while (true) {
       const Ticket ticket = leaf(i).client.Ask(now().at, parts);
       if (leaf(i).client.UsesShare() && leaf(i).link == Link::kClosed) {
