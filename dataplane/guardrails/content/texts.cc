@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstring>
 #include <string>
 #include <utility>
 
@@ -15,6 +16,12 @@ namespace {
 
 using dialect::Json;
 using dialect::JsonKind;
+
+// The walk compares each name with dozens of literals, and GCC makes a call of each comparison of two views.
+template <size_t N>
+[[gnu::always_inline]] inline bool operator==(std::string_view name, const char (&literal)[N]) {
+  return name.size() == N - 1 && std::memcmp(name.data(), literal, N - 1) == 0;
+}
 
 // What a document is taken for if it declares no media type.
 constexpr std::string_view kPlainText = "text/plain";
