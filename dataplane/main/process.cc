@@ -271,8 +271,14 @@ void Process::Tick() {
   policy_->RetireSnapshots();
   capacity_->ResolvePools();
   ops_.SetDiscovering(policy_->discovering() || jwt_->AwaitsSigningKeys(uv::Loop::Now() - started_));
-  ops_.SetCounting(limits_->driver().ready() ||
-                   (uv::Loop::Now() - started_ > kCountingMax && !limits_->driver().blocked()));
+  limits::Driver& driver = limits_->driver();
+  // A hub of 0.2.0 responds to no leaf until the policy has a limit, and until then no request needs a hub.
+  const auto needs_no_hub = [&] {
+    const auto snapshot = snapshots_.Latest();
+    return driver.hub() != nullptr && snapshot != nullptr && !snapshot->counts;
+  };
+  ops_.SetCounting(driver.ready() ||
+                   (uv::Loop::Now() - started_ > kCountingMax && (!driver.blocked() || needs_no_hub())));
   workers_.source().SetControlPlaneConnected(page_->ControlPlaneAlive());
   const Instant now = uv::Loop::Now();
   const bool second = now >= second_due_;

@@ -105,3 +105,11 @@ def test_no_hub_of_either_version_reports_a_revocation_that_a_leaf_of_either_ver
 
     assert not any(map(is_enforced, keys))
     until(lambda: all([is_enforced(hub) for hub in keys]), "both leaves stop beside an older hub", 45)
+
+
+@pytest.mark.parametrize("release", [WITH_LEAVES])
+def test_a_leaf_is_ready_beside_older_hubs_of_a_cluster_without_limits(cluster):
+    leaf = next(node for node in cluster.others if cluster.status(node)["role"] == "leaf")
+    upgrade(cluster, leaf)
+    assert admitted([leaf], new_key(leaf, "plain", *PATIENT)[1], 3) == 3
+    assert admitted([leaf], budgeted_key(cluster, "first", 5)[1], 8) == 5

@@ -151,7 +151,7 @@ class Node:
         def ready():
             assert not self.dead(), "\n".join(self.dead())
             return self.get_status(self.proxy) == 200 and self.get_status(self.controlplane_ops) == 200
-        until(ready, f"{self.host} ready; {self.log('dataplane')[-800:]}", seconds)
+        until(ready, lambda: f"{self.host} ready; {self.log('dataplane')[-800:]}{self.log('controlplane')[-3000:]}", seconds)
 
     def log(self, name):
         try:
