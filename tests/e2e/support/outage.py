@@ -153,6 +153,7 @@ def replace_hubs(cluster: Elastic, count: int, keys: Keys) -> list[Node]:
             return False
 
     until(lambda: all([serves(node) for node in new]), "the new nodes serve", 60)
+    until(lambda: all(map(cluster.status, cluster.running())), "every control plane responds")
     assert {cluster.status(node)["cluster_id"] for node in cluster.running()} == {cluster_id}
     return new
 
