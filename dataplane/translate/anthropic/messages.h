@@ -49,7 +49,7 @@ inline constexpr MessagesLocation kMessagesLocations[] = {
 // Reads a whole answer, or the data of one event.
 void ReadMessagesAnswer(Json document, AnswerSink& sink);
 
-// Writes the answer for a client. Thread: one loop. Always: a signature goes out whole, because clients keep only the
+// Writes the response for a client. Thread: one loop. Always: a signature goes out whole, because clients keep only the
 // last piece.
 class MessagesAnswerWriter final : public ResponseWriter {
  public:

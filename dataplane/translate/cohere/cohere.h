@@ -44,7 +44,7 @@ void ReadCohereAnswer(Json document, AnswerSink& sink);
 Failure ReadCohereError(int status, Json document);
 void WriteCohereError(const Failure& failure, std::string& out);
 
-// Writes the answer for a client. Thread: one loop. Memory: a number for each block, and KeptThinking.
+// Writes the response for a client. Thread: one loop. Memory: a number for each block, and KeptThinking.
 // The protocol has no signatures, so they stand at the next tool call, as in Chat Completions.
 class CohereAnswerWriter final : public ResponseWriter {
  public:

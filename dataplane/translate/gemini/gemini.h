@@ -45,7 +45,7 @@ void WriteGeminiRequest(const Request& request, const Target& target, memory::Ar
 // the answer is complete.
 void ReadGeminiAnswer(Json document, AnswerSink& sink);
 
-// Writes the answer for a client. Thread: one loop. Bounds: keeps the arguments of open calls, because the protocol has
+// Writes a client's response. Thread: one loop. Bounds: keeps the arguments of open calls, because the protocol has
 // only whole calls: up to kArgumentsMax bytes.
 class GeminiAnswerWriter final : public ResponseWriter {
  public:

@@ -55,7 +55,7 @@ struct Failure {
   int64_t retry_after_s = -1;  // -1 = not given
 };
 
-// A part of the answer's text that a web page or a document of the request supports.
+// A part of the response's text that a web page or a document of the request supports.
 struct Citation {
   static constexpr size_t kMax = 200;
   size_t begin = 0;  // characters of the text

@@ -1,6 +1,6 @@
 // Citations: protocols place them by characters, by bytes or by block. Readers add them in their protocol's way, and
 // writers find all three. Thread: pure. Bounds: Citation::kMax; a position beyond Answer::kTextMax stays as it was
-// given, or becomes the end of the kept text.
+// given, or becomes the end of the stored text.
 #pragma once
 
 #include <cstdint>

@@ -47,7 +47,7 @@ void WriteChatMessages(const Request& request, const Target& target, memory::Are
 // Reads a whole answer, or the data of one event other than [DONE].
 void ReadChatAnswer(Json document, AnswerSink& sink);
 
-// Writes the answer for a client. Thread: one loop. Bounds: those of KeptThinking; a number for each tool call.
+// Writes the response for a client. Thread: one loop. Bounds: those of KeptThinking; a number for each tool call.
 // Always: the signatures of thinking stand at the next tool call, because clients return nothing else that could hold
 // them.
 class ChatAnswerWriter final : public ResponseWriter {

@@ -40,7 +40,7 @@ std::string ResponsesSettings(Json body, Instructions instructions = Instruction
 // Reads a whole answer, or the data of one event.
 void ReadResponsesAnswer(Json document, AnswerSink& sink);
 
-// Writes the answer for a client. Thread: one loop. Memory: the whole answer, because its last event repeats it.
+// Writes the response for a client. Thread: one loop. Memory: the whole answer, because its last event repeats it.
 // Always: events are numbered from 0 without gaps. An item has the same id in all of them.
 class ResponsesAnswerWriter final : public ResponseWriter {
  public:

@@ -19,7 +19,7 @@ bool DifferInWorkflow(const Inbound& in, const Target& target, std::string_view 
   return in.context.steps != nullptr && workflow(one) != workflow(other);
 }
 
-// Servers number their requests anew in each session.
+// A server reuses its request ids in each session.
 HandleSigner SessionSigner(const Inbound& in, const Target& target) {
   return {*in.admission.catalog().session_keys, in.SessionPurpose() + "\n" + target.session.id};
 }
