@@ -36,8 +36,8 @@ class StoredObjects {
   const ReadKeyUsage read_key_usage_;
   objects::ObjectLedger ledger_;
   objects::ResponseReader reader_;
-  std::unique_ptr<traffic::Worker> pages_;         // asks the data plane; null until another node reads a response
-  std::unique_ptr<objects::LedgerSocket> socket_;  // null: it could not be opened
+  std::unique_ptr<traffic::Worker> pages_;    // asks the data plane; null until another node reads a response
+  std::unique_ptr<uv::PacketServer> socket_;  // null: it could not be opened
 };
 
 }  // namespace aurora::node

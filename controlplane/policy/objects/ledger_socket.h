@@ -3,13 +3,11 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
-#include <utility>
 
 #include "aurora/v1/objects.pb.h"
-#include "shared/uv/packets.h"
+#include "shared/uv/packet_server.h"
 
 namespace aurora::objects {
 
@@ -18,17 +16,8 @@ class LedgerSocket {
   using Respond = std::function<void(v1::LedgerResponse)>;
   using Handler = std::function<void(const v1::LedgerRequest& request, Respond respond)>;
 
-  static absl::StatusOr<std::unique_ptr<LedgerSocket>> Open(uv::Loop& loop, const std::string& path, Handler handler);
-  ~LedgerSocket();
-
- private:
-  class Connection;
-  explicit LedgerSocket(Handler handler) : handler_(std::move(handler)) {}
-
-  const Handler handler_;
-  std::unique_ptr<uv::PacketListener> listener_;
-  std::map<const Connection*, std::shared_ptr<Connection>> connections_;
-  Connection* accepted_ = nullptr;  // the latest
+  static absl::StatusOr<std::unique_ptr<uv::PacketServer>> Open(uv::Loop& loop, const std::string& path,
+                                                                Handler handler);
 };
 
 }  // namespace aurora::objects
