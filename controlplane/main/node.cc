@@ -3,10 +3,8 @@
 #include <atomic>
 #include <chrono>
 #include <csignal>
-#include <filesystem>
 #include <functional>
 #include <optional>
-#include <system_error>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -28,12 +26,14 @@
 #include "controlplane/main/ops.h"
 #include "controlplane/main/policy_rules.h"
 #include "controlplane/main/problems.h"
+#include "controlplane/main/startup.h"
 #include "controlplane/main/stored_objects.h"
 #include "controlplane/admin/oidc/issuer.h"
 #include "controlplane/policy/store/store.h"
 #include "controlplane/cluster/transport/grpc_log.h"
 #include "controlplane/cluster/policy_sync/policy_sync.h"
 #include "controlplane/cluster/policy_sync/propagation.h"
+#include "controlplane/signin/driver/service.h"
 #include "controlplane/webhooks/sender/sender.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
@@ -50,34 +50,6 @@ constexpr Duration kGrpcGrace = Duration::Seconds(2);
 constexpr Duration kDrainMax = Duration::Seconds(5);
 constexpr Duration kLivenessEvery = Duration::Seconds(1);
 constexpr int kMarkEvery = 3;  // the feed's head is stored at every so many checks of the data plane
-
-// Retries while the previous process still releases its lock or port. Any other error is final.
-template <class F>
-auto TakeOver(const F& attempt) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::microseconds(kTakeOver.micros());
-  while (true) {
-    auto result = attempt();
-    const bool held =
-        absl::IsUnavailable(result.status()) || absl::IsAlreadyExists(result.status());
-    if (!held || std::chrono::steady_clock::now() >= until) {
-      return result;
-    }
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  }
-}
-
-absl::Status MakeDirectory(std::string_view setting, const std::string& path) {
-  std::error_code error;
-  if (std::filesystem::is_directory(path, error)) {
-    return absl::OkStatus();
-  }
-  // The process's umask gives the directory mode 0700.
-  if (!std::filesystem::create_directories(path, error) && error) {
-    return InvalidArgument(std::string(setting) + " = " + path +
-                           ": cannot be created: " + error.message());
-  }
-  return absl::OkStatus();
-}
 
 // Not 0, and within the range of SQLite's integers.
 uint64_t RandomEpoch() {
@@ -120,6 +92,7 @@ class Node::Impl {
 
  private:
   absl::Status OpenState();
+  absl::Status OpenHandlers();
   absl::Status OpenFaces();
   admin::Deps HandlerDeps();
   cluster::ClusterDeps HandClusterDeps();
@@ -130,6 +103,7 @@ class Node::Impl {
   void NoteFeedMark();
   void OnSignal(int signum);
   void Drain();
+  void DrainFaces();
   void FaceDrained();
   void Stop(std::string_view why);
 
@@ -166,6 +140,7 @@ class Node::Impl {
   std::unique_ptr<StoredObjects> objects_;
   KeyUsageReader key_usage_{mailbox_};
   std::unique_ptr<webhooks::Sender> webhooks_;
+  std::unique_ptr<signin::Service> sign_in_;  // null: developers do not sign in
   std::unique_ptr<admin::Handlers> handlers_;
   std::shared_ptr<NodeMetrics> metrics_;
   std::shared_ptr<CertificateEnds> certificate_ends_;
@@ -192,6 +167,9 @@ Node::Impl::~Impl() {
     handlers_->Stop();
     objects_->Stop();
     webhooks_->Stop();
+  }
+  if (sign_in_ != nullptr) {
+    sign_in_->Stop();
   }
   traffic_events_.reset();
   head_signal_->Set(nullptr);
@@ -268,17 +246,23 @@ absl::Status Node::Impl::OpenState() {
     registry_.Add(cluster_->metrics());
     head_signal_->Set([cluster = cluster_.get()](uint64_t head, uint64_t urgent) { cluster->OnHead(head, urgent); });
   }
+  return OpenHandlers();
+}
+
+absl::Status Node::Impl::OpenHandlers() {
   admin::Deps deps = HandlerDeps();
+  sign_in_ = config_.server.sign_in.enabled ? std::make_unique<signin::Service>(mailbox_, deps) : nullptr;
   objects_ = std::make_unique<StoredObjects>(loop_, mailbox_, deps, [this](const auto& read, const auto& respond) {
     key_usage_.Read(*handlers_, read, respond);
   });
   webhooks_ = std::make_unique<webhooks::Sender>(mailbox_, deps);
   deps.other_questions = [this](const std::string& method, const std::string& request, auto& reply) {
-    return webhooks_->Respond(method, request, reply) || objects_->Respond(method, request, reply);
+    return webhooks_->Respond(method, request, reply) || objects_->Respond(method, request, reply) ||
+           (sign_in_ != nullptr && sign_in_->AnswerPeer(method, request, reply));
   };
   deps.test_webhook = std::bind_front(&webhooks::Sender::Test, webhooks_.get());
   handlers_ = std::make_unique<admin::Handlers>(std::move(deps));
-  return absl::OkStatus();
+  return sign_in_ == nullptr ? absl::OkStatus() : sign_in_->Listen(loop_, *handlers_);
 }
 
 cluster::ClusterDeps Node::Impl::HandClusterDeps() {
@@ -375,6 +359,7 @@ admin::NodeFacts Node::Impl::Facts() const {
   admin::NodeFacts facts;
   facts.version = version_;
   facts.problems = problems_.List();
+  facts.warnings = sign_in_ == nullptr ? std::vector<std::string>() : sign_in_->Warnings();
   facts.uptime_seconds = (uv::Loop::Now() - started_).micros() / 1'000'000;
   const std::optional<rolepage::DataState> data = page_->Data();
   facts.data_plane = !data.has_value() ? "down" : data->draining ? "draining" : "up";
@@ -414,6 +399,9 @@ void Node::Impl::LookAtDataPlane() {
   traffic_events_->Look();
   handlers_->Tick();
   webhooks_->Tick();
+  if (sign_in_ != nullptr) {
+    sign_in_->Tick();
+  }
   problems_.Update(page_->Data(), cluster_ == nullptr ? "" : cluster_->SyncProblem(), handlers_->UsageFile(), *store_);
   certificate_ends_->Look();
   const bool up = page_->DataPlaneAlive();
@@ -456,6 +444,10 @@ void Node::Impl::OnSignal(int signum) {
 }
 
 void Node::Impl::Drain() {
+  sign_in_ == nullptr ? DrainFaces() : sign_in_->Drain([this] { DrainFaces(); });
+}
+
+void Node::Impl::DrainFaces() {
   propagation_->Stop();
   backups_->Stop();  // the faces wait for the answers of backups
   drain_limit_.Start(kDrainMax);

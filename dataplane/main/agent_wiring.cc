@@ -13,7 +13,8 @@ AgentWiring::AgentWiring(const config::Server& server, const Workers& workers, c
 
 void AgentWiring::Wire(Worker::Options& worker) {
   Handlers::Options& options = worker.handlers;
-  options.mcp = {server_.public_url, server_.jwt.enabled() ? server_.jwt.issuer : ""};
+  const std::string& issuer = server_.sign_in.enabled ? server_.public_url : server_.jwt.issuer;
+  options.mcp = {server_.public_url, server_.jwt.enabled() ? issuer : ""};
   options.on_mcp_health = [this](const std::string& name, const std::string& problem) {
     ReportMcpHealth(name, problem);
   };

@@ -4,12 +4,21 @@
 
 namespace aurora::server {
 
-JwtWiring::JwtWiring(const config::Jwt& jwt, size_t loops) : jwt_(jwt) {
+JwtWiring::JwtWiring(const config::Config& config, size_t loops) : jwt_(config.server.jwt) {
+  const config::Jwt& jwt = jwt_;
   if (!jwt.enabled()) {
     return;
   }
-  id_provider_ = std::make_unique<openid::Provider>(jwt.issuer, jwt.ca_file);
+  if (!jwt.audiences.empty()) {
+    id_provider_ = std::make_unique<openid::Provider>(jwt.issuer, jwt.ca_file);
+  }
   auto rules = std::make_shared<policy::JwtRules>();
+  if (config.server.sign_in.enabled) {
+    const crypto::SealKeys keys(config.storage.encryption_key, config.storage.encryption_key_previous);
+    rules->sealer = std::make_shared<const signin::Sealer>(keys, config.server.public_url, jwt.issuer);
+    rules->personal_keys = config.server.sign_in.personal_key_lifetime > Duration();
+    sign_in_socket_ = config.storage.runtime_dir + std::string(signin::kSocketName);
+  }
   rules->issuer = jwt.issuer;
   rules->audiences = jwt.audiences;
   rules->groups_claim = jwt.groups_claim;
@@ -28,6 +37,7 @@ JwtWiring::JwtWiring(const config::Jwt& jwt, size_t loops) : jwt_(jwt) {
 
 void JwtWiring::Wire(Worker::Options& worker) const {
   worker.jwt = readers_.empty() ? nullptr : readers_[worker.index].get();
+  worker.handlers.sign_in_socket = sign_in_socket_;
 }
 
 std::vector<std::string> JwtWiring::MappedKeys() const {

@@ -1,5 +1,5 @@
 // JwtWiring: JSON web tokens of clients: the identity provider that signs them, and a reader for each loop. It does
-// nothing unless server.jwt is set.
+// nothing unless server.jwt or server.sign_in is set.
 // Thread: the main thread; a reader belongs to its loop, and the provider's keys are fetched on a thread of their own.
 // Errors: logged by the provider.
 #pragma once
@@ -17,7 +17,7 @@ namespace aurora::server {
 
 class JwtWiring {
  public:
-  JwtWiring(const config::Jwt& jwt, size_t loops);
+  JwtWiring(const config::Config& config, size_t loops);
 
   void Wire(Worker::Options& worker) const;
   // The virtual keys that tokens map to, for Builder::SetJwtKeys.
@@ -27,7 +27,8 @@ class JwtWiring {
 
  private:
   const config::Jwt& jwt_;
-  std::unique_ptr<openid::Provider> id_provider_;            // null: clients send API keys only
+  std::string sign_in_socket_;                               // "": sign-in is off
+  std::unique_ptr<openid::Provider> id_provider_;            // null: its tokens are not accepted
   std::vector<std::unique_ptr<policy::JwtReader>> readers_;  // one per loop, or none
 };
 

@@ -127,7 +127,7 @@ absl::Status Process::Open(std::string_view version) {
   limits_.emplace(config_, loops_, workers_, snapshots_, *metering_, *capacity_);
   providers_.emplace(config_, loop_, workers_, snapshots_, *metering_, limits_->driver(), *routes_);
   AURORA_ASSIGN_OR_RETURN(telemetry_, TelemetryWiring::Create(config_, loops_, version, *registry_));
-  jwt_.emplace(config_.server.jwt, loops_);
+  jwt_.emplace(config_, loops_);
   AURORA_RETURN_IF_ERROR(StartWorkers());
   AURORA_RETURN_IF_ERROR(OpenOps());
   StartMetering();

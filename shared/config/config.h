@@ -16,6 +16,7 @@
 #include "shared/base/time.h"
 #include "shared/config/hostport.h"
 #include "shared/config/openid/jwt.h"
+#include "shared/config/openid/sign_in.h"
 #include "shared/config/provider.h"
 #include "shared/config/telemetry/telemetry.h"
 #include "shared/crypto/secret.h"
@@ -105,6 +106,7 @@ struct Server {
   std::vector<std::string> cors_origins;  // "https://host", "https://host:port" or "*"; empty = no web page may call
   std::string public_url;                 // without a trailing slash; "" = not known
   Jwt jwt;
+  SignIn sign_in;
 };
 
 // Signing in to the admin API at an OpenID provider.

@@ -47,6 +47,7 @@ struct ProviderConfig {
   bool stamp = false;
   bool share_objects = false;
   bool deny_unowned_objects = false;
+  bool client_credential = false;
   ProviderTimeouts timeouts;
   ProviderResilience resilience;
   Duration queue = Duration::Seconds(10);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "shared/config/openid/jwt_settings.h"
+#include "shared/config/openid/sign_in_settings.h"
 #include "shared/config/telemetry/settings.h"
 #include "shared/crypto/encoding.h"
 
@@ -237,7 +238,7 @@ constexpr Setting kSettings[] = {
     {"server.cors_origins", {kStrings, 0, 0, {}}, "", STORE(server.cors_origins, std::move(v.list)),
      "CORS origins for the client API, such as `https://app.example.com`, or `*`; unset: none"},
     {"server.public_url", Text(), "", TEXT(server.public_url),
-     "Origin at which clients reach the gateway, such as `https://ai.example.com`; for MCP's OAuth metadata"},
+     "Origin at which clients reach the gateway, such as `https://ai.example.com`; for sign-in and MCP"},
 
     {"admin.grpc_listen", Address(), "127.0.0.1:7948", ADDRESS(admin.grpc_listen),
      "Admin API over gRPC"},
@@ -413,7 +414,8 @@ std::span<const Setting> Settings() {
         std::find_if(most.begin(), most.end(), [](const Setting& s) { return s.key.starts_with("admin."); });
     const auto before = static_cast<size_t>(admin - most.begin());
     std::vector<Setting> settings;
-    for (const auto part : {most.first(before), JwtSettings(), most.subspan(before), TelemetrySettings()}) {
+    for (const auto part :
+         {most.first(before), JwtSettings(), SignInSettings(), most.subspan(before), TelemetrySettings()}) {
       for (const Setting& setting : part) {
         settings.push_back(setting);
       }

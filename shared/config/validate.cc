@@ -8,6 +8,7 @@
 #include "shared/base/status.h"
 #include "shared/config/loading.h"
 #include "shared/config/openid/jwt_settings.h"
+#include "shared/config/openid/sign_in_settings.h"
 #include "shared/config/telemetry/settings.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/join_token.h"
@@ -349,6 +350,7 @@ void Validate(Loading& loading) {
   CheckStorage(loading);
   CheckCluster(loading);
   CheckJwt(loading);
+  CheckSignIn(loading);
   CheckTelemetry(loading);
   if (!data_plane) {
     WarnOfRisks(loading);

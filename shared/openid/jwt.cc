@@ -70,6 +70,8 @@ std::optional<crypto::PublicKey> KeyOf(const Json& key) {
                                                           : std::nullopt;
 }
 
+constexpr std::string_view kHasExpired = "has expired; sign in again";
+
 absl::Status Wrong(std::string_view what) {
   return Unauthenticated("the token " + std::string(what));
 }
@@ -77,7 +79,7 @@ absl::Status Wrong(std::string_view what) {
 absl::Status CheckTimes(const Json& claims, int64_t now_s) {
   const std::optional<int64_t> expires = TimeOf(claims, "exp");
   if (!expires.has_value() || now_s >= *expires + kSkewSeconds) {
-    return Wrong(expires.has_value() ? "has expired; sign in again" : "has no expiry time");
+    return Wrong(expires.has_value() ? kHasExpired : "has no expiry time");
   }
   for (const char* const name : {"nbf", "iat"}) {
     if (TimeOf(claims, name).value_or(0) > now_s + kSkewSeconds) {
@@ -178,6 +180,14 @@ std::vector<std::string> Claims::Texts(std::string_view path) const {
 
 int64_t Claims::expires_s() const {
   return TimeOf(*all_, "exp").value_or(0);
+}
+
+int64_t Claims::issued_s() const {
+  return TimeOf(*all_, "iat").value_or(TimeOf(*all_, "nbf").value_or(0));
+}
+
+bool IsExpiry(const absl::Status& status) {
+  return status == Wrong(kHasExpired);
 }
 
 bool LooksLikeToken(std::string_view text) {

@@ -58,6 +58,8 @@ class Claims {
   // realm_access.roles.
   std::vector<std::string> Texts(std::string_view path) const;
   int64_t expires_s() const;
+  int64_t issued_s() const;  // 0: unknown
+  const nlohmann::json& all() const { return *all_; }
 
  private:
   std::shared_ptr<const nlohmann::json> all_;
@@ -67,5 +69,7 @@ class Claims {
 bool LooksLikeToken(std::string_view text);
 
 absl::StatusOr<Claims> Verify(std::string_view token, const KeySet& keys, const Expected& expected);
+// True for the error of Verify that a newer token would not have.
+bool IsExpiry(const absl::Status& status);
 
 }  // namespace aurora::openid

@@ -34,6 +34,7 @@ inline constexpr std::string_view kApplySet = "ApplySet";
 inline constexpr std::string_view kAdminToken = "AdminToken";
 inline constexpr std::string_view kStoredObject = "StoredObject";
 inline constexpr std::string_view kObjectKey = "ObjectKey";
+inline constexpr std::string_view kSignOut = "SignOut";
 
 struct KindNames {
   std::string_view kind;
@@ -125,6 +126,7 @@ inline constexpr std::array kKindTable = {
     NotInFiles(kAdminToken),
     NotInFiles(kStoredObject),
     NotInFiles(kObjectKey),
+    NotInFiles(kSignOut),
 };
 
 // A kind that this version does not know is in no file, is denied to teams and refers to nothing.

@@ -148,7 +148,8 @@ std::string RulesOf(const routes::RouteInfo& route) {
   const bool runs_model = route.model_in != routes::ModelIn::kNowhere && route.handling != Handling::kRealtimeSecret;
   const bool names_models = runs_model || route.handling == Handling::kModels || route.handling == Handling::kKey;
   const bool sent = runs_model || route.handling == Handling::kMcp;
-  const bool needs_key = route.handling != Handling::kKeyPage && route.handling != Handling::kMcpMetadata;
+  const bool needs_key = route.handling != Handling::kKeyPage && route.handling != Handling::kMcpMetadata &&
+                         route.handling != Handling::kSignIn;
   const bool costs = route.metering != routes::Metering::kFree;
   std::string cells = " | " + std::string(ProtocolName(route.dialect)) + " |";
   for (const bool applies :

@@ -207,6 +207,11 @@ class Builder {
     AddWriteFlags(WithId(Leaf(keys, "delete", "Delete a key",
                               [this](Session& s) { return KeysDelete(s, f_.id, f_.write); })),
                   f_.write);
+    CLI::App* sign_out = Leaf(Group("people", "Manage the people who sign in"), "sign-out",
+                              "End a person's sessions and running streams on all nodes",
+                              [this](Session& s) { return PeopleSignOut(s, f_.id, f_.write); });
+    sign_out->add_option("name", f_.id, "The person, such as ann@example.com, or their user path")->required();
+    AddWriteFlags(sign_out, f_.write);
   }
 
   CLI::App* Entity(std::string_view name) {

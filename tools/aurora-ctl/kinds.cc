@@ -160,8 +160,12 @@ constexpr std::array kMcpServerFlags = {
     FieldFlag{"--url", "url", FlagForm::kText, "The server's endpoint, such as https://docs.example.com/mcp"},
     FieldFlag{"--secret-file", "secret", FlagForm::kFile, "File with the token or OAuth client secret; - for stdin"},
     FieldFlag{"--header", "header", FlagForm::kText, "Header for the secret; default: Authorization with Bearer"},
-    FieldFlag{"--token-url", "token_url", FlagForm::kText, "OAuth token endpoint, for client credentials"},
+    FieldFlag{"--token-url", "token_url", FlagForm::kText, "OAuth token endpoint"},
     FieldFlag{"--client-id", "client_id", FlagForm::kText, "OAuth client id"},
+    FieldFlag{"--oauth-scope", "oauth_scope", FlagForm::kText, "OAuth scopes, separated by spaces"},
+    FieldFlag{"--as-person", "as_person", FlagForm::kText, "Call it as the person: exchange, on_behalf_of or relay"},
+    FieldFlag{"--audience", "audience", FlagForm::kText, "With exchange: the server's name at the token endpoint"},
+    FieldFlag{"--authorization-url", "authorization_url", FlagForm::kText, "With relay; default: from its metadata"},
     FieldFlag{"--pinned", "pinned", FlagForm::kBoolean, "true: hide tools until they are approved"},
     FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
 };

@@ -1,6 +1,6 @@
 aurora_module(admin_handlers PCH messages
   SOURCES access/forwarded.cc access/handlers_tokens.cc access/key_lookup.cc access/leaf_calls.cc access/team.cc
-       access/token_book.cc
+       access/sign_out.cc access/token_book.cc
        audit/keeper.cc audit/log.cc audit/marks.cc audit/pages.cc audit/sign_ins.cc audit/teach.cc audit/verify.cc
        backup/cluster_nodes.cc backup/responder.cc backup/scheduler.cc
        budgets/credits.cc budgets/pass.cc budgets/reconciler.cc
@@ -16,4 +16,5 @@ aurora_module(admin_handlers PCH messages
        traffic/mcp_tools.cc traffic/person_filter.cc traffic/providers.cc traffic/usage.cc
   DEPS aurora::policy_rbac aurora::policy_audit aurora::policy_backup aurora::base aurora::config aurora::crypto
        aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage
-  PRIVATE_DEPS aurora::admin_backup aurora::aws aurora::catalog aurora::log aurora::protojson aurora::schema aurora::sqlite)
+  PRIVATE_DEPS aurora::admin_backup aurora::aws aurora::catalog aurora::log aurora::protojson aurora::schema aurora::sqlite
+       aurora::signin)

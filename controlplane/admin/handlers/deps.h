@@ -48,7 +48,8 @@ struct NodeFacts {
   std::string data_plane;  // up | down | draining
   int64_t applied_seq = 0;
   int64_t uptime_seconds = 0;
-  std::vector<std::string> problems;  // why the node cannot do all of its job
+  std::vector<std::string> problems;       // why the node cannot do all of its job
+  std::vector<std::string> warnings = {};  // for the status, which stays healthy
 };
 
 class BudgetReconciler;

@@ -159,6 +159,7 @@ void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest&, Reply<v1:
   for (const std::string& warning : deps_.config->warnings) {
     base.add_warnings(warning);
   }
+  base.mutable_warnings()->Add(facts.warnings.begin(), facts.warnings.end());
   if (facts.data_plane != "up") {
     base.add_reasons("data plane is " + facts.data_plane);
   }

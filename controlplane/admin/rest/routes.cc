@@ -275,6 +275,7 @@ void AskNode(Call call) {
 
 constexpr std::string_view kPage = kPageParameters;
 constexpr std::string_view kWrite = kWriteParameters;
+constexpr auto kSignOutPerson = Delete<v1::SignOutPersonRequest, v1::SignOutPersonResponse>;
 
 template <class Kind>
 struct Entity;
@@ -394,6 +395,7 @@ constexpr std::array kRoutes = {
     Route{Method::kGet, "providers/status", "models cluster", ProviderStatus, {"GetProviderStatus"}},
     Route{Method::kPost, "providers/:name/test", "", TestProvider, {"TestProvider"}},
     Route{Method::kPost, "providers/:name/reseal", kWrite, ResealProvider, {"PutProvider", kWritten, kReseal}},
+    Route{Method::kDelete, "people/*name/sessions", kWrite, kSignOutPerson, {"SignOutPerson"}},
     Route{Method::kPost, "webhooks/:name/test", "", TestWebhook, {"TestWebhook"}},
     Route{Method::kGet, "mcp-tools", "search", ListMcpTools, {"ListMcpTools"}},
     Route{Method::kGet, "mcp-servers/:name/tools", "search", ListMcpTools, {"ListMcpTools"}},

@@ -98,6 +98,49 @@ absl::Status CheckCredential(const v1::McpServerSpec& spec) {
   return CheckText("oauth_scope", spec.oauth_scope(), kDescriptionBytesMax);
 }
 
+absl::Status CheckRelay(const v1::McpServerSpec& spec) {
+  if (!spec.header().empty()) {
+    return Bad("header", "is not allowed with as_person: the access token is sent in Authorization");
+  }
+  if (spec.token_url().empty() && spec.authorization_url().empty()) {
+    if (spec.has_secret()) {
+      return Bad("token_url", "is required with secret, so that the server cannot choose who gets the secret");
+    }
+  } else if (spec.token_url().empty() || spec.authorization_url().empty() || spec.client_id().empty()) {
+    return Bad(spec.token_url().empty()   ? "token_url"
+               : spec.client_id().empty() ? "client_id"
+                                          : "authorization_url",
+               "is required, because authorization_url, token_url and client_id belong together");
+  } else {
+    AURORA_RETURN_IF_ERROR(CheckServerUrl("token_url", spec.token_url()));
+    AURORA_RETURN_IF_ERROR(CheckText("authorization_url", spec.authorization_url(), kUrlBytesMax));
+    AURORA_RETURN_IF_ERROR(CheckServerUrl("authorization_url", std::string(http::PathOf(spec.authorization_url()))));
+  }
+  AURORA_RETURN_IF_ERROR(CheckText("client_id", spec.client_id(), kPathBytesMax));
+  return CheckText("oauth_scope", spec.oauth_scope(), kDescriptionBytesMax);
+}
+
+absl::Status CheckAsPerson(const v1::McpServerSpec& spec) {
+  const std::string& mode = spec.as_person();
+  const bool exchanges = mode == "exchange" || mode == "on_behalf_of";
+  if (!mode.empty() && !exchanges && mode != "relay") {
+    return Bad("as_person", Quote(mode) + " is not allowed, want exchange, on_behalf_of or relay");
+  }
+  if (!spec.authorization_url().empty() && mode != "relay") {
+    return Bad("authorization_url", "is allowed only with as_person: relay");
+  }
+  if (!spec.audience().empty() && mode != "exchange") {
+    return Bad("audience", "is allowed only with as_person: exchange");
+  }
+  if (exchanges && spec.token_url().empty()) {
+    return Bad("token_url", "is required with as_person: " + mode);
+  }
+  if (mode == "on_behalf_of" && spec.oauth_scope().empty()) {
+    return Bad("oauth_scope", "is required with as_person: on_behalf_of, such as api://wiki/.default");
+  }
+  return CheckText("audience", spec.audience(), kUrlBytesMax);
+}
+
 absl::Status CheckPins(const v1::McpServerSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckCount("pins", spec.pins_size(), kListMax));
   std::set<std::string_view> tools;
@@ -157,7 +200,8 @@ absl::Status McpServerRules::Validate(const Spec& spec) {
     return Bad("url", "is required, such as https://docs.example.com/mcp");
   }
   AURORA_RETURN_IF_ERROR(CheckUrlAndQuery(spec));
-  AURORA_RETURN_IF_ERROR(CheckCredential(spec));
+  AURORA_RETURN_IF_ERROR(CheckAsPerson(spec));
+  AURORA_RETURN_IF_ERROR(spec.as_person() == "relay" ? CheckRelay(spec) : CheckCredential(spec));
   AURORA_RETURN_IF_ERROR(CheckText("ca_file", spec.ca_file(), 4096));
   AURORA_RETURN_IF_ERROR(CheckTimeouts(spec.timeouts()));
   AURORA_RETURN_IF_ERROR(CheckPins(spec));

@@ -12,6 +12,7 @@
 #include "controlplane/policy/kinds/mcp_server.h"
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/kinds/secrets.h"
+#include "controlplane/policy/kinds/sign_out.h"
 #include "controlplane/policy/kinds/spending.h"
 #include "controlplane/policy/kinds/stored_object.h"
 #include "controlplane/policy/kinds/webhook.h"
@@ -181,6 +182,7 @@ constexpr std::array kAllKinds = {
     Own(schema::kApplySet, Newest<v1::ApplySetSpec>),
     Own(schema::kStoredObject, ResolveStoredObject),
     Own(schema::kObjectKey, ResolveObjectKey),
+    Own(schema::kSignOut, ResolveSignOut),
     KindOf<GuardrailRules>(ResolveGuardrail),
     KindOf<BudgetRules>(NewestWith<BudgetRules>),
     KindOf<ModelBudgetRules>(NewestWith<ModelBudgetRules>),

@@ -3,65 +3,16 @@
 #include <algorithm>
 
 #include "dataplane/base/types/usage_record.h"
-#include "shared/base/lower_case.h"
-#include "shared/base/utf8.h"
-#include "shared/crypto/sha256.h"
 
 namespace aurora::model {
-namespace {
-
-constexpr size_t kHashBytes = 8;
-constexpr size_t kHashMarkSize = 1 + 2 * kHashBytes;  // "~" and hex digits
-
-void AppendHexByte(unsigned char byte, std::string& out) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  out += kDigits[byte >> 4];
-  out += kDigits[byte & 0xF];
-}
-
-// No name contains "~" once it is encoded, so none can be chosen to equal the short form of another.
-std::string ShortenSegment(std::string segment, size_t bytes_max) {
-  if (segment.size() <= bytes_max) {
-    return segment;
-  }
-  const crypto::Digest hash = crypto::Sha256Of(segment);
-  segment.resize(Utf8PrefixSize(std::string_view(segment).substr(0, bytes_max - kHashMarkSize)));
-  segment += '~';
-  for (size_t i = 0; i < kHashBytes; ++i) {
-    AppendHexByte(hash[i], segment);
-  }
-  return segment;
-}
-
-}  // namespace
-
-std::string PersonSegment(std::string_view name) {
-  constexpr std::string_view kBlank = " \t\r\n";
-  constexpr std::string_view kReserved = "/%~*\x7f";
-  name.remove_prefix(std::min(name.find_first_not_of(kBlank), name.size()));
-  name = name.substr(0, name.find_last_not_of(kBlank) + 1);
-  const bool dots = name == "." || name == "..";
-  std::string segment;
-  while (!name.empty()) {
-    const auto byte = static_cast<unsigned char>(name[0]);
-    const size_t length = Utf8SequenceLength(name);
-    if (length == 0 || dots || byte < ' ' || kReserved.find(name[0]) != std::string_view::npos) {
-      AppendHexByte(byte, segment += '%');
-    } else {
-      AppendLowerCase(name.substr(0, length), segment);
-    }
-    name.remove_prefix(std::max<size_t>(length, 1));
-  }
-  return ShortenSegment(std::move(segment), kPersonBytesMax);
-}
 
 std::string PersonPath(std::string_view key_path, std::string_view segment) {
   constexpr size_t kPathMax = decltype(UsageRecord::user_path)::kBytesMax;
   std::string path = std::string(key_path == "/" ? "" : key_path) + "/";
-  if (segment.empty() || path.size() + std::min(segment.size(), kHashMarkSize) > kPathMax) {
+  if (segment.empty() || path.size() + std::min(segment.size(), signin::kHashMarkSize) > kPathMax) {
     return "";
   }
-  path += ShortenSegment(std::string(segment), kPathMax - path.size());
+  path += signin::ShortenSegment(std::string(segment), kPathMax - path.size());
   return path;
 }
 

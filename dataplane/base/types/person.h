@@ -8,14 +8,14 @@
 #include <string>
 #include <string_view>
 
+#include "shared/signin/person.h"
+
 namespace aurora::model {
 
-inline constexpr size_t kPersonBytesMax = 64;
-inline constexpr size_t kPersonNameBytesMax = size_t{16} * 1024;  // a request with a longer name is rejected
+using signin::kPersonBytesMax;
+using signin::PersonSegment;
 
-// The name in lower case. What would be ambiguous in a path is percent-encoded, and a long name ends in its hash.
-// "": the name is blank.
-std::string PersonSegment(std::string_view name);
+inline constexpr size_t kPersonNameBytesMax = size_t{16} * 1024;  // a request with a longer name is rejected
 
 // "": `segment` is empty, or the path would not fit a usage row.
 std::string PersonPath(std::string_view key_path, std::string_view segment);

@@ -33,6 +33,10 @@ namespace aurora::objects {
 class Registry;  // the owners of stored objects (dataplane/objects/registry/registry.h)
 }
 
+namespace aurora::signin {
+struct SignOuts;  // shared/signin/sign_out.h
+}
+
 namespace aurora::model {
 
 struct SecretHashHash {
@@ -62,6 +66,7 @@ struct Catalog {
   Prices prices;  // those that the operator has stored
   std::shared_ptr<const FactsIndex> facts;  // also of models that no provider lists; null: none are known
   bool has_tiers = false;  // a price in `prices` or in a model's facts depends on the service tier
+  bool has_client_credentials = false;  // some provider has `client_credential`
   std::shared_ptr<const guard::Policy> guards;  // null: there are neither guardrails nor workflows
   std::shared_ptr<const mcp::Servers> mcp;      // null: there are no MCP servers
   // Encrypt what clients hold for a while and may bring to any node: MCP session ids and Realtime secrets.
@@ -83,6 +88,7 @@ class Snapshot {
   std::shared_ptr<const Catalog> catalog;
   std::shared_ptr<const SharedLimits> shared_limits;  // null: there are none
   std::shared_ptr<const objects::Registry> objects;   // null: stored objects are not isolated
+  std::shared_ptr<const signin::SignOuts> sign_outs;  // null: nobody has been signed out
   uint32_t limits_generation = 0;  // of quota::Keeper::SetLimits
   bool counts = false;  // some key has a limit or a budget, and this process counts them
 

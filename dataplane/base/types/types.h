@@ -87,6 +87,7 @@ struct Provider {
   bool stamp = false;
   bool share_objects = false;
   bool deny_unowned_objects = false;
+  bool client_credential = false;  // it gets the client's Authorization header, and has no `credentials`
   bool tls = false;
   std::string host;       // name or address to connect to
   uint16_t port = 0;

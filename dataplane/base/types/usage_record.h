@@ -67,8 +67,8 @@ struct TokenCounts {
   int64_t cached_audio_input = 0;  // part of cached_input, and not of audio_input
 };
 
-// Where a cost comes from (docs/pricing.md).
-enum class CostSource : uint8_t { kNone, kStored, kProvider, kCatalog };
+// Where a cost comes from (docs/pricing.md). kClient: the client's own account pays. traffic.db has 4 for a cache hit.
+enum class CostSource : uint8_t { kNone = 0, kStored = 1, kProvider = 2, kCatalog = 3, kClient = 5 };
 
 enum class Outcome : uint8_t {
   kSuccess, kClientError, kRateLimited, kServerError, kTimeout, kConnectError, kCancelled, kRejected,
@@ -127,7 +127,7 @@ struct UsageRecord {
   FixedString<94> alias;  // that the client requested
   // The attempts that were followed by another one, as many as fit (shared/schema/usage_attempts.h).
   FixedString<222> earlier_attempts;
-  FixedString<62> session;  // the id of its agent session, if a SessionCap covers it
+  FixedString<62> session;  // the id of its agent session
   Slot provider_slot = kNoSlot;
   Slot model_slot = kNoSlot;
   Endpoint endpoint = Endpoint::kOther;

@@ -22,12 +22,15 @@ enum class Handling : uint8_t {
   kKey,          // this node, with the caller's rules and limits
   kKeyUsage,     // this node, with the caller's usage
   kKeyPage,      // this node, with the page that shows both; it needs no key
+  kAgentBudget,  // this node, with the caller's budgets as Claude Code reads them
+  kDiscard,      // this node, with 200: the telemetry of Claude Code
   kPassthrough,  // the provider that the path names
   kAccount,      // the provider account that stores the object: files, batches, stored responses
   kUnsupported,  // this node, with an error
   // These run outside of an exchange.
   kMcp,             // an MCP server, or this node for all of them (dataplane/mcp)
   kMcpMetadata,     // this node, with where to get a token; it needs no key
+  kSignIn,          // the control plane of this node, as an OAuth server; it needs no key
   kSocketTurns,     // WebSocket: each turn runs as a request of its own (dataplane/websocket)
   kRealtime,        // WebSocket: a provider of the model in the query
   kRealtimeSecret,  // this node, with a secret that opens such sessions

@@ -266,6 +266,13 @@ inline constexpr Rules kMcpMetadata{
     RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
     Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
 
+inline constexpr Rules kSignIn{
+    "GET, POST", Handling::kSignIn, ModelIn::kNowhere, Metering::kFree,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
 // These are the rules of the connection. Each turn has those of kResponses.
 inline constexpr Rules kSocketTurns{
     "GET", Handling::kSocketTurns, ModelIn::kNowhere, Metering::kFree,

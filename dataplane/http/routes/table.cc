@@ -103,6 +103,8 @@ constexpr RouteInfo kModelRows[] = {
 constexpr RouteInfo kHandlerRows[] = {
     {Prefix("/mcp"), "", Protocol::kChat, Endpoint::kMcp, rules::kMcp},
     {Prefix("/.well-known/oauth-protected-resource"), "", Protocol::kChat, Endpoint::kMcp, rules::kMcpMetadata},
+    {Whole("/.well-known/oauth-authorization-server"), "", Protocol::kChat, Endpoint::kOther, rules::kSignIn},
+    {Prefix("/oauth"), "", Protocol::kChat, Endpoint::kOther, rules::kSignIn},
     {Whole("/v1/realtime/client_secrets"), "", Protocol::kChat, Endpoint::kRealtime, rules::kRealtimeSecret},
 };
 

@@ -12,7 +12,17 @@
 namespace aurora::admission {
 namespace {
 
-constexpr std::string_view kChallenge = "WWW-Authenticate: Bearer\r\n";
+// Without x-should-retry, Claude Code retries a 401 for three minutes. It runs its token command before each retry.
+constexpr std::string_view kChallenge = "WWW-Authenticate: Bearer\r\nx-should-retry: false\r\n";
+constexpr std::string_view kRenewToken = "WWW-Authenticate: Bearer\r\n";
+
+Rejected CheckSignOut(const model::Snapshot& snapshot, const signin::Session& session) {
+  if (snapshot.sign_outs == nullptr || !snapshot.sign_outs->Ends(session)) {
+    return std::nullopt;
+  }
+  constexpr policy::AuthError kError = policy::AuthError::kSignedOut;
+  return Rejection{{401, policy::CodeOf(kError), policy::MessageOf(kError), ""}, model::Outcome::kRejected, kChallenge};
+}
 
 Rejection Unavailable(std::string_view code, std::string_view message) {
   return {{503, code, message, ""}, model::Outcome::kServerError, kRetrySoon};
@@ -78,7 +88,19 @@ Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sh
     const int status = policy::StatusOf(auth.error);
     return Rejection{{status, policy::CodeOf(auth.error), environment_.arena->Copy(policy::MessageOf(auth)), ""},
                      model::Outcome::kRejected,
-                     status == 503 ? kRetrySoon : kChallenge};
+                     status == 503    ? kRetrySoon
+                     : auth.renewable ? kRenewToken
+                                      : kChallenge};
+  }
+  if (auth.token != nullptr) {
+    if (!signin::ResourceCovers(auth.token->resource, caller.mcp_path)) {
+      const std::string_view message =
+          environment_.arena->Join({"This token is valid only for ", auth.token->resource, "."});
+      return Rejection{
+          {401, policy::CodeOf(policy::AuthError::kTokenRefused), message, ""}, model::Outcome::kRejected, kChallenge};
+    }
+    sign_in_ = auth.token->session;
+    caller.token = auth.token;
   }
   secret_ = auth.secret;
   token_ends_ms_ = auth.token_ends_ms;
@@ -101,7 +123,11 @@ Rejected Admission::AuthenticateSocket(std::string_view credential, crypto::Sha2
   if (Rejected rejected = CheckKey(snapshot_.get(), secret.key, environment_.unix_us)) {
     return rejected;
   }
+  if (Rejected rejected = CheckSignOut(*snapshot_, secret.sign_in)) {
+    return rejected;
+  }
   secret_ = snapshot_->FindKey(secret.key);
+  sign_in_ = secret.sign_in;
   token_ends_ms_ = secret.token_ends_ms;
   caller.key = &key();
   return std::nullopt;
@@ -112,15 +138,16 @@ Rejected Admission::CheckCredential() const {
     return rejected;
   }
   if (environment_.unix_us / 1000 < token_ends_ms_) {
-    return std::nullopt;
+    return CheckSignOut(*environment_.snapshot, sign_in_);
   }
   return Rejection{{401, policy::CodeOf(policy::AuthError::kTokenRefused), "The token has expired.", ""},
                    model::Outcome::kRejected,
-                   kChallenge};
+                   kRenewToken};
 }
 
 Rejected Admission::Resume(const Admission& session) {
   person_ = session.person_;
+  sign_in_ = session.sign_in_;
   Rejected rejected = CheckReadiness();
   rejected = rejected ? rejected : session.CheckCredential();
   snapshot_ = rejected ? session.snapshot_ : environment_.snapshot;
@@ -293,6 +320,9 @@ bool Admission::StillAllowed(const model::AuthKey& latest_key, const model::Cata
 }
 
 Rejected Admission::Recheck(const model::Snapshot& latest, const policy::Target* target) const {
+  if (const Rejected rejected = CheckSignOut(latest, sign_in_)) {
+    return Rejection{rejected->error, model::Outcome::kCancelled, rejected->headers};
+  }
   const uint8_t shard = key_hash()[0];
   if (latest.catalog == snapshot_->catalog && latest.key_shards[shard] == snapshot_->key_shards[shard]) {
     return std::nullopt;  // most changes concern other keys

@@ -22,6 +22,7 @@
 #include "dataplane/routing/router/route.h"
 #include "shared/crypto/sha256.h"
 #include "shared/http/message.h"
+#include "shared/signin/sign_out.h"
 
 namespace aurora::policy {
 class JwtReader;
@@ -95,6 +96,8 @@ class Admission {
   bool lacks_claim() const { return person_ == Person::kUnclaimed; }
   // The caller names the provider of a request that has no model.
   Rejected PinProvider(std::string_view name);
+  // The caller has sent a provider credential of its own. Otherwise providers with `client_credential` are skipped.
+  void AllowClientCredential() { client_credential_ = true; }
 
   // Full stage, first the targets. One of these methods fills `route` with those that the key may use. `record` gets
   // the provider that a rejection concerns.
@@ -161,6 +164,7 @@ class Admission {
   const model::SecretHash& key_hash() const { return secret_->sha256; }
   // From this Unix time on, the caller's JWT is no longer valid.
   int64_t token_ends_ms() const { return token_ends_ms_; }
+  const signin::Session& sign_in() const { return sign_in_; }
   const model::AuthKey& key() const { return *secret_->key; }
   const model::Catalog& catalog() const { return *snapshot_->catalog; }
   const std::shared_ptr<const model::Snapshot>& snapshot() const { return snapshot_; }
@@ -189,8 +193,10 @@ class Admission {
   std::shared_ptr<const model::Snapshot> snapshot_;
   const model::KeySecret* secret_ = nullptr;  // points into snapshot_
   int64_t token_ends_ms_ = INT64_MAX;
+  signin::Session sign_in_;
   uint32_t pinned_ = routing::kNoModel;  // index of a provider in the catalog
   Person person_ = Person::kNone;
+  bool client_credential_ = false;
 };
 
 }  // namespace aurora::admission

@@ -38,6 +38,10 @@ namespace aurora::objects {
 class Ledger;  // dataplane/objects/registry/ledger.h
 }
 
+namespace aurora::policy {
+struct OwnCredentials;
+}
+
 namespace aurora::telemetry {
 struct Recorder;  // dataplane/telemetry/tracing/trace.h
 }
@@ -62,6 +66,8 @@ struct Options {
   std::string node_id = "local";
   std::shared_ptr<const heads::Cors> cors;  // null: no web page may call
   std::shared_ptr<const model::UnknownNames> unknown_names;  // null: the defaults
+  std::shared_ptr<const policy::OwnCredentials> own_credentials;  // those in the settings; null: there are none
+  bool agent_endpoints = false;  // Claude Code's optional gateway endpoints and budget headers are served
 };
 
 struct Context : admission::Environment {

@@ -107,8 +107,7 @@ void Handler::Reject(const admission::Rejection& rejection, Outbox& out) {
 }
 
 admission::Rejected Handler::Authenticate(const http::Head& head, std::string_view credential,
-                                          policy::ClientSecret* secret) {
-  admission::Caller caller;
+                                          policy::ClientSecret* secret, admission::Caller& caller) {
   Tools& tools = *context_.tools;
   admission::Rejected rejected =
       secret == nullptr ? admission_.Authenticate(credential, tools.sha256, tools.jwt, caller)

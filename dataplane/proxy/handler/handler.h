@@ -80,7 +80,12 @@ class Handler {
 
   // Checks the key and finds the person. `secret`: a client secret is accepted too, and gets its content.
   admission::Rejected Authenticate(const http::Head& head, std::string_view credential,
-                                   policy::ClientSecret* secret = nullptr);
+                                   policy::ClientSecret* secret = nullptr) {
+    admission::Caller caller;
+    return Authenticate(head, credential, secret, caller);
+  }
+  admission::Rejected Authenticate(const http::Head& head, std::string_view credential, policy::ClientSecret* secret,
+                                   admission::Caller& caller);
   // Sets the memory that the request holds of the budget for bodies in flight.
   admission::Rejected HoldMemory(uint64_t bytes);
   void Wake();

@@ -29,7 +29,7 @@ Caller CallerOf(const http::Head& head, memory::Arena& arena) {
 
 std::optional<Caller> Judge(const http::Head& head, const exchange::Context& context) {
   const heads::Match match = MatchOf(head, *context.arena);
-  if (exchange::CheckRoute(head, match, *context.arena)) {
+  if (exchange::CheckRoute(head, match, *context.arena) || match.endpoint->handling == routes::Handling::kSignIn) {
     return std::nullopt;
   }
   Caller caller = CallerOf(head, *context.arena);
@@ -38,6 +38,10 @@ std::optional<Caller> Judge(const http::Head& head, const exchange::Context& con
   }
   admission::Admission admission(context);
   admission::Caller known;
+  if (match.endpoint->handling == routes::Handling::kMcp) {
+    known.mcp_path = http::PathOf(head.target);
+    known.mcp_path.remove_suffix(known.mcp_path.ends_with('/') ? 1 : 0);
+  }
   exchange::Tools& tools = *context.tools;
   policy::ClientSecret secret;
   if (match.endpoint->handling == routes::Handling::kRealtime

@@ -108,8 +108,8 @@ AuthResult Authenticate(std::string_view credential, const model::Snapshot& snap
   const model::SecretHash hash = sha256.Hash(credential);
   const model::KeySecret* secret = snapshot.FindKey(hash);
   if (secret == nullptr || secret->key == nullptr) {
-    return jwt == nullptr || !openid::LooksLikeToken(credential) ? AuthResult{nullptr, AuthError::kUnknown}
-                                                                 : jwt->Read(credential, hash, snapshot, unix_ms);
+    return jwt == nullptr || !jwt->Reads(credential) ? AuthResult{nullptr, AuthError::kUnknown}
+                                                     : jwt->Read(credential, hash, snapshot, unix_ms);
   }
   return {secret, CheckSecret(*secret, unix_ms)};
 }
@@ -130,6 +130,8 @@ std::string_view CodeOf(AuthError error) {
       return "expired_api_key";
     case AuthError::kRotated:
       return "rotated_api_key";
+    case AuthError::kSignedOut:
+      return "signed_out";
     case AuthError::kTokenRefused:
       return "invalid_token";
     case AuthError::kTokenWithoutKey:
@@ -164,6 +166,8 @@ std::string_view MessageOf(AuthError error) {
       return "This API key has expired.";
     case AuthError::kRotated:
       return "This API key has been rotated: use the new one.";
+    case AuthError::kSignedOut:
+      return "This session has been signed out. Sign in again.";
     case AuthError::kTokenRefused:
     case AuthError::kTokenWithoutKey:
     case AuthError::kTokenNotCheckable:

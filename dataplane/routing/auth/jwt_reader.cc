@@ -17,24 +17,57 @@ const JwtReader::Person* JwtReader::Remembered(const model::SecretHash& sha256, 
   return nullptr;
 }
 
+const JwtReader::Person& JwtReader::Remember(const model::SecretHash& sha256, Person person) {
+  if (recent_.size() >= kRememberedMax / 2) {
+    older_ = std::exchange(recent_, {});
+  }
+  return recent_.insert_or_assign(sha256, std::move(person)).first->second;
+}
+
+std::string_view JwtReader::KeyOf(const std::vector<std::string>& groups) const {
+  const auto rule = std::ranges::find_first_of(rules_->groups, groups, {}, &JwtRules::Group::name);
+  return rule == rules_->groups.end() ? rules_->default_key : rule->key;
+}
+
 JwtReader::Person JwtReader::PersonOf(const openid::Claims& claims) const {
   Person out;
   out.ends_ms = (claims.expires_s() + openid::kSkewSeconds) * 1000;
-  out.key = rules_->default_key;
+  out.key = KeyOf(claims.Texts(rules_->groups_claim));
   if (!rules_->user_claim.empty()) {
     out.user = model::PersonSegment(claims.Text(rules_->user_claim));
   }
-  const std::vector<std::string> theirs = claims.Texts(rules_->groups_claim);
-  const auto rule = std::find_if(rules_->groups.begin(), rules_->groups.end(), [&](const JwtRules::Group& group) {
-    return std::find(theirs.begin(), theirs.end(), group.name) != theirs.end();
-  });
-  if (rule != rules_->groups.end()) {
-    out.key = rule->key;
-  }
+  out.session = {out.user.empty() ? 0 : signin::StableHash(out.user), 0, claims.issued_s() * 1000};
   return out;
 }
 
+AuthResult JwtReader::ReadOwn(std::string_view token, const model::SecretHash& sha256, const model::Snapshot& snapshot,
+                              int64_t unix_ms) {
+  if (const Person* known = Remembered(sha256, unix_ms); known != nullptr) {
+    return Answer(*known, snapshot, unix_ms);
+  }
+  const std::optional<signin::Access> access = rules_->sealer->OpenAccess(token);
+  if (!access.has_value()) {
+    return {nullptr, AuthError::kTokenRefused, "This is not an access token of this gateway. Sign in again."};
+  }
+  const bool personal = token.starts_with(signin::PrefixOf(signin::TokenType::kPersonalKey));
+  if (personal && !rules_->personal_keys) {
+    return {nullptr, AuthError::kTokenRefused, "This gateway no longer accepts personal keys."};
+  }
+  if (unix_ms >= access->expires_s * 1000) {
+    return {.error = AuthError::kTokenRefused,
+            .reason =
+                personal ? "This personal key has expired. Get a new one on the page /key." : "The token has expired.",
+            .renewable = !personal};
+  }
+  Person person{access->expires_s * 1000, KeyOf(access->groups),  access->person,      access->session,
+                access->resource,         access->upstream_token, access->upstream_url};
+  return Answer(Remember(sha256, std::move(person)), snapshot, unix_ms);
+}
+
 AuthResult JwtReader::Answer(const Person& person, const model::Snapshot& snapshot, int64_t unix_ms) const {
+  if (snapshot.sign_outs != nullptr && snapshot.sign_outs->Ends(person.session)) {
+    return {nullptr, AuthError::kSignedOut};
+  }
   if (person.key.empty()) {
     return {nullptr, AuthError::kTokenWithoutKey, "The token is valid, but none of its groups maps to an API key."};
   }
@@ -42,7 +75,8 @@ AuthResult JwtReader::Answer(const Person& person, const model::Snapshot& snapsh
     if (const auto it = snapshot.jwt_keys->find(person.key); it != snapshot.jwt_keys->end()) {
       const model::KeySecret* secret = snapshot.FindKey(it->second);
       if (secret != nullptr && secret->key != nullptr) {
-        return {secret, CheckSecret(*secret, unix_ms), "", person.user, !rules_->user_claim.empty(), person.ends_ms};
+        return {secret, CheckSecret(*secret, unix_ms), "", person.user, !rules_->user_claim.empty(), person.ends_ms,
+                &person};
       }
     }
   }
@@ -52,6 +86,9 @@ AuthResult JwtReader::Answer(const Person& person, const model::Snapshot& snapsh
 
 AuthResult JwtReader::Read(std::string_view token, const model::SecretHash& sha256, const model::Snapshot& snapshot,
                            int64_t unix_ms) {
+  if (token.starts_with(signin::kTokenPrefix)) {
+    return ReadOwn(token, sha256, snapshot, unix_ms);
+  }
   if (std::shared_ptr<const openid::KeySet> now = source_.keys(); now != keys_) {
     keys_ = std::move(now);
     recent_.clear();
@@ -73,13 +110,9 @@ AuthResult JwtReader::Read(std::string_view token, const model::SecretHash& sha2
   if (!claims.ok()) {
     std::string reason(claims.status().message());
     reason[0] = 'T';  // "the token …"
-    return {nullptr, AuthError::kTokenRefused, reason + "."};
+    return {.error = AuthError::kTokenRefused, .reason = reason + ".", .renewable = openid::IsExpiry(claims.status())};
   }
-  if (recent_.size() >= kRememberedMax / 2) {
-    older_ = std::move(recent_);
-    recent_.clear();
-  }
-  return Answer(recent_.insert_or_assign(sha256, PersonOf(*claims)).first->second, snapshot, unix_ms);
+  return Answer(Remember(sha256, PersonOf(*claims)), snapshot, unix_ms);
 }
 
 }  // namespace aurora::policy

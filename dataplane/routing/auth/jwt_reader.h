@@ -1,4 +1,4 @@
-// JwtReader: finds the API key for which a client's JSON web token counts.
+// JwtReader: finds the API key for which a client's token counts: a JSON web token, or one of sign-in.
 // Source: docs/operations/client-jwt.md. Thread: pure; one for each loop. Time: Unix ms, passed in.
 // Bounds: it remembers kRememberedMax tokens, so that most requests need no signature check. It forgets them when the
 // provider's keys are read again.
@@ -17,6 +17,7 @@
 #include "dataplane/base/types/snapshot.h"
 #include "dataplane/routing/auth/auth_result.h"
 #include "shared/openid/jwt.h"
+#include "shared/signin/tokens.h"
 
 namespace aurora::policy {
 
@@ -28,9 +29,11 @@ struct JwtRules {
   std::string issuer;
   std::vector<std::string> audiences;
   std::string groups_claim;
-  std::vector<Group> groups;  // the first that fits counts
-  std::string default_key;    // "" = none
-  std::string user_claim;     // "" = AuthResult::user stays empty
+  std::vector<Group> groups;                     // the first that fits counts
+  std::string default_key;                       // "" = none
+  std::string user_claim;                        // "" = AuthResult::user stays empty
+  std::shared_ptr<const signin::Sealer> sealer;  // null: sign-in is off
+  bool personal_keys = false;
 };
 
 class JwtReader {
@@ -49,17 +52,23 @@ class JwtReader {
   AuthResult Read(std::string_view token, const model::SecretHash& sha256, const model::Snapshot& snapshot,
                   int64_t unix_ms);
 
+  // Whether the credential has the form of a token that Read can check.
+  bool Reads(std::string_view credential) const {
+    return credential.starts_with(signin::kTokenPrefix)
+               ? rules_->sealer != nullptr
+               : !rules_->audiences.empty() && openid::LooksLikeToken(credential);
+  }
   size_t remembered() const { return recent_.size() + older_.size(); }
 
  private:
-  struct Person {
-    int64_t ends_ms = 0;
-    std::string_view key;  // of the rules; "" = none
-    std::string user;
-  };
+  using Person = TokenClaims;
   using People = absl::flat_hash_map<model::SecretHash, Person, model::SecretHashHash>;
 
   const Person* Remembered(const model::SecretHash& sha256, int64_t unix_ms);
+  const Person& Remember(const model::SecretHash& sha256, Person person);
+  std::string_view KeyOf(const std::vector<std::string>& groups) const;
+  AuthResult ReadOwn(std::string_view token, const model::SecretHash& sha256, const model::Snapshot& snapshot,
+                     int64_t unix_ms);
   Person PersonOf(const openid::Claims& claims) const;
   AuthResult Answer(const Person& person, const model::Snapshot& snapshot, int64_t unix_ms) const;
 

@@ -5,6 +5,7 @@
 
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/seal.h"
+#include "shared/signin/record.h"
 
 namespace aurora::policy {
 namespace {
@@ -34,7 +35,9 @@ std::optional<std::string> OpenToken(const model::Catalog& catalog, std::string_
 
 std::string SealClientSecret(const model::Catalog& catalog, const ClientSecret& secret, int64_t expires_s) {
   std::string content(secret.key.begin(), secret.key.end());
-  content.append(std::to_string(secret.token_ends_ms)).append("\n");
+  content.append(std::to_string(secret.token_ends_ms));
+  // Older versions ignore the rest of this line.
+  content.append(" ").append(crypto::HexLower(signin::Encode(secret.sign_in))).append("\n");
   content.append(secret.user_path).append("\n").append(secret.session);
   return std::string(ClientSecret::kPrefix) + SealToken(catalog, kClientSecretPurpose, expires_s, content);
 }
@@ -49,6 +52,10 @@ bool OpenClientSecret(const model::Catalog& catalog, std::string_view token, int
   const size_t path_end = content->find('\n', path_begin);
   std::copy_n(content->begin(), secret.key.size(), secret.key.begin());
   std::from_chars(content->data() + secret.key.size(), content->data() + content->size(), secret.token_ends_ms);
+  if (const size_t space = content->find(' ', secret.key.size()); space < path_begin) {
+    const std::string hex = content->substr(space + 1, path_begin - space - 2);
+    secret.sign_in = signin::Decode<signin::Session>(crypto::HexDecode(hex).value_or(""));
+  }
   secret.user_path = content->substr(path_begin, path_end - path_begin);
   secret.session = content->substr(path_end + 1);
   secret.used = true;

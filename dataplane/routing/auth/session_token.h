@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "dataplane/base/types/snapshot.h"
+#include "shared/signin/sign_out.h"
 
 namespace aurora::policy {
 
@@ -28,6 +29,7 @@ struct ClientSecret {
   std::string session;    // its settings, a JSON object
 
   int64_t token_ends_ms = INT64_MAX;  // of the JWT that asked for it
+  signin::Session sign_in = {};       // the same
 };
 std::string SealClientSecret(const model::Catalog& catalog, const ClientSecret& secret, int64_t expires_s);
 bool OpenClientSecret(const model::Catalog& catalog, std::string_view token, int64_t now_s, ClientSecret& secret);

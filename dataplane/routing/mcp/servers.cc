@@ -46,6 +46,10 @@ std::string Server::MergedName(std::string_view tool) const {
 }
 
 bool Server::ReportRejectedToken() const {
+  if (token_rejected != nullptr) {
+    *token_rejected = true;
+    return true;
+  }
   if (address.credentials.empty() || address.credentials.front().account == nullptr) {
     return false;
   }

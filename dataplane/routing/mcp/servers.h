@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +21,18 @@ struct Grant {
   std::vector<std::string> tools;  // names, which may end in '*'
 };
 
+// How a server learns who calls (docs/mcp-sign-in.md).
+enum class AsPerson : uint8_t { kNo, kExchange, kRelay };
+
+// The problem of such a server in a snapshot. Only the copy for one person has a credential and can be called.
+inline constexpr std::string_view kNeedsPerson =
+    "is called as the person, so the MCP client must sign in at this server's URL on the gateway";
+
+struct TokenExchange {
+  model::Provider endpoint;  // its constant lines authenticate the client
+  std::string form;          // the person's token completes it
+};
+
 struct Server {
   std::string name;
   model::Provider address;  // base_path is the endpoint with its secret query; at most one credential
@@ -30,6 +43,11 @@ struct Server {
   StringMap<std::string> pins;     // by tool: the hash of its approved definition
   StringMap<std::string> renames;  // by tool
   std::vector<Grant> grants;
+  AsPerson as_person = AsPerson::kNo;
+  TokenExchange exchange;
+  // Of the copy for one person, which stays on one loop.
+  std::string holder;
+  std::shared_ptr<bool> token_rejected;
 
   // "SERVER__TOOL". "": a renamed tool has taken this one's name.
   std::string MergedName(std::string_view tool) const;

@@ -212,7 +212,7 @@ void ClientConnection::Open(const http::Head& head) {
     return;
   }
   websocket_ = heads::WantsWebSocket(head);
-  handler_ = owner_.MakeHandler(*route, [this] { loop_.Arm(*this, loop_.context.now); });
+  handler_ = owner_.MakeHandler(*route, wire_, [this] { loop_.Arm(*this, loop_.context.now); });
 }
 
 void ClientConnection::Reply(const LocalReply& reply) {

@@ -32,7 +32,7 @@ class ClientOwner {
  public:
   virtual ~ClientOwner() = default;
   virtual void Gone(ClientConnection& connection) = 0;
-  virtual std::unique_ptr<exchange::Handler> MakeHandler(const routes::RouteInfo& route,
+  virtual std::unique_ptr<exchange::Handler> MakeHandler(const routes::RouteInfo& route, const loop::Wire& client,
                                                          std::function<void()> wake) = 0;
 };
 

@@ -4,6 +4,7 @@
 
 #include "dataplane/mcp/gateway/directory/report.h"
 #include "dataplane/server/downstream/own_loop_call.h"
+#include "dataplane/server/downstream/sign_in/forward.h"
 #include "dataplane/websocket/sessions/realtime/client_secrets.h"
 #include "dataplane/websocket/sessions/realtime/session.h"
 #include "dataplane/websocket/sessions/responses/session.h"
@@ -14,12 +15,17 @@ Handlers::Handlers(loop::LoopState& loop, const Options& options, Accept accept)
     : loop_(loop),
       accept_(std::move(accept)),
       mcp_options_(options.mcp),
-      directory_(runner_, loop.context.now, options.on_mcp_health) {
+      directory_(runner_, loop.context.now, options.on_mcp_health),
+      sign_in_(loop.loop, options.sign_in_socket) {
   sessions_.options = options.sockets;
 }
 
-std::unique_ptr<exchange::Handler> Handlers::Make(const routes::RouteInfo& route, std::function<void()> wake) {
+std::unique_ptr<exchange::Handler> Handlers::Make(const routes::RouteInfo& route, const loop::Wire& client_wire,
+                                                  std::function<void()> wake) {
   exchange::Handler::Deps deps{loop_.context, route, std::move(wake)};
+  if (route.handling == routes::Handling::kSignIn) {
+    return std::make_unique<SignInForward>(std::move(deps), sign_in_, client_wire.PeerIp());
+  }
   if (route.handling == routes::Handling::kRealtime) {
     return std::make_unique<websocket::RealtimeSession>(
         std::move(deps), sessions_, [this](const model::UsageRecord& record) { RecordTurn(record); });

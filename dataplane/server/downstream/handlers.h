@@ -8,6 +8,8 @@
 
 #include "dataplane/mcp/gateway/exchange/exchange.h"
 #include "dataplane/server/downstream/call_runner.h"
+#include "dataplane/server/downstream/sign_in/link.h"
+#include "dataplane/server/loop/wire.h"
 #include "dataplane/websocket/sessions/session.h"
 
 namespace aurora::server {
@@ -18,6 +20,7 @@ class Handlers {
     mcp::Options mcp;
     mcp::Directory::OnHealth on_mcp_health;  // may be empty
     websocket::Options sockets;
+    std::string sign_in_socket;  // "": sign-in is off
   };
   // Serves the stream like the connection of a client.
   using Accept = std::function<void(std::unique_ptr<uv::TcpStream> stream)>;
@@ -25,7 +28,8 @@ class Handlers {
   Handlers(loop::LoopState& loop, const Options& options, Accept accept);
 
   // `route` is one of heads::FindHandlerRoute.
-  std::unique_ptr<exchange::Handler> Make(const routes::RouteInfo& route, std::function<void()> wake);
+  std::unique_ptr<exchange::Handler> Make(const routes::RouteInfo& route, const loop::Wire& client_wire,
+                                          std::function<void()> wake);
   void PolicyChanged() { directory_.Prune(loop_.context.snapshot->catalog->mcp.get()); }
   // As mcp::Report.
   void ReportMcpTools(std::string_view server, std::function<void(std::string json)> done);
@@ -39,6 +43,7 @@ class Handlers {
   CallRunner runner_{loop_};
   mcp::Directory directory_;
   websocket::Sessions sessions_;
+  SignInLink sign_in_;
 };
 
 }  // namespace aurora::server

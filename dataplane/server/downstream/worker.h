@@ -143,8 +143,9 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   void Accept(std::unique_ptr<uv::TcpStream> stream, const std::shared_ptr<tls::ServerContext>& certificate,
               bool from_peer);
   void Gone(ClientConnection& connection) override;
-  std::unique_ptr<exchange::Handler> MakeHandler(const routes::RouteInfo& route, std::function<void()> wake) override {
-    return handlers_.Make(route, std::move(wake));
+  std::unique_ptr<exchange::Handler> MakeHandler(const routes::RouteInfo& route, const loop::Wire& client,
+                                                 std::function<void()> wake) override {
+    return handlers_.Make(route, client, std::move(wake));
   }
   void Tick();
   void Adopt(std::shared_ptr<const model::Snapshot> snapshot);

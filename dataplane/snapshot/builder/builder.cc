@@ -28,6 +28,7 @@ enum class Part : uint8_t {
   kModelFacts,
   kObjects,
   kObjectKeys,
+  kSignOuts,
   kCatalog,  // the row is kept in rows_, where BuildCatalog reads it
   kGuards,   // the same, and the guardrails are compiled again
   kNone,     // only the control plane uses the kind
@@ -50,6 +51,7 @@ constexpr std::array kKindParts = {
     KindPart{schema::kMcpServer, Part::kCatalog},     KindPart{schema::kWebhook, Part::kNone},
     KindPart{schema::kCapacity, Part::kCatalog},      KindPart{schema::kAdminToken, Part::kNone},
     KindPart{schema::kStoredObject, Part::kObjects},  KindPart{schema::kObjectKey, Part::kObjectKeys},
+    KindPart{schema::kSignOut, Part::kSignOuts},
 };
 static_assert(schema::HasRowPerKind(kKindParts, &KindPart::kind, schema::AnyKind),
               "every kind must say which part of the snapshot it affects");
@@ -87,6 +89,9 @@ void Builder::Apply(std::string_view kind, std::string_view id,
       return;
     case Part::kObjectKeys:
       ApplyObjectKey(id, resolved, objects_);
+      return;
+    case Part::kSignOuts:
+      sign_outs_.Apply(id, resolved);
       return;
     case Part::kGuards:
       guards_stale_ = true;
@@ -183,6 +188,7 @@ void Builder::Clear() {
   rows_.clear();
   facts_.Clear();
   objects_ = {};
+  sign_outs_ = {};
   problems_.clear();
   catalog_stale_ = guards_stale_ = true;
 }
@@ -214,6 +220,7 @@ std::shared_ptr<const model::Snapshot> Builder::Build(uint64_t seq, std::string 
   snapshot->jwt_keys = jwt_keys_.Found();
   snapshot->catalog = catalog_;
   snapshot->objects = objects_.Build();
+  snapshot->sign_outs = sign_outs_.Build();
   if (const absl::Status placed = limits_.PlaceIn(*snapshot); !placed.ok()) {
     problems_["limits"] = Std(placed.message());
   } else {
@@ -273,11 +280,13 @@ void Builder::AddMcpServers(model::Catalog& catalog) {
       continue;
     }
     model::Provider& address = server->address;
-    address.public_only = stored_public_only_;
+    address.public_only = server->exchange.endpoint.public_only = stored_public_only_;
     UseTokens(address);
     if (!server->problem.empty()) {
       problems_["MCP server " + name] = server->problem;
       ++decrypt_errors_;
+    } else if (server->as_person != mcp::AsPerson::kNo) {
+      server->problem = mcp::kNeedsPerson;
     } else if (!address.credentials.empty() && address.credentials.front().header_lines.empty()) {
       server->problem = "needs an access token, which its token_url has not given to this node yet";
     }

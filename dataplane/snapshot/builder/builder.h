@@ -24,6 +24,7 @@
 #include "dataplane/snapshot/builder/jwt_keys.h"
 #include "dataplane/limits/config/limits.h"
 #include "dataplane/snapshot/builder/model_facts.h"
+#include "dataplane/snapshot/builder/sign_outs.h"
 #include "dataplane/snapshot/builder/slots.h"
 #include "shared/config/provider.h"
 #include "shared/crypto/seal.h"
@@ -109,6 +110,7 @@ class Builder {
   std::map<std::string, std::vector<DiscoveredModel>, std::less<>> discovered_;
   ModelFacts facts_;
   objects::RegistryBuilder objects_;
+  SignOutBuilder sign_outs_;
   std::map<std::string, std::string, std::less<>> tokens_;  // by account
   std::shared_ptr<const model::Catalog> catalog_;
   bool catalog_stale_ = true;

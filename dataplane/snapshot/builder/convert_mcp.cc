@@ -6,6 +6,8 @@
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
 #include "shared/crypto/sha256.h"
+#include "shared/http/form.h"
+#include "shared/openid/flow.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::snapshot {
@@ -37,6 +39,32 @@ void AddMcpCredential(const v1::McpServerSpec& spec, const crypto::Secret& secre
   // Such a scope names the resource in the way of Entra ID, which rejects the parameter.
   account->resource = spec.oauth_scope().ends_with("/.default") ? "" : WithoutQueryMark(spec.url());
   credential.account = std::move(account);
+}
+
+absl::Status AddTokenExchange(const v1::McpServerSpec& spec, const crypto::Secret& secret, mcp::Server& server) {
+  model::Provider& endpoint = server.exchange.endpoint;
+  AURORA_RETURN_IF_ERROR(SetUrl(spec.token_url(), endpoint));
+  endpoint.base_path += endpoint.base_path.empty() || spec.token_url().ends_with('/') ? "/" : "";
+  endpoint.name = server.address.name;
+  endpoint.ca_file = spec.ca_file();
+  endpoint.constant_lines +=
+      "Authorization: " + openid::ClientAuthorization({spec.client_id(), secret.Reveal()}) + "\r\n";
+  if (spec.as_person() == "on_behalf_of") {
+    server.exchange.form = http::EncodeForm({{"grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"},
+                                             {"requested_token_use", "on_behalf_of"},
+                                             {"scope", spec.oauth_scope()}}) +
+                           "&assertion=";
+    return absl::OkStatus();
+  }
+  constexpr std::string_view kAccessToken = "urn:ietf:params:oauth:token-type:access_token";
+  server.exchange.form = http::EncodeForm({{"grant_type", "urn:ietf:params:oauth:grant-type:token-exchange"},
+                                           {"audience", spec.audience()},
+                                           {"resource", spec.audience().empty() ? WithoutQueryMark(spec.url()) : ""},
+                                           {"scope", spec.oauth_scope()},
+                                           {"requested_token_type", kAccessToken},
+                                           {"subject_token_type", kAccessToken}}) +
+                         "&subject_token=";
+  return absl::OkStatus();
 }
 
 void AddMcpRules(const v1::McpServerSpec& spec, mcp::Server& server) {
@@ -76,9 +104,10 @@ absl::StatusOr<mcp::Server> ConvertMcpServer(std::string_view bytes, const crypt
     address.base_path += '/';
   }
   AddMcpRules(spec, server);
-  server.identity = crypto::HexLower(BytesOf(crypto::Sha256Of(
-      spec.url() + "\n" + spec.token_url() + "\n" + spec.client_id() + "\n" + spec.oauth_scope() + "\n" +
-      spec.header() + "\n" + spec.ca_file() + "\n" + spec.secret().sealed() + spec.url_query().sealed())));
+  server.identity = crypto::HexLower(BytesOf(
+      crypto::Sha256Of(spec.url() + "\n" + spec.token_url() + "\n" + spec.client_id() + "\n" + spec.oauth_scope() +
+                       "\n" + spec.header() + "\n" + spec.ca_file() + "\n" + spec.secret().sealed() +
+                       spec.url_query().sealed() + spec.as_person() + spec.audience())));
   const auto open = [&](const v1::SecretText& text, const char* field) {
     auto secret = crypto::Open(keys, text.sealed(), std::string(schema::kMcpServer) + "/" + spec.name() + "/" + field);
     if (!secret.ok()) {
@@ -91,7 +120,12 @@ absl::StatusOr<mcp::Server> ConvertMcpServer(std::string_view bytes, const crypt
       address.base_path.append("?").append(query->Reveal());
     }
   }
-  if (spec.has_secret()) {
+  if (spec.as_person() == "relay") {
+    server.as_person = mcp::AsPerson::kRelay;
+  } else if (!spec.as_person().empty()) {
+    server.as_person = mcp::AsPerson::kExchange;
+    AURORA_RETURN_IF_ERROR(AddTokenExchange(spec, open(spec.secret(), "secret").value_or(crypto::Secret()), server));
+  } else if (spec.has_secret()) {
     if (const auto secret = open(spec.secret(), "secret"); secret.ok()) {
       AddMcpCredential(spec, *secret, server);
     }

@@ -15,14 +15,15 @@ struct Jwt {
   };
 
   std::string issuer;
-  std::vector<std::string> audiences;  // empty = off
+  std::vector<std::string> audiences;  // empty = the issuer's own tokens are rejected
   std::string groups_claim;
   std::vector<std::string> keys;  // "GROUP=KEY"
   std::string default_key;        // "" = none
   std::string user_claim;         // "" = usage does not tell who it was
   std::string ca_file;            // "" = the system's CAs
+  bool for_sign_in = false;       // server.sign_in uses these settings
 
-  bool enabled() const { return !audiences.empty(); }
+  bool enabled() const { return for_sign_in || !audiences.empty(); }
   std::vector<Rule> Rules() const;
 };
 

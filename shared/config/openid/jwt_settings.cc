@@ -72,7 +72,7 @@ void CheckJwt(Loading& loading) {
   if (jwt.keys.empty() && jwt.default_key.empty()) {
     loading.Refuse("server.jwt.keys", "", "denies every user, want GROUP=KEY, or server.jwt.default_key");
   }
-  if (!jwt.ca_file.empty() && loading.options.process == Process::kDataPlane) {
+  if (!jwt.ca_file.empty() && (jwt.for_sign_in || loading.options.process == Process::kDataPlane)) {
     CheckTrust(loading, "server.jwt.ca_file", jwt.ca_file);
   }
 }

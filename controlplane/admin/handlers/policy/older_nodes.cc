@@ -41,6 +41,11 @@ store::Edit RequireSpendingKinds(const std::vector<std::string>& lacking, store:
       return FailedPrecondition("versions before 0.3.0 cannot enforce a " + ctx.current.kind + "; first upgrade " +
                                 nodes);
     }
+    // They would call the server with the gateway's own credential.
+    if (v1::McpServerSpec server; write.has_value() && ctx.current.kind == schema::kMcpServer &&
+                                  server.ParseFromString(write->spec.value_or("")) && !server.as_person().empty()) {
+      return FailedPrecondition("versions before 0.3.0 cannot enforce as_person; first upgrade " + nodes);
+    }
     return write;
   };
 }

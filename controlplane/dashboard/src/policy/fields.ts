@@ -58,6 +58,7 @@ export function writeField(field: FieldSpec, entity: Entity, text: string): Enti
   return withValue(entity, field.at, field.as === "secret" && text === "" ? undefined : text);
 }
 
+const kAsPerson = { "": "The gateway", relay: "The person, by relay", exchange: "The person, by token exchange", on_behalf_of: "The person, by Entra ID" };
 const kOnOff = { true: "Yes", false: "No" };
 const kOffOn = { false: "No", true: "Yes" }; // the first choice is the default
 const userPath = (about: string, at = "user_path"): FieldSpec => ({ label: "User path", at, hint: about, placeholder: "/team" });
@@ -306,6 +307,10 @@ export const kFields = {
     { label: "URL", at: "url", required: true, placeholder: "https://wiki.example.com/mcp" },
     { label: "Secret", at: "secret", as: "secret", hint: "Sent as a bearer token, and stored encrypted" },
     { label: "Header", at: "header", placeholder: "X-Api-Key", hint: "For a secret that is no bearer token" },
+    { label: "Called as", at: "as_person", as: "choice", choices: kAsPerson, hint: "The person needs sign-in" },
+    { label: "OAuth token endpoint", at: "token_url", hint: "For client credentials or an exchange" },
+    { label: "OAuth client id", at: "client_id" },
+    { label: "OAuth scopes", at: "oauth_scope" },
     { label: "Enabled", at: "enabled", as: "choice", choices: kOnOff },
   ],
   webhooks: [

@@ -30,8 +30,20 @@ std::string SessionName(const Server& server, std::string_view caller) {
 
 }  // namespace
 
+Directory::Directory(Runner& runner, const Instant& now, OnHealth on_health)
+    : runner_(runner),
+      now_(now),
+      on_health_(std::move(on_health)),
+      tokens_(now, [this](std::shared_ptr<steps::Calls> calls, const std::function<void()>& done) {
+        runner_.Run(std::move(calls), kDialogueTimeMax, [this, done] {
+          done();
+          DropOldPersonalLists();
+          WakeWaiting();
+        });
+      }) {}
+
 Directory::Entry& Directory::EntryOf(const Server& server) {
-  Entry& entry = entries_[server.name];
+  Entry& entry = entries_[{server.name, server.holder}];
   if (entry.identity != server.identity) {
     entry = Entry();
     entry.identity = server.identity;
@@ -58,7 +70,8 @@ void Directory::Refresh(const ServerPtr& server, Age age) {
 
 void Directory::OnListed(const Server& server, Lister& lister) {
   WakeWaiting();
-  const auto found = entries_.find(server.name);
+  DropOldPersonalLists();
+  const auto found = entries_.find({server.name, server.holder});
   if (found == entries_.end() || found->second.identity != server.identity) {
     return;
   }
@@ -67,29 +80,41 @@ void Directory::OnListed(const Server& server, Lister& lister) {
   entry.running = entry.doubted = false;
   entry.listed_at = now_;
   entry.problem = lister.problem();
-  if (on_health_ && (!entry.problem.empty() || was_failing || entry.listing == nullptr)) {
+  if (on_health_ && server.holder.empty() && (!entry.problem.empty() || was_failing || entry.listing == nullptr)) {
     on_health_(server.name, entry.problem);
   }
   if (std::shared_ptr<const Listing> listing = lister.TakeListing(); listing != nullptr) {
     const bool changed = !HaveSameTools(entry.listing.get(), *listing);
     entry.listing = std::move(listing);
-    if (changed) {
+    if (changed && server.holder.empty()) {  // otherwise every sign-in would wake every listener
       ++changes_;
       std::ranges::for_each(listening_, &Waiter::Wake);
     }
   }
 }
 
+void Directory::DropOldPersonalLists() {
+  for (Duration age = Duration::Seconds(1024); age >= Duration::Seconds(1); age = Duration::Millis(age.millis() / 2)) {
+    std::erase_if(entries_, [&](const auto& each) {
+      return !each.first.second.empty() && !each.second.running && now_ - each.second.listed_at > age;
+    });
+    if (entries_.size() <= kPersonalListsMax) {
+      break;
+    }
+  }
+}
+
 // A call may outlive its server's URL or credential, and must not drop the list of the new one.
 void Directory::Doubt(const Server& server) {
-  if (const auto found = entries_.find(server.name);
+  if (const auto found = entries_.find({server.name, server.holder});
       found != entries_.end() && found->second.identity == server.identity) {
     found->second.doubted = true;
   }
 }
 
 void Directory::Prune(const Servers* servers) {
-  std::erase_if(entries_, [servers](const auto& each) { return servers == nullptr || !servers->Find(each.first); });
+  std::erase_if(entries_,
+                [servers](const auto& each) { return servers == nullptr || !servers->Find(each.first.first); });
 }
 
 Directory::SessionEntry Directory::OpenSession(const ServerPtr& server, std::string_view caller) {

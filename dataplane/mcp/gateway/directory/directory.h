@@ -1,7 +1,7 @@
 // Directory: what one loop knows of the MCP servers: their tools, its own sessions at them, and who waits for either.
 // Each server is asked on its own, so one that hangs or fails delays no other. Source: docs/mcp.md.
 // Thread: one loop. Pure: a Runner does the I/O. Bounds: one listing runs for each server; kSessionsMax sessions.
-// Always: a server that fails keeps its last list.
+// Always: a server that fails keeps its last list. What a server tells one person is never shown to another.
 #pragma once
 
 #include <cstddef>
@@ -14,11 +14,13 @@
 #include <string_view>
 
 #include "dataplane/mcp/gateway/directory/lister.h"
+#include "dataplane/mcp/gateway/person/exchanged_tokens.h"
 
 namespace aurora::mcp {
 
 inline constexpr Duration kDialogueTimeMax = Duration::Seconds(10);
 inline constexpr size_t kSessionsMax = 20'000;
+inline constexpr size_t kPersonalListsMax = 2000;
 
 class Directory {
  public:
@@ -54,10 +56,11 @@ class Directory {
   using OnHealth = std::function<void(const std::string& server, const std::string& problem)>;
 
   // `now` is the loop's clock.
-  Directory(Runner& runner, const Instant& now, OnHealth on_health = nullptr)
-      : runner_(runner), now_(now), on_health_(std::move(on_health)) {}
+  Directory(Runner& runner, const Instant& now, OnHealth on_health = nullptr);
 
-  // The reference is valid until the next call of Prune.
+  ExchangedTokens& tokens() { return tokens_; }
+
+  // The reference is valid until the next call of Prune, or the end of a listing.
   const Entry& Of(const Server& server) { return EntryOf(server); }
   enum class Age : uint8_t {
     kRecent,  // a few minutes
@@ -81,7 +84,7 @@ class Directory {
   // Sends a message whose response nobody needs.
   void Notify(const ServerPtr& server, const ServerHeaders& headers, std::string_view body);
 
-  // Wakes it once, when the next listing or handshake has ended.
+  // Wakes it once, when the next listing, handshake or token exchange has ended.
   void Await(Waiter& waiter) { waiting_.insert(&waiter); }
   // Wakes it whenever a list has changed.
   void Listen(Waiter& waiter) { listening_.insert(&waiter); }
@@ -94,12 +97,14 @@ class Directory {
  private:
   Entry& EntryOf(const Server& server);
   void OnListed(const Server& server, Lister& lister);
+  void DropOldPersonalLists();
   void WakeWaiting();
 
   Runner& runner_;
   const Instant& now_;
   const OnHealth on_health_;
-  std::map<std::string, Entry, std::less<>> entries_;  // by the server's name
+  ExchangedTokens tokens_;
+  std::map<std::pair<std::string, std::string>, Entry> entries_;  // by the server's name and holder
   // By server and caller. When the newer half is full, the older one is dropped.
   StringMap<SessionEntry> sessions_;
   StringMap<SessionEntry> older_sessions_;

@@ -42,7 +42,13 @@ std::string StateJson(const Server& server, const Listing* listing, std::string_
   std::string out;
   dialect::JsonWriter writer(out);
   writer.Object().Text("name", server.name).Number("took_ms", took.millis());
-  AddText(writer, "error", problem);
+  if (problem == kNeedsPerson) {
+    writer.Array("warnings")
+        .Text("it is called as the person, so only a signed-in client can list its tools")
+        .EndArray();
+  } else {
+    AddText(writer, "error", problem);
+  }
   if (listing != nullptr) {
     writer.Text("protocol_version", listing->version).Array("tools");
     for (const Tool& tool : listing->tools) {

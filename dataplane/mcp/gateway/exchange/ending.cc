@@ -46,7 +46,7 @@ void Exchange::OnTimeout(Outbox& out) {
   } else if (phase_ == Phase::kAwaitLimits) {
     Reserve(out);
   } else if (phase_ == Phase::kAwaitToken) {
-    AwaitToken(out);
+    target_.server->holder.empty() ? AwaitToken(out) : RenewCredential(out);
   } else if (client().blocked()) {
     out.close_client = true;
     ClientClosed(out);
@@ -117,7 +117,9 @@ void Exchange::Cancel() {
 }
 
 void Exchange::Fail(std::string_view what, model::Outcome outcome, Outbox& out) {
-  Reject(ServerFailure(*target_.server, what, outcome, *context().arena), out);
+  const Server& server = *target_.server;
+  const bool needs_sign_in = server.as_person == AsPerson::kRelay && !server.holder.empty() && *server.token_rejected;
+  Reject(needs_sign_in ? SignInRequired(server) : ServerFailure(server, what, outcome, *context().arena), out);
 }
 
 // A model reads the result of a tool, and can do something else.

@@ -77,6 +77,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   void Begin(const http::Head& head, Outbox& out) override;
   void AnswerMetadata(std::string_view path, Outbox& out);
   Rejected Admit(const http::Head& head);
+  std::string_view Challenge(std::string_view path) const;
   Rejected OpenSessionId();
   void Route(Outbox& out);
   void Serve(Outbox& out);
@@ -84,6 +85,11 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   void CallTool(Outbox& out);
   bool FindListing(Outbox& out);
   bool AwaitLists(std::span<const ServerPtr> servers, Need need);
+
+  // as_person.cc
+  Rejection SignInRequired(const Server& server) const;
+  bool AwaitCredentials();
+  void RenewCredential(Outbox& out);
 
   // call.cc: from the guardrails to the server
   void Guard(Outbox& out);

@@ -9,6 +9,7 @@
 
 #include "dataplane/filter/step.h"
 #include "dataplane/mcp/gateway/directory/directory.h"
+#include "dataplane/mcp/gateway/person/delegation.h"
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/exchange/context.h"
 
@@ -29,7 +30,9 @@ struct Inbound {
   // A stream without an end of its own.
   bool listens() const { return method == http::Method::kGet || message.method() == kListen; }
   // `server` belongs to the policy that has admitted the request.
-  ServerPtr Share(const Server* server) const { return {admission.catalog().mcp, server}; }
+  ServerPtr Share(const Server* server) const {
+    return server == named.get() ? named : delegation.Of({admission.catalog().mcp, server});
+  }
 
   std::string_view PathOf(const model::AuthKey& key) const;
   // These three use the loop's present policy.
@@ -56,6 +59,7 @@ struct Inbound {
   std::map<std::string, std::string> tasks = {};  // the signed ids in the message, by the server's own
   bool modern = false;
   ServerPtr named = nullptr;  // by the path; null: /mcp
+  Delegation delegation = {};
 };
 
 }  // namespace aurora::mcp

@@ -115,7 +115,7 @@ std::vector<ServerPtr> OwnServer::ServersInScope() const {
   for (size_t i = 0; servers != nullptr && i < servers->list.size(); ++i) {
     const Server& server = servers->list[i];
     if ((in_.named == nullptr || in_.named->name == server.name) && in_.AccessNow(server) != Access::kNone) {
-      scope.emplace_back(servers, &server);
+      scope.push_back(in_.delegation.Of({servers, &server}));
     }
   }
   return scope;

@@ -67,6 +67,14 @@ void Exchange::AnswerMetadata(std::string_view path, Outbox& out) {
   RespondOwn(200, json, model::Outcome::kSuccess, out);
 }
 
+std::string_view Exchange::Challenge(std::string_view path) const {
+  if (options_.public_url.empty() || options_.issuer.empty()) {
+    return "WWW-Authenticate: Bearer\r\n";
+  }
+  return context().arena->Join({"WWW-Authenticate: Bearer resource_metadata=\"", options_.public_url, kMetadataPath,
+                                IsResource(path) ? path : "", "\"\r\n"});
+}
+
 admission::Rejected Exchange::Admit(const http::Head& head) {
   memory::Arena& arena = *context().arena;
   if (head.Find("origin") != nullptr && client().common_headers().empty()) {
@@ -74,12 +82,14 @@ admission::Rejected Exchange::Admit(const http::Head& head) {
   }
   std::string_view path = http::PathOf(head.target);
   path.remove_suffix(path.ends_with('/') ? 1 : 0);
-  if (Rejected rejected = Authenticate(head, policy::ExtractHeaderCredential(head))) {
-    if (rejected->error.status == 401 && !options_.public_url.empty() && !options_.issuer.empty()) {
-      rejected->headers = arena.Join({"WWW-Authenticate: Bearer resource_metadata=\"", options_.public_url,
-                                      kMetadataPath, IsResource(path) ? path : "", "\"\r\n"});
-    }
+  const std::string_view credential = policy::ExtractHeaderCredential(head);
+  admission::Caller caller{.mcp_path = path};
+  if (Rejected rejected = Authenticate(head, credential, nullptr, caller)) {
+    rejected->headers = rejected->error.status == 401 ? Challenge(path) : rejected->headers;
     return rejected;
+  }
+  if (caller.token != nullptr) {
+    in_.delegation.Begin(*caller.token, credential);
   }
   if (path != route().path) {
     const std::string_view name = path.substr(route().path.size() + 1);
@@ -89,6 +99,9 @@ admission::Rejected Exchange::Admit(const http::Head& head) {
       return admission::ClientError(
           404, "mcp_server_not_found",
           arena.Join({"This API key has no tools on an MCP server named '", name.substr(0, 64), "'."}));
+    }
+    if (!in_.delegation.Suits(*server)) {
+      return SignInRequired(*server);
     }
     in_.named = in_.Share(server);
   }
@@ -154,6 +167,9 @@ void Exchange::RequestEnd(Outbox& out) {
 
 // Runs again after each wait for the directory.
 void Exchange::Route(Outbox& out) {
+  if (need_ == Need::kNothing && !AwaitCredentials()) {
+    return;
+  }
   if (in_.named == nullptr) {
     Serve(out);
     return;

@@ -76,7 +76,8 @@ admission::Rejected ClientSecrets::Issue(std::string& response) {
   const policy::ClientSecret secret{.key = admission().key_hash(),
                                     .user_path = std::string(admission().PersonOf(record()).path),
                                     .session = std::string(session ? session.raw() : ""),
-                                    .token_ends_ms = admission().token_ends_ms()};
+                                    .token_ends_ms = admission().token_ends_ms(),
+                                    .sign_in = admission().sign_in()};
   const int64_t expires_s = std::min(context().unix_us / 1'000'000 + seconds, secret.token_ends_ms / 1000);
   dialect::JsonWriter writer(response);
   writer.Object().Text("value", policy::SealClientSecret(admission().catalog(), secret, expires_s));

@@ -1,0 +1,213 @@
+#include "controlplane/signin/driver/service.h"
+
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "controlplane/admin/handlers/access/serve.h"
+#include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/signin/driver/fetch.h"
+#include "controlplane/signin/driver/policy.h"
+#include "shared/config/openid/network.h"
+#include "shared/crypto/random.h"
+#include "shared/log/log.h"
+
+namespace aurora::signin {
+namespace {
+
+constexpr std::string_view kQuestion = "SignIn";
+constexpr Duration kQueuedMax = Duration::Seconds(3);
+
+}  // namespace
+
+Service::Service(uv::Mailbox& mailbox, const admin::Deps& deps)
+    : mailbox_(mailbox),
+      deps_(deps),
+      keys_(deps.config->storage.encryption_key, deps.config->storage.encryption_key_previous),
+      server_(SettingsOf(*deps.config), keys_, *this) {}
+
+template <class Result>
+void Service::Deliver(Done<Result> done, Result result) {
+  (void)mailbox_.Post([this, done = std::move(done), result = std::move(result)] {
+    if (!stopped_) {
+      done(result);
+    }
+  });
+}
+
+absl::Status Service::Listen(uv::Loop& loop, admin::Handlers& handlers) {
+  handlers_ = &handlers;
+  const std::string path = deps_.config->storage.runtime_dir + std::string(kSocketName);
+  AURORA_ASSIGN_OR_RETURN(socket_, uv::PacketServer::Open(loop, path, std::bind_front(&Service::OnPacket, this)));
+  return absl::OkStatus();
+}
+
+void Service::OnPacket(std::string_view packet, const uv::PacketServer::Send& send) {
+  uint64_t number = 0;
+  Request request;
+  RecordReader{packet}(number, request);
+  if (draining_) {
+    send(Encode(number, TryAgain("This node is shutting down. Try again.")));
+    return;
+  }
+  request.address =
+      config::ClientAddress(deps_.config->server.sign_in.trusted_proxies, request.address, request.forwarded_for);
+  request.forwarded_for.clear();
+  ++running_;
+  server_.Serve(request, [this, number, send](const Response& response) {
+    send(Encode(number, response));
+    EndRequest();
+  });
+}
+
+bool Service::AnswerPeer(const std::string& method, const std::string& request, admin::Reply<std::string>& reply) {
+  if (method != kQuestion || draining_) {
+    return false;
+  }
+  ++running_;
+  server_.OnPeerMessage(
+      request, [this, to = std::make_shared<admin::Reply<std::string>>(std::move(reply))](const std::string& answer) {
+        (*to)(answer);
+        EndRequest();
+      });
+  return true;
+}
+
+void Service::EndRequest() {
+  if (--running_ == 0 && drained_) {
+    (void)mailbox_.Post(std::exchange(drained_, nullptr));
+  }
+}
+
+void Service::Drain(std::function<void()> done) {
+  draining_ = true;
+  drained_ = std::move(done);
+  ++running_;
+  EndRequest();
+}
+
+void Service::Stop() {
+  stopped_ = true;
+  for (traffic::Worker& lane : lanes_) {
+    lane.Stop();
+  }
+}
+
+std::string Service::RandomBytes(size_t count) {
+  return crypto::RandomBytes(count);
+}
+
+void Service::Fetch(HttpCall call, Done<HttpReply> done) {
+  traffic::Worker& lane = lanes_.at(static_cast<size_t>(call.lane));
+  traffic::Worker::Task task = [this, call = std::move(call), done = std::move(done),
+                                until = uv::Loop::Now() + kQueuedMax](bool run) mutable {
+    Deliver(std::move(done), run && uv::Loop::Now() < until ? FetchNow(call, deps_.config->proxy, stopped_)
+                                                            : HttpReply{0, "earlier requests still wait for it"});
+  };
+  if (!lane.Post(task)) {
+    task(false);
+  }
+}
+
+void Service::LiveNodes(Done<std::vector<std::string>> done) {
+  const auto on_nodes = [this, done = std::move(done)](const absl::StatusOr<std::vector<std::string>>& live) {
+    std::vector<std::string> others = live.value_or(std::vector<std::string>());
+    std::erase(others, deps_.config->cluster.node_id);
+    Deliver(done, std::move(others));
+  };
+  deps_.cluster == nullptr ? on_nodes(std::vector<std::string>()) : deps_.cluster->LiveNodes(on_nodes);
+}
+
+void Service::Ask(const std::string& node, std::string message, Duration within, Done<std::string> done) {
+  const auto on_answers = [this, done = std::move(done)](const admin::PeerAnswers& answers) {
+    Deliver(done, answers.size() == 1 ? answers.front().second.value_or("") : std::string());
+  };
+  deps_.cluster == nullptr ? on_answers({})
+                           : deps_.cluster->AskPeers(node, std::string(kQuestion), message, within, on_answers);
+}
+
+void Service::ReadPolicy(const std::string& person, const std::string& resource, Done<absl::StatusOr<Policy>> done) {
+  using Result = absl::StatusOr<Policy>;
+  if (const auto older =
+          deps_.cluster == nullptr ? std::vector<std::string>() : deps_.cluster->MembersWithoutCapacity();
+      !older.empty()) {
+    Deliver<Result>(done, Unavailable("Versions before 0.3.0 cannot enforce a sign-out. First upgrade " +
+                                      absl::StrJoin(older, ", ") + "."));
+    return;
+  }
+  const auto policy = std::make_shared<Result>();
+  deps_.store->Read(
+      [=, this](store::Reader& reader) { return (*policy = LoadPolicy(reader, keys_, person, resource)).status(); },
+      [=, this](const absl::Status& status) {
+        if (!status.ok()) {
+          log::Warn("sign-in cannot read the policy", {{"error", status}});
+        }
+        Deliver<Result>(done, status.ok() ? *policy : Unavailable("This node cannot read its policy. Try again."));
+      });
+}
+
+// Through the admin API, which passes the call from a leaf to its hub and notes it in the audit log.
+void Service::EndSession(const Access& access, int64_t keep_until_s, const std::string& address,
+                         Done<absl::Status> done) {
+  constexpr int64_t kClockMarginSeconds = 3600;
+  v1::SignOutPersonRequest request;
+  request.set_name("/" + access.person);
+  request.mutable_only_session()->set_id(access.session.id);
+  request.mutable_only_session()->set_keep_until_unix_s(keep_until_s + kClockMarginSeconds);
+  admin::Caller caller;
+  caller.actor = "person:" + access.person;
+  caller.address = address;
+  admin::Reply<v1::SignOutPersonResponse> reply = [this, done = std::move(done)](const auto& response) {
+    Deliver(done, response.status());
+  };
+  admin::Serve(*handlers_, caller, request, std::move(reply));
+}
+
+void Service::Report(Event event, const std::string& person, const std::string& detail) {
+  const auto warn = [this](const std::string& warning) {
+    const std::lock_guard lock(mutex_);
+    if (std::exchange(idp_warning_, warning).empty() && !warning.empty()) {
+      log::Warn(warning);
+    }
+  };
+  switch (event) {
+    case Event::kSignedIn:
+      log::Info("a person has signed in", {{"person", person}, {"client", detail}});
+      break;
+    case Event::kSignInFailed:
+      log::Info("a sign-in has failed", {{"person", person}, {"why", detail}});
+      break;
+    case Event::kRefreshRejected:
+      log::Info("a session was not refreshed", {{"person", person}, {"why", detail}});
+      break;
+    case Event::kReuse:
+      log::Warn("a session has ended because a token was used twice", {{"person", person}, {"what", detail}});
+      break;
+    case Event::kNoRefreshToken:
+      warn(
+          "sign-in: the identity provider issues no refresh token, so a session lasts 12 hours, also for a disabled "
+          "account; allow offline access for the client");
+      break;
+    case Event::kUnconfirmed:
+      warn("sign-in: the latest refresh was not confirmed. " + detail);
+      break;
+    case Event::kRefreshed:
+      warn("");
+      break;
+  }
+}
+
+std::vector<std::string> Service::Warnings() const {
+  std::vector<std::string> warnings;
+  if (deps_.config->server.sign_in.personal_key_lifetime > Duration()) {
+    warnings.emplace_back(
+        "sign-in: a personal key works until it expires, also for a disabled account; `aurora-ctl people sign-out` "
+        "ends it");
+  }
+  const std::lock_guard lock(mutex_);
+  if (!idp_warning_.empty()) {
+    warnings.push_back(idp_warning_);
+  }
+  return warnings;
+}
+
+}  // namespace aurora::signin

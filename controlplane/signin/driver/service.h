@@ -1,0 +1,68 @@
+// Service: runs the OAuth server in the control plane, and does its I/O.
+// Thread: the control loop; Warnings on any. HTTP calls block on threads of their own.
+// Lifetime: Stop precedes the end of what `deps` points to, and the mailbox is closed before this object ends.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/admin/usage/worker.h"
+#include "controlplane/signin/oauth/server.h"
+#include "shared/uv/mailbox.h"
+#include "shared/uv/packet_server.h"
+
+namespace aurora::signin {
+
+class Service final : private Driver {
+ public:
+  Service(uv::Mailbox& mailbox, const admin::Deps& deps);
+
+  absl::Status Listen(uv::Loop& loop, admin::Handlers& handlers);
+  // For admin::Deps::other_questions.
+  bool AnswerPeer(const std::string& method, const std::string& request, admin::Reply<std::string>& reply);
+  void Tick() { server_.Tick(); }
+  // Accepts nothing new. `done` runs when the running requests have ended, because each may hold a rotated token.
+  void Drain(std::function<void()> done);
+  void Stop();
+  std::vector<std::string> Warnings() const;
+
+ private:
+  int64_t UnixMs() override { return deps_.unix_ms(); }
+  std::string RandomBytes(size_t count) override;
+  void Fetch(HttpCall call, Done<HttpReply> done) override;
+  void LiveNodes(Done<std::vector<std::string>> done) override;
+  void Ask(const std::string& node, std::string message, Duration within, Done<std::string> done) override;
+  void ReadPolicy(const std::string& person, const std::string& resource, Done<absl::StatusOr<Policy>> done) override;
+  void EndSession(const Access& access, int64_t keep_until_s, const std::string& address,
+                  Done<absl::Status> done) override;
+  void Report(Event event, const std::string& person, const std::string& detail) override;
+
+  void OnPacket(std::string_view packet, const uv::PacketServer::Send& send);
+  void EndRequest();
+  // From any thread.
+  template <class Result>
+  void Deliver(Done<Result> done, Result result);
+
+  uv::Mailbox& mailbox_;
+  const admin::Deps deps_;
+  const crypto::SealKeys keys_;
+  admin::Handlers* handlers_ = nullptr;
+  Server server_;
+  std::unique_ptr<uv::PacketServer> socket_;
+  size_t running_ = 0;
+  bool draining_ = false;
+  std::function<void()> drained_;
+  std::atomic<bool> stopped_ = false;
+  mutable std::mutex mutex_;
+  std::string idp_warning_;  // guarded by mutex_
+  std::array<traffic::Worker, 4> lanes_{traffic::Worker(512, 8), traffic::Worker(64, 4), traffic::Worker(64, 4),
+                                        traffic::Worker(16, 2)};
+};
+
+}  // namespace aurora::signin

@@ -1,0 +1,92 @@
+#include "controlplane/signin/oauth/upstream.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/numbers.h"
+#include "shared/base/status.h"
+#include "shared/http/url.h"
+
+namespace aurora::signin {
+
+nlohmann::json ParseObject(std::string_view text) {
+  constexpr int kDepthMax = 16;  // copying a value is recursive
+  const auto shallow = [](int depth, auto /*event*/, const auto& /*value*/) { return depth <= kDepthMax; };
+  nlohmann::json value = nlohmann::json::parse(text, shallow, false);
+  return value.is_object() ? std::move(value) : nlohmann::json::object();
+}
+
+std::string TextOf(const nlohmann::json& object, const std::string& name) {
+  const auto found = object.find(name);
+  return found != object.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+std::vector<std::string> TextsOf(const nlohmann::json& object, const std::string& name) {
+  std::vector<std::string> texts;
+  if (const auto found = object.find(name); found != object.end() && found->is_array()) {
+    for (const nlohmann::json& element : *found) {
+      texts.push_back(element.is_string() ? element.get<std::string>() : "");
+    }
+  }
+  return texts;
+}
+
+int64_t NumberOf(const nlohmann::json& object, const std::string& name) {
+  const auto found = object.find(name);
+  if (found != object.end() && found->is_number()) {
+    return static_cast<int64_t>(std::clamp(found->get<double>(), 0.0, 1e11));
+  }
+  uint32_t quoted = 0;  // as Entra ID's older endpoint sends it
+  return absl::SimpleAtoi(TextOf(object, name), &quoted) ? quoted : 0;
+}
+
+std::string ToText(const nlohmann::json& value) {
+  return value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+bool IsLoopbackUrl(std::string_view url) {
+  const absl::StatusOr<http::Url> at = http::ParseBaseUrl(http::PathOf(url));
+  return at.ok() && (at->host == "localhost" || at->host == "::1" ||
+                     (at->host.starts_with("127.") && at->host.find_first_not_of("0123456789.") == std::string::npos));
+}
+
+bool IsSecureUrl(std::string_view url) {
+  const absl::StatusOr<http::Url> at = http::ParseBaseUrl(http::PathOf(url));
+  return IsBearerToken(url) && url.find_first_of("#\\") == std::string_view::npos && at.ok() &&
+         (at->tls || IsLoopbackUrl(url));
+}
+
+std::string ErrorCode(std::string_view text) {
+  const bool plain =
+      text.size() <= 40 && text.find_first_not_of("abcdefghijklmnopqrstuvwxyz_") == std::string_view::npos;
+  return std::string(plain ? text : "an unknown error");
+}
+
+bool IsOutage(const HttpReply& reply) {
+  return reply.status == 0 || reply.status == 408 || reply.status == 429 || reply.status >= 500;
+}
+
+std::string Describe(const HttpReply& reply) {
+  return reply.status == 0 ? reply.body : "status " + std::to_string(reply.status);
+}
+
+absl::StatusOr<UpstreamTokens> ReadTokens(const std::string& who, const HttpReply& reply, int64_t now_s) {
+  const nlohmann::json body = ParseObject(reply.body);
+  const int64_t lifetime_s = NumberOf(body, "expires_in");
+  UpstreamTokens tokens{TextOf(body, "access_token"), TextOf(body, "refresh_token"), TextOf(body, "id_token"),
+                        lifetime_s == 0 ? 0 : now_s + lifetime_s};
+  if (reply.status == 200 && IsBearerToken(tokens.access_token)) {
+    return tokens;
+  }
+  // A response without a code comes from a proxy or a maintenance page.
+  const std::string code = ErrorCode(TextOf(body, "error"));
+  if (IsOutage(reply) || code.empty() || code == "temporarily_unavailable" || code == "server_error") {
+    return Unavailable(who + " is not available: " + Describe(reply) + ".");
+  }
+  return code == "invalid_client" || code == "unauthorized_client"
+             ? FailedPrecondition(who + " rejects the gateway's client id or secret: " + code + ".")
+             : PermissionDenied(who + " responded with " + code + ".");
+}
+
+}  // namespace aurora::signin
