@@ -100,7 +100,7 @@ class Handler(BaseHTTPRequestHandler):
         self.server.requests.append(({k.lower(): v for k, v in self.headers.items()}, self.message))
         self.server.targets.add(self.path)
         self.server.responsive.wait(self.server.latency)
-        if self.headers["authorization"] != self.server.authorization:
+        if not self.authorized():
             self.send(401)
         elif self.modern != (self.server.version == MODERN):
             self.fail(400, -32022, "Unsupported protocol version")
@@ -120,6 +120,9 @@ class Handler(BaseHTTPRequestHandler):
             self.send(202)
         else:
             getattr(self, self.message["method"].replace("/", "_"), lambda: self.fail(404, -32601, "Not found"))()
+
+    def authorized(self) -> bool:
+        return self.headers["authorization"] == self.server.authorization
 
     def headers_match(self) -> bool:
         return (

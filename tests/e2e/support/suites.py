@@ -1,5 +1,5 @@
-"""tests/e2e/script suites.py FILE [pytest arguments]: installs the third-party programs of soak_mcp.py or
-soak_websocket.py under build/, then runs the file in a network namespace with loopback alone."""
+"""tests/e2e/script suites.py FILE [pytest arguments]: installs the third-party programs of a soak test
+under build/, then runs the file in a network namespace with loopback alone."""
 
 from __future__ import annotations
 
@@ -43,11 +43,15 @@ def install_conda(folder: str, *packages: str) -> None:
     )
 
 
+def install_mcp_sdk() -> None:
+    subprocess.run([E2E / "venv", "mcp"], check=True, stdout=subprocess.DEVNULL)
+
+
 def install_mcp() -> None:
     install_conda("nodejs", "nodejs=26.10.0")
     install_npm("conformance")
     install_npm("agents")
-    subprocess.run([E2E / "venv", "mcp"], check=True, stdout=subprocess.DEVNULL)
+    install_mcp_sdk()
     if REFERENCE_SERVER.exists():
         return
     with tempfile.TemporaryDirectory() as folder:  # only the source package has the examples
@@ -84,7 +88,7 @@ def running(*command: str | Path) -> Iterator[subprocess.Popen[bytes]]:
 
 
 if __name__ == "__main__":
-    {"soak_mcp.py": install_mcp, "soak_websocket.py": install_autobahn}[sys.argv[1]]()
+    {"soak_mcp.py": install_mcp, "soak_oauth.py": install_mcp_sdk, "soak_websocket.py": install_autobahn}[sys.argv[1]]()
     subprocess.run([E2E / "run", "--prepare"], check=True, stdout=subprocess.DEVNULL)
     script = 'ip link set lo up && exec "$0" "$@"'
     os.execvp("unshare", ["unshare", "-Urn", "sh", "-c", script, str(E2E / "run"), *sys.argv[1:]])
