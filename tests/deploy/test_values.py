@@ -237,7 +237,7 @@ SINCE_0_1_0: dict[str, tuple[str, ...]] = {
         "extraObjects",
         "telemetry",
     ),
-    "auth": ("oidc",),
+    "auth": ("oidc", "signIn"),
     "persistence": ("annotations",),
     "service": (
         "ipFamilyPolicy",

@@ -148,6 +148,20 @@ auth:
     # GROUP=viewer, operator or admin, or GROUP=team:/user/path.
     roles: []
     defaultRole: ""
+  # Sign-in for developers (docs/operations/sign-in.md), with a client of its own. Empty issuer: off.
+  signIn:
+    issuer: ""
+    clientId: ""
+    # Secret with the client's secret. Empty: a public client.
+    existingSecret: ""
+    existingSecretKey: client-secret
+    # The origin at which developers reach the gateway, such as https://ai.example.com.
+    publicUrl: ""
+    userClaim: email
+    # GROUP=KEY, with the name of an API key.
+    keys: []
+    # Addresses or CIDR ranges of the ingress controller or load balancer.
+    trustedProxies: []
 
 encryption:
   # Secret with the key that encrypts stored provider credentials (AURORA_ENCRYPTION_KEY): base64 of 32 bytes. If it is lost, so are

@@ -138,6 +138,10 @@ httpGet: {path: {{ index . 1 }}, port: {{ index . 2 }}}
     sources:
       {{- $encryption | nindent 6 }}
       {{- include "aurora.secretFile" (dict "root" . "from" .Values.auth "file" "master-key") | nindent 6 }}
+      {{- if and (.Values.auth.signIn).issuer (.Values.auth.signIn).existingSecret }}
+      {{- $signIn := merge (dict) .Values.auth.signIn (dict "existingSecretKey" "client-secret") }}
+      {{- include "aurora.secretFile" (dict "root" . "from" $signIn "file" "sign-in-client-secret") | nindent 6 }}
+      {{- end }}
       {{- $oidc := .Values.auth.oidc | default dict }}{{/* values of 0.1.0 have none */}}
       {{- if and $oidc.issuer $oidc.existingSecret }}
       {{- include "aurora.secretFile" (dict "root" . "from" $oidc "file" "oidc-client-secret") | nindent 6 }}

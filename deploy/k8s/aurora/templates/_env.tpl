@@ -43,6 +43,17 @@
 - {name: CLUSTER_STALE_POLICY, value: {{ .Values.cluster.stalePolicy | quote }}}
 - {name: CLUSTER_MAX_STALENESS, value: {{ .Values.cluster.maxStaleness | quote }}}
 {{- end }}
+{{- with .Values.auth.signIn }}
+{{- if .issuer }}
+- {name: AURORA_SERVER_SIGN_IN, value: "true"}
+- {name: AURORA_SERVER_PUBLIC_URL, value: {{ required "auth.signIn.publicUrl is required with its issuer" .publicUrl | quote }}}
+- {name: AURORA_SERVER_JWT_ISSUER, value: {{ .issuer | quote }}}
+- {name: AURORA_SERVER_JWT_USER_CLAIM, value: {{ .userClaim | default "email" | quote }}}
+- {name: AURORA_SERVER_JWT_KEYS, value: {{ join "," .keys | quote }}}
+- {name: AURORA_SERVER_OAUTH_CLIENT_ID, value: {{ required "auth.signIn.clientId is required with its issuer" .clientId | quote }}}
+- {name: AURORA_SERVER_OAUTH_TRUSTED_PROXIES, value: {{ join "," .trustedProxies | quote }}}
+{{- end }}
+{{- end }}
 {{- if .Values.config }}
 - {name: AURORA_CONFIG, value: /etc/aurora/config/aurora.toml}
 {{- end }}
@@ -88,6 +99,9 @@
 {{ include "aurora.env.shared" . }}
 - {name: AURORA_METRICS_CONTROLPLANE_LISTEN, value: {{ include "aurora.listen" (dict "root" . "port" 9092) | quote }}}
 - {name: AURORA_MASTER_KEY_FILE, value: /etc/aurora/secrets/master-key}
+{{- if and (.Values.auth.signIn).issuer (.Values.auth.signIn).existingSecret }}
+- {name: AURORA_SERVER_OAUTH_CLIENT_SECRET_FILE, value: /etc/aurora/secrets/sign-in-client-secret}
+{{- end }}
 {{- with .Values.auth.oidc }}{{/* the values of 0.1.0 have none, so its defaults are here too */}}
 {{- if .issuer }}
 - {name: AURORA_ADMIN_OIDC_ISSUER, value: {{ .issuer | quote }}}
