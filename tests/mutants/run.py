@@ -2,7 +2,7 @@
 """Makes small mistakes in the code, such as a refactoring makes, and counts those that the tests catch.
 
   tools/test --mutants            all of them
-  tools/test --mutants breaker    those with that word in their area, title or file
+  tools/test --mutants breaker    those of that area, or else with that word in their title or file
   tests/mutants/run.py --check    builds nothing, and only checks that every text applies; a CTest too
 
 The mistakes stand in tests/mutants/*.txt, a file for each area:
@@ -265,18 +265,18 @@ def main() -> int:
     everything = load()
     sources = {path: (ROOT / path).read_text() for path in tracked()
                if path.endswith((".cc", ".h")) and not path.startswith("tests/")}
-    changed, stale = apply(everything, sources)
+    _, stale = apply(everything, sources)
     if stale:
         print("\n".join(f"does not apply: {line}" for line in stale))
         return 1
     if args.check:
         print(f"mutants: all {len(everything)} apply")
         return 0
-    mistakes = [m for m in everything
-                if any(args.word in text for text in (m.area, m.title, *(edit.where for edit in m.edits)))]
+    mistakes = [m for m in everything if m.area == args.word] or [
+        m for m in everything if any(args.word in text for text in (m.area, m.title, *(e.where for e in m.edits)))]
     tests = sorted({test for m in mistakes for test in m.tests})
     started = time.monotonic()
-    copy_tree(changed)
+    copy_tree(apply(mistakes, sources)[0])  # without the others, whose units then come from ccache
     build(sorted({test.split(" ")[0] for test in tests}), args.jobs)
     print(f"mutants: built in {time.monotonic() - started:.0f} s", flush=True)
 

@@ -10,7 +10,7 @@ set(AURORA_LIGHT_MODULES
     config controlplane ctl dashboard dataplane demo gossip_driver guardrails_config httpclient idprovider key_pair launcher
     limits_config limits_relay litellm main_parts objects_driver policy_audit policy_backup policy_objects policy_rbac
     policyfile process protojson proxy_explain server_harness snapshot_cloud_auth streams_mesh sync_parts webhooks_queue
-    webhooks_sender routing_pacing signin_driver signin_oauth)
+    webhooks_sender routing_pacing signin_driver signin_oauth proxy_self_service)
 
 # With AURORA_QUICK_BUILD and a sanitizer only these are optimized: their tests loop over megabytes or over thousands of
 # histories. For all others, optimizing sanitized code takes longer than running their tests.

@@ -100,6 +100,11 @@ endforeach()
 foreach(row IN ITEMS "dataplane/filter/stream_usage.h dataplane/filter/model_name.h"
                      "dataplane/steps/stream_usage.h dataplane/filter/model_name.h"
                      "dataplane/proxy/exchange/request/model_list.h dataplane/proxy/exchange/stages.h"
+                     "dataplane/proxy/exchange/attempts/retry.h dataplane/routing/retries/retry.h"
+                     "dataplane/proxy/exchange/attempts/target_defaults.h dataplane/translate/translator/target_defaults.h"
+                     "dataplane/proxy/exchange/tracer.h dataplane/telemetry/tracing/tracer.h"
+                     "dataplane/proxy/exchange/self_service/key_info.h dataplane/proxy/self_service/key_info.h"
+                     "dataplane/proxy/exchange/self_service/key_page.h dataplane/proxy/self_service/key_page.h"
                      "dataplane/proxy/exchange/coordinator.h dataplane/proxy/exchange/stages.h")
   separate_arguments(row UNIX_COMMAND "${row}")
   list(POP_FRONT row old header)

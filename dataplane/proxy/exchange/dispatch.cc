@@ -4,13 +4,13 @@
 
 #include "dataplane/http/headers/betas.h"
 #include "dataplane/http/payload/json_members.h"
-#include "dataplane/proxy/exchange/attempts/target_defaults.h"
 #include "dataplane/proxy/exchange/attempts/text_calls.h"
 #include "dataplane/proxy/exchange/gate.h"
 #include "dataplane/proxy/exchange/request/body_jobs.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/translate/file_fetch/fetch.h"
+#include "dataplane/translate/translator/target_defaults.h"
 #include "shared/base/node_tag.h"
 #include "shared/http/url.h"
 
@@ -72,9 +72,7 @@ void Dispatch::EndAttempt(Outbox& out) {
 
 Ended Dispatch::Retry(std::optional<Duration> delay, Outbox& out) {
   if (!s_.request.held()) {
-    return Rejection{{503, "gateway_busy", "This node had no memory to keep the request for another attempt.", ""},
-                     model::Outcome::kServerError,
-                     admission::kRetrySoon};
+    return Unavailable("gateway_busy", "This node had no memory to keep the request for another attempt.");
   }
   EndAttempt(out);
   if (s_.attempts.latest().requeued && delay.has_value()) {
@@ -298,10 +296,8 @@ Ended Dispatch::GateClosed(Outbox& out) {
   out.release_upstream = true;  // it was not used
   out.gate_closed = true;
   if (s_.attempts.any_written() || s_.client.provisional()) {
-    return Rejection{
-        {503, "no_active_node", "This node stopped being the active one before the request could be tried again.", ""},
-        model::Outcome::kServerError,
-        admission::kRetrySoon};
+    return Unavailable("no_active_node",
+                       "This node stopped being the active one before the request could be tried again.");
   }
   s_.phase = Phase::kHandedOver;
   out.hand_over = true;

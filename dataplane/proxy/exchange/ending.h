@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "dataplane/proxy/admission/rejection.h"
-#include "dataplane/proxy/exchange/attempts/retry.h"
+#include "dataplane/routing/retries/retry.h"
 
 namespace aurora::exchange {
 
@@ -53,6 +53,13 @@ struct Ending {
   AttemptFailure failure;
   admission::Rejection rejection;
 };
+
+// This node cannot serve the request now, but may soon.
+inline admission::Rejection Unavailable(std::string_view code, std::string_view message) {
+  return {{503, code, message, ""}, model::Outcome::kServerError, admission::kRetrySoon};
+}
+inline constexpr admission::Rejection kShuttingDown{
+    {503, "shutting_down", "This node is shutting down.", ""}, model::Outcome::kCancelled, admission::kRetrySoon};
 
 // Empty: the request goes on.
 struct [[nodiscard]] Ended : std::optional<Ending> {

@@ -226,8 +226,7 @@ void Exchange::PolicyChanged(const std::shared_ptr<const model::Snapshot>& lates
 void Exchange::ShutDown(Outbox& out) {
   if (State& s = Enter(*state_, out); IsRunning(s)) {
     StopReading(s);
-    const llm::ApiError error{503, "shutting_down", "This node is shutting down.", ""};
-    Conclude(s, Rejection{error, model::Outcome::kCancelled, admission::kRetrySoon}, out);
+    Conclude(s, kShuttingDown, out);
   }
 }
 

@@ -2,41 +2,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "dataplane/base/json/json.h"
 #include "dataplane/proxy/exchange/stages.h"
+#include "dataplane/routing/retries/repeatable.h"
 
 namespace aurora::exchange {
 namespace {
 
 constexpr uint32_t kRequestsPerHedge = 20;
 constexpr uint32_t kHedgesSavedMax = 10;
-
-bool RunsAtClient(dialect::Json tool) {
-  const std::string_view type = tool["type"].text();
-  const dialect::Json functions =
-      tool["functionDeclarations"] ? tool["functionDeclarations"] : tool["function_declarations"];
-  return type == "function" || type == "custom" || tool["toolSpec"] || tool["cachePoint"] ||
-         (type.empty() && tool["input_schema"]) || (functions && tool.values() == functions.values() + 1);
-}
-
-// Whether running it twice has no effect but its cost: it names no stored state, and no tool that a provider runs.
-bool IsRepeatable(std::string_view body) {
-  constexpr std::string_view kStateful[] = {
-      "previous_response_id", "conversation", "background",        "store", "container",
-      "cachedContent",        "mcp_servers",  "web_search_options"};
-  dialect::JsonTree tree;
-  if (!tree.Parse(body)) {
-    return false;
-  }
-  const dialect::Json root = tree.root();
-  for (const dialect::Json tool : root["tools"] ? root["tools"] : root["toolConfig"]["tools"]) {
-    if (!RunsAtClient(tool)) {
-      return false;
-    }
-  }
-  return std::ranges::none_of(kStateful,
-                              [root](std::string_view name) { return root[name] && !root[name].is_false(); });
-}
 
 }  // namespace
 

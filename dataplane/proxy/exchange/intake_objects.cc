@@ -1,7 +1,7 @@
 // Requests that name or create objects which are stored at a provider.
 #include <utility>
 
-#include "dataplane/objects/isolation/object_access.h"
+#include "dataplane/objects/isolation/object_check.h"
 #include "dataplane/proxy/exchange/stages.h"
 
 namespace aurora::exchange {
@@ -10,29 +10,7 @@ namespace {
 // A larger body is checked on another thread. This one takes about a millisecond at worst.
 constexpr size_t kObjectCheckBytesMax = size_t{128} << 10;
 
-class ObjectCheck final : public steps::Job {
- public:
-  ObjectCheck(std::shared_ptr<const objects::Registry> registry, const model::Catalog& catalog,
-              const objects::Call& call, const routing::Route& targets)
-      : route(targets), registry_(std::move(registry)), catalog_(catalog), call_(call) {}
-
-  void Run() override { error = access->Check(*registry_, catalog_, call_, route, unsealed, arena_); }
-  // The tree of the body's values, and a copy of it.
-  uint64_t work_bytes() const override { return 4 * uint64_t{call_.body.size()}; }
-
-  std::unique_ptr<objects::ObjectAccess> access = std::make_unique<objects::ObjectAccess>();
-  routing::Route route;
-  objects::ObjectAccess::Unsealed unsealed;
-  std::optional<llm::ApiError> error;
-
- private:
-  const std::shared_ptr<const objects::Registry> registry_;
-  const model::Catalog& catalog_;
-  const objects::Call call_;
-  memory::Arena arena_{256};  // for the error's message
-};
-
-Ended OnObjectsChecked(State& s, ObjectCheck& check, Outbox& out) {
+Ended OnObjectsChecked(State& s, objects::ObjectCheck& check, Outbox& out) {
   if (check.error.has_value()) {
     llm::ApiError error = *check.error;
     error.message = s.context.arena->Copy(error.message);
@@ -68,7 +46,8 @@ Ended Intake::CheckObjects(Outbox& out) {
   if (!objects::MayConcernObjects(*registry, s_.admission.catalog(), s_.attempts.route(), call)) [[likely]] {
     return Workflow(s_).Begin(out);
   }
-  const auto check = std::make_shared<ObjectCheck>(registry, s_.admission.catalog(), call, s_.attempts.route());
+  const auto check =
+      std::make_shared<objects::ObjectCheck>(registry, s_.admission.catalog(), call, s_.attempts.route());
   if (s_.context.options.offloads && call.body.size() > kObjectCheckBytesMax) {
     return s_.Offload(
         check, [&s = s_, check](Outbox& later) { return OnObjectsChecked(s, *check, later); }, out);

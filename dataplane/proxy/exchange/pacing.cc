@@ -17,8 +17,7 @@ constexpr Duration kConversationWait = Duration::Seconds(2);
 
 Rejection NoCapacity(const Waiter& waiter, const model::UsageRecord& record, memory::Arena& arena) {
   if (waiter.state == Waiter::State::kDraining) {
-    return {
-        {503, "shutting_down", "This node is shutting down.", ""}, model::Outcome::kCancelled, admission::kRetrySoon};
+    return kShuttingDown;
   }
   const std::string seconds = std::to_string(waiter.retry_after.millis() / 1000 + 1);
   const std::string_view why =
@@ -108,7 +107,6 @@ void Pacing::Open(std::span<const Choice> choices) {
 void Pacing::TakeTicket(size_t choices, Duration patience) {
   Queued& queued = *s_.queued;
   Waiter waiter{.person = health::IdBelow(0, s_.record().user_path.view()),
-
                 .arrived = s_.context.now - s_.request.age(),
                 .deadline = s_.context.now + patience,
                 .bytes = s_.lease.bytes(),

@@ -19,10 +19,8 @@ Ended State::Offload(std::shared_ptr<steps::Job> job, std::function<Ended(Outbox
   job->input = request.Share();
   auto resume = [this, job, then = std::move(then)](int status, std::string_view /*body*/, Outbox& later) -> Ended {
     if (status == 0) {
-      return Rejection{
-          {503, "gateway_busy", "This gateway could not process the body in time, because it is busy. Try again.", ""},
-          model::Outcome::kServerError,
-          admission::kRetrySoon};
+      return Unavailable("gateway_busy",
+                         "This gateway could not process the body in time, because it is busy. Try again.");
     }
     job->input = nullptr;  // so that the request can be changed in place
     phase = Phase::kReadBody;

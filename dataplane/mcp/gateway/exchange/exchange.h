@@ -19,8 +19,8 @@
 #include "dataplane/mcp/gateway/exchange/own_server.h"
 #include "dataplane/mcp/gateway/exchange/server_call.h"
 #include "dataplane/proxy/exchange/filter_chain.h"
-#include "dataplane/proxy/exchange/tracer.h"
 #include "dataplane/proxy/handler/handler.h"
+#include "dataplane/telemetry/tracing/tracer.h"
 
 namespace aurora::mcp {
 

@@ -12,8 +12,8 @@
 #include "dataplane/mcp/gateway/exchange/inbound.h"
 #include "dataplane/proxy/exchange/filter_chain.h"
 #include "dataplane/proxy/exchange/response/client_response.h"
-#include "dataplane/proxy/exchange/tracer.h"
 #include "dataplane/proxy/handler/event_reader.h"
+#include "dataplane/telemetry/tracing/tracer.h"
 
 namespace aurora::mcp {
 

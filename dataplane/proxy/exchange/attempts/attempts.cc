@@ -10,16 +10,6 @@
 namespace aurora::exchange {
 namespace {
 
-// How long a limit of the provider's account stays used up, by OpenAI's headers; 0: they do not say.
-Duration ResetOf(const http::Head& head) {
-  const auto of = [&head](std::string_view left, std::string_view reset) {
-    const std::string_view count = head.Value(left);
-    return count.empty() || count == "0" ? health::ParseReset(head.Value(reset)) : Duration();
-  };
-  return std::max(of("x-ratelimit-remaining-requests", "x-ratelimit-reset-requests"),
-                  of("x-ratelimit-remaining-tokens", "x-ratelimit-reset-tokens"));
-}
-
 // `routed`: this gateway has chosen the path. On one that the client chose, a status may only mean that the credential
 // lacks a permission.
 AttemptFailure FailureOfStatus(int status, bool routed) {
@@ -39,14 +29,6 @@ bool SparesBreaker(AttemptFailure failure) {
 }
 
 }  // namespace
-
-Duration PauseOf(const http::Head& head, int64_t unix_us, Duration fallback) {
-  if (const Duration reset = head.status == 429 ? ResetOf(head) : Duration(); reset > Duration()) {
-    fallback = reset;
-  }
-  return health::ParsePause(head.Value("retry-after-ms"), head.Value(http::HeaderId::kRetryAfter), unix_us / 1'000'000,
-                            fallback);
-}
 
 void Attempts::StartAt(Choice choice, bool stream) {
   targets_.Take(choice.target);

@@ -1,5 +1,5 @@
 // Attempts: begins each attempt of a request at the next of its Targets, applies the retry decision
-// (dataplane/proxy/exchange/attempts/retry.h), and reports every result to the circuit breakers and cooldowns.
+// (dataplane/routing/retries/retry.h), and reports every result to the circuit breakers and cooldowns.
 // Source: docs/retries.md. Thread: one loop. Pure. Bounds: routing::kCandidatesMax targets.
 // Always: a request counts against the breaker of a target once, however often it was tried there. Provider and
 // credential point into the catalog.
@@ -12,17 +12,15 @@
 #include <string_view>
 
 #include "dataplane/proxy/admission/rejection.h"
-#include "dataplane/proxy/exchange/attempts/retry.h"
-#include "dataplane/proxy/exchange/attempts/targets.h"
 #include "dataplane/proxy/exchange/context.h"
 #include "dataplane/proxy/exchange/outbox.h"
 #include "dataplane/routing/pool/servers.h"
+#include "dataplane/routing/retries/pause.h"
+#include "dataplane/routing/retries/retry.h"
+#include "dataplane/routing/retries/targets.h"
 #include "shared/http/message.h"
 
 namespace aurora::exchange {
-
-// The pause that a response asks for in its headers, else `fallback`.
-Duration PauseOf(const http::Head& head, int64_t unix_us, Duration fallback);
 
 class Attempts {
  public:

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "dataplane/filter/step.h"
-#include "dataplane/proxy/exchange/attempts/retry.h"
+#include "dataplane/routing/retries/retry.h"
 #include "dataplane/translate/translator/translation.h"
 #include "shared/http/kept_head.h"
 

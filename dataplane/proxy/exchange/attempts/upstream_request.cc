@@ -5,7 +5,7 @@
 #include "dataplane/http/headers/signature.h"
 #include "dataplane/http/headers/target.h"
 #include "dataplane/http/payload/json_members.h"
-#include "dataplane/proxy/exchange/attempts/target_defaults.h"
+#include "dataplane/translate/translator/target_defaults.h"
 #include "dataplane/proxy/exchange/tools.h"
 
 namespace aurora::exchange {
@@ -112,12 +112,9 @@ std::string_view UpstreamRequest::Render(std::span<const std::string_view> body,
   }
   if (body_size > 0 || method == http::Method::kPost || method == http::Method::kPut ||
       method == http::Method::kPatch) {
-    head.Append("Content-Length: ");
-    head.AppendDecimal(body_size);
-    head.Append("\r\n\r\n");
-  } else {
-    head.Append("\r\n");
+    head.Header("Content-Length", uint64_t{body_size});
   }
+  head.Append("\r\n");
   if (with_body) {
     for (const std::string_view piece : body) {
       head.Append(piece);

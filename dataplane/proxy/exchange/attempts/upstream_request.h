@@ -10,7 +10,7 @@
 
 #include "dataplane/base/memory/pieces.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
-#include "dataplane/proxy/exchange/tracer.h"
+#include "dataplane/telemetry/tracing/tracer.h"
 #include "dataplane/translate/translator/translation.h"
 #include "shared/http/encoder.h"
 

@@ -3,7 +3,6 @@
 // Thread: made and read on the loop; Run on any thread. Lifetime: the request lies in steps::Job::input.
 #pragma once
 
-#include <algorithm>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -11,7 +10,7 @@
 #include "dataplane/filter/step.h"
 #include "dataplane/http/payload/json_scan.h"
 #include "dataplane/proxy/admission/other_models.h"
-#include "dataplane/translate/translator/translation.h"
+#include "dataplane/translate/translator/translate_job.h"
 #include "shared/http/decompress.h"
 
 namespace aurora::exchange {
@@ -84,40 +83,6 @@ class ScanJob final : public steps::Job {
   std::string user_;
   std::string abridged_;
   llm::RequestScan scan_;
-};
-
-class TranslateJob final : public steps::Job {
- public:
-  // `workspace` is the loop's, in which the response will be translated.
-  // `other_body` replaces that of the task unless it is empty.
-  TranslateJob(const translation::Task& task, std::string_view other_body, dialect::Workspace& workspace)
-      : task_(task), workspace_(workspace) {
-    if (!other_body.empty()) {
-      other_body_.reserve(other_body.size() + memory::kPaddingBytes);
-      other_body_.append(other_body).append(memory::kPaddingBytes, '\0');
-      task_.body = std::string_view(other_body_).substr(0, other_body.size());
-    }
-  }
-
-  void Run() override {
-    const auto own = std::make_unique<dialect::Workspace>();
-    own->pause = [this] { (void)cancelled(); };  // the driver yields the core in this call
-    own->Pause();
-    translation_ = std::make_unique<translation::Translation>(*own, task_);
-    translation_->MoveTo(workspace_);
-  }
-  // The tree of values, the neutral message, and the output while its string grows.
-  uint64_t work_bytes() const override {
-    return 4 * task_.body.size() + std::min<uint64_t>(64 * task_.body.size(), uint64_t{96} << 20);
-  }
-
-  std::unique_ptr<translation::Translation> Take() { return std::move(translation_); }
-
- private:
-  std::string other_body_;  // with padding
-  translation::Task task_;
-  dialect::Workspace& workspace_;
-  std::unique_ptr<translation::Translation> translation_;
 };
 
 }  // namespace aurora::exchange

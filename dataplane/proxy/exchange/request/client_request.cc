@@ -27,26 +27,6 @@ Rejection TooLarge() {
 
 }  // namespace
 
-Rejected CheckRoute(const http::Head& head, const heads::Match& match, memory::Arena& arena) {
-  // After 426 clients use HTTP at once. After 404 or 405 they try again for seconds.
-  if (heads::WantsWebSocket(head) && heads::FindHandlerRoute(head, arena) == nullptr) [[unlikely]] {
-    return admission::ClientError(426, "websocket_not_served",
-                                  "This path is not served over WebSocket. Send the request without Upgrade.");
-  }
-  if (match.endpoint == nullptr) {
-    return admission::ClientError(404, "not_found",
-                                  arena.Join({"There is no ", http::PathOf(head.target).substr(0, 128),
-                                              " here; the base URL is this server's address with /v1."}));
-  }
-  if (!heads::MethodAllowed(*match.endpoint, head.method)) {
-    const std::string_view allow = match.endpoint->allow;
-    return Rejection{{405, "method_not_allowed", arena.Join({"Use ", allow.empty() ? "GET or POST" : allow, "."}), ""},
-                     model::Outcome::kClientError,
-                     allow.empty() ? std::string_view() : arena.Join({"Allow: ", allow, "\r\n"})};
-  }
-  return std::nullopt;
-}
-
 void ClientRequest::Open(const http::Head& head, const routes::RouteInfo* route) {
   started_ = context_.now;
   route_ = route;
@@ -192,7 +172,18 @@ void ClientRequest::ReplaceBody(std::string_view body) {
   }
   const std::less<> before;
   const bool in_buffer = !before(body.data(), all().data()) && before(body.data(), all().data() + all().size());
-  SetBody(in_buffer ? context_.arena->Copy(body) : body);
+  body = in_buffer ? context_.arena->Copy(body) : body;
+  const std::string_view name = context_.arena->Copy(model());
+  Edit().Shorten(buffer_.size() - body_begin());
+  expected_body_ = 0;
+  if (extras_ != nullptr) {
+    extras_->other_models.reset();
+    extras_->abridged.clear();
+  }
+  Edit().Reserve(*context_.buffers, buffer_.size() + body.size() + kModelNameMax);
+  Edit().Append(*context_.buffers, body);
+  body_size_ = static_cast<uint32_t>(body.size());
+  Edit().Append(*context_.buffers, name);
 }
 
 void ClientRequest::EditBody(std::span<const steps::Edit> edits) {
@@ -220,20 +211,6 @@ void ReceivedRequest::ReplaceTarget(std::string_view target) {
   Edit().Append(*context_.buffers, target);
   Edit().Append(*context_.buffers, rest);
   target_size_ = static_cast<uint32_t>(target.size());
-}
-
-void ClientRequest::SetBody(std::string_view body) {
-  const std::string_view name = context_.arena->Copy(model());
-  Edit().Shorten(buffer_.size() - body_begin());
-  expected_body_ = 0;
-  if (extras_ != nullptr) {
-    extras_->other_models.reset();
-    extras_->abridged.clear();
-  }
-  Edit().Reserve(*context_.buffers, buffer_.size() + body.size() + kModelNameMax);
-  Edit().Append(*context_.buffers, body);
-  body_size_ = static_cast<uint32_t>(body.size());
-  Edit().Append(*context_.buffers, name);
 }
 
 bool ReceivedRequest::skippable() const {

@@ -12,17 +12,15 @@
 #include <string_view>
 
 #include "dataplane/filter/model_name.h"
-#include "dataplane/http/headers/endpoints.h"
-#include "dataplane/http/payload/json_scan.h"
 #include "dataplane/proxy/admission/admission.h"
+#include "dataplane/proxy/admission/malformed.h"
 #include "dataplane/proxy/exchange/request/received_request.h"
 #include "dataplane/translate/ir/files.h"
 #include "shared/http/message.h"
 
 namespace aurora::exchange {
 
-// Rejects a path that is no route, and a method that the route does not allow.
-Rejected CheckRoute(const http::Head& head, const heads::Match& match, memory::Arena& arena);
+using admission::CheckRoute;
 
 class ClientRequest : public ReceivedRequest {
  public:
@@ -143,9 +141,7 @@ class ClientRequest : public ReceivedRequest {
   void ScanJson(llm::RequestScan& scan);
   void TakeScan(const llm::RequestScan& scan);
   void SaveUser(std::string_view user);
-  void SetRules(const routes::RouteInfo& rules, std::string_view path);
   Extras& extras();
-  void SetBody(std::string_view body);
 
   const routes::RouteInfo* route_ = nullptr;
   const routes::RouteInfo* rules_ = nullptr;

@@ -8,46 +8,13 @@
 #include "dataplane/base/types/person.h"
 #include "dataplane/http/payload/multipart.h"
 #include "dataplane/http/payload/token_estimate.h"
+#include "dataplane/http/routes/request_rules.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
 namespace {
-
-// Names what shells and editors do to a body, because the client's own text does not show it.
-std::string_view WhyNoJson(std::string_view body) {
-  if (body.empty()) {
-    return "The body is empty, but must be a JSON object.";
-  }
-  if (body.starts_with("\xEF\xBB\xBF")) {
-    return "The body is not valid JSON: it begins with a byte order mark. Save the file as UTF-8 without one.";
-  }
-  if (body.starts_with("\xFF\xFE") || body.starts_with("\xFE\xFF")) {
-    return "The body is not valid JSON: it is UTF-16, and must be UTF-8.";
-  }
-  if (body.starts_with('\'')) {
-    return "The body is not valid JSON: it begins with a single quote, which the shell of Windows passes on.";
-  }
-  return "The body is not valid JSON.";
-}
-
-Rejected ScanErrorOf(const llm::RequestScan& scan, std::string_view body, memory::Arena& arena) {
-  using admission::ClientError;
-  switch (scan.error) {
-    case llm::ScanError::kNone:
-      break;
-    case llm::ScanError::kInvalidJson:
-      return ClientError(400, "invalid_json", WhyNoJson(body), scan.param);
-    case llm::ScanError::kNotAnObject:
-      return ClientError(400, "invalid_json", "The body must be a JSON object.", scan.param);
-    case llm::ScanError::kDuplicateKey:
-      return ClientError(400, "duplicate_key", arena.Join({"The key '", scan.param, "' occurs twice."}), scan.param);
-    case llm::ScanError::kWrongType:
-      return ClientError(400, "invalid_type", arena.Join({"'", scan.param, "' has the wrong type."}), scan.param);
-  }
-  return std::nullopt;
-}
 
 bool RefersToStoredObject(std::string_view body) {
   constexpr std::array<std::string_view, 6> kMembers = {
@@ -65,45 +32,10 @@ std::string_view WithoutGooglePath(std::string_view model) {
   return at == std::string_view::npos ? model : model.substr(at + kModels.size());
 }
 
-// The member of another protocol is ignored by the provider or dropped by the translator.
-bool LimitsOutput(const routes::RouteInfo& route, std::string_view member) {
-  if (route.dialect == model::Dialect::kResponses) {
-    return member == "max_output_tokens";
-  }
-  if (member == "maxOutputTokens") {
-    return route.dialect == model::Dialect::kGemini;
-  }
-  if (member == "maxTokens") {
-    return route.dialect == model::Dialect::kConverse;
-  }
-  if (member == "max_completion_tokens") {
-    return route.dialect == model::Dialect::kChat;
-  }
-  return member == "max_tokens" && route.model_in != routes::ModelIn::kPath;
-}
-
 bool IsServed(const heads::Match& match, http::Method method) {
   return match.endpoint != nullptr && heads::MethodAllowed(*match.endpoint, method) &&
          match.endpoint->handling != routes::Handling::kUnsupported &&
          match.endpoint->endpoint != model::Endpoint::kKey;  // a provider's own "/key" is unknown here
-}
-
-// A thread and its messages run no model, but their files can create a vector store, which costs.
-bool FillsThread(const routes::RouteInfo& rules, std::string_view path) {
-  return rules.path == "/v1/threads" && (path == rules.path || path.ends_with("/messages"));
-}
-
-// A POST on a route of stored objects that neither costs nor runs a model.
-bool OnlyStores(const routes::RouteInfo& rules, std::string_view path) {
-  const size_t last = path.rfind('/');
-  const bool stored_chat = rules.path == "/v1/chat/completions/" && path.substr(last + 1).starts_with("chatcmpl");
-  return stored_chat || path.ends_with("/cancel") || path.ends_with("/pause");
-}
-
-routes::Metering MeteringOn(const routes::RouteInfo& rules, http::Method method, std::string_view path) {
-  const bool idle =
-      rules.handling == routes::Handling::kAccount && (method != http::Method::kPost || OnlyStores(rules, path));
-  return idle ? routes::Metering::kFree : rules.metering;
 }
 
 }  // namespace
@@ -115,7 +47,7 @@ Rejected ClientRequest::Scan(model::UsageRecord& record) {
   llm::RequestScan scan;
   ScanJson(scan);
   if (scan.error != llm::ScanError::kNone) {
-    return ScanErrorOf(scan, body(), *context_.arena);
+    return admission::ScanErrorOf(scan, body(), *context_.arena);
   }
   TakeScan(scan);
   record.stream = stream_;
@@ -201,16 +133,11 @@ Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& 
   return std::nullopt;
 }
 
-void ClientRequest::SetRules(const routes::RouteInfo& rules, std::string_view path) {
-  rules_ = &rules;
-  metering_ = MeteringOn(rules, method_, path);
-}
-
 routes::Metering ClientRequest::MeteringOf(std::string_view path) const {
   const heads::Match match = route_->handling == routes::Handling::kPassthrough
                                  ? heads::FindProviderEndpoint(path, *context_.arena)
                                  : heads::Match();
-  return MeteringOn(IsServed(match, method_) ? *match.endpoint : *route_, method_, path);
+  return MeteringOn(IsServed(match, method_) ? *match.endpoint : *route_, method_ == http::Method::kPost, path);
 }
 
 admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
@@ -222,7 +149,8 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
     event_dialect_ = heads::DialectOfEvents(match.endpoint, path, names_version_);
   }
   const bool known = IsServed(match, method_);
-  SetRules(known ? *match.endpoint : *route_, path);
+  rules_ = known ? match.endpoint : route_;
+  metering_ = MeteringOn(*rules_, method_ == http::Method::kPost, path);
   admission::NamedModels models;
   const std::string_view written = known && !match.model.empty() ? match.model : heads::ModelInPath(path);
   models.in_path = arena.Copy(written.empty() ? heads::ModelInPath(heads::NormalizedPath(path, arena)) : written);

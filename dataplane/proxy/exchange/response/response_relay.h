@@ -24,8 +24,8 @@
 #include "dataplane/proxy/exchange/filter_chain.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/response/cache_lookup.h"
-#include "dataplane/proxy/exchange/tracer.h"
 #include "dataplane/proxy/settlement/settlement.h"
+#include "dataplane/telemetry/tracing/tracer.h"
 #include "shared/http/inflate.h"
 
 namespace aurora::exchange {

@@ -3,9 +3,9 @@
 #include <string>
 #include <utility>
 
-#include "dataplane/proxy/exchange/self_service/key_info.h"
-#include "dataplane/proxy/exchange/self_service/key_page.h"
 #include "dataplane/proxy/exchange/stages.h"
+#include "dataplane/proxy/self_service/key_info.h"
+#include "dataplane/proxy/self_service/key_page.h"
 #include "dataplane/routing/router/models.h"
 #include "shared/http/url.h"
 
@@ -110,9 +110,7 @@ Ended SelfService::ReportUsage(std::string_view query, Outbox& out) {
                        model::Outcome::kRateLimited,
                        admission::kRetrySoon};
     }
-    return Rejection{{503, "usage_unavailable", "This node cannot read the usage now. Try again.", ""},
-                     model::Outcome::kServerError,
-                     admission::kRetrySoon};
+    return Unavailable("usage_unavailable", "This node cannot read the usage now. Try again.");
   };
   return s_.Await(Phase::kReport, {.start = start}, then, out);
 }

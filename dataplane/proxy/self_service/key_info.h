@@ -7,18 +7,18 @@
 
 #include "dataplane/base/types/key_usage.h"
 #include "dataplane/proxy/admission/admission.h"
-#include "dataplane/proxy/exchange/context.h"
 
 namespace aurora::exchange {
 
 // `person`: the caller's user path, if it is a person's. `limits`: granted by Admission::ReadLimits; null: none apply.
-std::string DescribeKey(const Context& context, const admission::Admission& admitted, std::string_view person,
-                        const charges::Hold* limits);
+std::string DescribeKey(const admission::Environment& context, const admission::Admission& admitted,
+                        std::string_view person, const charges::Hold* limits);
 
 // The decoded value of a parameter; "" if it is absent.
 std::string ParameterOf(std::string_view query, std::string_view name);
 
 // Sets the times of `out` from the parameter `days`.
-admission::Rejected ChooseDays(const Context& context, std::string_view query, model::KeyUsageQuery& out);
+admission::Rejected ChooseDays(const admission::Environment& context, std::string_view query,
+                               model::KeyUsageQuery& out);
 
 }  // namespace aurora::exchange

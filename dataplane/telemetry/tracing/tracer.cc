@@ -1,4 +1,4 @@
-#include "dataplane/proxy/exchange/tracer.h"
+#include "dataplane/telemetry/tracing/tracer.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "dataplane/proxy/exchange/self_service/key_info.h"
+#include "dataplane/proxy/self_service/key_info.h"
 
 #include <algorithm>
 #include <charconv>
@@ -17,7 +17,7 @@ namespace {
 
 class KeyWriter {
  public:
-  KeyWriter(const Context& context, std::string& out) : context_(context), json_(out) {}
+  KeyWriter(const admission::Environment& context, std::string& out) : context_(context), json_(out) {}
 
   void Key(const admission::Admission& admitted, std::string_view person, const charges::Hold* limits) {
     const model::AuthKey& key = admitted.key();
@@ -99,14 +99,14 @@ class KeyWriter {
     json_.EndObject();
   }
 
-  const Context& context_;
+  const admission::Environment& context_;
   dialect::JsonWriter json_;
 };
 
 }  // namespace
 
-std::string DescribeKey(const Context& context, const admission::Admission& admitted, std::string_view person,
-                        const charges::Hold* limits) {
+std::string DescribeKey(const admission::Environment& context, const admission::Admission& admitted,
+                        std::string_view person, const charges::Hold* limits) {
   std::string body;
   KeyWriter(context, body).Key(admitted, person, limits);
   return body;
@@ -119,7 +119,8 @@ std::string ParameterOf(std::string_view query, std::string_view name) {
   return http::PercentDecode(raw, decoded) ? decoded : raw;
 }
 
-admission::Rejected ChooseDays(const Context& context, std::string_view query, model::KeyUsageQuery& out) {
+admission::Rejected ChooseDays(const admission::Environment& context, std::string_view query,
+                               model::KeyUsageQuery& out) {
   constexpr int64_t kDay = 86'400;
   constexpr int64_t kDaysMax = 92;
   int64_t days = 31;

@@ -1,4 +1,4 @@
-#include "dataplane/proxy/exchange/attempts/targets.h"
+#include "dataplane/routing/retries/targets.h"
 
 #include <algorithm>
 
@@ -18,7 +18,7 @@ uint64_t Targets::IdAt(uint32_t index) const {
                           : health::TargetId(provider, std::string_view(named->model).substr(candidate.name_begin));
 }
 
-health::Standing Targets::StandingAt(const Loop& loop, uint32_t index) const {
+health::Standing Targets::StandingAt(Loop loop, uint32_t index) const {
   if (loop.health->Breaker(At(index), loop.now) == health::BreakerState::kOpen) {
     return health::Standing::kDown;
   }
@@ -30,7 +30,7 @@ health::Standing Targets::StandingAt(const Loop& loop, uint32_t index) const {
 }
 
 // The first target whose breaker lets the request pass and that has a credential which is ready.
-Choice Targets::Pick(const Loop& loop, std::string_view conversation, std::string_view asked) {
+Choice Targets::Pick(Loop loop, std::string_view conversation, std::string_view asked) {
   health::Health& health = *loop.health;
   for (uint32_t i = 0; i < route_.count && route_.alias == nullptr; ++i) {
     if (route_.candidates[i].model == routing::kNoModel) {
@@ -58,7 +58,7 @@ Choice Targets::Pick(const Loop& loop, std::string_view conversation, std::strin
 
 // The provider's own error helps a client more than ours. So the request goes on all the same: to a target whose
 // breaker is closed if there is one, and with the credential whose cooldown ends first.
-Choice Targets::PickLeastBad(const Loop& loop) {
+Choice Targets::PickLeastBad(Loop loop) {
   health::Health& health = *loop.health;
   Instant soonest = Instant::Never();
   bool chosen_open = true;
@@ -78,7 +78,7 @@ Choice Targets::PickLeastBad(const Loop& loop) {
   return chosen;
 }
 
-std::vector<Choice> Targets::Alternatives(const Loop& loop, Choice first) const {
+std::vector<Choice> Targets::Alternatives(Loop loop, Choice first) const {
   std::vector<Choice> choices = {first};
   for (uint32_t step = 0; step < route_.count; ++step) {
     const auto i = static_cast<uint8_t>((first.target + step) % route_.count);
@@ -108,7 +108,7 @@ void Targets::Take(uint8_t target) {
   }
 }
 
-uint32_t Targets::Next(const Loop& loop, AttemptFailure failure) const {
+uint32_t Targets::Next(Loop loop, AttemptFailure failure) const {
   if (by_account_) {
     return failure == AttemptFailure::kWrongAccount ? current_ + 1U : route_.count;
   }
@@ -132,7 +132,7 @@ uint32_t Targets::Next(const Loop& loop, AttemptFailure failure) const {
   return route_.count;
 }
 
-uint32_t Targets::NextToWaitFor(const Loop& loop) const {
+uint32_t Targets::NextToWaitFor(Loop loop) const {
   for (uint32_t i = 0; i < route_.count && !by_account_; ++i) {
     const model::Provider& other = ProviderAt(i);
     const Duration queue = route_.alias == nullptr ? other.queue : route_.alias->queue.value_or(other.queue);
@@ -153,7 +153,7 @@ uint32_t Targets::NextOfRole() const {
   return route_.count;
 }
 
-bool Targets::HasOtherCredential(const Loop& loop, AttemptFailure failure, int credential) const {
+bool Targets::HasOtherCredential(Loop loop, AttemptFailure failure, int credential) const {
   const model::Provider& provider = ProviderAt(current_);
   if (by_account_ && failure == AttemptFailure::kWrongAccount) {
     return account_ + 1U < provider.credentials.size();

@@ -1,4 +1,4 @@
-#include "dataplane/proxy/exchange/self_service/key_page.h"
+#include "dataplane/proxy/self_service/key_page.h"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "dataplane/proxy/exchange/attempts/target_defaults.h"
+#include "dataplane/translate/translator/target_defaults.h"
 
 #include <algorithm>
 #include <initializer_list>

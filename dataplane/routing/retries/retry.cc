@@ -1,4 +1,4 @@
-#include "dataplane/proxy/exchange/attempts/retry.h"
+#include "dataplane/routing/retries/retry.h"
 
 #include <algorithm>
 #include <array>

@@ -7,8 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "dataplane/proxy/admission/environment.h"
-#include "dataplane/proxy/exchange/attempts/retry.h"
+#include "dataplane/routing/retries/retry.h"
 #include "dataplane/routing/router/route.h"
 
 namespace aurora::exchange {
@@ -21,7 +20,14 @@ struct Choice {
 
 class Targets {
  public:
-  using Loop = admission::Environment;
+  // What a choice needs of the context of its loop.
+  struct Loop {
+    template <class Context>
+    Loop(const Context& context) : health(context.health), now(context.now) {}  // NOLINT: a view, like a span
+
+    health::Health* health;
+    Instant now;
+  };
 
   // See Attempts::Plan.
   routing::Route& Plan(const model::Catalog& catalog, bool by_account) {
@@ -34,19 +40,19 @@ class Targets {
   const routing::Route& route() const { return route_; }
 
   // From the current target on. `asked`: the model that the client has named.
-  Choice Pick(const Loop& loop, std::string_view conversation, std::string_view asked);
+  Choice Pick(Loop loop, std::string_view conversation, std::string_view asked);
   // `first`, and then all that could take its place if it is full.
-  std::vector<Choice> Alternatives(const Loop& loop, Choice first) const;
+  std::vector<Choice> Alternatives(Loop loop, Choice first) const;
   // Takes one of those. The targets that it passes over stay available.
   void Take(uint8_t target);
 
   // The target that should follow this failure, and the one that should follow a target that cannot serve the request.
   // route().count: there is none.
-  uint32_t Next(const Loop& loop, AttemptFailure failure) const;
+  uint32_t Next(Loop loop, AttemptFailure failure) const;
   uint32_t NextOfRole() const;
   // One that was passed over for its cooldown, and that a request can wait for.
-  uint32_t NextToWaitFor(const Loop& loop) const;
-  bool HasOtherCredential(const Loop& loop, AttemptFailure failure, int credential) const;
+  uint32_t NextToWaitFor(Loop loop) const;
+  bool HasOtherCredential(Loop loop, AttemptFailure failure, int credential) const;
   // These give up the current target or credential for this request.
   void MoveTo(uint32_t target);
   void LeaveCredential(AttemptFailure failure, int credential);
@@ -63,18 +69,18 @@ class Targets {
   // health::TargetId.
   uint64_t IdAt(uint32_t index) const;
   // An open breaker counts as kDown.
-  health::Standing StandingAt(const Loop& loop, uint32_t index) const;
+  health::Standing StandingAt(Loop loop, uint32_t index) const;
 
  private:
   bool IsLeft(uint32_t index, model::TargetRole role) const {
     return (spent_ >> index & 1) == 0 && route_.RoleAt(index) == role;
   }
-  uint32_t CoolingAt(const Loop& loop, uint32_t index) const {
+  uint32_t CoolingAt(Loop loop, uint32_t index) const {
     return loop.health->has_model_cooldowns() ? loop.health->Cooling(ProviderAt(index), IdAt(index), loop.now) : 0;
   }
   // How many targets a search for the next one looks at. It wraps around to those that were full.
   uint32_t Reach() const { return spilled_ ? route_.count : route_.count - current_; }
-  Choice PickLeastBad(const Loop& loop);
+  Choice PickLeastBad(Loop loop);
 
   const model::Catalog* catalog_ = nullptr;
   routing::Route route_;

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string_view>
 
-#include "dataplane/proxy/exchange/attempts/retry.h"
+#include "dataplane/routing/retries/retry.h"
 #include "dataplane/telemetry/tracing/trace.h"
 #include "shared/http/encoder.h"
 

@@ -1,0 +1,9 @@
+aurora_module(proxy_self_service
+  SOURCES key_info.cc key_page.cc
+  DEPS aurora::base aurora::base_json aurora::crypto aurora::http aurora::proxy_admission)
+
+# The self-service page, as a string literal.
+file(READ key_page.html key_page)
+file(CONFIGURE OUTPUT key_page.html.inc CONTENT "R\"html(@key_page@)html\"" @ONLY)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS key_page.html)
+target_include_directories(aurora_proxy_self_service PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
