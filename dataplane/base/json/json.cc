@@ -65,6 +65,12 @@ class JsonReader {
     return end == scan::kNone ? nullptr : at + end;
   }
 
+  // GCC inlines this overload of push_back, but not emplace_back.
+  [[gnu::always_inline]] JsonNode& NewNode() {
+    nodes_.push_back(kNoJson);
+    return nodes_.back();
+  }
+
   // Most values are strings, which need no call.
   [[gnu::always_inline]] const char* Value(const char* at, std::string_view name, int depth) {
     if (at == end_) {
@@ -74,7 +80,7 @@ class JsonReader {
       exceeded_ = depth > kJsonDepthMax ? JsonLimit::kDepth : JsonLimit::kValues;
       return nullptr;
     }
-    JsonNode& node = nodes_.emplace_back();  // filled in place: copying fields that were just written stalls
+    JsonNode& node = NewNode();  // filled in place: copying fields that were just written stalls
     node.name = name.data();
     node.name_size = static_cast<uint32_t>(name.size());
     node.text = at;

@@ -4,6 +4,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/files.h"
+#include "dataplane/guardrails/content/reasoning.h"
 
 namespace aurora::guard {
 namespace {
@@ -88,8 +89,8 @@ void Edits::Replace(const Text& text, std::string_view was, std::string_view now
     Replace(text.content, std::string(now));
     return;
   }
-  if (text.base64) {
-    Replace(text.content, ToBase64(now));
+  if (text.base64 || text.wrapped) {
+    Replace(text.content, text.wrapped ? WithReasoning(text.content, now) : ToBase64(now));
     return;
   }
   if (text.number) {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 
 #include "dataplane/base/json/json_writer.h"
+#include "shared/base/utf8.h"
 #include "shared/http/message.h"
 
 namespace aurora::guard {
@@ -57,19 +57,39 @@ bool IsMediaType(std::string_view type) {
 }
 
 FileKind KindOfFile(std::string_view type, std::string_view bytes) {
-  if (IsMediaType(type)) {
-    return FileKind::kMedia;
-  }
-  if (std::any_of(std::begin(kDocumentMarks), std::end(kDocumentMarks),
-                  [bytes](std::string_view mark) { return bytes.starts_with(mark); })) {
+  const bool media = IsMediaType(type);
+  const auto begins = [&](std::string_view mark) {  // raw sound may begin with any two bytes
+    return bytes.starts_with(mark) && (!media || mark.size() > 2);
+  };
+  if (std::ranges::any_of(kDocumentMarks, begins)) {
     return FileKind::kUnreadable;
   }
-  if (std::none_of(bytes.begin(), bytes.end(), IsBinaryByte)) {
+  if (std::ranges::none_of(bytes, IsBinaryByte) && (!media || (!bytes.empty() && ValidUtf8(bytes) == bytes))) {
     return FileKind::kText;
+  }
+  if (media) {
+    return bytes.starts_with("<svg") || bytes.starts_with("<?xml") ? FileKind::kUnreadable : FileKind::kMedia;
   }
   const auto names = [type](std::string_view format) { return type.find(format) != std::string_view::npos; };
   const bool has_text = http::StartsWithIgnoreCase(type, "text") || names("json") || names("xml") || names("pdf");
   return has_text || IsMostlyText(bytes) ? FileKind::kUnreadable : FileKind::kMedia;
+}
+
+FileKind KindOfBase64(std::string_view type, std::string_view content) {
+  constexpr size_t kFrontBytes = 128;
+  const bool media = IsMediaType(type);
+  std::string bytes;
+  const std::string_view front = content.substr(0, kFrontBytes);
+  if (media && AppendFromBase64(bytes, front.substr(0, front.find('\\'))) && bytes.size() > sizeof "SQLite format" &&
+      std::ranges::any_of(bytes, IsBinaryByte)) {
+    return KindOfFile(type, bytes);  // a picture need not be decoded
+  }
+  bytes.clear();
+  const bool valid = AppendFromBase64(bytes, content);
+  const FileKind kind = KindOfFile(type, bytes);
+  // Words are valid base64 too, and some decoders skip what is not.
+  const bool sure = valid && content.find(' ') == std::string_view::npos;
+  return sure || (media && kind == FileKind::kMedia) ? kind : FileKind::kUnreadable;
 }
 
 bool AppendFromBase64(std::string& out, std::string_view content) {

@@ -14,8 +14,10 @@ enum class FileKind : uint8_t {
 };
 
 bool IsMediaType(std::string_view type);
-// `type`: the media type that the sender declares; "" = none.
+// `type`: the media type that the sender declares; "" = none. A text or a document is no media, whatever it declares.
 FileKind KindOfFile(std::string_view type, std::string_view bytes);
+// The same for the content of a JSON string.
+FileKind KindOfBase64(std::string_view type, std::string_view content);
 
 // Appends the bytes that the content of a JSON string stands for. Providers take both alphabets, white space and
 // missing padding, so this does too. False: it is not base64.

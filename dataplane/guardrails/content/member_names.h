@@ -1,13 +1,15 @@
 // The names of members that the protocols give a meaning other than "text". Source: docs/guardrails.md.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 #include "dataplane/guardrails/content/name_set.h"
 
 namespace aurora::guard {
 
-// Members of a body that say how to answer, not what about. In Amazon's events "p" is padding.
+// Members of a body that say how to answer, not what about. In Amazon's events "p" is padding. In a request, their
+// strings are read like keywords.
 inline constexpr std::string_view kSettings[] = {"additionalModelResponseFieldPaths",
                                                  "background",
                                                  "betas",
@@ -74,6 +76,15 @@ inline constexpr std::string_view kSettings[] = {"additionalModelResponseFieldPa
                                                  "voice",
                                                  "web_search_options"};
 
+// The settings that are never read. They may hold any text, which no provider shows to its model.
+inline constexpr std::string_view kUnread[] = {
+    "labels", "mcp_servers",   "metadata",       "model", "prompt_cache_key", "requestMetadata", "safety_identifier",
+    "stop",   "stopSequences", "stop_sequences", "user"};
+
+// Members of a schema that hold values, in which no name is a keyword.
+inline constexpr std::string_view kSchemaValues[] = {"const",   "default",  "enum",
+                                                     "example", "examples", "input_examples"};
+
 // Members of a body that are the system prompt.
 inline constexpr std::string_view kSystem[] = {"instructions", "system", "systemInstruction", "system_instruction"};
 
@@ -91,7 +102,7 @@ inline constexpr std::string_view kKeywords[] = {
     "mime_type",   "name",      "object",       "phase",         "required", "role",    "status",       "stopReason",
     "stop_reason", "toolUseId", "tool_call_id", "tool_use_id",   "type",     "channel"};
 
-// Members whose string is never a text: encrypted or binary data, credentials, and addresses of stored files.
+// Members whose string is encrypted or binary data, a credential or an address, if it looks like one.
 inline constexpr std::string_view kOpaque[] = {
     "authorization",     "authorization_token", "b64_json",         "embedding",
     "encrypted_content", "encrypted_index",     "fileUri",          "file_uri",
@@ -99,14 +110,30 @@ inline constexpr std::string_view kOpaque[] = {
     "signature",         "thoughtSignature",    "thought_signature"};
 
 // Members whose string may be a file.
-inline constexpr std::string_view kFileMembers[] = {"bytes", "data", "file_data", "file_url", "image_url", "url"};
+inline constexpr std::string_view kFileMembers[] = {"audio",    "bytes",     "data",   "file_data",
+                                                    "file_url", "image_url", "result", "url"};
 
 inline constexpr NameSet kIsSetting(kSettings);
+inline constexpr NameSet kIsUnread(kUnread);
+inline constexpr NameSet kIsSchemaValue(kSchemaValues);
 inline constexpr NameSet kIsSystem(kSystem);
 inline constexpr NameSet kIsNamedByClient(kNamedByClient);
 inline constexpr NameSet kIsDefinition(kDefinitions);
 inline constexpr NameSet kIsKeyword(kKeywords);
 inline constexpr NameSet kIsOpaque(kOpaque);
 inline constexpr NameSet kIsFileMember(kFileMembers);
+
+// What the string of a member may be, other than a text.
+enum class MemberKind : uint8_t { kText, kKeyword, kToken, kFile };
+
+constexpr MemberKind KindOfMember(std::string_view name) {
+  if (kIsKeyword.contains(name)) {
+    return MemberKind::kKeyword;
+  }
+  if (kIsOpaque.contains(name)) {
+    return MemberKind::kToken;
+  }
+  return kIsFileMember.contains(name) || name.ends_with("_url") ? MemberKind::kFile : MemberKind::kText;
+}
 
 }  // namespace aurora::guard

@@ -1,14 +1,13 @@
 #include "dataplane/guardrails/content/texts.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/member_names.h"
+#include "dataplane/guardrails/content/reasoning.h"
 #include "shared/http/message.h"
 
 namespace aurora::guard {
@@ -40,14 +39,6 @@ bool IsIdentifier(std::string_view name) {
   return name.size() <= kBytesMax;
 }
 
-// Clients also use "url" and "signature" as names in objects of their own.
-bool IsProseInstead(std::string_view name, std::string_view content) {
-  constexpr size_t kSchemeMax = 16;
-  const bool address = content.substr(0, kSchemeMax).find("://") != std::string_view::npos;
-  return (name == "signature" || (name == "url" && !address)) &&
-         (content.find(' ') != std::string_view::npos || content.find('@') != std::string_view::npos);
-}
-
 // The input of a batch that the provider reads from its own storage.
 bool IsStoredInput(std::string_view parent, std::string_view name) {
   return name == "input_files" || name == "inputDataConfig" ||
@@ -63,28 +54,6 @@ bool ComesWhole(std::string_view name) {
 bool OpensSchema(std::string_view name, bool in_definition) {
   return name == "properties" || name == "$defs" ||
          (in_definition && (name.ends_with("chema") || name == "parameters" || name == "input_examples"));
-}
-
-// "%PDF-", "<svg" and "<?xml" in base64. A translator goes by the content where it misses a media type.
-bool BeginsDocument(std::string_view base64) {
-  return base64.starts_with("JVBERi") || base64.starts_with("PHN2Z") || base64.starts_with("PD94bW");
-}
-
-// This walk compares names, types and the beginnings of files with their escapes, and the provider without them. The
-// two agree unless a character is escaped that no encoder escapes.
-bool IsDisguised(std::string_view content) {
-  constexpr size_t kDecidingBytes = 128;
-  constexpr std::string_view kEscape = "\\u00";
-  const std::string_view front = content.substr(0, kDecidingBytes);
-  for (size_t at = front.find(kEscape); at != std::string_view::npos; at = front.find(kEscape, at + 1)) {
-    const std::string_view hex = content.substr(at + kEscape.size(), 2);
-    unsigned char c = 0;
-    (void)std::from_chars(hex.begin(), hex.end(), c, 16);
-    if (absl::ascii_isalnum(c) || std::string_view("_$:/;,").find(static_cast<char>(c)) != std::string_view::npos) {
-      return true;
-    }
-  }
-  return false;
 }
 
 // Of Converse. The translator makes a media type of any other.
@@ -115,10 +84,10 @@ struct Parent {
     for (const Json member : object) {
       const std::string_view key = member.name();
       if (key == "type") {
-        ambiguous = ambiguous || (std::exchange(typed, true) && type != member.text()) ||
-                    (member.escaped() && IsDisguised(member.text()));
+        ambiguous = ambiguous || (std::exchange(typed, true) && type != member.text());
         type = member.text();
       } else if (key == "role") {
+        ambiguous = ambiguous || (!role.empty() && role != member.text());
         role = member.text();
       } else if (key == "index") {
         index = IndexText(member);
@@ -128,7 +97,7 @@ struct Parent {
       } else if (member) {
         named = named || key == "name";
         has_signature = has_signature || key == "signature";
-        in_batch = in_batch || key == "custom_id";
+        in_batch = in_batch || (key == "custom_id" && (name.empty() || name == "requests"));
       }
     }
   }
@@ -151,6 +120,8 @@ struct Walk {
   bool system = false;
   bool definition = false;
   bool schema = false;
+  bool values = false;  // within the values of a schema
+  bool setting = false;
   bool document = false;  // within a document of Converse
 
   // For values that come whole, also in a stream.
@@ -169,11 +140,6 @@ struct Walk {
          .stream = stream == 0 ? 0 : PlaceBelow(stream, name)});
   }
 
-  void AddName(std::string_view name) const {
-    out.list.push_back(
-        {.content = name, .escaped = name.find('\\') != std::string_view::npos, .traits = {.system = system}});
-  }
-
   // A number, or a list of numbers. Only long ones can say anything.
   void AddNumbers(std::string_view numbers) const {
     constexpr size_t kShortNumber = 8;
@@ -186,17 +152,28 @@ struct Walk {
     }
   }
 
-  void AddFile(std::string_view base64, std::string_view type) const {
-    out.unreadable = out.unreadable || IsDisguised(type) || IsDisguised(base64);
-    if (IsMediaType(type) && !BeginsDocument(base64)) {
-      return;
+  void AddWhole(std::string_view content) const {
+    out.list.push_back(
+        {.content = content, .escaped = content.find('\\') != std::string_view::npos, .traits = {.system = system}});
+  }
+
+  // Encrypted or binary data, or an address. Anything else in its place is a text.
+  void AddOpaque(std::string_view content) const {
+    if (!ReasoningIn(content).empty()) {
+      out.list.push_back({.content = content, .wrapped = true, .sealed = true, .traits = {.thinking = true}});
+    } else if (!IsOpaque(content) && !IsAddress(content)) {
+      AddWhole(content);
     }
-    type = IsMediaType(type) ? kPlainText : type;
-    std::string bytes;
-    const FileKind kind = AppendFromBase64(bytes, base64) ? KindOfFile(type, bytes) : FileKind::kUnreadable;
-    out.unreadable = out.unreadable || kind == FileKind::kUnreadable;
+  }
+
+  void AddFile(std::string_view base64, std::string_view type) const {
+    const FileKind kind = KindOfBase64(type, base64);
     if (kind == FileKind::kText) {
       out.list.push_back({.content = base64, .base64 = true, .traits = {.system = system}});
+    } else if (kind == FileKind::kUnreadable) {
+      out.unreadable = true;
+    } else if (!IsOpaque(base64)) {
+      AddWhole(base64);
     }
   }
 
@@ -204,11 +181,14 @@ struct Walk {
   void AddDataUrl(std::string_view url) const {
     const size_t comma = std::min(url.find(','), url.size());
     const std::string_view type = url.substr(0, comma).substr(url.find(':') + 1);
-    if (comma < url.size() && type.ends_with(";base64")) {
-      AddFile(url.substr(comma + 1), type);
-    } else if (!IsMediaType(type)) {
+    if (comma == url.size() || !type.ends_with(";base64")) {
       out.unreadable = true;
+      return;
     }
+    if (!IsOpaque(type)) {
+      AddWhole(type);
+    }
+    AddFile(url.substr(comma + 1), type);
   }
 
   // Everything is a text, and so are the names.
@@ -220,7 +200,7 @@ struct Walk {
     }
     for (const Json below : value) {
       if (value.is_object()) {
-        AddName(below.name());
+        AddWhole(below.name());
       }
       Free(below);
     }
@@ -232,34 +212,42 @@ struct Walk {
     if (name == "input") {
       return !member.is_string() && (of.type.ends_with("tool_use") || of.name == "toolUse");
     }
+    if (name == "content" || (name == "output" && of.type == "function_call_output")) {
+      return member.is_object() && (name == "output" || of.role == "tool" || of.type == "tool_result");
+    }
     return name == "json" || name == "_meta" ||
            ((name == "args" || name == "response") && (of.named || of.name.starts_with("function"))) ||
-           (name == "document" && of.type == name) || (name == "arguments" && !member.is_string()) ||
-           (!member.is_string() && IsClientToolValue(of.type, name));
+           (name == "document" && of.type == name && !member["source"]) ||
+           (name == "arguments" && !member.is_string()) || (!member.is_string() && IsClientToolValue(of.type, name));
   }
 
   // A string named "data" is a file, sound, encrypted thinking, or a text.
   void Data(const Parent& of, Json value) const {
-    const bool opaque = of.name.ends_with("audio") || of.type.starts_with("redacted") || of.type.ends_with("encrypted");
+    const bool encrypted = of.type.starts_with("redacted") || of.type.ends_with("encrypted");
     if (of.name == "inlineData" || of.name == "inline_data" ||
         (of.type != "text" && (of.media_type || of.type == "base64"))) {
+      out.unreadable = out.unreadable || encrypted;
       AddFile(value.text(), of.media_type.text());
-    } else if (!opaque) {
+    } else if (encrypted || of.name.ends_with("audio")) {
+      AddOpaque(value.text());
+    } else {
       Add(value, "data");
     }
   }
 
   void FileMember(const Parent& of, std::string_view name, Json value) const {
-    if (name != "data" && http::StartsWithIgnoreCase(value.text(), "data:")) {
-      AddDataUrl(value.text());
-    } else if (name == "data") {
+    if (name == "data") {
       Data(of, value);
-    } else if (name == "file_data" || (name == "bytes" && document)) {
-      AddFile(value.text(), kPlainText);
-    } else if (name == "bytes") {
-      AddFile(value.text(), "image");
-    } else if (IsProseInstead(name, value.text())) {
-      Whole().Add(value, name);
+    } else if (name == "audio" || name == "result") {
+      const bool media = of.type == "input_audio" || of.type == "image_generation_call";
+      media ? AddFile(value.text(), "image") : Prose(of, name, value);
+    } else if (http::StartsWithIgnoreCase(value.text(), "data:")) {
+      AddDataUrl(value.text());
+    } else if (name == "file_data" || name == "bytes") {
+      AddFile(value.text(), name == "bytes" && !document ? "image" : kPlainText);
+    } else {  // parsers of URLs skip white space, also before and within "data:"
+      out.unreadable |= value.text().find(";base64,") != std::string_view::npos && !IsAddress(value.text());
+      kIsFileMember.contains(name) ? AddOpaque(value.text()) : Prose(of, name, value);
     }
   }
 
@@ -271,72 +259,97 @@ struct Walk {
   }
 
   void String(const Parent& of, std::string_view name, Json value) const {
-    if (value.escaped() && name.ends_with("url") && IsDisguised(value.text().substr(0, sizeof "data\\u003a"))) {
-      out.unreadable = true;
-    }
-    if (kIsKeyword.contains(name)) {
+    const MemberKind kind = (setting && !schema) || name == "type" ? MemberKind::kKeyword
+                            : name == "text" || name == "content"  ? MemberKind::kText
+                                                                   : KindOfMember(name);
+    if (kind == MemberKind::kKeyword && !values) {
       // The model reads the name of a message's author, and that of a document of Converse.
       if (!IsKeyword(value.text()) || (name == "name" && (!of.role.empty() || of.name == "document"))) {
-        Whole().Add(value, name);
+        AddWhole(value.text());
       }
     } else if (schema) {
       Add(value, name);
-    } else if (kIsFileMember.contains(name) ||
-               (name.ends_with("_url") && http::StartsWithIgnoreCase(value.text(), "data:"))) {
+    } else if (kind == MemberKind::kFile) {
       FileMember(of, name, value);
-    } else if (((name == "audio" && of.type == "input_audio") ||
-                (name == "result" && of.type == "image_generation_call")) &&
-               !IsProseInstead("signature", value.text())) {
-      AddFile(value.text(), "image");
-    } else if (!kIsOpaque.contains(name) || (of.type == name && !value.text().starts_with("gAAAA"))) {  // from Codex
+    } else if (kind == MemberKind::kText || (of.type == name && !value.text().starts_with("gAAAA"))) {  // from Codex
       Prose(of, name, value);
-    } else if (IsProseInstead(name, value.text())) {
-      Whole().Add(value, name);
+    } else {
+      http::StartsWithIgnoreCase(value.text(), "data:") ? AddDataUrl(value.text()) : AddOpaque(value.text());
     }
   }
 
   // A response only repeats the definitions of its request.
   void Definition(Json value) const {
-    if (!answer && !value.is_string()) {
-      Walk{.out = out, .answer = false, .system = true, .definition = true}.Value({}, value.name(), value);
+    if (!answer) {
+      Walk{.out = out, .answer = false, .system = true, .definition = true, .setting = value.is_string()}.Value(
+          {}, value.name(), value);
     }
+  }
+
+  // Google's settings hold the schema of the response.
+  void Setting(Json member) const {
+    Walk{.out = out, .answer = answer, .system = true, .definition = true, .setting = true}.Value({}, member.name(),
+                                                                                                  member);
+  }
+
+  // Of an MCP server that the provider calls.
+  static bool IsCredential(const Parent& of, std::string_view name) {
+    return (name == "headers" || name == "authorization") &&
+           ((of.name == "tools" && of.type == "mcp") || of.name.starts_with("streamable"));
   }
 
   void Member(const Parent& of, Json member) const {
     const std::string_view name = member.name();
-    if (!IsIdentifier(name)) {
-      AddName(name);
-      const bool read_anyway = schema || (of.name.empty() && member.is_string() && of.type.empty());
-      out.unreadable = out.unreadable || (!read_anyway && IsDisguised(name));
+    const bool common = member.is_string() && (name == "type" || name == "text" || name == "role" || name == "content");
+    if (!common && !IsIdentifier(name)) {
+      AddWhole(name);
     }
-    if (definition || schema) {
-      if (schema || (name != "headers" && name != "cache_control")) {
-        Value(of, name, member);
-      }
+    if (common && of.name != "variables" && !of.name.starts_with("input")) {  // no rule below concerns these
+      String(of, name, member);
+    } else if (schema) {
+      Value(of, name, member);
     } else if (of.name == "variables") {  // of a stored prompt, whose author has named them
       Whole().Value(of, "", member);
-    } else {
+    } else if (name == "cache_control" || name == "s3Location") {
+      Setting(member);
+    } else if (!definition) {
       ProtocolMember(of, name, member);
+    } else if (setting ? !(name.starts_with("stop") && kIsUnread.contains(name)) : !IsCredential(of, name)) {
+      Value(of, name, member);
     }
   }
 
   void ProtocolMember(const Parent& of, std::string_view name, Json member) const {
     if (!answer && IsStoredInput(of.name, name)) {
       out.unreadable = true;
-    } else if (answer && RepeatsText(of.name, member)) {
+    } else if ((answer && RepeatsText(of.name, member)) ||
+               ((name == "logprobs" || name == "logprobsResult") && (answer || of.type == "output_text") &&
+                (member.is_array() || member.is_object()))) {
       out.logprobs.push_back(member.raw());
-    } else if (name == "logprobs" || name == "logprobsResult") {
-      if (member.is_array() || member.is_object()) {
-        out.logprobs.push_back(member.raw());
-      }
     } else if (IsFree(of, member)) {
       Whole().Free(member);
-    } else if (name == "format" && member.is_object()) {
+    } else if (name == "format" && member.is_object() && (!answer || of.name == "text")) {
       Definition(member);
     } else if (of.in_batch && (name == "body" || name == "params") && member.is_object()) {
       Body(member, "");
-    } else if (name != "cache_control" && name != "s3Location") {
+    } else {
       (stream != 0 && ComesWhole(name) ? Whole() : *this).Value(of, name, member);
+    }
+  }
+
+  void Object(std::string_view name, Json value) const {
+    const Parent object(value, name);
+    out.unreadable = out.unreadable || (object.ambiguous && !definition && !schema);
+    Walk below = *this;
+    below.stream = stream == 0 ? 0 : PlaceBelow(PlaceBelow(stream, name), object.index);
+    const bool instructs = object.role == "system" || object.role == "developer";
+    below.schema = schema || (!answer && OpensSchema(name, definition));
+    below.values = values || (below.schema && kIsSchemaValue.contains(name));
+    below.definition = definition || (!answer && name == "tools");  // of a Realtime session, or found by a search
+    below.document = document || name == "document" || (name == "image" && !IsPictureFormat(value["format"].text()));
+    for (const Json member : value) {
+      below.system = system || (instructs && (!answer || member.name() == "content"));
+      below.Member(object, member);
     }
   }
 
@@ -345,17 +358,7 @@ struct Walk {
     if (value.is_string()) {
       String(of, name, value);
     } else if (value.is_object()) {
-      const Parent object(value, name);
-      out.unreadable = out.unreadable || (object.ambiguous && !definition && !schema);
-      Walk below = *this;
-      below.stream = stream == 0 ? 0 : PlaceBelow(PlaceBelow(stream, name), object.index);
-      below.system = system || object.role == "system" || object.role == "developer";
-      below.schema = schema || (!answer && OpensSchema(name, definition));
-      below.definition = definition || (!answer && name == "tools");  // of a Realtime session, or found by a search
-      below.document = document || name == "document" || (name == "image" && !IsPictureFormat(value["format"].text()));
-      for (const Json member : value) {
-        below.Member(object, member);
-      }
+      Object(name, value);
     } else {
       for (const Json element : value) {
         const bool continues =
@@ -382,14 +385,18 @@ struct Walk {
     return kIsSetting.contains(name) && !content && !(name == "conversation" && member.is_array());
   }
 
-  // Google's settings hold the schema of the response.
-  void Setting(Json member) const {
-    if (member.name().starts_with("generation")) {
-      for (const Json setting : member) {
-        if (setting.name().ends_with("chema")) {
-          Definition(setting);
-        }
+  void BodyMember(const Parent& top, Json member, bool failed) const {
+    const std::string_view name = member.name();
+    if (IsSetting(member, failed)) {
+      if (!answer && !kIsUnread.contains(name)) {
+        Setting(member);
       }
+    } else if (kIsDefinition.contains(name)) {
+      Definition(member);
+    } else if (kIsNamedByClient.contains(name)) {
+      Free(member);
+    } else {
+      Member(top, member);
     }
   }
 
@@ -414,24 +421,12 @@ struct Walk {
         out.unreadable = true;
       }
       const Walk walk{.out = out, .answer = answer, .system = kIsSystem.contains(name)};
-      if (IsSetting(member, failed)) {
-        Setting(member);
-      } else if (kIsDefinition.contains(name)) {
-        Definition(member);
-      } else if (kIsNamedByClient.contains(name)) {
-        walk.Free(member);
-      } else {
-        walk.Member(top, member);
-      }
+      walk.BodyMember(top, member, failed);
     }
   }
 };
 
 }  // namespace
-
-bool IsKeyword(std::string_view content) {
-  return std::none_of(content.begin(), content.end(), [](char c) { return c == ' ' || c == '@' || c == '\\'; });
-}
 
 bool RepeatsText(std::string_view parent, Json member) {
   const std::string_view name = member.name();

@@ -2,7 +2,9 @@
 // results of tools, and text files, in the protocols of OpenAI, Anthropic, Google, Amazon and Cohere. Ids, keys,
 // addresses and media are no texts. Source: docs/guardrails.md.
 // Thread: pure. Lifetime: as dataplane/base/json/json.h.
-// Always: a member that is not known here counts as text, so that no text passes unseen.
+// Requires: the JSON needs no respelling (dataplane/guardrails/content/spelling.h).
+// Always: a string is a text unless both its name (dataplane/guardrails/content/member_names.h) and its own spelling
+// say otherwise. So no type or other member beside it can hide prose, however a provider reads that member.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +12,7 @@
 #include <vector>
 
 #include "dataplane/base/json/json.h"
+#include "dataplane/guardrails/content/spelling.h"
 
 namespace aurora::guard {
 
@@ -24,10 +27,11 @@ struct Text {
   std::string_view content;  // of a JSON string or name, with its escapes; of a number, its bytes
   bool escaped = false;
   bool number = false;
-  bool plain = false;   // not in JSON, so without escapes
-  bool base64 = false;  // a text file
-  bool sealed = false;  // thinking that its provider has signed: a changed text would be refused
-  bool quote = false;   // a citation's slice of the response, which may begin or end inside a match
+  bool plain = false;    // not in JSON, so without escapes
+  bool base64 = false;   // a text file
+  bool wrapped = false;  // reasoning inside a signature (dataplane/guardrails/content/reasoning.h)
+  bool sealed = false;   // thinking that its provider has signed: a changed text would be refused
+  bool quote = false;    // a citation's slice of the response, which may begin or end inside a match
   Traits traits = {};
   uint64_t stream = 0;  // in an event: the text that this is the next part of; 0 = a whole text
 };
@@ -61,9 +65,6 @@ void FindTextsBelow(dialect::Json value, uint64_t stream, Texts& out);
 
 // Whether a member of a response spells its text again, as tokens or as timed words. `parent`: the name of its object.
 bool RepeatsText(std::string_view parent, dialect::Json member);
-
-// Whether a string could be an id or a keyword.
-bool IsKeyword(std::string_view content);
 
 // Whether the texts of an object in one of this request's lists depend only on that object and the name of the list.
 bool HasIndependentLists(dialect::Json body);

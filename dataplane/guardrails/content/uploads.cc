@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <string>
+#include <utility>
 
 #include "dataplane/guardrails/content/files.h"
 #include "shared/base/utf8.h"
@@ -11,12 +12,11 @@
 namespace aurora::guard {
 namespace {
 
+constexpr std::string_view kDisposition = "content-disposition";
+
 // Whether a line of a form's part says that the part is a file: its Content-Disposition has the parameter "filename" or
 // "filename*". The same word in quotes or in another line says nothing.
 bool NamesFile(std::string_view line) {
-  if (!http::StartsWithIgnoreCase(line, "content-disposition:")) {
-    return false;
-  }
   bool quoted = false;
   for (size_t at = 0; at < line.size(); ++at) {
     if (line[at] == '\\') {
@@ -26,7 +26,7 @@ bool NamesFile(std::string_view line) {
     } else if (line[at] == ';' && !quoted) {
       const std::string_view parameter = line.substr(std::min(line.find_first_not_of(' ', at + 1), line.size()));
       if (http::StartsWithIgnoreCase(parameter, "filename=") || http::StartsWithIgnoreCase(parameter, "filename*=")) {
-        return true;
+        return !parameter.substr(parameter.find('=')).starts_with("=\"\"") && !parameter.ends_with('=');
       }
     }
   }
@@ -35,6 +35,8 @@ bool NamesFile(std::string_view line) {
 
 struct PartHeaders {
   bool file = false;
+  bool purpose = false;
+  bool ambiguous = false;  // parsers read other fields or other bytes
   std::string_view type;
 };
 
@@ -42,10 +44,18 @@ struct PartHeaders {
 PartHeaders ReadPartHeaders(std::string_view lines) {
   constexpr std::string_view kType = "content-type:";
   PartHeaders out;
+  bool disposed = false;
   while (!lines.empty()) {
     const std::string_view line = lines.substr(0, lines.find("\r\n"));
     lines.remove_prefix(std::min(line.size() + 2, lines.size()));
-    out.file = out.file || NamesFile(line);
+    out.ambiguous = out.ambiguous || line.find('\n') != std::string_view::npos;
+    if (http::StartsWithIgnoreCase(line, kDisposition)) {
+      out.ambiguous = std::exchange(disposed, true) || out.ambiguous;
+      out.file = NamesFile(line);
+      out.purpose = line.find("purpose") != std::string_view::npos && !out.file;
+    } else if (http::StartsWithIgnoreCase(line, "content-transfer-encoding")) {
+      out.ambiguous = out.ambiguous || !(line.ends_with("binary") || line.ends_with("bit"));
+    }
     if (http::StartsWithIgnoreCase(line, kType)) {
       out.type = line.substr(std::min(line.find_first_not_of(" \t", kType.size()), line.size()));
     }
@@ -63,6 +73,7 @@ bool FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(line.size() + 1, lines.size()));
     if (json.Parse(line)) {
+      out.unreadable = out.unreadable || NeedsRespelling(json.root());
       FindTexts(json.root(), answer, out);
     } else if (!line.empty()) {
       out.list.push_back({.content = line, .plain = true});
@@ -71,17 +82,27 @@ bool FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
   return true;
 }
 
-void FindPartTexts(const PartHeaders& headers, std::string_view content, Texts& out) {
+// The provider takes the boundary from a header, so it may find parts where this reader finds a picture.
+bool HoldsPart(std::string_view content) {
+  for (size_t at = content.find('\n'); at != std::string_view::npos; at = content.find('\n', at + 1)) {
+    if (http::StartsWithIgnoreCase(content.substr(at + 1), kDisposition)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+void FindPartTexts(const PartHeaders& headers, std::string_view content, bool batch, Texts& out) {
   const FileKind kind = headers.file ? KindOfFile(headers.type, content) : FileKind::kText;
-  out.unreadable = out.unreadable || kind == FileKind::kUnreadable;
-  if (kind == FileKind::kText && !(headers.file && FindBatchTexts(content, false, out))) {
+  out.unreadable = out.unreadable || headers.ambiguous || kind == FileKind::kUnreadable ||
+                   (kind == FileKind::kMedia ? HoldsPart(content) : content.find('\0') != std::string_view::npos);
+  if (kind == FileKind::kText && !content.empty() && !(batch && headers.file && FindBatchTexts(content, false, out))) {
     out.list.push_back({.content = content, .plain = true});
   }
 }
 
-}  // namespace
-
-bool FindFormTexts(std::string_view body, Texts& out) {
+// False: the body is no form, or has more than its parts.
+bool ForEachPart(std::string_view body, absl::FunctionRef<void(const PartHeaders&, std::string_view content)> take) {
   constexpr std::string_view kHeadEnd = "\r\n\r\n";
   const std::string_view delimiter = body.substr(0, body.find("\r\n"));
   if (!delimiter.starts_with("--") || delimiter.size() == body.size()) {
@@ -95,12 +116,26 @@ bool FindFormTexts(std::string_view body, Texts& out) {
     if (end == std::string_view::npos) {
       return false;
     }
-    if (const size_t begin = head_end + kHeadEnd.size(); end > begin) {
-      FindPartTexts(ReadPartHeaders(body.substr(at, head_end - at)), body.substr(begin, end - begin), out);
-    }
+    const size_t begin = std::min(head_end + kHeadEnd.size(), end);
+    take(ReadPartHeaders(body.substr(at, head_end - at)), body.substr(begin, end - begin));
     at = end + next.size();
   }
-  return true;
+  return body.find_first_not_of("- \t\r\n", at) == std::string_view::npos;
+}
+
+}  // namespace
+
+// A model reads all of a file with another purpose, also what would be a setting in a batch.
+bool FindFormTexts(std::string_view body, Texts& out) {
+  bool batch = false;
+  bool other = false;
+  const auto read_purpose = [&](const PartHeaders& headers, std::string_view content) {
+    (content.starts_with("batch") ? batch : other) |= headers.purpose;
+  };
+  return ForEachPart(body, read_purpose) &&
+         ForEachPart(body, [&](const PartHeaders& headers, std::string_view content) {
+           FindPartTexts(headers, content, batch && !other, out);
+         });
 }
 
 void FindFileTexts(std::string_view body, Texts& out) {

@@ -39,6 +39,9 @@ class BodyCheck {
     if (!FindBodyTexts(form, body)) {
       return Unreadable(plan_, output_, report_);
     }
+    if (respelled_.has_value()) {
+      return true;
+    }
     // If what cannot be read may pass, the other texts are still checked.
     if (work_.texts.unreadable && !Unreadable(plan_, output_, report_)) {
       return false;
@@ -65,6 +68,9 @@ class BodyCheck {
     return true;
   }
 
+  // Set if Run has checked nothing, because this form of the body must take its place.
+  std::optional<std::string>& respelled() { return respelled_; }
+
  private:
   bool CheckQuotes() {
     for (const Text& text : work_.texts.list) {
@@ -81,6 +87,12 @@ class BodyCheck {
   bool FindBodyTexts(Form form, std::string_view body) {
     work_.texts.Clear();
     if (messages_.Parse(body)) {
+      Edits spelling;
+      Respell(work_.json.root(), spelling);
+      if (!spelling.empty()) {
+        spelling.Apply(body, respelled_.emplace());
+        return true;
+      }
       FindTexts(work_.json.root(), output_, work_.texts);
       messages_.CollectNew();
       return true;
@@ -100,7 +112,7 @@ class BodyCheck {
     }
     const auto [json, system, thinking, keyword] = text.traits;  // a new trait must get a bit
     uint32_t form = 0;
-    for (const bool bit : {json, system, thinking, keyword, text.escaped, text.base64}) {
+    for (const bool bit : {json, system, thinking, keyword, text.escaped, text.base64, text.wrapped}) {
       form = form << 1 | (bit ? 1 : 0);
     }
     return checks_.clean->FingerprintOf({checks_.number, form, report_.tenant}, text.content, work_.sha256);
@@ -139,6 +151,7 @@ class BodyCheck {
   Edits& edits_;
   Report& report_;
   CleanMessages messages_;
+  std::optional<std::string> respelled_;
 };
 
 // Whether all edits lie inside the arrays of the conversation, and are few enough for a loop to apply them.
@@ -242,7 +255,14 @@ bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view conte
     return CheckList(plan, content, work, out.emplace(), report);
   }
   Edits edits;
-  const bool passed = BodyCheck(plan, output, work, edits, report).Run(form, content);
+  BodyCheck check(plan, output, work, edits, report);
+  bool passed = check.Run(form, content);
+  if (std::optional<std::string>& respelled = check.respelled(); respelled.has_value()) {
+    passed = CheckWhole(plan, output, form, *respelled, work, out, report);
+    if (!output && !out.has_value()) {  // the translator must read what was checked
+      out = std::move(respelled);
+    }
+  }
   if (passed && !edits.empty()) {
     edits.Apply(content, out.emplace());
   }
@@ -251,8 +271,12 @@ bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view conte
 
 bool CheckRequest(const Plan& plan, std::string_view body, Workspace& work, Edits& edits,
                   std::optional<std::string>& out, Report& report) {
-  if (!BodyCheck(plan, false, work, edits, report).Run(Form::kBody, body)) {
+  BodyCheck check(plan, false, work, edits, report);
+  if (!check.Run(Form::kBody, body)) {
     return false;
+  }
+  if (check.respelled().has_value()) {
+    return CheckWhole(plan, false, Form::kBody, body, work, out, report);
   }
   if (!edits.empty() && !AreInConversation(edits.Sorted(), work.json.root())) {
     std::exchange(edits, {}).Apply(body, out.emplace());

@@ -1,9 +1,10 @@
 #include "dataplane/guardrails/engine/prompt.h"
 
-#include <algorithm>
 #include <string>
+#include <utility>
 
 #include "dataplane/translate/protocols/table.h"
+#include "shared/http/message.h"
 
 namespace aurora::guard {
 namespace {
@@ -36,30 +37,40 @@ dialect::SystemPrompt Combined(const std::vector<const Guardrail*>& prompts, boo
   return combined;
 }
 
-bool MayHoldPrompt(std::string_view name) {
-  return std::any_of(dialect::kProtocolTable.begin(), dialect::kProtocolTable.end(), [name](const auto* info) {
-    const auto members = info->request.prompt_members;
-    return std::find(members.begin(), members.end(), name) != members.end();
-  });
-}
-
-size_t Occurrences(Json body, std::string_view name) {
-  size_t count = 0;
-  for (const Json member : body) {
-    count += member.name() == name ? size_t{1} : 0;
-  }
-  return count;
-}
-
-// Whether a provider can read other members than this gateway: names with escapes, or the same name twice.
-bool IsAmbiguous(Json body) {
-  for (const Json member : body) {
-    if (member.name().find('\\') != std::string_view::npos ||
-        (MayHoldPrompt(member.name()) && Occurrences(body, member.name()) > 1)) {
+// Parsers differ in which of two members they take, and those of Go ignore case.
+bool IsAmbiguous(Json object, std::string_view name) {
+  bool seen = false;
+  for (const Json member : object) {
+    if (http::EqualsIgnoreCase(member.name(), name) && (std::exchange(seen, true) || member.name() != name)) {
       return true;
     }
   }
   return false;
+}
+
+bool IsAmbiguousMessage(Json message) {
+  const std::string_view role = message["role"].text();
+  return IsAmbiguous(message, "role") || IsAmbiguous(message, "content") || !IsKeyword(role) ||
+         (role != "system" && http::EqualsIgnoreCase(role, "system"));
+}
+
+// Whether a provider can find another system prompt than this gateway.
+bool IsAmbiguous(Json body) {
+  bool ambiguous = NeedsRespelling(body);
+  for (const Json member : body) {
+    ambiguous = ambiguous || !IsKeyword(member.name());
+  }
+  for (const dialect::ProtocolInfo* const info : dialect::kProtocolTable) {
+    for (const std::string_view name : info->request.prompt_members) {
+      ambiguous = ambiguous || IsAmbiguous(body, name) || IsAmbiguous(body[name], "parts");
+    }
+  }
+  for (const Json list : {body["messages"], body["input"]}) {
+    for (const Json message : list) {
+      ambiguous = ambiguous || IsAmbiguousMessage(message);
+    }
+  }
+  return ambiguous;
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/content/files.h"
+#include "dataplane/guardrails/content/reasoning.h"
 #include "dataplane/guardrails/engine/event_lines.h"
 #include "dataplane/http/payload/frame.h"
 
@@ -35,6 +36,9 @@ bool IsDone(std::string_view data) {
 }  // namespace
 
 std::string_view PlainOf(const Text& text, std::string& memory) {
+  if (text.wrapped) [[unlikely]] {
+    return memory = ReasoningIn(text.content);
+  }
   if (!text.escaped && !text.base64) {
     return text.content;
   }
@@ -308,6 +312,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   EventTexts read;
   const dialect::Json root = work_->json.root();
   ReadEvent(root, frame.type, items_, read, work_->texts);
+  work_->texts.unreadable |= data.find("\\u00") != std::string_view::npos && NeedsRespelling(root);
   if (source_ == Source::kStream && !IsReadable(root, read) && !Unreadable(plan_, true, report)) {
     return false;
   }

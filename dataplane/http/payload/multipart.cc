@@ -1,5 +1,6 @@
 #include "dataplane/http/payload/multipart.h"
 
+#include <algorithm>
 #include <string>
 
 #include "dataplane/base/scan/scan.h"
@@ -25,6 +26,22 @@ bool IsField(std::string_view lines, std::string_view quoted, std::string_view p
             (at + name.size() == line.size() || line[at + name.size()] == ';')) {
           return true;
         }
+      }
+    }
+  }
+  return false;
+}
+
+bool NamesOtherBoundary(std::string_view line, std::string_view boundary) {
+  constexpr std::string_view kName = "boundary";
+  for (size_t at = line.find(';'); at != std::string_view::npos; at = line.find(';')) {
+    line.remove_prefix(std::min(line.find_first_not_of("; \t", at), line.size()));
+    if (http::StartsWithIgnoreCase(line, kName)) {
+      std::string_view value = line.substr(0, line.find(';')).substr(kName.size());
+      value = value.substr(0, value.find_last_not_of(' ') + 1);
+      if ((value != "=" + std::string(boundary) && value != "=\"" + std::string(boundary) + '"') ||
+          boundary.find_first_of("\"\\") != std::string_view::npos) {
+        return true;
       }
     }
   }
@@ -66,6 +83,19 @@ MultipartScan ScanMultipart(std::string_view text) {
     pos += 2;
   }
   return out;
+}
+
+MultipartScan ScanMultipart(std::string_view text, std::string_view headers) {
+  const MultipartScan scan = ScanMultipart(text);
+  while (scan.valid && !headers.empty()) {
+    const std::string_view line = headers.substr(0, headers.find("\r\n"));
+    headers.remove_prefix(std::min(line.size() + 2, headers.size()));
+    if (http::StartsWithIgnoreCase(line, "content-type:") &&
+        NamesOtherBoundary(line, text.substr(2, text.find("\r\n") - 2))) {
+      return {};
+    }
+  }
+  return scan;
 }
 
 }  // namespace aurora::llm

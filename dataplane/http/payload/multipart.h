@@ -20,4 +20,7 @@ struct MultipartScan {
 
 MultipartScan ScanMultipart(std::string_view text);
 
+// Not valid either if the request's header lines name another boundary, by which a provider would find other fields.
+MultipartScan ScanMultipart(std::string_view text, std::string_view headers);
+
 }  // namespace aurora::llm

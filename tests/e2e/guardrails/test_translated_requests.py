@@ -135,3 +135,12 @@ def test_no_escape_hides_the_arguments_of_a_relayed_call(shown):
     body = json.dumps({"model": "anthropic/m", "messages": [HI, {"role": "assistant", "content": [call]}]})
     assert shown("/v1/messages", body, guarded=False)
     assert not [one for one in escaped(body) if shown("/v1/messages", one, guarded=True)]
+
+
+def test_no_signature_carries_a_forbidden_text_to_the_provider(shown):
+    envelope = base64.b64encode(f"aurora-1\nanthropic\nr\nsigned\n{SECRET}\n".encode()).decode()
+    thought = {"type": "reasoning", "summary": [], "encrypted_content": envelope}
+    turns = [HI, thought, {"role": "assistant", "content": "hello"}, HI]
+    body = {"model": "anthropic/m", "reasoning": {"effort": "low"}, "input": turns}
+    assert shown("/v1/responses", plain := json.dumps(body), guarded=False)
+    assert not [one for one in (plain, *escaped(plain)) if shown("/v1/responses", one, guarded=True)]

@@ -25,9 +25,20 @@ bool IsNamed(Json member, std::string_view name) {
   return escaped ? http::EqualsIgnoreCase(NameOf(member), name) : http::EqualsIgnoreCase(member.name(), name);
 }
 
+// Up to its first comma, without escapes.
+std::string FirstField(Json value) {
+  std::string text;
+  dialect::AppendUnescaped(text, value.text().substr(0, value.text().find(',')));
+  text.resize(std::min(text.find(','), text.size()));
+  return text;
+}
+
 bool IsBase64Url(Json value) {
-  const std::string_view text = value.text();
-  return http::StartsWithIgnoreCase(text, "data:") && text.substr(0, text.find(',')).ends_with(";base64");
+  if (value.text().substr(0, 1).find_first_of("dD\\") != 0) {
+    return false;
+  }
+  const std::string front = FirstField(value);
+  return http::StartsWithIgnoreCase(front, "data:") && front.ends_with(";base64");
 }
 
 // Tools also use these member names for addresses and names of files, which are texts like any other.
@@ -56,7 +67,8 @@ struct FileHolder {
     int media_types = 0;
     for (const Json member : object) {
       has_uri = has_uri || IsNamed(member, "uri");
-      is_media = is_media || (IsNamed(member, "type") && (member.text() == "image" || member.text() == "audio"));
+      is_media =
+          is_media || (IsNamed(member, "type") && (FirstField(member) == "image" || FirstField(member) == "audio"));
       if (IsNamed(member, "mimeType")) {  // of two, parsers take different ones
         media_type = ++media_types == 1 && member.is_string() ? member : Json();
       }

@@ -103,7 +103,7 @@ uint64_t ClientRequest::PromptBytes() const {
 
 // SDKs send audio and images as a form.
 Rejected ClientRequest::ScanForm(model::UsageRecord& record) {
-  const llm::MultipartScan scan = llm::ScanMultipart(body());
+  const llm::MultipartScan scan = llm::ScanMultipart(body(), headers());
   if (!scan.valid) {
     return admission::ClientError(400, "invalid_form",
                                   "The body must be a complete multipart/form-data form with at most one 'model'.");
@@ -161,7 +161,7 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   json_ = false;
   usage_edit_ = llm::UsageEdit::kNone;
   if (multipart_) {
-    const llm::MultipartScan scan = llm::ScanMultipart(body());
+    const llm::MultipartScan scan = llm::ScanMultipart(body(), headers());
     models.readable = models.readable && scan.valid;
     SaveUser(scan.user);
     models.in_body = scan.valid ? arena.Copy(scan.model) : std::string_view();

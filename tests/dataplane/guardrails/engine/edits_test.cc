@@ -140,7 +140,7 @@ TEST_CASE("a change outside of the conversation is no edit, because the request 
   const std::shared_ptr<const Plan> plan =
       Compiler().Compile({std::make_shared<Guardrail>(Rail("pii", Type::kPiiRedact))}, false);
   for (const std::string_view body :
-       {R"({"mod\u0065l":"a@b.org","messages":["a@b.org"]})", R"({"instructions":"a@b.org","input":["a@b.org"]})",
+       {R"({"mod\u0065l":"m","messages":["a@b.org"]})", R"({"instructions":"a@b.org","input":["a@b.org"]})",
         R"({"input":"a@b.org"})", R"({"messages":[],"messages":["a@b.org"]})", R"(["a@b.org"])"}) {
     Workspace work;
     Report report;

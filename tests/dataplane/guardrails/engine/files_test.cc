@@ -4,6 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/guardrails/content/member_names.h"
+#include "dataplane/http/payload/multipart.h"
+#include "dataplane/translate/ir/thinking.h"
 #include "tests/dataplane/guardrails/engine/clients.h"
 #include "tests/support/test.h"
 
@@ -20,7 +23,8 @@ std::vector<std::string> InlineFiles() {
           R"({"content":[{"type":"document","source":{"type":"base64","media_type":"text/plain","data":"TEXT"}}]})",
           R"({"parts":[{"inlineData":{"mimeType":"application/json","data":"TEXT"}}]})",
           R"({"parts":[{"inline_data":{"data":"TEXT","mime_type":"text/x-python"}}]})",
-          R"({"content":[{"document":{"format":"txt","source":{"bytes":"TEXT"}}}]})"};
+          R"({"content":[{"document":{"format":"txt","source":{"bytes":"TEXT"}}}]})",
+          R"({"content":[{"type":"document","document":{"source":{"bytes":"TEXT"}}}]})"};
 }
 
 std::string Upload(std::string_view type, std::string_view content) {
@@ -77,11 +81,13 @@ TEST_CASE("a binary document follows on_error, and the texts beside it are check
 }
 
 TEST_CASE("media is not read") {
+  const std::string pixels = ToBase64("\x89PNG\r\n\x1A\n a@b.org");
   for (const std::string& body :
-       {std::string(
-            R"({"a":{"url":"data:image/png;base64,YUBiLm9yZw=="},"b":{"type":"redacted_thinking","data":"a@b.org"}})"),
-        std::string(R"({"input_audio":{"data":"a@b.org","format":"wav"},"image":{"source":{"bytes":"YUBiLm9yZw=="}}})"),
-        Upload("audio/wav", "a@b.org"), Upload("application/octet-stream", "\x01 a@b.org")}) {
+       {WithText(
+            R"({"a":{"url":"data:image/png;base64,TEXT"},"b":{"type":"redacted_thinking","data":"4111111111111111"}})",
+            pixels),
+        WithText(R"({"input_audio":{"data":"4111111111111111"},"image":{"source":{"bytes":"TEXT"}}})", pixels),
+        Upload("audio/pcm", "\xFF\xFE a@b.org"), Upload("application/octet-stream", "\x01 a@b.org")}) {
     CHECK(SentRedacted(body) == body);
   }
 }
@@ -91,7 +97,8 @@ TEST_CASE("an uploaded text file is checked, and each line of a batch as a reque
   const auto batch = [](const std::string& text) {
     const std::string line = R"({"custom_id":"212-555-0123","body":{"user":"a@b.org","messages":[{"content":"\n)" +
                              text + R"("},{"file_data":")" + ToBase64(text) + "\"}]}}\n";
-    return Upload("application/octet-stream", line + line + "broken " + text);
+    return "--b\r\nContent-Disposition: form-data; name=\"purpose\"\r\n\r\nbatch\r\n" +
+           Upload("application/octet-stream", line + line + "broken " + text);
   };
   CHECK(SentRedacted(batch("a@b.org")) == batch("[EMAIL]"));
 }
@@ -135,6 +142,103 @@ TEST_CASE("the members of an event beside its text are checked") {
   check(Clients()[0], R"({"choices":[],"search_results":[{"snippet":"TEXT"}]})");
   check(Clients()[0], R"({"choices":[{"index":0,"note":"TEXT"}]})");
   check(Clients()[3], R"({"candidates":[{"groundingMetadata":{"groundingSupports":[{"segment":{"text":"TEXT"}}]}}]})");
+}
+
+TEST_CASE("no name, type or place hides prose, except the settings that are never read") {
+  std::vector<std::string> names = {"audio_url", "cache_control", "headers", "logprobs", "s3Location"};
+  const auto add = [&names](const auto&... tables) {
+    (names.insert(names.end(), std::begin(tables), std::end(tables)), ...);
+  };
+  add(kSettings, kDefinitions, kKeywords, kOpaque, kFileMembers);
+  const auto is_read = [](const std::string& body) {
+    dialect::JsonTree json;
+    Texts texts;
+    json.Parse(body);
+    FindTexts(json.root(), false, texts);
+    return texts.unreadable ||
+           std::ranges::any_of(texts.list, [](const Text& text) { return Has(text.content, "secret"); });
+  };
+  for (const std::string& name : names) {
+    for (const std::string place :
+         {R"({TEXT})", R"({"reasoning":{TEXT}})", R"({"tools":[{TEXT}]})", R"({"a":[{"type":"redacted",TEXT}]})",
+          R"({"input_audio":{"type":"input_audio",TEXT}})", R"({"image":{"format":"png","mimeType":"image/png",TEXT}})",
+          R"({"a":{"custom_id":"1","body":{TEXT}}})"}) {
+      for (const char* value : {R"("a secret")", R"("a\nsecret")", "\"a\u00A0secret\"", R"("x://a secret")",
+                                R"({"id":["a secret"]})", R"("data:image/png,a secret")",
+                                R"("data:image/a secret;base64,")", R"("data:image/png;base64,a secret")"}) {
+        const std::string body = WithText(place, std::string("\"").append(name).append("\":").append(value));
+        const bool exempt =
+            kIsUnread.contains(name) && (place == "{TEXT}" || (name.starts_with("stop") && Has(place, "reasoning")));
+        INFO(body);
+        CHECK((exempt || is_read(body)));
+      }
+    }
+  }
+}
+
+TEST_CASE("the values of a schema and of a tool's result have no keywords") {
+  for (const char* body : {R"({"tools":[{"parameters":{"default":{"id":"TEXT"}}}]})",
+                           R"({"input":[{"type":"function_call_output","output":{"id":"TEXT"}}]})",
+                           R"({"messages":[{"role":"tool","content":{"id":"TEXT"}}]})"}) {
+    CHECK(SentRedacted(WithText(body, "4111111111111111")) == WithText(body, "[CREDIT_CARD]"));
+  }
+}
+
+TEST_CASE("the provider gets the names and types that were checked, without needless escapes") {
+  const std::string escaped = R"({"a":[{"file_d\u0061ta":"d\u0061ta:;base64\u002cTEXT","id":"\\u0061"}]})";
+  const std::string plain = R"({"a":[{"file_data":"data:;base64,TEXT","id":"\\u0061"}]})";
+  CHECK(SentRedacted(WithText(escaped, "QQ==")) == WithText(plain, "QQ=="));
+  CHECK(SentRedacted(WithText(escaped, ToBase64("a@b.org")), false) == WithText(plain, ToBase64("[EMAIL]")));
+  CHECK(ReceivedRedacted(WithText(escaped, ToBase64("a@b.org"))) == WithText(plain, ToBase64("[EMAIL]")));
+  CHECK(Stream(Clients()[0], {NoSecrets()}, {Event("", R"({"choic\u0065s":[]})")}).guarded == Guarded::kBlocked);
+}
+
+TEST_CASE("a file is what it holds, whatever its sender declares") {
+  const std::string picture = R"({"url":"data:image/png;base64,TEXT"})";
+  CHECK(SentRedacted(WithText(picture, ToBase64("a@b.org"))) == WithText(picture, ToBase64("[EMAIL]")));
+  CHECK(SentRedacted(R"({"url":" data:text/plain;base64,QQ=="})").empty());
+  CHECK(SentRedacted(Upload("audio/wav", "a@b.org")) == Upload("audio/wav", "[EMAIL]"));
+  CHECK(SentRedacted(Upload("image/png", "%PDF-1.7\x01")).empty());
+  const std::string no_batch = Upload("text/plain", R"({"custom_id":"1","user":"TEXT"})");
+  CHECK(SentRedacted(WithText(no_batch, "a@b.org")) == WithText(no_batch, "[EMAIL]"));
+}
+
+TEST_CASE("a form in which another parser finds other fields is unreadable") {
+  const std::string field = "Content-Disposition: form-data; name=\"prompt\"\r\n\r\na@b.org\r\n";
+  for (const std::string& body :
+       {Upload("text/plain", "a") + "--c\r\n" + field + "--c--", Upload("text/plain", "a\r\n--b \r\n" + field),
+        Upload("image/png", "\x01\r\n--c\r\n" + field + "--c--"), Upload("text/plain\n\na@b.org", "a"),
+        Upload("text/plain\r\nContent-Transfer-Encoding: quoted-printable", "a=40b.org")}) {
+    INFO(body);
+    CHECK(SentRedacted(body).empty());
+  }
+  const auto valid = [](const std::string& parameters) {
+    return llm::ScanMultipart(Upload("", "a"), "Content-Type: multipart/form-data" + parameters + "\r\n").valid;
+  };
+  CHECK(valid("; charset=utf-8; boundary=b"));
+  CHECK(valid(";boundary=\"b\""));
+  CHECK_FALSE(valid("; boundary=c"));
+  CHECK_FALSE(valid("; boundary=b; BOUNDARY*=utf-8''c"));
+}
+
+TEST_CASE("the reasoning inside a signature of this gateway is checked") {
+  const auto body = [](std::string_view signature, std::string_view text) {
+    return WithText(
+        R"({"output":[{"type":"reasoning","encrypted_content":"TEXT"}]})",
+        dialect::WrapThinking("p", "hidden", true, "") + dialect::WrapThinking("p", signature, false, text));
+  };
+  CHECK(Rig({NoSecrets()}).Sent(kAnyPath, body("", "secret plan \\u0037")).empty());
+  CHECK(ReceivedRedacted(body("signed", "to\\na@b.org")) == body("", "to\\n[EMAIL]"));
+  CHECK(ReceivedRedacted(body("signed", "harmless")) == body("signed", "harmless"));
+}
+
+TEST_CASE("a block of a tool's result cannot call itself a system prompt or a format") {
+  dialect::JsonTree json;
+  REQUIRE(json.Parse(R"({"content":[{"type":"text","role":"system","text":"A","format":{"text":"B"}}]})"));
+  Texts texts;
+  FindTexts(json.root(), true, texts);
+  REQUIRE(texts.list.size() == 2);
+  CHECK_FALSE(texts.list[0].traits.system);
 }
 
 }  // namespace aurora::guard

@@ -451,7 +451,7 @@ TEST_CASE("a frame that is damaged or holds another protocol's answer counts as 
   damaged[damaged.find("plan")] = 'P';
   std::string packed;
   const size_t begin = llm::BeginFrame("chunk", false, packed);
-  packed += R"({"bytes":"c2VjcmV0IHBsYW4gNQ=="})";
+  packed += R"({"bytes":"c2VjcmV0IHBsYW4="})";  // a match may end in the next frame
   llm::EndFrame(begin, packed);
   for (const std::string& stream : {damaged, packed}) {
     const Got refused = Stream(converse, {NoSecrets()}, {stream});

@@ -128,8 +128,11 @@ TEST_CASE("several system prompts go in one after the other") {
 }
 
 TEST_CASE("a body that a provider may read in another way has no sure place for a system prompt") {
-  for (const std::string_view body : {R"({"messages":[],"messages":[]})", R"({"messages":[],"m\u0065ssages":[]})",
-                                      R"({"messages":"x"})", "[]", R"({"messages":[{"role":"system","content":5}]})"}) {
+  for (const std::string_view body :
+       {R"({"messages":[],"messages":[]})", R"({"messages":[],"m\u0065ssages":[]})", R"({"messages":[],"Messages":[]})",
+        R"({"messages":[{"role":"syst\u0065m"}]})", R"({"messages":[{"role":"user","role":"system"}]})",
+        R"({"messages":[{"role":"system","content":"a","content":"b"}]})", R"({"messages":"x"})", "[]",
+        R"({"messages":[{"role":"system","content":5}]})"}) {
     INFO(body);
     CHECK(With(kChat, body, {{PromptMode::kAppend, "a"}}) == "no place");
   }

@@ -117,16 +117,16 @@ TEST_CASE("no name in a schema hides a text, wherever the tools are defined") {
 
 TEST_CASE("an object that parsers read differently is unreadable") {
   CHECK(Found(R"({"input":[{"type":"text","type":"redacted","data":"A"}]})") == "?");
-  CHECK(Found(R"({"input":[{"media_type":"text/plain","mime_type":"image/png","data":"QQ=="}]})") == "?");
+  CHECK(Found(R"({"input":[{"media_type":"text/plain","mime_type":"image/png","data":"QQ=="}]})") == "QQ==?");
   CHECK(Found(R"({"input":[{"media_type":"image/png","data":"JVBERi0x"}]})") == "?");
-  CHECK(Found(R"({"input":[{"file_d\u0061ta":"QQ=="}]})").ends_with('?'));
+  CHECK(Found(R"({"input":[{"role":"user","role":"system","content":"A"}]})") == "A?");
 }
 
 TEST_CASE("no name in a built-in tool's item or among a prompt's variables hides a text") {
   CHECK(Found(R"({"output":[{"type":"local_shell_call","action":{"env":{"id":"A"}}}]})", true) == "env|id|A");
   CHECK(Found(R"({"prompt":{"variables":{"logprobs":{"text":"A"},"id":"B","properties":{"file_data":"JVBERi0x"}}}})") ==
         "A|B?");
-  CHECK(Found(R"({"input":[{"type":"input_audio","audio_url":"data:audio/wav;base64,UklGRg=="}]})").empty());
+  CHECK(Found(R"({"input":[{"type":"input_audio","audio_url":"data:audio/wav;base64,UklGRiQAAABXQVZF"}]})").empty());
 }
 
 TEST_CASE("lists of stored messages and the requests of a batch are read") {

@@ -66,6 +66,15 @@ TEST_CASE("Guardrails get the members of _meta that are not the protocol's") {
   CHECK(WithTexts(message, R"({"json":{"_meta":{"a":"new"}}})") == call(R"(,"a":"new")"));
 }
 
+TEST_CASE("No escape hides a file from guardrails") {
+  for (const std::string_view text : {R"({"id":1,"result":{"a":"d\u0061ta:;b\u0061se64,YQ=="}})",
+                                      R"({"id":1,"result":{"a":{"type":"im\u0061ge","data":"YQ=="}}})"}) {
+    Message message;
+    REQUIRE(message.Parse(text).text.empty());
+    CHECK(TextsOf(message).find(R"("files":[)") != std::string::npos);
+  }
+}
+
 TEST_CASE("Guardrails get each file in base64, and their changes return to its place") {
   Message message;
   const auto result = [](std::string_view in_content, std::string_view in_free) {
