@@ -306,15 +306,13 @@ struct Walk {
     }
     if (common && of.name != "variables" && !of.name.starts_with("input")) {  // no rule below concerns these
       String(of, name, member);
-    } else if (schema) {
-      Value(of, name, member);
-    } else if (of.name == "variables") {  // of a stored prompt, whose author has named them
+    } else if (!schema && of.name == "variables") {  // of a stored prompt, whose author has named them
       Whole().Value(of, "", member);
-    } else if (name == "cache_control" || name == "s3Location") {
+    } else if (!schema && (name == "cache_control" || name == "s3Location")) {
       Setting(member);
-    } else if (!definition) {
+    } else if (!schema && !definition) {
       ProtocolMember(of, name, member);
-    } else if (setting ? !(name.starts_with("stop") && kIsUnread.contains(name)) : !IsCredential(of, name)) {
+    } else if (schema || !(setting ? name.starts_with("stop") && kIsUnread.contains(name) : IsCredential(of, name))) {
       Value(of, name, member);
     }
   }
