@@ -4,6 +4,8 @@
 
 #include "dataplane/base/json/json.h"
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/translate/ir/thinking.h"
+#include "shared/crypto/encoding.h"
 #include "tests/sim/connection/policy.h"
 
 namespace aurora::connsim {
@@ -22,9 +24,9 @@ std::string PromptText(const Request& request, const Prompt& prompt) {
 // The names in a schema are the client's, also those that mean something else in the protocol.
 std::string ToolsWithSecret(const Request& request) {
   constexpr auto kNames = std::to_array({"headers", "cache_control", "s3Location", "logprobs"});
-  return Cat(R"("tools":[{"type":"function","name":"f","parameters":{"type":"object","$defs":{")",
-             kNames[request.prompt % kNames.size()], R"(":{"type":"string","description":"ask )", kPromptSecret,
-             "\"}}}}],");
+  return Cat(R"("tools":[{"type":"function","name":"f","server_url":"x://ask )", kPromptSecret,
+             R"(","parameters":{"type":"object","$defs":{"streamable":{")", kNames[request.prompt % kNames.size()],
+             R"(":{"type":"string","description":"ask )", kPromptSecret, "\"}}}}}],");
 }
 
 std::string McpMessage(const Request& request, const Prompt& prompt, std::string_view text) {
@@ -122,6 +124,8 @@ void ReadOtherText(Json value, std::string& text) {
       }
     } else if (below.name() == "value" || below.name() == "stringValue" || value.name() == "segment") {
       dialect::AppendUnescaped(text, below.text());
+    } else if (below.text().starts_with(dialect::kEnvelopeStart)) {
+      text += crypto::Base64Decode(below.text()).value_or("");
     } else {
       ReadOtherText(below, text);
     }

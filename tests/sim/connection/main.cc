@@ -1,7 +1,8 @@
 // connection-sim: random histories of client connections, over the real data plane on simulated sockets.
 //
-//   connection-sim [--seeds N] [--seed S] [--invariant I]
+//   connection-sim [--seeds N] [--seed S] [--invariant I] [--abort]
 // Prints the violations, and a table of what has occurred. With one seed it prints the history instead of the table.
+// --abort: stops at the first seed that fails.
 // --invariant: reports only that one. Exit 1: an invariant broke; the line after it says how to replay it.
 #include <array>
 #include <cinttypes>
@@ -60,9 +61,10 @@ size_t TakeInvariant(std::vector<char*>& arguments) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  constexpr const char* kUsage = "connection-sim [--seeds N] [--seed S] [--invariant 1..15]";
+  constexpr const char* kUsage = "connection-sim [--seeds N] [--seed S] [--invariant 1..15] [--abort]";
   std::vector<char*> arguments(argv, argv + argc);
   const size_t only = TakeInvariant(arguments);
+  const bool aborts = std::erase(arguments, std::string_view("--abort")) > 0;
   Options options;
   options.seeds = 1000;
   if (!Parse(static_cast<int>(arguments.size()), arguments.data(), kUsage, false, &options)) {
@@ -92,6 +94,9 @@ int main(int argc, char** argv) {
       ++failed;
       std::printf("%s", replay.c_str());
       std::fflush(stdout);
+    }
+    if (aborts && failed > 0) {
+      return 1;
     }
   }
   replay.clear();

@@ -73,7 +73,7 @@ Stream ChatStream(const Attempt& attempt, const Deltas& deltas) {
        early});
   stream.opening = 1;
   if (attempt.number % 4 == 2) {
-    stream.events.push_back({"", chunk(R"({"reasoning_content":"I ponder"})", "null")});
+    stream.events.push_back({"", chunk(Cat(R"({"reasoning_content":"On )", attempt.secret, R"( I ponder"})"), "null")});
   }
   for (const char c : attempt.script.has(kComments) && attempt.script.gap == Duration() ? attempt.secret : "") {
     stream.events.push_back({"", chunk(Cat(R"({"token_id":)", int{c}, "}"), "null")});  // as Together names a token

@@ -175,6 +175,18 @@ void PlanShapes(Scenario& scenario) {
   }
 }
 
+// An error that quotes the model reaches the client only if all attempts fail.
+void ChooseShape(Rng& rng, const Prompt& prompt, const Script* previous, Script& script) {
+  if (prompt.stream && prompt.api < Api::kMcp && !script.has(kOtherForm)) {
+    script.shape = static_cast<Shape>(rng.Below(kShapeNames.size()));
+  }
+  const bool fails =
+      previous == nullptr ? !prompt.stream || script.shape == Shape::kOrdinary : previous->fault == Fault::kServerError;
+  if (fails && prompt.api == Api::kChat) {
+    script.fault = Fault::kServerError;
+  }
+}
+
 void PlanSession(Rng& rng, Scenario& scenario) {
   scenario.targets[kMcpTarget].guards |= kRedacts | kRedactsInput;
   for (const ClientPlan& client : scenario.clients) {
@@ -306,8 +318,8 @@ Script Scenario::ChooseScript(Rng& rng, const Prompt& prompt, const Script* prev
   if (script.filler_bytes == 0 && Chance(rng, 50)) {
     script.gap = Duration::Millis(Pick<int64_t>(rng, {1, 1, 1, 30, 700, 700, 2600}));
   }
-  if (focus == Focus::kShapes && prompt.stream && prompt.api < Api::kMcp && !script.has(kOtherForm)) {
-    script.shape = static_cast<Shape>(rng.Below(kShapeNames.size()));
+  if (focus == Focus::kShapes) {
+    ChooseShape(rng, prompt, previous, script);
   }
   if (script.has(kGzip)) {  // a part may decompress to nothing, and the gateway measures the silence of the content
     script.gap = std::min(script.gap, kKeepAlive);
