@@ -184,6 +184,9 @@ void ChooseShape(Rng& rng, const Prompt& prompt, const Script* previous, Script&
       previous == nullptr ? !prompt.stream || script.shape == Shape::kOrdinary : previous->fault == Fault::kServerError;
   if (fails && prompt.api == Api::kChat) {
     script.fault = Fault::kServerError;
+  } else if (script.shape == Shape::kConstantMember) {  // its last delta is the one that matters
+    script.fault = Fault::kNone;
+    script.quirks = 0;
   }
 }
 
