@@ -147,11 +147,12 @@ bool Limits::SetTime(int64_t unix_s) {
 std::shared_ptr<model::SharedLimits> Limits::ReadShared() {
   constexpr std::string_view kPath = "path:";
   auto shared = std::make_shared<model::SharedLimits>();
+  skipped_ = absl::OkStatus();
   for (const auto& [id, bytes] : rows_[schema::kBudget]) {
-    AddBudget(bytes, *shared);
+    skipped_.Update(AddBudget(bytes, *shared));
   }
   for (const auto& [id, bytes] : rows_[schema::kModelBudget]) {
-    AddModelBudget(bytes, *shared);
+    skipped_.Update(AddModelBudget(bytes, *shared));
   }
   for (const auto& [id, bytes] : rows_[schema::kSessionCap]) {
     AddSessionCap(bytes, *shared);
@@ -227,7 +228,7 @@ absl::Status Limits::PlaceIn(model::Snapshot& snapshot) {
   snapshot.shared_limits = shared_;
   snapshot.limits_generation = generation_;
   snapshot.counts = limited_ > 0 || shared_ != nullptr;
-  return status;
+  return status.ok() ? skipped_ : status;
 }
 
 }  // namespace aurora::snapshot

@@ -69,6 +69,7 @@ class Limits {
   StringMap<int64_t> keys_on_path_;
   StringMap<std::string> spellings_;  // as in shared_, but also for paths with keys
   std::shared_ptr<model::SharedLimits> shared_;
+  absl::Status skipped_;  // why a stored budget is not in shared_
   bool shared_stale_ = false;
   uint32_t generation_ = 0;
   int64_t limited_ = 0;  // limits of keys

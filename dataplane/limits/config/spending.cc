@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "aurora/v1/policy.pb.h"
@@ -10,20 +11,24 @@
 #include "dataplane/limits/config/limit_id.h"
 #include "dataplane/limits/ledger/calendar.h"
 #include "shared/base/lower_case.h"
+#include "shared/base/status.h"
 
 namespace aurora::snapshot {
 namespace {
 
-model::LimitWindow WindowOf(v1::BudgetPeriod period) {
+// Absent for a period of a later version.
+std::optional<model::LimitWindow> WindowOf(v1::BudgetPeriod period) {
   switch (period) {
     case v1::BUDGET_PERIOD_HOUR:
       return model::LimitWindow::kHour;
+    case v1::BUDGET_PERIOD_DAY:
+      return model::LimitWindow::kDay;
     case v1::BUDGET_PERIOD_WEEK:
       return model::LimitWindow::kWeek;
     case v1::BUDGET_PERIOD_MONTH:
       return model::LimitWindow::kMonth;
     default:
-      return model::LimitWindow::kDay;
+      return std::nullopt;
   }
 }
 
@@ -45,11 +50,20 @@ bool ParseEnabled(const std::string& bytes, Spec& spec) {
   return spec.ParseFromString(bytes) && (!spec.has_enabled() || spec.enabled());
 }
 
+template <class Spec>
+absl::StatusOr<model::LimitWindow> WindowOfBudget(const Spec& spec) {
+  if (const std::optional<model::LimitWindow> window = WindowOf(spec.period())) {
+    return *window;
+  }
+  return InvalidArgument("a budget of " + spec.scope() + " is not enforced: its period " +
+                         std::to_string(spec.period()) + " is not hour, day, week or month");
+}
+
 // `counter`: what its id is made of.
 template <class Spec>
-model::CountedLimit& AddBudgetOf(const Spec& spec, std::string_view counter, model::SharedLimits& shared) {
+model::CountedLimit& AddBudgetOf(const Spec& spec, model::LimitWindow window, std::string_view counter,
+                                 model::SharedLimits& shared) {
   constexpr int kAlertPercent = 80;
-  const model::LimitWindow window = WindowOf(spec.period());
   const int percent = spec.has_alert_percent() ? std::clamp(spec.alert_percent(), 0, 100) : kAlertPercent;
   model::CountedLimit budget{.id = LimitIdOf(counter, model::LimitUnit::kMicroUsd, window),
                              .max = MicroUsdOf(spec.limit_usd()),
@@ -69,19 +83,22 @@ std::string RecordedPath(const StringMap<int64_t>& keys_on_path, const std::stri
 
 }  // namespace
 
-void AddBudget(const std::string& bytes, model::SharedLimits& shared) {
+absl::Status AddBudget(const std::string& bytes, model::SharedLimits& shared) {
   if (v1::BudgetSpec spec; ParseEnabled(bytes, spec)) {
-    AddBudgetOf(spec, spec.scope(), shared).reject_unpriced = spec.reject_unpriced();
+    AURORA_ASSIGN_OR_RETURN(const model::LimitWindow window, WindowOfBudget(spec));
+    AddBudgetOf(spec, window, spec.scope(), shared).reject_unpriced = spec.reject_unpriced();
     shared.reject_unpriced = shared.reject_unpriced || spec.reject_unpriced();
   }
+  return absl::OkStatus();
 }
 
 // Other patterns need another counter. So does a budget that is created again, because repricing skips a deleted one.
-void AddModelBudget(const std::string& bytes, model::SharedLimits& shared) {
+absl::Status AddModelBudget(const std::string& bytes, model::SharedLimits& shared) {
   v1::ModelBudgetSpec spec;
   if (!ParseEnabled(bytes, spec)) {
-    return;
+    return absl::OkStatus();
   }
+  AURORA_ASSIGN_OR_RETURN(const model::LimitWindow window, WindowOfBudget(spec));
   model::BudgetTerms terms{spec.name(), {spec.models().begin(), spec.models().end()}};
   std::sort(terms.models.begin(), terms.models.end());
   std::string counter = spec.scope() + "\n" + spec.name() + "\n" + std::to_string(spec.created_at().seconds()) + "." +
@@ -89,8 +106,9 @@ void AddModelBudget(const std::string& bytes, model::SharedLimits& shared) {
   for (const std::string& pattern : terms.models) {
     counter.append("\n").append(pattern);
   }
-  AddBudgetOf(spec, counter, shared).terms = std::make_shared<const model::BudgetTerms>(std::move(terms));
+  AddBudgetOf(spec, window, counter, shared).terms = std::make_shared<const model::BudgetTerms>(std::move(terms));
   shared.model_budgets = true;
+  return absl::OkStatus();
 }
 
 void AddSessionCap(const std::string& bytes, model::SharedLimits& shared) {
@@ -106,13 +124,13 @@ void AddSessionCap(const std::string& bytes, model::SharedLimits& shared) {
 
 void AddCredit(const std::string& bytes, int64_t unix_s, model::SharedLimits& shared) {
   v1::CreditSpec spec;
-  if (!spec.ParseFromString(bytes)) {
+  const std::optional<model::LimitWindow> period = spec.ParseFromString(bytes) ? WindowOf(spec.period()) : std::nullopt;
+  if (!period.has_value()) {
     return;
   }
-  const auto window = static_cast<quota::Window>(WindowOf(spec.period()));
+  const auto window = static_cast<quota::Window>(*period);
   if (quota::PeriodStart(window, quota::PeriodAt(window, unix_s) + 1) == spec.expires_at().seconds()) {
-    shared.credits[OwnerIn(spec.scope())].push_back(
-        {WindowOf(spec.period()), spec.model_budget(), MicroUsdOf(spec.amount_usd())});
+    shared.credits[OwnerIn(spec.scope())].push_back({*period, spec.model_budget(), MicroUsdOf(spec.amount_usd())});
   }
 }
 

@@ -1,16 +1,17 @@
 // Converts stored budgets, credits and session caps. Source: proto/aurora/v1/policy.proto. Thread: pure.
-// Errors: none; a value that is disabled or does not parse adds nothing.
+// Errors: InvalidArgument for a budget of an unknown period. A value that is disabled or does not parse adds nothing.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
+#include "absl/status/status.h"
 #include "dataplane/base/types/counted_limit.h"
 
 namespace aurora::snapshot {
 
-void AddBudget(const std::string& bytes, model::SharedLimits& shared);
-void AddModelBudget(const std::string& bytes, model::SharedLimits& shared);
+absl::Status AddBudget(const std::string& bytes, model::SharedLimits& shared);
+absl::Status AddModelBudget(const std::string& bytes, model::SharedLimits& shared);
 void AddSessionCap(const std::string& bytes, model::SharedLimits& shared);
 // Only if it applies at that time.
 void AddCredit(const std::string& bytes, int64_t unix_s, model::SharedLimits& shared);

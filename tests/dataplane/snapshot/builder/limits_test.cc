@@ -104,5 +104,23 @@ TEST_CASE("limits without a place are not enforced, the others stay, and a probl
   CHECK(builder.problems().empty());
 }
 
+TEST_CASE("a budget of an unknown period is reported, and is not read as one of another period") {
+  Places places;
+  Builder builder({}, crypto::Secret(), false, &places);
+  v1::BudgetSpec budget;
+  budget.set_scope("path:/team");
+  budget.set_period(static_cast<v1::BudgetPeriod>(9));
+  budget.set_limit_usd(1);
+  builder.Apply(schema::kBudget, "b", budget.SerializeAsString());
+  CHECK_FALSE(builder.Build(1, "1")->counts);
+  CHECK_FALSE(builder.Build(2, "2")->counts);
+  CHECK(builder.problems().at("limits").starts_with("a budget of path:/team is not enforced: its period 9 "));
+
+  budget.set_period(v1::BUDGET_PERIOD_DAY);
+  builder.Apply(schema::kBudget, "b", budget.SerializeAsString());
+  CHECK(builder.Build(3, "3")->shared_limits->by_path.at("/team").at(0).window == model::LimitWindow::kDay);
+  CHECK(builder.problems().empty());
+}
+
 }  // namespace
 }  // namespace aurora::snapshot
