@@ -17,10 +17,16 @@ bool AcceptBudgetCall(const httpd::Request& request, const httpd::Responder& res
   return local;
 }
 
+auto BudgetReplyTo(OpsRoutes& routes, const httpd::Responder& responder) {
+  return [&routes, responder](const absl::StatusOr<std::string>& result) {
+    routes.SendLater(responder, result.ok() ? 200 : 503, result.value_or(std::string(result.status().message())));
+  };
+}
+
 }  // namespace
 
 void AddBudgetRoutes(const std::string& runtime_dir, const LimitsWiring& wiring, const PublishedSnapshots& snapshots,
-                     OpsRoutes& routes) {
+                     MeteringWiring& usage_log, OpsRoutes& routes) {
   routes.Add("/limits/repricings", [&wiring](const httpd::Request& request, const httpd::Responder& responder) {
     if (AcceptBudgetCall(request, responder)) {
       int64_t count = 0;
@@ -29,6 +35,15 @@ void AddBudgetRoutes(const std::string& runtime_dir, const LimitsWiring& wiring,
       responder.Send(200, std::to_string(count));
     }
   });
+  routes.Add("/limits/confirm",
+             [&wiring, &usage_log, &routes](const httpd::Request& request, const httpd::Responder& responder) {
+               if (!AcceptBudgetCall(request, responder)) {
+                 return;
+               }
+               const metering::Counters rows = usage_log.writer().counters();
+               const bool dropped = rows.alarm || rows.dropped_disk + rows.dropped_ring > 0;
+               wiring.corrector().ConfirmCounts(dropped, BudgetReplyTo(routes, responder));
+             });
   // Any local user can reach the port, but only the control plane can write the file.
   routes.Add("/limits/reconcile", [&wiring, &snapshots, &routes, path = runtime_dir + "/budgets.usage"](
                                       const httpd::Request& request, const httpd::Responder& responder) {
@@ -43,10 +58,7 @@ void AddBudgetRoutes(const std::string& runtime_dir, const LimitsWiring& wiring,
     }
     std::ostringstream usage;
     usage << file.rdbuf();
-    const auto respond = [&routes, responder](const absl::StatusOr<std::string>& result) {
-      routes.SendLater(responder, result.ok() ? 200 : 503, result.value_or(std::string(result.status().message())));
-    };
-    wiring.corrector().Reconcile(std::move(snapshot), usage.str(), respond);
+    wiring.corrector().Reconcile(std::move(snapshot), usage.str(), BudgetReplyTo(routes, responder));
   });
 }
 

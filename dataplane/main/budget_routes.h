@@ -5,12 +5,13 @@
 #include <string>
 
 #include "dataplane/main/limits_wiring.h"
+#include "dataplane/main/metering_wiring.h"
 #include "dataplane/main/ops_routes.h"
 #include "dataplane/main/published_snapshots.h"
 
 namespace aurora::server {
 
 void AddBudgetRoutes(const std::string& runtime_dir, const LimitsWiring& wiring, const PublishedSnapshots& snapshots,
-                     OpsRoutes& routes);
+                     MeteringWiring& usage_log, OpsRoutes& routes);
 
 }  // namespace aurora::server

@@ -15,14 +15,15 @@
 namespace aurora::limits {
 namespace {
 
-// A leaf that has just reconnected responds to usage queries before it has reported its share.
-constexpr std::chrono::seconds kRaiseAfter{3};
+// Counts that nodes have not confirmed get this long to arrive, so that a provisional base is seldom too high.
+constexpr std::chrono::seconds kProvisionalAfter{3};
+constexpr std::chrono::milliseconds kUrgentProvisionalAfter{2 * quota::kLook.millis()};
+constexpr std::chrono::seconds kCountsDeliveredWithin{1};
 constexpr std::chrono::seconds kHubsConfirmWithin{3};
-constexpr std::chrono::milliseconds kHubsCollectWithin{2 * quota::kLook.millis()};
-constexpr std::chrono::milliseconds kPollHubsEvery{5};
+constexpr std::chrono::milliseconds kPollCountsEvery{5};
 constexpr int kBudgetWarningsMax = 10'000;
 
-bool HasShortfall(quota::Keeper& keeper, const quota::Moment& now, BudgetStatement& budget) {
+bool NeedsCorrection(quota::Keeper& keeper, const quota::Moment& now, BudgetStatement& budget) {
   if (budget.written && keeper.BalanceOf(now, budget.stored).period == budget.statement.period) {
     quota::OpenBudget(keeper, now, budget.stored);
   }
@@ -84,7 +85,10 @@ void RecordCostChanges(Driver& driver, const model::SharedLimits* shared, std::s
     AddToBudgets(std::get<0>(group), std::get<1>(group), std::get<2>(group), micro_usd, by_budget);
   }
   const uint64_t run = crypto::RandomU64();
-  bool counted = false;
+  if (!changes.empty()) {  // also without a budget, because a report for a new one may be under way
+    driver.WithLedger(
+        [run](quota::Keeper& keeper, const quota::Moment& now) { quota::CountRepricing(keeper, now, run); });
+  }
   for (const auto& entry : by_budget) {
     driver.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
       const auto [limit, period] = entry.first;
@@ -92,9 +96,6 @@ void RecordCostChanges(Driver& driver, const model::SharedLimits* shared, std::s
       const bool exists = balance.known || keeper.PlaceOfNamed(limit).has_value() ||
                           keeper.PlaceOfNamed(entry.second.default_limit).has_value();
       if (exists && balance.period == period) {
-        if (!std::exchange(counted, true)) {
-          quota::CountRepricing(keeper, now, run);
-        }
         quota::RecordRepricing(keeper, now, run, limit, entry.second.units);
       }
     });
@@ -169,6 +170,24 @@ void BudgetCorrector::Reprice(std::shared_ptr<const model::Snapshot> snapshot, s
   }
 }
 
+void BudgetCorrector::ConfirmCounts(bool rows_dropped, const std::function<void(absl::StatusOr<std::string>)>& done) {
+  const Clock::time_point deadline = Clock::now() + kCountsDeliveredWithin;
+  auto task = [this, delivered = driver_.WatchDelivery(), deadline, rows_dropped, done] {
+    while (!delivered()) {
+      if (Clock::now() >= deadline || !Pause(kPollCountsEvery)) {
+        done(Unavailable("no hub has confirmed the counts of this node"));
+        return;
+      }
+    }
+    v1::CountsConfirmation confirmation;
+    confirmation.set_rows_dropped(rows_dropped);
+    done(confirmation.SerializeAsString());
+  };
+  if (!Post({}, std::move(task))) {
+    done(Unavailable("budgets cannot be corrected now"));
+  }
+}
+
 absl::StatusOr<std::string> BudgetCorrector::Apply(const model::Snapshot& snapshot, const std::string& bytes) {
   v1::BudgetUsage usage;
   if (!usage.ParseFromString(bytes)) {
@@ -183,21 +202,22 @@ absl::StatusOr<std::string> BudgetCorrector::Apply(const model::Snapshot& snapsh
     return result.SerializeAsString();
   }
   std::vector<BudgetStatement> budgets = StatementsOf(snapshot, usage);
-  Shortfall shortfall{{}, usage.repricings(), usage.complete(), usage.urgent()};
+  Correction correction{{}, usage.repricings(), usage.complete(), usage.counts_confirmed(), usage.urgent()};
   for (BudgetStatement& budget : budgets) {
     driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
-      if (HasShortfall(keeper, now, budget)) {
-        shortfall.budgets.push_back(budget);
+      if (NeedsCorrection(keeper, now, budget)) {
+        correction.budgets.push_back(budget);
       }
     });
   }
   driver_.Wake();
   if (usage.urgent()) {
-    AURORA_RETURN_IF_ERROR(shortfall.budgets.empty() ? absl::OkStatus() : Raise(shortfall));
+    AURORA_RETURN_IF_ERROR(correction.budgets.empty() ? absl::OkStatus() : Correct(correction));
     WarnOfSpentBudgets(driver_, budgets, result);
-  } else if (!shortfall.budgets.empty() && !usage.data_plane_down()) {
-    // If it fails, the next report shows the same shortfall.
-    Post(kRaiseAfter, [this, later = std::move(shortfall)] { Raise(later).IgnoreError(); });
+  } else if (!correction.budgets.empty() && !usage.data_plane_down()) {
+    // If it fails, the next report shows the same difference.
+    Post(usage.counts_confirmed() ? Clock::duration() : kProvisionalAfter,
+         [this, later = std::move(correction)] { Correct(later).IgnoreError(); });
   }
   return result.SerializeAsString();
 }
@@ -207,33 +227,36 @@ bool BudgetCorrector::AwaitHubs(Clock::time_point deadline) {
   driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment&) { frame = keeper.RequestConfirmation(); });
   driver_.Wake();
   bool confirmed = false;
-  while (!confirmed && Clock::now() < deadline && Pause(kPollHubsEvery)) {
+  while (!confirmed && Clock::now() < deadline && Pause(kPollCountsEvery)) {
     driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment&) { confirmed = keeper.IsConfirmed(frame); });
   }
   return confirmed;
 }
 
-// A request that the report has, and whose count is still on its way, would count twice. The first confirmation shows
-// that a hub runs, and the second one follows what it has collected from its loops since.
-absl::Status BudgetCorrector::Raise(const Shortfall& shortfall) {
+// A request that the report has, and whose count is still on its way, would count twice. Each node has confirmed that
+// its counts are with a hub, and the confirmation of each hub follows the counts that it has.
+absl::Status BudgetCorrector::Correct(const Correction& correction) {
   const Clock::time_point deadline = Clock::now() + kHubsConfirmWithin;
-  const bool arrived = AwaitHubs(deadline) && Pause(kHubsCollectWithin) && AwaitHubs(deadline);
-  const bool reconnecting = shortfall.complete && driver_.counts().cut_off > 0;
+  const bool arrived = (correction.counts_confirmed || Pause(kUrgentProvisionalAfter)) && AwaitHubs(deadline);
+  const bool reconnecting = correction.complete && driver_.counts().cut_off > 0;
   if (!arrived || reconnecting || !driver_.ready() || driver_.hub() != nullptr) {
     return Unavailable("the counts of other hubs have not arrived");
   }
   int64_t repricings = 0;
   driver_.WithLedger(
       [&](quota::Keeper& keeper, const quota::Moment& now) { repricings = quota::Repricings(keeper, now); });
-  const bool current_prices = shortfall.complete && repricings == shortfall.repricings;
-  // A budget that is newer than a repricing has no record of it, and a base is never lowered.
-  if (!current_prices && repricings > 0 && !shortfall.urgent) {
+  quota::Certainty certainty = quota::Certainty::kOldPrices;
+  if (correction.complete && repricings == correction.repricings) {
+    certainty = correction.counts_confirmed ? quota::Certainty::kFinal : quota::Certainty::kLateCounts;
+  }
+  // Old prices would block a team until the absent node returns. Only a new budget has nothing better to start with.
+  if (certainty == quota::Certainty::kOldPrices && repricings > 0 && !correction.urgent) {
     return Unavailable("the report may hold old prices");
   }
-  for (const BudgetStatement& budget : shortfall.budgets) {
+  for (const BudgetStatement& budget : correction.budgets) {
     const int64_t before = BalanceOf(driver_, budget.limit).spent();
     driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
-      quota::RaiseBase(keeper, now, budget.statement, current_prices);
+      quota::CorrectBase(keeper, now, budget.statement, certainty);
     });
     const int64_t after = BalanceOf(driver_, budget.limit).spent();
     if (budget.limit.instance && ThresholdOf(budget.limit, after) > ThresholdOf(budget.limit, before)) {
@@ -241,7 +264,7 @@ absl::Status BudgetCorrector::Raise(const Shortfall& shortfall) {
     }
   }
   driver_.CommitLedger([](const absl::Status&) {});  // the driver logs a failure, and saves again
-  if (shortfall.urgent) {
+  if (correction.urgent) {
     AwaitHubs(deadline);  // so that they enforce it when the caller continues
   }
   return absl::OkStatus();

@@ -32,21 +32,24 @@ class BudgetCorrector {
   // OK: the changes are on disk, and on their way to the hubs.
   void Reprice(std::shared_ptr<const model::Snapshot> snapshot, std::vector<CostChange> changes,
                const std::function<void(absl::Status)>& done);
+  // `done` gets an encoded v1::CountsConfirmation once a hub has all that this node had counted before the call.
+  void ConfirmCounts(bool rows_dropped, const std::function<void(absl::StatusOr<std::string>)>& done);
 
  private:
   using Clock = std::chrono::steady_clock;
-  // The budgets of which the ledger has less than a report.
-  struct Shortfall {
+  // The budgets of which the ledger has less than a report, or whose base is provisional.
+  struct Correction {
     std::vector<BudgetStatement> budgets;
     int64_t repricings = 0;
     bool complete = false;
+    bool counts_confirmed = false;
     bool urgent = false;
   };
 
   bool Post(Clock::duration after, std::function<void()> task);
   void Run();
   absl::StatusOr<std::string> Apply(const model::Snapshot& snapshot, const std::string& bytes);
-  absl::Status Raise(const Shortfall& shortfall);
+  absl::Status Correct(const Correction& correction);
   bool AwaitHubs(Clock::time_point deadline);
   bool Pause(Clock::duration time);  // false: it is stopping
 

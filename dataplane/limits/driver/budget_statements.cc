@@ -37,24 +37,28 @@ class StatementTable {
   }
 
   // `child`: as in model::ForEachCovering.
-  void AddCost(const model::CountedLimit& limit, std::string_view child, int64_t nano_usd, bool exempt) {
+  void AddCost(const model::CountedLimit& limit, std::string_view child, const v1::BudgetUsage::Group& group,
+               bool exempt) {
     const auto stored = positions_.find(limit.id);
     if (stored == positions_.end()) {
       return;
     }
     const size_t position = child.empty() ? stored->second : InstanceOf(stored->second, child);
     quota::Statement& sum = all_[position].statement;
-    const int64_t cost = std::clamp<int64_t>(nano_usd, 0, quota::kUnitsMax * 1000 - sum.cost);
+    const int64_t cost = std::clamp<int64_t>(group.cost_nano_usd(), 0, quota::kUnitsMax * 1000 - sum.cost);
     sum.cost += cost;
+    sum.requests += std::clamp<int64_t>(group.successes(), 0, quota::kUnitsMax - sum.requests);
     sum.exempt += exempt ? cost : 0;
   }
 
-  std::vector<BudgetStatement> Finish() {
+  std::vector<BudgetStatement> Finish(int64_t begun_s, bool lacks_rows) {
     for (BudgetStatement& budget : all_) {
       quota::Statement& sum = budget.statement;
       const int64_t billed = (sum.cost - sum.exempt + 999) / 1000;
       sum.exempt = (sum.exempt + 999) / 1000;
       sum.cost = billed + sum.exempt;
+      sum.begun_s = begun_s;
+      sum.lacks_rows = lacks_rows;
     }
     return std::move(all_);
   }
@@ -116,12 +120,14 @@ std::vector<BudgetStatement> StatementsOf(const model::Snapshot& snapshot, const
     const bool exempt = IsExempt(snapshot, group.user_path(), group.provider(), group.model());
     const auto add = [&](const model::CountedLimit& limit, std::string_view child) {
       if (charges::CountsModel(limit, group.provider(), group.model())) {
-        table.AddCost(limit, child, group.cost_nano_usd(), exempt);
+        table.AddCost(limit, child, group, exempt);
       }
     };
     charges::ForEachShared(*shared, group.auth_key_id(), group.user_path(), add);
   }
-  return table.Finish();
+  const guard::Policy* const workflows = WorkflowsOf(snapshot);
+  return table.Finish(usage.begun_unix_s(),
+                      usage.rows_dropped() || (workflows != nullptr && workflows->disables_usage()));
 }
 
 }  // namespace aurora::limits

@@ -27,6 +27,15 @@ void Driver::CommitLedger(const std::function<void(absl::Status)>& done) {
   }
 }
 
+// A hub that starts has yet to add the counts that it rebuilds from its usage rows.
+std::function<bool()> Driver::WatchDelivery() {
+  return [this, last = hub_link_.last_ticket()] {
+    const std::lock_guard lock(mu_);
+    const bool own_books = ready_ && counting_;
+    return (own_books && last == 0) || ((own_books || expects_hub_) && hub_link_.HasDelivered(last));
+  };
+}
+
 quota::Balance BalanceOf(Driver& driver, const model::CountedLimit& budget) {
   quota::Balance balance;
   driver.WithLedger(

@@ -240,15 +240,6 @@ void Driver::SendClaims(quota::NodeId node, const remote::Batch& batch) {
   }
 }
 
-void Driver::OnClaims(const v1::LimitsEnvelope& envelope) {
-  const std::optional<remote::Batch> batch = DecodeBatch(envelope.frame());
-  if (batch.has_value() && batch->from_leaf()) {
-    SendClaims(envelope.node(), Serve(envelope.node(), *batch));
-  } else if (batch.has_value()) {
-    hub_link_.Receive(envelope.node(), *batch);
-  }
-}
-
 remote::Batch Driver::Serve(quota::NodeId leaf, const remote::Batch& batch) {
   remote::Batch response{.kind = remote::Batch::Kind::kNotReady, .number = batch.number};
   With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
@@ -376,7 +367,13 @@ void Driver::OnPacket(std::string_view packet) {
     return;
   }
   if (note.has_claims()) {
-    OnClaims(note.claims());
+    const quota::NodeId from = note.claims().node();
+    const std::optional<remote::Batch> batch = DecodeBatch(note.claims().frame());
+    if (batch.has_value() && batch->from_leaf()) {
+      SendClaims(from, Serve(from, *batch));
+    } else if (batch.has_value()) {
+      hub_link_.Receive(from, *batch);
+    }
     return;
   }
   quota::Head head;

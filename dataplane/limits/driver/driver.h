@@ -34,7 +34,6 @@
 #include "shared/uv/timer.h"
 
 namespace aurora::v1 {
-class LimitsEnvelope;
 class LimitsMember;
 class LimitsMembers;
 }  // namespace aurora::v1
@@ -99,6 +98,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void WithLedger(absl::FunctionRef<void(quota::Keeper&, const quota::Moment&)> call);
   // Sends and saves what such calls have changed. `done` runs on any thread; OK: it is on disk.
   void CommitLedger(const std::function<void(absl::Status)>& done);
+  // Returns a test of whether a hub's ledger has all that this node had counted at the time of this call.
+  std::function<bool()> WatchDelivery();
 
   quota::Words& words() { return words_; }
   // True on one of the nodes that reach each other: it tells operators what all of them see.
@@ -127,7 +128,6 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void Send(const quota::Outbox& out);
   void SendTo(quota::NodeId node, std::string frame);
   void SendClaims(quota::NodeId node, const remote::Batch& batch);
-  void OnClaims(const v1::LimitsEnvelope& envelope);
   remote::Batch Serve(quota::NodeId leaf, const remote::Batch& batch);
   void OnHubs(const v1::LimitsMembers& hubs);
   void ChooseHubs();

@@ -149,6 +149,16 @@ bool HubLink::unsettled() const {
   return (client_.has_hub() || client_.UsesShare()) && !client_.idle();
 }
 
+remote::Ticket HubLink::last_ticket() const {
+  const std::lock_guard lock(mu_);
+  return client_.last_ticket();
+}
+
+bool HubLink::HasDelivered(remote::Ticket last) const {
+  const std::lock_guard lock(mu_);
+  return client_.HasDelivered(last);
+}
+
 LeafState HubLink::state() const {
   const std::lock_guard lock(mu_);
   return {.divisor = client_.UsesShare() ? share_->Divisor() : 0,

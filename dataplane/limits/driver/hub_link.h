@@ -63,6 +63,9 @@ class HubLink final : public charges::Hub {
   void OnLimitsChanged();
   // Any thread. True if a hub or the share can take costs, and does not have all of them yet.
   bool unsettled() const;
+  // Any thread. As in remote::Client.
+  remote::Ticket last_ticket() const;
+  bool HasDelivered(remote::Ticket last) const;
   // Any thread. False: limited requests get 503.
   bool serves() const { return serves_.load(std::memory_order_relaxed); }
   // Any thread.

@@ -31,6 +31,7 @@ void Keeper::Receive(const Moment& now, NodeId from, const Head& head, std::span
       SetAside();
     }
     if (head.urgent) {
+      books_.Gather();  // so that the reply holds all that was spent here before the sender asked
       schedule_.PlanNow();
     } else if (!entries.empty()) {
       schedule_.PlanLazily();

@@ -383,6 +383,14 @@ void Client::Confirm(Instant now, const Claim& claim, const Grant* grant) {
   }
 }
 
+bool Client::HasDelivered(Ticket last) const {
+  if (cut_off_ || (SyncsTotals() && !totals_->delivered())) {
+    return false;
+  }
+  return std::none_of(requests_.begin(), requests_.upper_bound(last),
+                      [](const auto& each) { return each.second.queued || each.second.sent; });
+}
+
 Instant Client::NextDeadline() const {
   Instant next = expiring_.empty() ? Instant::Never() : expiring_.front().first;
   next = repeating_.empty() ? next : std::min(next, repeating_.front().first);

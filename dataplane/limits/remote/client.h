@@ -70,6 +70,9 @@ class Client {
   Instant NextDeadline() const;
   // No request runs, and every cost has been confirmed.
   bool idle() const { return requests_.empty(); }
+  Ticket last_ticket() const { return last_ticket_; }
+  // A hub has confirmed all costs so far of the requests up to this one, and what the share has admitted.
+  bool HasDelivered(Ticket last) const;
 
  private:
   struct Request {

@@ -3,6 +3,7 @@
 import csv
 import json
 import re
+import signal
 import sqlite3
 import subprocess
 from contextlib import closing
@@ -10,7 +11,7 @@ from contextlib import closing
 import pytest
 from support.billed_cluster import admin, new_key
 from support.budgets import USD, RandomRun, billed, delete_budget, put_budget, reprice, set_price, spent
-from support.elastic import admitted, elastic, eventually, kill
+from support.elastic import PLANES, admitted, elastic, eventually, freeze, kill
 from support.node import BIN, until
 
 from limits.test_leaf_shares import await_totals
@@ -122,6 +123,50 @@ def test_a_leaf_reprices_and_keeps_the_corrections_when_the_hub_loses_its_disk()
         assert admitted([new, leaf], key, 4) == 0
 
 
+def stored_number(node, file, query):
+    with closing(sqlite3.connect(f"file:{node.state}/{file}?mode=ro", uri=True, timeout=5)) as db:
+        return db.execute(query).fetchone()[0]
+
+
+def test_a_count_that_reaches_the_hub_after_its_usage_row_counts_once():
+    with elastic(names=["n1"]) as cluster:
+        hub, leaf, name = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never"), "path:/late@month"
+        put_budget(hub, name, 100)
+        key = spend([hub], "/late", 1)
+        await_totals(leaf)
+        leaf.kill("controlplane")
+        assert admitted([leaf], key, 2) == 2
+        written = b"\naurora_usage_records_written_total 2\n"
+        until(lambda: written in leaf.request(leaf.dataplane_ops, "GET", "/metrics").body, "the rows are written", 30)
+        leaf.children["dataplane"].send_signal(signal.SIGSTOP)
+        leaf.spawn("controlplane")
+        eventually(lambda: billed(hub, name)[0], 3 * USD)
+        put_budget(hub, name, 200, wait="local")
+        await_spent([hub], name, 3)
+        leaf.children["dataplane"].send_signal(signal.SIGCONT)
+        set_price(hub, 10)
+        until(lambda: admitted([leaf], key, 1), "the leaf serves", 60)
+        await_spent([hub], name, 13)
+
+
+def test_a_budget_loses_the_old_prices_of_an_absent_node_when_it_returns():
+    with elastic(names=["n1"]) as cluster:
+        hub, leaf, name = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never"), "path:/old@month"
+        spend([leaf], "/old", 4, usd=2)
+        set_price(hub, 1)
+        copied = "SELECT TOTAL(requests) FROM block WHERE source = 'leaf'"
+        until(lambda: stored_number(hub, "usage_sums.db", copied) >= 4, "the hub has the leaf's sums", 60)
+        freeze(hub)
+        assert admin(leaf, "POST", "usage/reprice", {"since": "2020-01-01T00:00:00Z"})["changed"] >= 4
+        leaf.kill("controlplane")
+        for plane in PLANES:
+            hub.children[plane].send_signal(signal.SIGCONT)
+        put_budget(hub, name, 100, wait="local")
+        await_spent([hub], name, 8)
+        leaf.spawn("controlplane")
+        await_spent([hub], name, 4)
+
+
 def test_each_person_starts_with_their_own_usage(shared):
     key = spend([shared], "/people", 0, person_from_body=True)
     assert [shared.chat(key, user=user).status for user in ("ann", "ann", "ann", "bob")] == [200] * 4
@@ -171,12 +216,7 @@ def test_a_raised_budget_alerts_again_and_names_its_key(shared):
 def test_a_budget_stays_exhausted_after_a_kill_and_without_room_for_usage(node):
     key = spend([node], "/full", 2)
     put_budget(node, "path:/full@month", 4)
-
-    def stored():
-        with closing(sqlite3.connect(f"file:{node.state}/limits.db?mode=ro", uri=True, timeout=5)) as db:
-            return db.execute("SELECT SUM(units) FROM total").fetchone()[0]
-
-    eventually(stored, 2 * USD)
+    eventually(lambda: stored_number(node, "limits.db", "SELECT SUM(units) FROM total"), 2 * USD)
     node.kill("dataplane")
     node.extra_env["AURORA_STORAGE_MIN_FREE_BYTES"] = "1024TiB"
     node.spawn("dataplane")

@@ -25,6 +25,7 @@ namespace {
 constexpr std::string_view kMetaBudgetsSince = "budgets_reconciled_since_ms";
 constexpr std::chrono::seconds kPassStepWithin{30};
 constexpr std::chrono::milliseconds kPassStopsWithin{20};
+constexpr Duration kCountsConfirmedWithin = Duration::Millis(1500);  // a data plane gives up after 1 s
 
 // The period of a Budget, or the name of a ModelBudget.
 std::string SuffixOfBudget(const std::string& name) {
@@ -87,6 +88,7 @@ void SetBudgetGroups(const sums::Groups& groups, v1::BudgetUsage& usage) {
     }
     group->set_auth_key_id(by_key ? values.back() : "");
     group->set_cost_nano_usd(totals[sums::kCostNanoUsd]);
+    group->set_successes(totals[sums::kRequests] - totals[sums::kErrors]);
   }
 }
 
@@ -218,6 +220,8 @@ absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warni
 }
 
 absl::StatusOr<std::vector<std::string>> BudgetPass::AddReport(v1::BudgetUsage& usage) const {
+  usage.set_begun_unix_s(deps_.unix_ms() / 1000);
+  usage.set_counts_confirmed(false);
   const auto summarize = [&](auto done) { usage_.Summarize(ReportRequestFor(usage), {.latencies = false}, done); };
   AURORA_ASSIGN_OR_RETURN(const UsageKeeper::SharedReport report, Await<UsageKeeper::SharedReport>(summarize));
   SetBudgetGroups(report->groups, usage);
@@ -232,10 +236,12 @@ absl::StatusOr<std::vector<std::string>> BudgetPass::AddReport(v1::BudgetUsage& 
     }
   }
   std::vector<std::string> absent;
+  std::set<std::string> serving = {deps_.config->cluster.node_id};
   for (const v1::ClusterNode& node : members.nodes()) {
     if (node.role() == "guest" || node.role() == "witness" || node.status() == "left") {
       continue;
     }
+    serving.insert(node.node_id());
     if (!responded.contains(node.node_id())) {
       absent.push_back(node.node_id());
     } else if (node.data_plane() == "down") {
@@ -243,7 +249,34 @@ absl::StatusOr<std::vector<std::string>> BudgetPass::AddReport(v1::BudgetUsage& 
     }
   }
   usage.set_complete(absent.empty());
+  if (usage.complete() && !usage.data_plane_down()) {
+    AURORA_RETURN_IF_ERROR(ConfirmCounts(std::move(serving), usage));
+  }
   return absent;
+}
+
+absl::StatusOr<std::string> BudgetPass::ConfirmOwnCounts() const {
+  return traffic::AskDataPlane(deps_.config->metrics.dataplane_listen, "/limits/confirm", "POST");
+}
+
+// A request is counted before its row is written. So the counts that nodes have after the report include all of it.
+absl::Status BudgetPass::ConfirmCounts(std::set<std::string> members, v1::BudgetUsage& usage) const {
+  PeerAnswers responses;
+  if (deps_.cluster != nullptr) {
+    const auto ask = [this](auto done) {
+      deps_.cluster->AskPeers("", std::string(kConfirmQuestion), "", kCountsConfirmedWithin, done);
+    };
+    AURORA_ASSIGN_OR_RETURN(responses, Await<PeerAnswers>(ask));
+  }
+  responses.emplace_back(deps_.config->cluster.node_id, ConfirmOwnCounts());
+  for (const auto& [node_id, response] : responses) {
+    if (v1::CountsConfirmation confirmation; response.ok() && confirmation.ParseFromString(*response)) {
+      members.erase(node_id);
+      usage.set_rows_dropped(usage.rows_dropped() || confirmation.rows_dropped());
+    }
+  }
+  usage.set_counts_confirmed(members.empty());
+  return absl::OkStatus();
 }
 
 // Any local user can reach the data plane's port, but only this one can write the file.

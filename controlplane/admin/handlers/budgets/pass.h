@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "aurora/v1/budgets.pb.h"
@@ -19,6 +20,9 @@ using BudgetWarnings = std::map<std::string, std::vector<std::string>>;  // by t
 
 class BudgetPass {
  public:
+  // With this question a hub has the other nodes call ConfirmOwnCounts.
+  static constexpr std::string_view kConfirmQuestion = "ConfirmCounts";
+
   struct Selection {
     std::set<std::string> written;  // the names of budgets that this node has just written
     bool all = false;               // also every other one that may need it
@@ -30,6 +34,9 @@ class BudgetPass {
 
   // `started_ms`: when this process started.
   absl::StatusOr<BudgetWarnings> Run(const Selection& selection, int64_t started_ms);
+  // Waits until a hub has the counts of this node's data plane. Returns an encoded v1::CountsConfirmation. Any thread
+  // that may block.
+  absl::StatusOr<std::string> ConfirmOwnCounts() const;
 
  private:
   struct Stored {
@@ -47,6 +54,7 @@ class BudgetPass {
   absl::Status Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warnings) const;
   // Returns the members that did not respond.
   absl::StatusOr<std::vector<std::string>> AddReport(v1::BudgetUsage& usage) const;
+  absl::Status ConfirmCounts(std::set<std::string> members, v1::BudgetUsage& usage) const;
   absl::StatusOr<v1::BudgetUsageResult> Submit(const v1::BudgetUsage& usage) const;
 
   const Deps& deps_;

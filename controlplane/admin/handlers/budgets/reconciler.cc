@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/admin/handlers/on_worker.h"
 #include "shared/base/status.h"
 #include "shared/log/log.h"
 #include "shared/schema/kinds.h"
@@ -53,12 +54,17 @@ void BudgetReconciler::Tick() {
 void BudgetReconciler::Stop() {
   stopping_ = true;
   worker_.Stop();
+  confirmations_.Stop();
   Release([](const Waiter&) { return true; }, Unavailable("this node is stopping"));
 }
 
 void BudgetReconciler::Hurry() {
   const std::lock_guard lock(mutex_);
   ticks_left_ = interval_ticks_ = 1;
+}
+
+void BudgetReconciler::ConfirmCounts(Reply<std::string> reply) {
+  OnWorker(confirmations_, std::move(reply), [this] { return pass_.ConfirmOwnCounts(); });
 }
 
 void BudgetReconciler::Reconcile(std::vector<std::string> names, Done done) {

@@ -31,6 +31,8 @@ class BudgetReconciler {
   void Stop();
   // Starts again with the shortest interval.
   void Hurry();
+  // Responds to BudgetPass::kConfirmQuestion.
+  void ConfirmCounts(Reply<std::string> reply);
 
   // These return a reply that first reconciles the budgets which the call has changed.
   Reply<v1::PutEntityResponse> AfterPut(Reply<v1::PutEntityResponse> reply);
@@ -59,7 +61,7 @@ class BudgetReconciler {
   const int64_t started_ms_;
   absl::Status logged_;  // on the worker's thread
 
-  std::mutex mutex_;  // guards the following, except the worker
+  std::mutex mutex_;  // guards the following, except the workers
   BudgetPass::Selection next_;
   std::vector<Waiter> waiters_;
   uint64_t passes_ = 0;  // that have begun
@@ -68,6 +70,7 @@ class BudgetReconciler {
   int ticks_left_ = 1;  // until the next pass over all budgets
   int interval_ticks_ = 1;
   traffic::Worker worker_{1};
+  traffic::Worker confirmations_{64};  // not on worker_, because the passes of two hubs would wait for each other
 };
 
 }  // namespace aurora::admin

@@ -80,6 +80,8 @@ void Handlers::AnswerPeer(const std::string& method, const std::string& request,
   } else if (method == BudgetReconciler::kQuestion) {
     chores_->budgets().Hurry();
     reply(std::string());
+  } else if (method == BudgetPass::kConfirmQuestion) {
+    chores_->budgets().ConfirmCounts(std::move(reply));
   } else if (method == kLeafCall) {
     AnswerLeaf(request, std::move(reply));
   } else if (method == "Forwarded") {

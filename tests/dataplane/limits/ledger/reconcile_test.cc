@@ -17,13 +17,15 @@ constexpr int64_t kBudgetMax = 1'000'000'000;
 
 struct Hubs {
   Statement Begin(size_t hub, int64_t cost, int64_t exempt = 0) {
-    Statement statement{kBudget, PeriodAt(Window::kHour, cluster.now().unix_seconds), cost, exempt};
+    Statement statement{
+        kBudget,   PeriodAt(Window::kHour, cluster.now().unix_seconds), cost, exempt, rows, cluster.now().unix_seconds,
+        lacks_rows};
     Compare(*cluster[hub].keeper, cluster.now(), statement);
     return statement;
   }
-  void Finish(size_t hub, const Statement& statement, bool current_prices = true) {
+  void Finish(size_t hub, const Statement& statement, Certainty certainty = Certainty::kFinal) {
     cluster.Run(200);
-    RaiseBase(*cluster[hub].keeper, cluster.now(), statement, current_prices);
+    CorrectBase(*cluster[hub].keeper, cluster.now(), statement, certainty);
     cluster.Run(50);
   }
   void Reconcile(size_t hub, int64_t cost, int64_t exempt = 0) { Finish(hub, Begin(hub, cost, exempt)); }
@@ -46,6 +48,8 @@ struct Hubs {
 
   Cluster cluster{3, {{kBudget, kBudgetMax}}};
   uint64_t run = 1000;
+  int64_t rows = 1;  // of the next report
+  bool lacks_rows = false;
 };
 
 TEST_CASE("hubs that reconcile at once add earlier usage once, and missing usage takes nothing off") {
@@ -54,8 +58,8 @@ TEST_CASE("hubs that reconcile at once add earlier usage once, and missing usage
   const Statement first = hubs.Begin(0, 7);
   const Statement second = hubs.Begin(1, 7);
   hubs.cluster.Run(200);
-  RaiseBase(*hubs.cluster[0].keeper, hubs.cluster.now(), first, true);
-  RaiseBase(*hubs.cluster[1].keeper, hubs.cluster.now(), second, true);
+  CorrectBase(*hubs.cluster[0].keeper, hubs.cluster.now(), first, Certainty::kFinal);
+  CorrectBase(*hubs.cluster[1].keeper, hubs.cluster.now(), second, Certainty::kFinal);
   hubs.Reconcile(2, 0);
   CHECK(hubs.Spent() == 7);
 }
@@ -76,8 +80,70 @@ TEST_CASE("a report with the old prices does not undo a repricing") {
   hubs.Reprice(0, -27);
   hubs.Reconcile(0, 3);
   hubs.Finish(1, before);
-  hubs.Finish(2, hubs.Begin(2, 30), false);
+  hubs.Finish(2, hubs.Begin(2, 30), Certainty::kOldPrices);
   CHECK(hubs.Spent() == 3);
+}
+
+TEST_CASE("a final report retracts the old prices that a new budget started with") {
+  Hubs hubs;
+  hubs.Finish(0, hubs.Begin(0, 30), Certainty::kOldPrices);
+  hubs.cluster[2].Admit(0, 2);
+  hubs.Finish(0, hubs.Begin(0, 5), Certainty::kLateCounts);
+  CHECK(hubs.Spent() == 32);
+  const Statement concurrent = hubs.Begin(2, 5);
+  hubs.Reconcile(1, 5);
+  hubs.Finish(2, concurrent);
+  CHECK(hubs.Spent() == 5);
+  hubs.Reconcile(0, 0);
+  CHECK(hubs.Spent() == 5);
+  hubs.Reconcile(0, 9);
+  CHECK(hubs.Spent() == 9);
+}
+
+TEST_CASE("a count that arrives after a provisional report counts once, and a final base is not retracted") {
+  Hubs hubs;
+  hubs.Reconcile(0, 10);
+  hubs.Finish(0, hubs.Begin(0, 12), Certainty::kLateCounts);
+  hubs.cluster[1].Admit(0, 2);
+  hubs.Reconcile(2, 12);
+  CHECK(hubs.Spent() == 12);
+  hubs.Finish(0, hubs.Begin(0, 15), Certainty::kLateCounts);
+  hubs.Reconcile(1, 0);
+  CHECK(hubs.Spent() == 12);
+}
+
+TEST_CASE("missing usage does not lower a provisional base") {
+  Hubs hubs;
+  hubs.rows = 5;
+  hubs.Finish(0, hubs.Begin(0, 50), Certainty::kOldPrices);
+  hubs.cluster[1].Admit(0, 60);
+  SECTION("rows are lost") {
+    hubs.rows = 11;
+    hubs.Finish(0, hubs.Begin(0, 110), Certainty::kOldPrices);
+    hubs.cluster.Run(5000);
+    hubs.rows = 6;
+  }
+  SECTION("rows are not written") {
+    hubs.lacks_rows = true;
+  }
+  hubs.Reconcile(1, 60);
+  CHECK(hubs.Spent() == 110);
+  hubs.rows = 100;
+  hubs.lacks_rows = false;
+  hubs.Reconcile(1, 60);
+  CHECK(hubs.Spent() == 110);
+}
+
+TEST_CASE("a final report that is older than a provisional one leaves the decision to the next") {
+  Hubs hubs;
+  hubs.rows = 5;
+  hubs.Finish(0, hubs.Begin(0, 50), Certainty::kOldPrices);
+  hubs.rows = 4;
+  hubs.Reconcile(1, 4);
+  CHECK(hubs.Spent() == 50);
+  hubs.rows = 5;
+  hubs.Reconcile(1, 5);
+  CHECK(hubs.Spent() == 5);
 }
 
 TEST_CASE("exempt requests stay exempt when their workflow is removed") {
@@ -120,6 +186,19 @@ TEST_CASE("a confirmation that was requested is missing while a hub is silent") 
   CHECK_FALSE(keeper.IsConfirmed(next));
 }
 
+TEST_CASE("a confirmation follows all that the hub had counted before it was requested") {
+  Hubs hubs;
+  Keeper& keeper = *hubs.cluster[0].keeper;
+  for (int64_t counted = 1; counted <= 20; ++counted) {
+    hubs.cluster[2].Admit(0, 1);
+    const uint64_t frame = keeper.RequestConfirmation();
+    for (int step = 0; step < 10 && !keeper.IsConfirmed(frame); ++step) {
+      hubs.cluster.Run(10);
+    }
+    REQUIRE(keeper.BalanceOf(hubs.cluster.now(), kBudget).counted == counted);
+  }
+}
+
 TEST_CASE("reports and the ledger have the same periods") {
   for (int64_t time = Cluster::kUnix; time < Cluster::kUnix + 800 * 86'400; time += 11 * 3600) {
     for (const auto& [name, window] : {std::pair("hour", Window::kHour), std::pair("day", Window::kDay),
@@ -152,7 +231,10 @@ class BudgetHistory {
     } else if (choice < 14 && !reports_.empty()) {
       const Report report = reports_[random_() % reports_.size()];
       const bool current = report.repricings == Repricings(*hubs_.cluster[report.hub].keeper, hubs_.cluster.now());
-      hubs_.Finish(report.hub, hubs_.Begin(report.hub, report.cost), current);
+      hubs_.Finish(report.hub, hubs_.Begin(report.hub, report.cost),
+                   current ? Certainty::kFinal : Certainty::kOldPrices);
+    } else if (choice == 15) {
+      hubs_.Finish(hub, hubs_.Begin(hub, Bill() + static_cast<int64_t>(random_() % 500)), Certainty::kLateCounts);
     } else if (choice == 14) {
       EndRequests();
       hubs_.cluster.Start(hub, random_() % 2 == 0 ? hubs_.Disk(hub) : std::vector<Total>());

@@ -454,4 +454,29 @@ TEST_CASE("a hub sends a leaf only the limits that have changed") {
   CHECK(rows.size() == 2);
 }
 
+TEST_CASE("a leaf confirms its counts only when a hub has its costs and its share") {
+  Six six;
+  const Client& client = six.leaf(0).client;
+  const auto counted_at_confirmation = [&] {
+    const Ticket last = client.last_ticket();
+    for (int step = 0; !client.HasDelivered(last); ++step) {
+      REQUIRE(step < 100);
+      six.Run(Fleet::kStepMs);
+    }
+    return std::max(six.Counted(kDaily, 0), six.Counted(kDaily, 1));
+  };
+  six.End(0, six.Ask(0, {{kDaily, 1}}), 7);
+  CHECK(counted_at_confirmation() == 7);
+
+  six.SetLink(0, Link::kClosed);
+  REQUIRE(six.Spend(0, {kDaily, 5}));
+  six.Run(5000);
+  CHECK_FALSE(client.HasDelivered(client.last_ticket()));
+  six.SetLink(0, Link::kUp);
+  CHECK(counted_at_confirmation() == 12);
+
+  six.Ask(0, {{kDaily, 1}});  // a running request does not delay it
+  CHECK(counted_at_confirmation() == 13);
+}
+
 }  // namespace aurora::remote
