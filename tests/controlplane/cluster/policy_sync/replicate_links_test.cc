@@ -447,8 +447,10 @@ TEST_CASE("nodes with Replicate streams may be destroyed at any moment") {
     a.reset();
     b.reset();
     c.reset();
+    wake.Stop();
     loop.RunOnce(false);
-    CHECK(true);  // what counts is said by the sanitizers and by Loop's destructor
+    CAPTURE(turns);
+    CHECK_FALSE(loop.RunOnce(false));  // no timer or mailbox of theirs is left
   }
 }
 
