@@ -1,6 +1,7 @@
 """The manual's shell examples work, and its CLI reference is what the program prints.
 
 Blocks marked `sh` run, page by page, against a fresh `aurora run --demo`, or against a cluster if they need one.
+A page may also start its own nodes. The output must have the text of each comment `# prints:`, in order.
 test_up.py runs the quickstart. Blocks marked `bash` need root, Kubernetes, another host or a build. The tests in RUN_BY
 run them; here their syntax, commands, flags, paths and chart values are checked.
 """
@@ -8,6 +9,7 @@ run them; here their syntax, commands, flags, paths and chart values are checked
 from __future__ import annotations
 
 import base64
+import contextlib
 import itertools
 import json
 import os
@@ -15,6 +17,7 @@ import re
 import shlex
 import signal
 import subprocess
+import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -23,7 +26,7 @@ import pytest
 import yaml
 from support.failover import ActivePassive
 from support.manual import PAGES, ROOT, blocks, name_of
-from support.node import BIN, until
+from support.node import BIN, free_address, until
 
 from operations.test_run import Gateway, answers
 
@@ -65,25 +68,37 @@ RUN_BY = {
     "deploy/k8s/manifests/README.md": ("tests/deploy/kube/cases.py", 2),
     "deploy/packages/README.md": ("tests/e2e/operations/soak_manual.py", 1),
 }
+SEARCH_PATH = f"{os.path.abspath(BIN)}:{Path(sys.executable).parent}:{os.environ['PATH']}"
+
+
+def starts_nodes(page: Path) -> bool:
+    return any(re.search(r"aurora run .*&$", text, re.M) for text in blocks(page, "sh"))
+
+
+def check_output(script: str, output: bytes) -> None:
+    rest = output
+    for expected in re.findall(r"# prints: (.*)", script):
+        _, found, rest = rest.partition(expected.encode())
+        assert found, f"{expected!r} is missing in {output.decode()}"
 
 
 def examples(page: Path, cluster: bool) -> str:
-    found = [] if page.name == "quickstart.md" else blocks(page, "sh")
+    found = [] if page.name == "quickstart.md" or starts_nodes(page) else blocks(page, "sh")
     return "".join(text for text in found if bool(NEEDS_CLUSTER.search(text)) == cluster)
 
 
 class Shell:
     """A reader's terminal beside a gateway."""
 
-    def __init__(self, home: str) -> None:
+    def __init__(self, home: str, cache_size: str) -> None:
         # A provider's public URL must not be reached: the proxy is a closed port on loopback.
-        self.gateway = Gateway(home, "--demo", AURORA_CACHE_MAX_BYTES="1MiB", HTTPS_PROXY="http://127.0.0.1:1")
+        self.gateway = Gateway(home, "--demo", AURORA_CACHE_MAX_BYTES=cache_size, HTTPS_PROXY="http://127.0.0.1:1")
         self.home = home
-        self.environment = {"HOME": home, "PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}"}
+        self.environment = {"HOME": home, "PATH": SEARCH_PATH}
 
     def run(self, script: str) -> subprocess.CompletedProcess[bytes]:
         host = self.gateway.host
-        script = script.replace("--type openai", f"--type openai --base-url http://{host}:9400/v1")
+        script = re.sub("--type openai(?! --base-url)", f"--type openai --base-url http://{host}:9400/v1", script)
         command = ["bash", "-euxo", "pipefail", "-c", script.replace("127.0.0.1", host)]
         return subprocess.run(command, env=self.environment, cwd=self.home, capture_output=True, timeout=120)
 
@@ -94,9 +109,9 @@ class Shell:
 
 
 @pytest.fixture
-def shell() -> Iterator[Shell]:
+def shell(request: pytest.FixtureRequest) -> Iterator[Shell]:
     with tempfile.TemporaryDirectory(prefix="aurora-manual-") as home:
-        made = Shell(home)
+        made = Shell(home, "1MiB" if "caching.md" in request.node.name else "0")
         try:
             url, made.environment["KEY"] = made.gateway.serving()
             assert answers(url, made.environment["KEY"])
@@ -120,7 +135,24 @@ def test_the_examples_of_a_page_run(shell: Shell, page: Path) -> None:
         listed = "aurora-ctl requests list -o json"
         entries = until(lambda: json.loads(shell.check(listed))["entries"], "the request is in the log")
         shell.environment["REQUEST_ID"] = entries[0]["request_id"]
-    shell.check(script)
+    check_output(script, shell.check(script))
+
+
+@pytest.mark.parametrize("page", list(filter(starts_nodes, PAGES)), ids=name_of)
+def test_the_examples_that_start_their_own_nodes_run(page: Path) -> None:
+    script = "".join(blocks(page, "sh"))
+    for address in set(re.findall(r"127\.0\.0\.\d", script)):
+        script = script.replace(address, free_address())
+    with tempfile.TemporaryDirectory(prefix="aurora-manual-") as home:
+        command, environment = ["bash", "-euxo", "pipefail", "-c", script], {"HOME": home, "PATH": SEARCH_PATH}
+        with subprocess.Popen(command, env=environment, cwd=home, stdout=subprocess.PIPE, process_group=0) as reader:
+            try:
+                output, _ = reader.communicate(timeout=120)
+            finally:
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(reader.pid, signal.SIGTERM)
+        assert reader.returncode == 0, [log.read_text() for log in Path(home).glob("*.log")]
+    check_output(script, output)
 
 
 def test_the_examples_for_a_cluster_run(tmp_path: Path) -> None:
@@ -130,7 +162,7 @@ def test_the_examples_for_a_cluster_run(tmp_path: Path) -> None:
     first = cluster.nodes[0]
     environment = {
         "HOME": str(tmp_path),
-        "PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}",
+        "PATH": SEARCH_PATH,
         "AURORA_CTL_ADDR": f"unix://{first.socket}",
         "AURORA_STORAGE_STATE_DIR": first.state,
     }
