@@ -56,9 +56,16 @@ void Keeper::HearAll(Member& from, const Head& head, std::span<const Entry> entr
 }
 
 void Keeper::HearMembers(NodeId from, std::span<const Entry> entries) {
+  // The sender's side has freed the share of this node, so the hubs that it has gained meanwhile get none here.
+  const auto gave_up = [this](const Entry& entry) {
+    return entry.limit == kMemberEntry && entry.owner == node_ && entry.slot == kMemberLost &&
+           Duration::Millis(entry.left_ms) >= rules_.keep_lost;
+  };
+  const bool rejoins = rules_.policy == Policy::kFairShare && members_.ready() && std::ranges::any_of(entries, gave_up);
   bool any = false;
   for (const Entry& entry : entries) {
-    if (entry.limit == kMemberEntry && entry.owner != node_ && entry.owner != from) {
+    if (entry.limit == kMemberEntry && entry.owner != node_ && entry.owner != from &&
+        !(rejoins && entry.slot == kMemberHeard && members_.Find(entry.owner) == nullptr)) {
       HearMember(from, entry);
       any = true;
     }
@@ -83,7 +90,11 @@ void Keeper::HearHead(Member& from, const Head& head) {
     from.tabled = true;
     from.met = from.counts_us = from.shares = from.confirmed_share = true;
     from.expired = false;
-    from.lost_at = from.lost ? time_.at : Instant::Never();
+    // After keep_lost each side has used the whole limit. Reserving shares again while the links return would only
+    // reject requests. Under fail_closed the smaller side is about to start admitting, so it needs its share.
+    if (!from.lost || rules_.policy != Policy::kFairShare || time_.at - from.lost_at < rules_.keep_lost) {
+      from.lost_at = from.lost ? time_.at : Instant::Never();
+    }
     from.back_at = time_.at;
     from.down = false;
   }

@@ -33,7 +33,7 @@ void Members::TakeBackMembers() {
     }
   }
   for (Member* member : back) {
-    member->lost = false;
+    member->lost = member->expired = false;
     member->lost_at = Instant::Never();
     member->nodes = CommonNodes();
   }

@@ -183,6 +183,27 @@ TEST_CASE("a member that returns after keep_lost has its share again") {
   CHECK(cluster[0].Left(2) == 600);
 }
 
+TEST_CASE("shares that keep_lost has freed are not set aside again while the links return one by one") {
+  Cluster cluster = Cut(Policy::kFairShare, Duration::Seconds(30));
+  Keeper& alone = *cluster[2].keeper;
+  Outbox unsent;
+  if (GENERATE(false, true)) {  // as if node 1 had become a hub during the partition
+    REQUIRE(alone.SetMembers(cluster.now(), std::vector{cluster[0].id}, unsent).ok());
+  }
+  cluster.Run(31'000);
+  REQUIRE(cluster[2].Left(1) == 450);
+  Outbox table;
+  cluster[0].keeper->Connected(cluster.now(), cluster[2].id, table);
+  std::deque<TestFrame> frames;
+  Enqueue(cluster[0].id, table, frames);
+  for (const TestFrame& frame : frames) {
+    if (frame.to == cluster[2].id) {
+      alone.Receive(cluster.now(), frame.from, frame.head, frame.entries, unsent);
+    }
+  }
+  CHECK(cluster[2].Left(1) == 450);
+}
+
 TEST_CASE("what is set aside is not spent, and a client is told to come back when it is free") {
   Cluster cluster = Cut(Policy::kFairShare, Duration::Seconds(30));
   const Word& month = (*cluster[0].words)[cluster[0].places[1]];
