@@ -181,6 +181,7 @@ void BudgetCorrector::ConfirmCounts(bool rows_dropped, const std::function<void(
     }
     v1::CountsConfirmation confirmation;
     confirmation.set_rows_dropped(rows_dropped);
+    confirmation.set_hub(driver_.hub() == nullptr);
     done(confirmation.SerializeAsString());
   };
   if (!Post({}, std::move(task))) {
@@ -202,7 +203,8 @@ absl::StatusOr<std::string> BudgetCorrector::Apply(const model::Snapshot& snapsh
     return result.SerializeAsString();
   }
   std::vector<BudgetStatement> budgets = StatementsOf(snapshot, usage);
-  Correction correction{{}, usage.repricings(), usage.complete(), usage.counts_confirmed(), usage.urgent()};
+  Correction correction{{},          usage.repricings(), usage.complete(), usage.counts_confirmed(), usage.urgent(),
+                        usage.hubs()};
   for (BudgetStatement& budget : budgets) {
     driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
       if (NeedsCorrection(keeper, now, budget)) {
@@ -237,7 +239,10 @@ bool BudgetCorrector::AwaitHubs(Clock::time_point deadline) {
 // its counts are with a hub, and the confirmation of each hub follows the counts that it has.
 absl::Status BudgetCorrector::Correct(const Correction& correction) {
   const Clock::time_point deadline = Clock::now() + kHubsConfirmWithin;
-  const bool arrived = (correction.counts_confirmed || Pause(kUrgentProvisionalAfter)) && AwaitHubs(deadline);
+  // The ledger does not wait for a hub that it takes to be down, as it may in the first second after a start.
+  const auto hears_all = [&] { return driver_.counts().heard + 1 >= correction.hubs; };
+  const bool confirmed = correction.counts_confirmed && hears_all();
+  const bool arrived = (confirmed || Pause(kUrgentProvisionalAfter)) && AwaitHubs(deadline);
   const bool reconnecting = correction.complete && driver_.counts().cut_off > 0;
   if (!arrived || reconnecting || !driver_.ready() || driver_.hub() != nullptr) {
     return Unavailable("the counts of other hubs have not arrived");
@@ -247,7 +252,7 @@ absl::Status BudgetCorrector::Correct(const Correction& correction) {
       [&](quota::Keeper& keeper, const quota::Moment& now) { repricings = quota::Repricings(keeper, now); });
   quota::Certainty certainty = quota::Certainty::kOldPrices;
   if (correction.complete && repricings == correction.repricings) {
-    certainty = correction.counts_confirmed ? quota::Certainty::kFinal : quota::Certainty::kLateCounts;
+    certainty = confirmed && hears_all() ? quota::Certainty::kFinal : quota::Certainty::kLateCounts;
   }
   // Old prices would block a team until the absent node returns. Only a new budget has nothing better to start with.
   if (certainty == quota::Certainty::kOldPrices && repricings > 0 && !correction.urgent) {

@@ -44,6 +44,7 @@ class BudgetCorrector {
     bool complete = false;
     bool counts_confirmed = false;
     bool urgent = false;
+    size_t hubs = 0;  // that have confirmed their counts
   };
 
   bool Post(Clock::duration after, std::function<void()> task);

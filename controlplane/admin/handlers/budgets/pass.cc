@@ -221,7 +221,8 @@ absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warni
 
 absl::StatusOr<std::vector<std::string>> BudgetPass::AddReport(v1::BudgetUsage& usage) const {
   usage.set_begun_unix_s(deps_.unix_ms() / 1000);
-  usage.set_counts_confirmed(false);
+  usage.clear_counts_confirmed();
+  usage.clear_hubs();
   const auto summarize = [&](auto done) { usage_.Summarize(ReportRequestFor(usage), {.latencies = false}, done); };
   AURORA_ASSIGN_OR_RETURN(const UsageKeeper::SharedReport report, Await<UsageKeeper::SharedReport>(summarize));
   SetBudgetGroups(report->groups, usage);
@@ -272,6 +273,7 @@ absl::Status BudgetPass::ConfirmCounts(std::set<std::string> members, v1::Budget
   for (const auto& [node_id, response] : responses) {
     if (v1::CountsConfirmation confirmation; response.ok() && confirmation.ParseFromString(*response)) {
       members.erase(node_id);
+      usage.set_hubs(usage.hubs() + (confirmation.hub() ? 1 : 0));
       usage.set_rows_dropped(usage.rows_dropped() || confirmation.rows_dropped());
     }
   }
