@@ -14,6 +14,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 import tarfile
 import zipfile
 from collections.abc import Iterator
@@ -73,7 +74,7 @@ def test_the_archive_has_the_program_its_links_and_the_licences(packages: Path) 
 
 
 def test_the_wheel_records_every_file(packages: Path) -> None:
-    with zipfile.ZipFile(one(packages, "*.whl")) as wheel:
+    with zipfile.ZipFile(one(packages, "aurora_gateway-*.whl")) as wheel:
         record = next(name for name in wheel.namelist() if name.endswith("/RECORD"))
         rows = list(csv.reader(io.StringIO(wheel.read(record).decode())))
         assert sorted(row[0] for row in rows) == sorted(wheel.namelist())
@@ -83,6 +84,19 @@ def test_the_wheel_records_every_file(packages: Path) -> None:
             assert name == record or (digest, size) == (f"sha256={expected}", str(len(data)))
         program = wheel.getinfo(f"aurora_gateway-{VERSION}.data/scripts/aurora")
         assert program.external_attr >> 16 & 0o777 == 0o755
+
+
+def test_the_client_installs_beside_the_gateway(packages: Path, tmp_path: Path) -> None:
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path], check=True)
+    pip = [sys.executable, "-m", "pip", "--python", f"{tmp_path}/bin/python"]
+    subprocess.run([*pip, "install", "-q", "--no-index", *packages.glob("*.whl")], check=True)
+    assert one(tmp_path, "lib/*/site-packages/aurora_client/py.typed")
+    home = {"HOME": str(tmp_path)}
+    subprocess.run([tmp_path / "bin/aurora-client", "setup", "claude", "http://127.0.0.1:1"], env=home, check=True)
+    helper = json.loads((tmp_path / ".claude/settings.json").read_text())["apiKeyHelper"]
+    assert "not signed in" in subprocess.run(helper, shell=True, env=home, capture_output=True, text=True).stderr
+    subprocess.run([tmp_path / "bin/aurora", "setup", "claude", "--undo"], env=home, check=True)
+    assert not (tmp_path / ".claude/settings.json").exists()
 
 
 def test_the_debian_package_has_units_and_keeps_settings_and_secrets_apart(packages: Path) -> None:

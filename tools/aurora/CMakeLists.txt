@@ -6,7 +6,7 @@ aurora_module(launcher
               DEPS aurora::base aurora::config aurora::rolepage aurora::uv
               PRIVATE_DEPS aurora::crypto aurora::ctl CLI11::CLI11 nlohmann_json::nlohmann_json)
 aurora_binary(aurora SOURCES main.cc
-              DEPS aurora::launcher aurora::controlplane aurora::ctl aurora::dataplane aurora::demo)
+              DEPS aurora::launcher aurora::client_commands aurora::controlplane aurora::ctl aurora::dataplane aurora::demo)
 target_compile_definitions(aurora PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 if(LLD)  # tools/release reads here which libraries are in the program
   target_link_options(aurora PRIVATE -Wl,--dependency-file=$<TARGET_FILE:aurora>.d)

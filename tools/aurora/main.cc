@@ -11,6 +11,7 @@
 #include "tools/aurora-ctl/entry.h"
 #include "tools/aurora/machine.h"
 #include "tools/aurora/run.h"
+#include "tools/client/commands/entry.h"
 #include "tools/demo-provider/entry.h"
 
 namespace {
@@ -20,7 +21,11 @@ struct Program {
   std::string_view name;  // as a program of its own
   int (*main)(int argc, char** argv);
 };
-constexpr std::array<Program, 5> kPrograms = {{{"run", "", aurora::launcher::Run},
+constexpr std::array<Program, 9> kPrograms = {{{"run", "", aurora::launcher::Run},
+                                               {"login", "", aurora::client::Main},
+                                               {"token", "", aurora::client::Main},
+                                               {"logout", "", aurora::client::Main},
+                                               {"setup", "", aurora::client::Main},
                                                {"ctl", "aurora-ctl", aurora::ctl::Main},
                                                {"dataplane", "aurora-dataplane", aurora::server::Main},
                                                {"controlplane", "aurora-controlplane", aurora::node::Main},
@@ -31,6 +36,9 @@ constexpr const char* kHelp =
     "\n"
     "  aurora run             a gateway in the foreground; --demo adds a provider that needs no account\n"
     "  aurora ctl COMMAND     manage gateways: keys, providers, status (aurora ctl --help)\n"
+    "  aurora login URL       sign in at a gateway as a developer; aurora logout ends the session\n"
+    "  aurora setup AGENT     make claude, codex, gemini or opencode use that gateway\n"
+    "  aurora token           print a valid access token\n"
     "  aurora dataplane       the process that serves clients\n"
     "  aurora controlplane    the process that holds the policy\n"
     "  aurora demo-provider   a local provider for tests\n"
@@ -73,7 +81,7 @@ int main(int argc, char** argv) {
   if (word.empty()) {
     std::fputs(kHelp, stderr);
   } else {
-    std::fprintf(stderr, "aurora: no command \"%s\"; want run, ctl, dataplane or controlplane (aurora --help)\n",
+    std::fprintf(stderr, "aurora: no command \"%s\"; want run, ctl, login, setup or another one (aurora --help)\n",
                  std::string(word).c_str());
   }
   return 2;

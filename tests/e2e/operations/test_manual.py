@@ -59,6 +59,7 @@ PROGRAMS |= {"claude", "curl", "llama-server", "ollama"}
 # The test that runs each page's `bash` blocks, and how many it expects. README's first block is the test run itself.
 RUN_BY = {
     "README.md": ("tests/e2e/operations/soak_manual.py", 2),
+    "docs/coding-agents.md": ("tests/e2e/developer/soak_team.py", 1),
     "docs/install.md": ("tests/deploy/boot", 1),
     "docs/kubernetes.md": ("tests/deploy/kube/cases.py", 1),
     "docs/local-models.md": ("tests/e2e/operations/soak_manual.py", 4),
@@ -241,7 +242,7 @@ def check_command(page: Path, words: list[str]) -> None:
     program, flags = words[0], [word for word in words[1:] if word.startswith("--")]
     assert program in PROGRAMS or os.access(ROOT / program, os.X_OK), "no such program"
     if program.startswith("aurora"):
-        verbs = list(itertools.takewhile(lambda word: not word.startswith("-"), words[1:]))
+        verbs = list(itertools.takewhile(lambda word: not word.startswith(("-", "https:")), words[1:]))
         usage = subprocess.run([f"{BIN}/{program}", *verbs, "--help"], capture_output=True, text=True).stdout
         assert " ".join([program, *verbs]) in usage and all(flag in usage for flag in flags)
     if program.startswith("tools/"):

@@ -1,14 +1,8 @@
 // aurora-ctl login and logout: signing in with a browser. The provider sends the browser back to a port of this
 // machine (RFC 8252 7.3).
 #include <array>
-#include <cerrno>
-#include <chrono>
-#include <cstring>
 
-#include <arpa/inet.h>
-#include <poll.h>
 #include <spawn.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,82 +13,10 @@
 #include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/connect.h"
 #include "tools/aurora-ctl/logins.h"
+#include "tools/client/loopback/loopback_port.h"
 
 namespace aurora::ctl {
 namespace {
-
-constexpr int kBrowserMs = 300'000;  // for a person to sign in
-constexpr int kRequestMs = 5'000;
-constexpr size_t kCallbackBytesMax = 16 << 10;
-constexpr std::string_view kCallback = "/callback";
-
-class LoopbackPort {
- public:
-  LoopbackPort() : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof(at);
-    if (::bind(fd_, reinterpret_cast<const sockaddr*>(&at), size) == 0 && ::listen(fd_, 4) == 0 &&
-        ::getsockname(fd_, reinterpret_cast<sockaddr*>(&at), &size) == 0) {
-      port_ = ntohs(at.sin_port);
-    }
-  }
-  ~LoopbackPort() { ::close(fd_); }
-  LoopbackPort(const LoopbackPort&) = delete;
-  LoopbackPort& operator=(const LoopbackPort&) = delete;
-
-  uint16_t port() const { return port_; }
-
-  // Answers requests until one has the query of this sign-in, and returns that query.
-  absl::StatusOr<std::string> Await(const std::string& state) const {
-    const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(kBrowserMs);
-    while (std::chrono::steady_clock::now() < until) {
-      const auto left = until - std::chrono::steady_clock::now();
-      pollfd ready{fd_, POLLIN, 0};
-      ::poll(&ready, 1, static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(left).count()));
-      const int client = ready.revents == 0 ? -1 : ::accept4(fd_, nullptr, nullptr, SOCK_CLOEXEC);
-      if (client < 0) {
-        continue;
-      }
-      const std::string target = TargetOf(client);
-      const size_t question = std::min(target.find('?'), target.size());
-      const std::string query = target.substr(std::min(question + 1, target.size()));
-      const bool ours = target.substr(0, question) == kCallback && openid::Parameter(query, "state") == state;
-      Answer(client, ours ? "You are signed in. Close this page and go back to the terminal.\n" : "Not found.\n");
-      if (ours) {
-        return query;
-      }
-    }
-    return Unavailable("the sign-in was not completed within five minutes");
-  }
-
- private:
-  static std::string TargetOf(int client) {
-    std::string head;
-    std::array<char, 4096> buffer{};
-    while (head.find("\r\n\r\n") == std::string::npos && head.size() < kCallbackBytesMax) {
-      pollfd ready{client, POLLIN, 0};
-      const ssize_t n = ::poll(&ready, 1, kRequestMs) > 0 ? ::recv(client, buffer.data(), buffer.size(), 0) : 0;
-      if (n <= 0) {
-        break;
-      }
-      head.append(buffer.data(), static_cast<size_t>(n));
-    }
-    constexpr std::string_view kGet = "GET ";
-    return head.starts_with(kGet) ? head.substr(kGet.size(), head.find(' ', kGet.size()) - kGet.size()) : "";
-  }
-
-  static void Answer(int client, const std::string& text) {
-    const std::string answer = "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nConnection: close\r\nContent-Length: " +
-                               std::to_string(text.size()) + "\r\n\r\n" + text;
-    (void)!::send(client, answer.data(), answer.size(), MSG_NOSIGNAL);
-    ::close(client);
-  }
-
-  int fd_;
-  uint16_t port_ = 0;
-};
 
 // Does nothing where there is no desktop.
 void OpenBrowser(const Session& session, std::string url) {
@@ -140,10 +62,9 @@ absl::StatusOr<KeptLogin> SignIn(const Session& session, const LoginFlags& flags
                           httpclient::SendTo(openid::DiscoveryUrl(login.issuer), "", login.ca_file));
   AURORA_ASSIGN_OR_RETURN(const openid::Discovery provider, openid::ParseDiscovery(document.body, login.issuer));
   login.token_endpoint = provider.token_endpoint;
-  const LoopbackPort port;
+  const client::LoopbackPort port;
   const openid::Attempt attempt =
-      openid::NewAttempt(crypto::RandomBytes(openid::kAttemptRandomBytes),
-                         "http://127.0.0.1:" + std::to_string(port.port()) + std::string(kCallback));
+      openid::NewAttempt(crypto::RandomBytes(openid::kAttemptRandomBytes), port.redirect_uri());
   const openid::Client client{login.client_id, ""};
   const std::string url = openid::AuthorizeUrl(provider, client, scopes, attempt);
   session.err << "Sign in here:\n\n  " << url << "\n\n" << std::flush;

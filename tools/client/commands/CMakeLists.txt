@@ -1,0 +1,12 @@
+aurora_module(client_commands SOURCES draft.cc entry.cc files.cc gateway.cc login.cc session.cc setup.cc
+              DEPS aurora::base
+              PRIVATE_DEPS aurora::client_loopback aurora::client_settings aurora::config aurora::crypto aurora::http
+                           aurora::httpclient aurora::openid nlohmann_json::nlohmann_json)
+
+# The files that the Python package has too, as string literals.
+foreach(name agents.json help.txt opencode.js)
+  file(READ ../aurora_client/${name} text)
+  file(CONFIGURE OUTPUT ${name}.inc CONTENT "R\"file(@text@)file\"" @ONLY)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ../aurora_client/${name})
+endforeach()
+target_include_directories(aurora_client_commands PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -1,0 +1,1 @@
+aurora_module(client_loopback SOURCES loopback_port.cc DEPS aurora::base PRIVATE_DEPS aurora::openid)
