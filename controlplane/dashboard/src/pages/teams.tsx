@@ -11,6 +11,7 @@ import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
 import { compact, count, spentNano } from "../format";
+import { SignOutDialog } from "../keys/signout";
 import { EditDialog } from "../policy/dialogs";
 import { kKinds } from "../policy/kinds";
 import { kBase, navigate, useParam } from "../router";
@@ -124,6 +125,7 @@ export default function TeamsPage() {
   const [searched] = useParam("q", "");
   const [opened, setOpened] = useState<string[]>([]);
   const [budgeting, setBudgeting] = useState("");
+  const [signingOut, setSigningOut] = useState("");
   const list = useList<Teams>("usage/teams", { key: ["teams"], sort: "-cost_nano_usd", parameters: { user_path: path, period, recursive: searched === "" ? "" : "true" }, refresh });
   const below = useQueries({
     queries: opened.map((user_path) => ({
@@ -171,7 +173,7 @@ export default function TeamsPage() {
     { title: "Top models", roomy: true, cell: (team) => <Cut text={team.models.join(", ")} /> },
     { title: "Last use", sort: "last_used_at", latestFirst: true, roomy: true, cell: (team) => <Time at={team.last_used_at} missing="–" /> },
   ];
-  const menuOf = ({ user_path, budget }: Row) => (
+  const menuOf = ({ user_path, budget, children, keys }: Row) => (
     <Menu
       of={user_path}
       items={[
@@ -181,6 +183,8 @@ export default function TeamsPage() {
         // Also beside a budget, which may be the default of the parent.
         { label: "Set a budget…", needs: "write", team: true, run: () => setBudgeting(user_path) },
         ...(budget === null ? [] : [{ label: "Budgets", to: `/policy?${queryOf({ kind: "budgets", q: `path:${user_path}` })}` }]),
+        // A path with keys or with paths below it is a team.
+        ...(children > 0 || keys > 0 ? [] : [{ label: "Sign out…", needs: "write" as const, run: () => setSigningOut(user_path) }]),
       ]}
     />
   );
@@ -216,6 +220,7 @@ export default function TeamsPage() {
         {byModel !== undefined && <CostChart split={byModel} step={stepOf(range)} title="Cost by day" />}
         <Top what="model" groupBy="model" none="none resolved" filter={filter} range={range} refresh={refresh} choose={(model) => navigate(`${kBase}/overview?${queryOf({ path, model, ...range, hours: "" })}`)} />
       </section>
+      {signingOut !== "" && <SignOutDialog path={signingOut} onClose={() => setSigningOut("")} />}
       {budgeting !== "" && <EditDialog kind={{ ...kBudgets, sample: { ...kBudgets.sample, scope: `path:${budgeting}` } }} of={null} onClose={() => setBudgeting("")} />}
     </>
   );
