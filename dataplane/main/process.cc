@@ -15,8 +15,10 @@
 #include "dataplane/main/backup_routes.h"
 #include "dataplane/main/budget_routes.h"
 #include "dataplane/main/unknown_parameters.h"
+#include "dataplane/routing/auth/client_credential.h"
 #include "dataplane/server/upstream/outbound_proxy.h"
 #include "shared/crypto/random.h"
+#include "shared/crypto/sha256.h"
 #include "shared/log/log.h"
 
 namespace aurora::server {
@@ -62,6 +64,9 @@ loop::ServerOptions OptionsFrom(const config::Config& config, upstream::Outbound
   if (!config.server.cors_origins.empty()) {
     options.exchange.cors = std::make_shared<const heads::Cors>(config.server.cors_origins);
   }
+  options.exchange.agent_endpoints = config.server.sign_in.enabled;
+  options.exchange.own_credentials = std::make_shared<const policy::OwnCredentials>(policy::OwnCredentials{
+      {config.server.jwt.issuer, config.admin.oidc.issuer}, crypto::Sha256Of(config.admin.master_key.Reveal())});
   options.spill_directory = config.storage.state_dir;
   options.head_timeout = config.server.limits.head_timeout;
   options.idle_timeout = config.server.limits.idle_timeout;

@@ -16,6 +16,11 @@ using explain::TriedKey;
 TriedKey Try(const model::Provider& provider, const snapshot::Via* via) {
   TriedKey out;
   out.id = provider.credentials.empty() ? "" : provider.credentials.front().id;
+  if (provider.client_credential) {
+    out.untested = true;
+    out.problem = "only clients have a credential for this provider; send a request instead";
+    return out;
+  }
   if (provider::InfoOf(provider.type).models->path.empty()) {
     out.untested = true;
     out.problem = "providers of this type do not list their models; send a request instead";

@@ -187,6 +187,9 @@ void CheckProvider(Loading& loading, const std::string& prefix, ProviderConfig& 
       loading.Refuse(prefix + "capability_overrides", text, problem);
     }
   }
+  if (provider.client_credential && !provider.api_key.empty()) {
+    loading.Refuse(prefix + "client_credential", "true", "excludes api_key, want a second provider for that key");
+  }
   if (provider.address_concurrency > 0 && !provider.pool) {
     loading.Refuse(prefix + "address_concurrency", std::to_string(provider.address_concurrency),
                    "requires pool = true");

@@ -365,6 +365,8 @@ constexpr ProviderSetting kProviderSettings[] = {
     {"pool", Bool(), "false", BOOL(pool), "Treats each address of the host as a server with its own health and load"},
     {"address_concurrency", Int(0, 1000000), "0", INT(address_concurrency),
      "With `pool`, the most concurrent requests to one address; 0: no limit"},
+    {"client_credential", Bool(), "false", BOOL(client_credential),
+     "Forward the client's `Authorization` header instead of sending `api_key`"},
     {"timeouts.connect", Time(10 * kMs, 300 * kS), "5s", TIME(timeouts.connect), "Timeout for DNS, TCP and TLS"},
     {"timeouts.first_byte", Time(10 * kMs, kDay), "600s", TIME(timeouts.first_byte),
      "Timeout for the response headers, and again for the first body bytes"},

@@ -23,6 +23,8 @@ constexpr std::array kProviderFlags = {
     FieldFlag{"--api-key-file", "", FlagForm::kText, "File with the provider's key; - for stdin"},
     FieldFlag{"--models", "models", FlagForm::kList, "Comma-separated; default: discovered from the provider"},
     FieldFlag{"--queue-ms", "queue_ms", FlagForm::kNumber, "Longest wait for capacity; default: 10000, 0 = no queue"},
+    FieldFlag{"--client-credential", "client_credential", FlagForm::kBoolean,
+              "true: forward the client's Authorization header instead of a stored key"},
     FieldFlag{"--pool", "pool", FlagForm::kBoolean, "true: each address of the host is a separate server"},
     FieldFlag{"--address-concurrency", "address_concurrency", FlagForm::kNumber,
               "Concurrent requests to one address of a pool, 0 = no limit"},

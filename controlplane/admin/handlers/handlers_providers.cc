@@ -42,6 +42,7 @@ struct ProviderTraits {
       s.set_queue_ms(v.queue_ms());
     }
     s.set_pool(v.pool());
+    s.set_client_credential(v.client_credential());
     s.set_address_concurrency(v.address_concurrency());
     s.set_enabled(!v.has_enabled() || v.enabled());
     return s;
@@ -72,6 +73,7 @@ struct ProviderTraits {
       v->set_queue_ms(s.queue_ms());
     }
     v->set_pool(s.pool());
+    v->set_client_credential(s.client_credential());
     v->set_address_concurrency(s.address_concurrency());
     v->set_enabled(s.enabled());
     v->set_source("stored");
@@ -112,6 +114,7 @@ void EnvironmentToView(const config::ProviderConfig& p, v1::Provider* v) {
   v->set_deny_unowned_objects(p.deny_unowned_objects);
   v->set_queue_ms(p.queue.millis());
   v->set_pool(p.pool);
+  v->set_client_credential(p.client_credential);
   v->set_address_concurrency(p.address_concurrency);
   v->set_enabled(true);
   v->set_source("environment");

@@ -20,7 +20,7 @@ namespace {
 
 // The numbers are those of ServiceTier and CostSource in dataplane/base/types/usage_record.h.
 constexpr std::array<const char*, 6> kTiers = {"", "flex", "priority", "batch", "fast", "ultrafast"};
-constexpr std::array<const char*, 4> kCostSources = {"", "stored", "provider", "catalog"};
+constexpr std::array<const char*, 6> kCostSources = {"", "stored", "provider", "catalog", "", "client"};
 
 std::string NameOf(std::span<const char* const> names, int64_t number) {
   return number > 0 && number < std::ssize(names) ? names[static_cast<size_t>(number)] : "";

@@ -59,8 +59,8 @@ absl::Status CheckCreditEnd(const v1::CreditSpec& spec) {
 }  // namespace
 
 absl::Status CheckLoggedHeader(std::string_view field, std::string_view header, std::string_view example) {
-  constexpr std::array<std::string_view, 6> kCredentials = {
-      "authorization", "proxy-authorization", "cookie", "x-api-key", "api-key", "x-goog-api-key"};
+  constexpr std::array<std::string_view, 7> kCredentials = {
+      "authorization", "proxy-authorization", "cookie", "x-api-key", "api-key", "x-goog-api-key", "x-aurora-key"};
   if (header.size() > kNameBytesMax ||
       header.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
     return Bad(field, Quote(header) + " is not a header name; allowed are up to 128 letters, digits, - and _");

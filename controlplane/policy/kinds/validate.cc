@@ -206,6 +206,9 @@ absl::Status Validate(const v1::ProviderSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckTimeouts(spec.timeouts()));
   AURORA_RETURN_IF_ERROR(CheckResilience(spec.resilience()));
   AURORA_RETURN_IF_ERROR(CheckQueueAndPool(spec));
+  if (spec.client_credential() && !spec.credentials().empty()) {
+    return Bad("client_credential", "true excludes credentials; store those in a second provider");
+  }
   AURORA_RETURN_IF_ERROR(CheckCount("credentials", spec.credentials_size(), 100));
   std::set<std::string> ids;
   for (int i = 0; i < spec.credentials_size(); ++i) {

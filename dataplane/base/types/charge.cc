@@ -28,6 +28,11 @@ Charge ChargeFrom(CostSource source, const Price& price, const TokenCounts& toke
   return charge;
 }
 
+bool IsPaidByClient(const Catalog& catalog, std::string_view provider) {
+  const auto found = catalog.provider_by_name.find(provider);
+  return found != catalog.provider_by_name.end() && catalog.providers[found->second].client_credential;
+}
+
 }  // namespace
 
 Charge ChargeAt(const Price& price, const TokenCounts& tokens) {
@@ -60,6 +65,9 @@ Charge ChargeOf(const Catalog& catalog, const Facts* facts, const Bill& bill) {
   if (no_work && bill.tokens->input == 0 && bill.tokens->output == 0 && !bill.tokens->units.any()) {
     return {};
   }
+  if (catalog.has_client_credentials && IsPaidByClient(catalog, bill.provider)) [[unlikely]] {
+    return {CostSource::kClient};
+  }
   if (const Price* stored = FindPrice(catalog.prices, bill.provider, bill.model, bill.began_s); stored != nullptr) {
     return ChargeFrom(CostSource::kStored, *stored, *bill.tokens);
   }
@@ -72,6 +80,10 @@ Charge ChargeOf(const Catalog& catalog, const Facts* facts, const Bill& bill) {
 
 const Price* PriceOf(const Catalog& catalog, const Facts* facts, std::string_view provider, std::string_view model,
                      int64_t unix_s) {
+  if (catalog.has_client_credentials && IsPaidByClient(catalog, provider)) [[unlikely]] {
+    static const Price* const kFree = new Price();
+    return kFree;
+  }
   const Price* stored = FindPrice(catalog.prices, provider, model, unix_s);
   return stored != nullptr || facts == nullptr ? stored : InForce(facts->prices, unix_s);
 }

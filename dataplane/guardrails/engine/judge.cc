@@ -14,9 +14,12 @@ namespace {
 
 constexpr std::string_view kPlace = "{{text}}";
 
-// Null: no provider has an enabled model of this name.
+// Null: no provider has an enabled model of this name. A judge never uses the credential of a client.
 const model::Model* FindServed(const model::Catalog& catalog, std::string_view name) {
-  const auto enabled = [&catalog](uint32_t index) { return catalog.models[index].enabled; };
+  const auto enabled = [&catalog](uint32_t index) {
+    const model::Model& model = catalog.models[index];
+    return model.enabled && !catalog.providers[model.provider_index].client_credential;
+  };
   if (const auto found = catalog.model_by_qualified_name.find(name); found != catalog.model_by_qualified_name.end()) {
     return enabled(found->second) ? &catalog.models[found->second] : nullptr;
   }

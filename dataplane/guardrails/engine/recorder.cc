@@ -32,7 +32,7 @@ class Recorder::OfResponse final : public steps::ResponseFilter {
   uint8_t sees() const override { return kEvents | kBody; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
-  void Settle(model::UsageRecord& record) const override { recorder_.Log(record, answer_); }
+  void Settle(model::UsageRecord& record) const override;
 
  private:
   void AddText(const Text& text);
@@ -43,6 +43,7 @@ class Recorder::OfResponse final : public steps::ResponseFilter {
   std::string answer_;
   uint64_t stream_ = 0;  // the text that the last event continued
   Items items_;
+  bool error_ = false;
 };
 
 // Media and files are no text.
@@ -74,11 +75,21 @@ steps::Verdict Recorder::OfResponse::OnEvent(const steps::Event& event, steps::W
   return steps::Verdict::kPass;
 }
 
-steps::Verdict Recorder::OfResponse::OnBody(int, std::string_view body, steps::Work&) {
+steps::Verdict Recorder::OfResponse::OnBody(int status, std::string_view body, steps::Work&) {
+  error_ = status >= 400;
   if (!body.empty()) {  // an MCP stream has several messages, of which some have no text
     answer_ = body.substr(0, bytes_max_);
   }
   return steps::Verdict::kPass;
+}
+
+void Recorder::OfResponse::Settle(model::UsageRecord& record) const {
+  const auto got_credential = [&record](const model::Provider& provider) {
+    return provider.client_credential && provider.name == record.provider.view();
+  };
+  const bool withheld = (error_ || !record.error.view().empty()) && recorder_.catalog_ != nullptr &&
+                        std::ranges::any_of(recorder_.catalog_->providers, got_credential);
+  withheld ? recorder_.Log(record, "") : recorder_.Log(record, answer_);
 }
 
 std::unique_ptr<steps::ResponseFilter> Recorder::ForAttempt(int /*status*/) const {

@@ -5,6 +5,7 @@
 // Always: what pii_redact took out of the request stays out, also where the client's answer gets it back.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -22,6 +23,8 @@ class Recorder final : public steps::RequestFilter {
       : keeper_(keeper), answers_(answers), work_(work) {}
 
   void SetGuard(const GuardStep* guard) { guard_ = guard; }
+  // The errors of its providers with `client_credential` are not logged, because they may repeat the credential.
+  void SetCatalog(const std::shared_ptr<const model::Catalog>& catalog) { catalog_ = catalog; }
   void SetRequest(std::string_view body);
 
   bool sees_request() const override { return false; }
@@ -37,6 +40,7 @@ class Recorder final : public steps::RequestFilter {
   const bool answers_;
   Workspace& work_;
   const GuardStep* guard_ = nullptr;  // null: there are no guardrails
+  std::shared_ptr<const model::Catalog> catalog_;
   std::string request_;
 };
 

@@ -42,6 +42,7 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
   Recorder* recorder = nullptr;
   if (keeper_.keep != nullptr && choice.workflow != nullptr && choice.workflow->audit) {
     recorder = &steps.Add<Recorder>(keeper_, response_text == routes::ResponseText::kRead, work_);
+    recorder->SetCatalog(snapshot.catalog);
   }
   if (choice.plan != nullptr) {
     const GuardStep& guard = steps.Add<GuardStep>(

@@ -6,6 +6,7 @@
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/limits/admission/words.h"
+#include "dataplane/proxy/admission/client_providers.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
 
@@ -169,7 +170,10 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
   if (!reservation.Open(charges, *snapshot_, key(), demand.budgets, PersonOf(record))) {
     return false;
   }
-  const routing::Candidate& target = demand.target;
+  // The client's own account costs nothing, but a fallback needs no second admission.
+  const routing::Candidate* const billed =
+      client_credential_ && demand.route != nullptr ? FirstBilledTarget(catalog(), *demand.route) : &demand.target;
+  const routing::Candidate& target = billed == nullptr ? demand.target : *billed;
   const bool routed = demand.server.empty();
   const model::Model* known = routed && target.model != routing::kNoModel ? &catalog().models[target.model] : nullptr;
   const std::string_view provider = routed ? catalog().providers[target.provider].name : demand.server;
@@ -180,7 +184,7 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
                    opaque ? std::min(demand.prompt_bytes, kOpaqueBytesMax) : demand.prompt_bytes,
                    demand.metering != routes::Metering::kFree,
                    model::PriceOf(catalog(), facts, provider, name, record.started_unix_us / 1'000'000));
-  if (opaque) {
+  if (opaque && billed != nullptr) {
     charges.EstimateUnpriced(reservation.hold(), key());
   }
   if (reservation.hold().by_model) [[unlikely]] {
@@ -227,7 +231,8 @@ bool Admission::HasFreeModel() const {
     const model::Provider& provider = catalog().providers[listed.provider_index];
     const model::Price* price =
         model::PriceOf(catalog(), listed.facts.get(), provider.name, listed.id, environment_.unix_us / 1'000'000);
-    return model::TypicalCost(price, provider.type) == 0 && policy::ProviderAllowed(key(), provider.name);
+    return model::TypicalCost(price, provider.type) == 0 && !provider.client_credential &&
+           policy::ProviderAllowed(key(), provider.name);
   };
   return std::any_of(catalog().providers.begin(), catalog().providers.end(), own_machine) ||
          std::any_of(catalog().models.begin(), catalog().models.end(), free);
@@ -237,7 +242,8 @@ Rejected Admission::PrecheckEarly(routes::Metering metering, Reservation& reserv
                                   model::UsageRecord& record) const {
   const bool costs = metering != routes::Metering::kFree;
   const bool budgets =
-      costs && (environment_.steps == nullptr || !environment_.steps->MayDisableBudgets(key().user_path, *snapshot_));
+      costs && !client_credential_ &&
+      (environment_.steps == nullptr || !environment_.steps->MayDisableBudgets(key().user_path, *snapshot_));
   if (!reservation.Open(*environment_.charges, *snapshot_, key(), budgets, PersonOf(record))) {
     return std::nullopt;
   }

@@ -14,9 +14,11 @@ struct BilledModel {
   std::string_view provider;
   std::string_view name;  // "": the request does not show it, so it may be any
   const model::Model* listed = nullptr;
+  bool paid_by_client = false;
 
   bool IsIn(const model::CountedLimit& budget) const {
-    return name.empty() || charges::CountsModel(budget, provider, name);
+    return !paid_by_client &&
+           (name.empty() || budget.model_budget().empty() || charges::CountsModel(budget, provider, name));
   }
   const model::Price* PriceAt(const model::Catalog& catalog, int64_t unix_s) const {
     const model::Facts* const facts = listed == nullptr ? model::FactsOf(catalog, provider, name) : listed->facts.get();
@@ -26,7 +28,8 @@ struct BilledModel {
 
 BilledModel BilledAt(const model::Catalog& catalog, const routing::Candidate& target, std::string_view asked) {
   return {catalog.providers[target.provider].name, routing::ModelName(catalog, target, asked),
-          target.model == routing::kNoModel ? nullptr : &catalog.models[target.model]};
+          target.model == routing::kNoModel ? nullptr : &catalog.models[target.model],
+          catalog.providers[target.provider].client_credential};
 }
 
 }  // namespace
@@ -56,7 +59,7 @@ void Admission::EstimateModels(const Demand& demand, charges::Hold& hold, const 
 
 // False: no other target can serve the request, and the route is unchanged.
 bool Admission::DropTargets(Demand& demand, const model::CountedLimit& budget) const {
-  if (demand.route == nullptr || budget.model_budget().empty()) {
+  if (demand.route == nullptr || budget.unit != model::LimitUnit::kMicroUsd) {
     return false;
   }
   routing::Route rest = *demand.route;
@@ -94,7 +97,7 @@ Rejected Admission::CheckModelBudgets(const routing::Route& route, const JsonBod
         const std::string_view listed = ListedName(catalog().providers[target.provider], name);
         return name != asked && charges::CountsModel(*budget, billed.provider, listed);
       };
-      if (!billed.IsIn(*budget) &&
+      if (!billed.paid_by_client && !billed.IsIn(*budget) &&
           (!others.readable || std::any_of(others.names.begin(), others.names.end(), counted))) {
         return Forbidden(
             "model_not_allowed",

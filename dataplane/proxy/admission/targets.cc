@@ -6,6 +6,7 @@
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/http/payload/conversation.h"
 #include "dataplane/proxy/admission/admission.h"
+#include "dataplane/proxy/admission/client_providers.h"
 #include "dataplane/proxy/admission/other_models.h"
 #include "dataplane/routing/router/named.h"
 
@@ -71,6 +72,10 @@ Rejected Admission::RouteByModel(ModelCall& call, routing::Route& route, model::
   }
   if (route.error != routing::RouteError::kNone) {
     return RouteError(call, route, record);
+  }
+  if (catalog().has_client_credentials) [[unlikely]] {
+    return SelectClientProvider(catalog(), {client_credential_, call.route->dialect, pinned_}, route,
+                                *environment_.arena);
   }
   return std::nullopt;
 }
@@ -164,7 +169,8 @@ Rejected Admission::FindProviders(model::Dialect dialect, bool several, routing:
   for (uint32_t i = 0; i < catalog().providers.size() && route.count < routing::kCandidatesMax; ++i) {
     const model::Provider& provider = catalog().providers[i];
     if (pinned_ == routing::kNoModel
-            ? provider.dialect == provider::FamilyOf(dialect) && ProviderOpen(key(), catalog(), provider.name)
+            ? provider.dialect == provider::FamilyOf(dialect) && ProviderOpen(key(), catalog(), provider.name) &&
+                  (client_credential_ || !provider.client_credential)
             : pinned_ == i) {
       names = names.empty() ? std::string_view(provider.name) : arena.Join({names, ", ", provider.name});
       route.candidates[route.count++] = {i, routing::kNoModel, 0};
@@ -178,14 +184,15 @@ Rejected Admission::FindProviders(model::Dialect dialect, bool several, routing:
         400, "provider_needed",
         arena.Join({"Several providers match; name one in the header x-aurora-provider: ", names.substr(0, 512), "."}));
   }
-  return std::nullopt;
+  return SelectClientProvider(catalog(), {client_credential_, dialect, pinned_}, route, arena);
 }
 
 Rejected Admission::CheckProvider(const model::Provider& provider, model::UsageRecord& record) const {
   record.provider = provider.name;
   record.provider_slot = provider.slot;
   if (policy::ProviderAllowed(key(), provider.name)) {
-    return std::nullopt;
+    return provider.client_credential && !client_credential_ ? ClientCredentialRequired(provider, *environment_.arena)
+                                                             : Rejected();
   }
   return Forbidden("provider_not_allowed",
                    environment_.arena->Join({"This API key may not use the provider '", provider.name,

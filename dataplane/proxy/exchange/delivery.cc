@@ -149,6 +149,8 @@ Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
     if (s_.attempts.ForbidsClientRetry(head)) {
       s_.client.ForbidRetry();
     }
+  } else if (source.limited && !source.provider->client_credential) {
+    Workflow(s_).AddBudgetHeaders();
   }
   // The key names the first target and its workflow.
   const CacheLookup* const cache =

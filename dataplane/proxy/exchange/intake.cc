@@ -3,9 +3,23 @@
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/routing/auth/authenticate.h"
+#include "dataplane/routing/auth/client_credential.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
+namespace {
+
+bool TakeClientCredential(State& s, const http::Head& head) {
+  const std::string_view credential =
+      policy::ClientCredentialOf(head, *s.admission.snapshot(), s.context.options.own_credentials.get());
+  if (!credential.empty()) {
+    s.request.KeepCredential(credential);
+    s.admission.AllowClientCredential();
+  }
+  return !credential.empty();
+}
+
+}  // namespace
 
 Ended Intake::OnHead(const http::Head& head, Outbox& out) {
   if (s_.phase != Phase::kIdle) {
@@ -27,7 +41,8 @@ Ended Intake::OnHead(const http::Head& head, Outbox& out) {
   if (Rejected rejected = AdmitEarly(head, match)) {
     return rejected;
   }
-  if (s_.request.route().handling == routes::Handling::kModels || s_.record().endpoint == model::Endpoint::kKey) {
+  if (s_.request.route().handling == routes::Handling::kModels ||
+      s_.request.route().handling == routes::Handling::kDiscard || s_.record().endpoint == model::Endpoint::kKey) {
     return SelfService(s_).Serve(head, match.path, out);
   }
   if (Rejected over = s_.request.IsCostly(head) ? Workflow(s_).PrecheckHeaders(match) : std::nullopt) {
@@ -67,7 +82,8 @@ Rejected Intake::AdmitEarly(const http::Head& head, const heads::Match& match) {
         400, "unsupported_operation",
         s_.context.arena->Join({match.path.substr(0, 128), " is not served by this version."}));
   }
-  if (s_.request.route().handling == routes::Handling::kAccount ||
+  if ((s_.admission.catalog().has_client_credentials && TakeClientCredential(s_, head)) ||
+      s_.request.route().handling == routes::Handling::kAccount ||
       s_.request.route().model_in == routes::ModelIn::kBodyOrDefault) {
     if (const http::Header* named = head.Find("x-aurora-provider"); named != nullptr) {
       return s_.admission.PinProvider(named->value);

@@ -221,6 +221,12 @@ llm::FailureClass Pacing::OnResponse(const http::Head& head, llm::FailureClass i
   if (permit != nullptr && head.status >= 400) [[unlikely]] {
     permit->OnError();
   }
+  if (s_.attempts.provider()->client_credential) [[unlikely]] {
+    if (permit != nullptr && head.status < 300) {
+      permit->OnAccepted();
+    }
+    return in_body;  // the quota of one client's account says nothing about the others
+  }
   if ((in_body == llm::FailureClass::kNone ? head.status == 429 : in_body == llm::FailureClass::kRateLimited) &&
       Applies()) [[unlikely]] {
     return OnObjection(head, body);

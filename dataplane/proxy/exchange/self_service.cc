@@ -1,8 +1,10 @@
-// What this node responds to itself: the list of models, /v1/key, /v1/key/usage and the page that shows them.
+// What this node responds to itself: the list of models, /v1/key, /v1/key/usage, the page that shows them, and the
+// optional endpoints of Claude Code.
 #include <functional>
 #include <string>
 #include <utility>
 
+#include "dataplane/limits/admission/agent_budget.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/self_service/key_info.h"
 #include "dataplane/proxy/self_service/key_page.h"
@@ -34,13 +36,21 @@ Ended SelfService::Serve(const http::Head& head, std::string_view path, Outbox& 
   if (handling == routes::Handling::kKeyPage) {
     return Respond("text/html; charset=utf-8", KeyPage(), KeyPageHeaders(), out);
   }
+  if (!s_.context.options.agent_endpoints &&
+      (handling == routes::Handling::kAgentBudget || handling == routes::Handling::kDiscard)) {
+    return admission::ClientError(404, "not_found", "This path is served only with server.sign_in.");
+  }
+  if (handling == routes::Handling::kDiscard) {  // OTLP's empty message, in the encoding of the request
+    const bool json = head.Value(http::HeaderId::kContentType).starts_with(kJsonType);
+    return Respond(json ? kJsonType : "application/x-protobuf", json ? "{}" : "", "", out);
+  }
   const std::string_view query = http::QueryOf(head.target);
   if (Rejected rejected = s_.admission.awaits_person()
                               ? s_.admission.NamePerson(ParameterOf(query, "user"), s_.record())
                               : std::nullopt) {
     return rejected;
   }
-  return handling == routes::Handling::kKey ? ReportKey(out) : ReportUsage(query, out);
+  return handling == routes::Handling::kKeyUsage ? ReportUsage(query, out) : ReportKey(out);
 }
 
 Ended SelfService::ListModels(std::string_view path, Outbox& out) {
@@ -72,9 +82,10 @@ Ended SelfService::ReportKey(Outbox& out) {
     const auto again = [&s = s_](int, std::string_view, Outbox& later) { return SelfService(s).ReportKey(later); };
     return s_.Await(Phase::kReport, reservation.AwaitHub(), again, out);
   }
-  const std::string body = rejected ? ""
-                                    : DescribeKey(s_.context, s_.admission, s_.admission.PersonOf(s_.record()).path,
-                                                  reservation.held() ? &reservation.hold() : nullptr);
+  const charges::Hold* const limits = reservation.held() && !rejected ? &reservation.hold() : nullptr;
+  const std::string body = s_.request.route().handling == routes::Handling::kKey
+                               ? DescribeKey(s_.context, s_.admission, s_.admission.PersonOf(s_.record()).path, limits)
+                               : charges::AgentBudgetJson(s_.context.charges, limits, s_.context.unix_us / 1'000'000);
   if (reservation.held()) {
     reservation.Cancel();
   }

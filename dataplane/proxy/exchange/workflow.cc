@@ -1,6 +1,7 @@
 // From the request's targets to the point where it may be sent: the workflow, the cache and the limits.
 #include <utility>
 
+#include "dataplane/limits/admission/agent_budget.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "shared/http/url.h"
 
@@ -137,7 +138,8 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
 Ended Workflow::Proceed(Outbox& out) {
   s_.settlement.Expect(s_.request.PromptBytes() / llm::kQuartersPerToken, s_.request.max_tokens());
   const bool first = s_.workflows == nullptr || !s_.workflows->switched;
-  if (s_.context.cache != nullptr && s_.filters.features().cache && s_.request.by_model() && first) [[unlikely]] {
+  if (s_.context.cache != nullptr && s_.filters.features().cache && s_.request.by_model() && first &&
+      !s_.admission.catalog().providers[s_.attempts.target().provider].client_credential) [[unlikely]] {
     const model::Catalog& catalog = s_.admission.catalog();
     std::string of_filters = s_.filters.CacheKey();
     if (const model::TargetDefaults* const defaults = s_.attempts.defaults(); defaults != nullptr) {
@@ -214,6 +216,20 @@ void Workflow::AddLimitHeaders() {
   if (admission::Reservation& reservation = s_.settlement.reservation(); reservation.held()) {
     s_.client.set_common_headers(reservation.AppendHeaders(
         s_.client.common_headers(), s_.client.dialect() == model::Dialect::kAnthropic, s_.context.unix_us / 1'000'000));
+    if (s_.record().limited == model::Limited::kBudget) [[unlikely]] {
+      AddBudgetHeaders();
+    }
+  }
+}
+
+void Workflow::AddBudgetHeaders() {
+  if (s_.context.options.agent_endpoints && s_.record().endpoint == model::Endpoint::kMessages &&
+      s_.client.common_headers().find("-unified-") ==
+          std::string_view::npos) {  // an earlier attempt may have added them
+    charges::Hold& hold = s_.settlement.reservation().hold();
+    hold.lines = std::string(s_.client.common_headers()) +
+                 charges::AgentBudgetLines(*s_.context.charges, hold, s_.context.unix_us / 1'000'000);
+    s_.client.set_common_headers(hold.lines);
   }
 }
 

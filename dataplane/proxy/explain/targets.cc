@@ -73,6 +73,7 @@ Target Chosen(const model::Catalog& catalog, const routing::Question& question, 
     out.reason += standing >= health::Standing::kEjected ? "; it fails often, so only probes prefer it" : "";
     out.reason += standing == health::Standing::kRecovering ? "; its traffic is returning after failures" : "";
   }
+  out.reason += provider.client_credential ? "; it is skipped unless the client sends its own credential" : "";
   out.reason += CooldownNote(provider, id, health, question.now);
   out.reason += routing::Relays(provider, *question.endpoint) ? "" : "; the request is translated for it";
   return out;

@@ -92,7 +92,8 @@ void Settlement::Price(const Ending& ending) {
   } else if (!record_.model.view().empty()) {
     facts = model::FactsOf(catalog, record_.provider.view(), record_.model.view());
   }
-  if (facts == nullptr && catalog.prices.empty() && record_.tokens.charged_nano_usd == 0) {
+  if (facts == nullptr && catalog.prices.empty() && record_.tokens.charged_nano_usd == 0 &&
+      !catalog.has_client_credentials) {
     return;
   }
   const bool failed = ending.outcome != model::Outcome::kSuccess && !ending.bills_request;

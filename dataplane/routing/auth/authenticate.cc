@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/routing/auth/client_credential.h"
 #include "shared/http/query.h"
 #include "shared/http/url.h"
 
@@ -54,7 +55,10 @@ std::string_view ExtractHeaderCredential(const http::Head& head) {
         x_goog = x_goog.empty() ? header.value : x_goog;
         break;
       default:
-        break;
+        if (header.name.size() == kKeyHeader.size() && http::EqualsIgnoreCase(header.name, kKeyHeader) &&
+            !header.value.empty()) [[unlikely]] {
+          return BearerToken(header.value).empty() ? header.value : BearerToken(header.value);
+        }
     }
   }
   return !bearer.empty() ? bearer : !x_api_key.empty() ? x_api_key : !api_key.empty() ? api_key : x_goog;

@@ -374,6 +374,7 @@ void Builder::AddProviders(model::Catalog& catalog) {
   const auto add = [&](std::string_view name, absl::StatusOr<model::Provider> provider) {
     if (provider.ok()) {
       UseTokens(*provider);
+      catalog.has_client_credentials = catalog.has_client_credentials || provider->client_credential;
       catalog.provider_by_name.emplace(provider->name,
                                        static_cast<uint32_t>(catalog.providers.size()));
       catalog.providers.push_back(*std::move(provider));

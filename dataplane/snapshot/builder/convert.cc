@@ -242,6 +242,7 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
   p.resilience = ResilienceOf(proto.resilience());
   p.queue = proto.has_queue_ms() ? Duration::Millis(proto.queue_ms()) : p.queue;
   p.pool = proto.pool();
+  p.client_credential = proto.client_credential() && proto.credentials().empty();  // older nodes do not check this
   p.address_concurrency = static_cast<uint32_t>(proto.address_concurrency());
   AURORA_RETURN_IF_ERROR(SetUrl(
       proto.base_url().empty() ? provider::DefaultUrl(provider::InfoOf(p.type), p.region) : proto.base_url(), p));
@@ -296,6 +297,7 @@ absl::StatusOr<model::Provider> ConvertProvider(const config::ProviderConfig& co
                   config.resilience.resend_unanswered};
   p.queue = config.queue;
   p.pool = config.pool;
+  p.client_credential = config.client_credential;
   p.address_concurrency = static_cast<uint32_t>(config.address_concurrency);
   AURORA_RETURN_IF_ERROR(SetUrl(config.base_url, p));
   if (!config.project.empty()) {

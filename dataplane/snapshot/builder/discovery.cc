@@ -42,7 +42,8 @@ int64_t UnixMs() {
 }  // namespace
 
 bool CanDiscover(const model::Provider& provider) {
-  return provider.models.empty() && !provider::InfoOf(provider.type).models->path.empty();
+  return provider.models.empty() && !provider.client_credential &&
+         !provider::InfoOf(provider.type).models->path.empty();
 }
 
 std::string ModelListPath(const model::Provider& provider) {

@@ -50,6 +50,10 @@ bool RepriceRows(const RepriceRange& range, const ChargeFunction& charge, std::v
                                       .failed = row.outcome != Name(model::Outcome::kSuccess),
                                       .tokens = &tokens});
     const auto source = static_cast<int64_t>(now.source);
+    if (constexpr auto kClient = static_cast<int64_t>(model::CostSource::kClient);
+        row.cost_source == kClient || source == kClient) {
+      continue;  // a later change of the provider does not change who has paid
+    }
     ++out.requests;
     out.before_nano_usd += row.cost_nano_usd;
     out.after_nano_usd += now.nano_usd;

@@ -145,6 +145,23 @@ def test_a_mistake_in_a_form_is_told_with_the_label_of_its_field(
     quiet(browser, "400")
 
 
+def test_the_client_credential_replaces_the_key_in_the_form(
+    browser: Browser, balanced: Balancer, trio: Cluster
+) -> None:
+    sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=providers")
+    browser.click("text=/^Add a provider…/")
+    browser.fill("dialog >> role=textbox[name='Name']", "own")
+    browser.fill("dialog >> role=textbox[name='Base URL']", f"http://{trio.nodes[0].host}:9400/v1")
+    browser.fill("dialog input[type=password]", "typed-before")
+    browser.select("dialog >> role=combobox[name='Client credential']", "true")
+    browser.gone("dialog input[type=password]")
+    browser.click("dialog button[type=submit]")
+    browser.see(".toast >> text=Enforced on 3 of 3 nodes")
+    stored = admin(trio.nodes[1], "GET", "providers/own")
+    assert (stored["client_credential"], stored["credentials"]) == (True, [])
+    admin(trio.nodes[0], "DELETE", "providers/own?wait=all")
+
+
 def test_a_name_that_leads_nowhere_is_shown_until_it_is_mended(
     browser: Browser, balanced: Balancer, trio: Cluster
 ) -> None:

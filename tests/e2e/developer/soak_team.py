@@ -19,10 +19,11 @@ from support.polyglot import Polyglot, next_step
 from support.round_robin import RoundRobin
 from support.suites import BUILD
 
-from developer.machine import BOTH, Machine, finish, shown
+from developer.machine import Machine, finish, shown
 from developer.team import PAGE, approve, billed, personal_key, running_team
 
 MODEL = "claude-sonnet-4-5"
+ENTER, UP = "\r", "\x1b[A"
 AGENTS = {
     "claude": ("agents/node_modules/@anthropic-ai/claude-code-linux-*[46]/claude", "--print hi --allowedTools Bash"),
     "codex": ("e2e-js/node_modules/.bin/codex", "exec --skip-git-repo-check --sandbox danger-full-access hi"),
@@ -81,7 +82,6 @@ def work_across_an_expiry(team, machine, agent, name):
     assert "one two" in run_agent(machine, agent)
     relayed = team.balancer.relayed[first:]
     turns = [one for one in relayed if is_turn(one) and one.status == 200]
-    print(agent, [(one.head.split()[1], one.status) for one in relayed])
     assert not team.balancer.armed and token_of(turns[0]) != token_of(turns[-1])
     until(lambda: len(billed(team, name) - before) == len(turns), "every turn is billed to the person", 30)
     return relayed
@@ -95,7 +95,7 @@ def enter_code(browser, page, code, name):
     approve(browser, name, "main:not(:has(form))")
 
 
-@pytest.mark.parametrize(("kind", "flow"), zip(BOTH, ("browser", "device"), strict=True))
+@pytest.mark.parametrize(("kind", "flow"), [("native", "browser"), ("python", "device")])
 def test_one_command_and_one_browser_visit_give_two_working_agents(team, browser, tmp_path, kind, flow):
     machine = Machine(kind, tmp_path)
     words = blocks(PAGE, "bash")[0].replace("https://ai.example.com", team.url).split()[1:]
@@ -109,7 +109,7 @@ def test_one_command_and_one_browser_visit_give_two_working_agents(team, browser
     finish(login)
     for agent in ("claude", "codex"):
         relayed = work_across_an_expiry(team, machine, agent, "alice")
-        assert any(one.head.startswith("POST /mcp ") and one.status == 200 for one in relayed)
+        assert any(one.head.startswith("POST /mcp ") and one.status == 200 for one in relayed), agent
         assert len({one.node for one in relayed}) == 3
 
 
@@ -132,14 +132,18 @@ class Terminal:
     def __init__(self, command, **more):
         self.fd, other = pty.openpty()
         termios.tcsetwinsize(other, (50, 160))
-        self.process = subprocess.Popen(command, stdin=other, stdout=other, stderr=other, start_new_session=True, **more)
+        self.process = subprocess.Popen(
+            command, stdin=other, stdout=other, stderr=other, start_new_session=True, **more
+        )
         os.close(other)
         self.output = b""
 
     def text(self):
         """Without white space, for which the program often moves the cursor."""
         with contextlib.suppress(OSError):
-            while select.select([self.fd], [], [], 0.3)[0]:
+            for _ in range(20):  # until the screen is still, which it never is with a spinner
+                if not select.select([self.fd], [], [], 0.5)[0]:
+                    break
                 self.output += os.read(self.fd, 65536)
         return re.sub(r"\x1b\[[0-9;?<>=]*[A-Za-z]|\s", "", self.output.decode(errors="replace"))
 
@@ -149,6 +153,10 @@ class Terminal:
     def type(self, keys):
         self.output = b""
         os.write(self.fd, keys.encode())
+
+    def reply(self, pattern, keys):
+        self.see(pattern)
+        self.type(keys)
 
     def close(self):
         os.killpg(self.process.pid, signal.SIGKILL)
@@ -166,20 +174,21 @@ def test_claude_codes_own_sign_in_shows_the_budget(team, browser, tmp_path):
     command = [*private_etc, next(BUILD.glob(AGENTS["claude"][0])), "--model", MODEL, "--allowedTools", "Bash"]
     env = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "TERM": "xterm", "SHELL": "/bin/bash", "BROWSER": "true"}
     with contextlib.closing(Terminal(command, env=env, cwd=tmp_path)) as terminal:
-        for _ in range(5):
-            terminal.see(".{50}")
-            __import__("time").sleep(3)
-            print("SCREEN", terminal.text()[-900:])
-            if code := re.search(r"[A-Z0-9]{4}(-[A-Z0-9]{3,4})+", terminal.text()):
-                break
-            terminal.type("\r")
-        enter_code(browser, f"{team.url}/oauth/device", code[0], "dora")
-        terminal.see("dora@")
-        for keys in ("\r", "\r", "\r", "hi", "\r", "", "/usage", "\r", ""):
-            __import__("time").sleep(3)
-            print("SCREEN", terminal.text()[-900:], repr(keys))
-            terminal.type(keys)
-        print([(one.head.split()[1], one.status) for one in team.balancer.relayed])
+        terminal.reply("Choosethetextstyle", ENTER)
+        terminal.reply("entertoconnect", ENTER)
+        terminal.reply("No,goback", UP)
+        terminal.reply("❯Yes", ENTER)
+        enter_code(browser, f"{team.url}/oauth/device", terminal.see(r"[A-Z]{5}-[A-Z]{5}"), "dora")
+        terminal.reply("dora@.*No,goback", UP)
+        terminal.reply("❯Yes", ENTER)
+        terminal.reply("PressEnter", ENTER)
+        terminal.reply("Securitynotes", ENTER)
+        terminal.reply("forshortcuts", "hi")
+        terminal.reply("hi", ENTER)
+        terminal.reply("onetwo", "/usage")
+        terminal.reply("Showsessioncost", ENTER)
+        terminal.see(r"\$0/\$123spent")
+    until(lambda: billed(team, "dora"), "the person's usage")
 
 
 def test_the_commands_that_tools_up_prints_lead_to_a_response(browser, tmp_path_factory):

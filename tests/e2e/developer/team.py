@@ -73,5 +73,6 @@ def personal_key(url, browser, name):
 
 def billed(team, name):
     """The person's requests that have cost something."""
-    rows = json.loads(team.node.ctl("requests", "list", "--user-path", f"/eng/{name}@example.com").stdout)["entries"]
+    listed = team.node.ctl("requests", "list", "--user-path", f"/eng/{name}@example.com", "--limit", "10000")
+    rows = json.loads(listed.stdout)["entries"]
     return {row["request_id"] for row in rows if int(row["cost_nano_usd"]) > 0}

@@ -1,4 +1,4 @@
-"""What developers see of sign-in: both clients, the page /key and Claude Code's budget; and the dashboard's sign-out."""
+"""What developers see of sign-in: both clients, the page /key and Claude Code's budget; and sign-out."""
 
 from datetime import datetime
 
@@ -55,7 +55,7 @@ def test_the_page_redeems_no_code_that_it_has_not_requested(team, browser):
 
 def test_claude_code_is_shown_the_fullest_budget(team):
     node = team.node
-    admin(node, "PUT", "pricing/demo-anthropic%2F", {"per_request": 4})
+    admin(node, "PUT", "model-pricing/demo-anthropic%2F", {"per_request": 4})
     node.ctl("budgets", "set", "/shown", "--usd", "100")
     node.ctl("budgets", "set", "/shown", "--usd", "10", "--period", "day")
     headers = {"authorization": f"Bearer {new_key(node, '/shown')}"}
@@ -65,11 +65,20 @@ def test_claude_code_is_shown_the_fullest_budget(team):
         response = request(node.proxy, "POST", "/v1/messages", body, headers)
         return {name.removeprefix(UNIFIED): value for name, value in response.headers.items() if UNIFIED in name}
 
+    def read_usage(cents):
+        usage = request(node.proxy, "GET", "/api/oauth/usage", headers=headers).json()
+        return usage["extra_usage"]["used_credits"] == cents and usage
+
     assert ask("demo-fail-500") == {}
+    until(lambda: read_usage(0), "the return of the failed request's reservation")
     first, second = until(ask, "a response"), until(ask, "a response")
-    assert (first["status"], first["overage-utilization"], first["representative-claim"]) == ("allowed", "0.40", "overage")
+    assert (first["status"], first["overage-utilization"], first["representative-claim"]) == (
+        "allowed",
+        "0.40",
+        "overage",
+    )
     assert (second["status"], second["overage-surpassed-threshold"]) == ("allowed_warning", "0.75")
-    usage = request(node.proxy, "GET", "/api/oauth/usage", headers=headers).json()
+    usage = until(lambda: read_usage(800), "the cost of both")
     assert [usage["extra_usage"][name] for name in ("monthly_limit", "used_credits", "utilization")] == [1000, 800, 80]
     assert [(row["group"], row["is_active"]) for row in usage["limits"]] == [("daily", True), ("monthly", False)]
     assert datetime.fromisoformat(usage["limits"][0]["resets_at"]).timestamp() == int(second["overage-reset"])

@@ -84,6 +84,8 @@ def test_no_token_is_issued_beside_an_older_node_which_enforces_a_sign_out_after
         assert refused.status_code == 503 and "upgrade n3" in refused.text
         relay = new.ctl("mcp-servers", "set", "a", "--url", new.url, "--as-person", "relay", check=False)
         assert "first upgrade n3" in relay.stderr
+        spec = {"type": "openai", "base_url": new.url, "client_credential": True}
+        assert b"first upgrade n3" in company.cluster.rest(new, "PUT", "providers/own", spec).body
         company.cluster.everywhere()
         old.switch_to(BIN)
         until(lambda: company.refresh(ann, new).ok, "the session resumes", 60)

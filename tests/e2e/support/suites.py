@@ -88,7 +88,12 @@ def running(*command: str | Path) -> Iterator[subprocess.Popen[bytes]]:
 
 
 if __name__ == "__main__":
-    {"soak_mcp.py": install_mcp, "soak_oauth.py": install_mcp_sdk, "soak_team.py": lambda: install_npm("agents"), "soak_websocket.py": install_autobahn}[sys.argv[1]]()
+    {
+        "soak_mcp.py": install_mcp,
+        "soak_oauth.py": install_mcp_sdk,
+        "soak_team.py": lambda: install_npm("agents"),
+        "soak_websocket.py": install_autobahn,
+    }[sys.argv[1]]()
     subprocess.run([E2E / "run", "--prepare"], check=True, stdout=subprocess.DEVNULL)
     script = 'ip link set lo up && exec "$0" "$@"'
     os.execvp("unshare", ["unshare", "-Urn", "sh", "-c", script, str(E2E / "run"), *sys.argv[1:]])

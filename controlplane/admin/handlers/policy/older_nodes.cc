@@ -41,6 +41,11 @@ store::Edit RequireSpendingKinds(const std::vector<std::string>& lacking, store:
       return FailedPrecondition("versions before 0.3.0 cannot enforce a " + ctx.current.kind + "; first upgrade " +
                                 nodes);
     }
+    // They would send every client's requests there, without a credential.
+    if (v1::ProviderSpec provider; write.has_value() && ctx.current.kind == schema::kProvider &&
+                                   provider.ParseFromString(write->spec.value_or("")) && provider.client_credential()) {
+      return FailedPrecondition("versions before 0.3.0 cannot enforce client_credential; first upgrade " + nodes);
+    }
     // They would call the server with the gateway's own credential.
     if (v1::McpServerSpec server; write.has_value() && ctx.current.kind == schema::kMcpServer &&
                                   server.ParseFromString(write->spec.value_or("")) && !server.as_person().empty()) {
@@ -80,6 +85,7 @@ std::vector<std::string> CapacityFieldsOf(std::string_view kind, std::string_vie
   } else if (v1::ProviderSpec provider; parse(schema::kProvider, provider)) {
     add(provider.queue_ms() > 0, "queue_ms");  // 0 is how those versions behave
     add(provider.pool(), "pool");
+    add(provider.client_credential(), "client_credential");
     add(provider.address_concurrency() > 0, "address_concurrency");
   } else if (v1::AliasSpec alias; parse(schema::kAlias, alias)) {
     add(alias.queue_ms() > 0, "queue_ms");

@@ -61,9 +61,7 @@ std::string_view UpstreamRequest::WithBody(std::string_view body) const {
 
 void UpstreamRequest::AppendHeaders(http::Buffer& buffer) const {
   buffer.Append(to_.provider.constant_lines);
-  if (to_.credential != nullptr) {
-    buffer.Append(to_.credential->header_lines);
-  }
+  buffer.Append(CredentialLines());
   if (!request_.names_version()) {  // the client's own version header takes precedence
     buffer.Append(provider::InfoOf(to_.provider.type).version_header);
   }
@@ -92,7 +90,7 @@ std::string_view UpstreamRequest::Render(std::span<const std::string_view> body,
   const aws::Signer* const signer = to_.credential == nullptr ? nullptr : to_.credential->signer.get();
   const size_t bound = 2048 + (signer == nullptr ? 0 : signer->BytesMax()) + heads::TargetBytesMax(target) +
                        to_.provider.constant_lines.size() +
-                       (to_.credential == nullptr ? 0 : to_.credential->header_lines.size()) + to_.location.size() +
+                       CredentialLines().size() + to_.location.size() +
                        request_.headers().size() + context_.options.node_id.size() + (with_body ? body_size : 0);
   char* text = context_.arena->Allocate(bound);
   http::Buffer head(std::span<char>(text, bound));

@@ -32,6 +32,12 @@ class ClientRequest : public ReceivedRequest {
   routes::Metering MeteringOf(std::string_view path) const;
   // Before Accept. Providers do not get `header`, which must outlive the request. `in_body`: TakeUser will be called.
   void KeepPerson(std::string_view header, bool in_body);
+  // The client's Authorization. It is kept apart from headers(), which every provider gets, and freed with the request.
+  void KeepCredential(std::string_view value) { extras().credential = "Authorization: " + std::string(value) + "\r\n"; }
+  // Its header line, if this provider takes it.
+  std::string_view CredentialFor(const model::Provider& provider) const {
+    return provider.client_credential && extras_ != nullptr ? extras_->credential : std::string_view();
+  }
   // The member or form field `user` of a body that has been scanned; "" if it is no string.
   std::string TakeUser();
   // Keeps what is needed of the headers. `own_trace`: each attempt sends a trace context of its own.
@@ -132,6 +138,7 @@ class ClientRequest : public ReceivedRequest {
     std::string_view person_header;
     std::optional<std::string> user;  // absent: it is not wanted
     std::string abridged;
+    std::string credential;
     [[gnu::noinline]] ~Extras() {}  // inlined, it would lengthen the end of every request
   };
 

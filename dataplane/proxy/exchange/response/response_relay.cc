@@ -13,7 +13,16 @@ using steps::ResponseFilter;
 
 namespace {
 
-answer::Passes PassesOf(bool decompressed, bool limited) {
+// The limits of a client's own subscription concern that client.
+template <answer::Passes kOthers>
+bool ToSubscriber(const http::Header& header) {
+  return kOthers(header) || http::StartsWithIgnoreCase(header.name, "anthropic-ratelimit-unified-");
+}
+
+answer::Passes PassesOf(bool decompressed, bool limited, const model::Provider& provider) {
+  if (limited && provider.client_credential) [[unlikely]] {
+    return decompressed ? &ToSubscriber<heads::ToCountedClientUnpacked> : &ToSubscriber<heads::ToCountedClient>;
+  }
   return decompressed ? (limited ? heads::ToCountedClientUnpacked : heads::ToClientUnpacked)
                       : (limited ? heads::ToCountedClient : heads::ToClient);
 }
@@ -166,7 +175,7 @@ void ResponseRelay::ChooseReading(const http::Head& head, const Source& source, 
 
 void ResponseRelay::RelayHeaders(const http::Head& head, const Source& source, std::string_view id, Outbox& out) {
   const bool events = reads_events();
-  const answer::Passes passes = PassesOf(decompresses_, source.limited);
+  const answer::Passes passes = PassesOf(decompresses_, source.limited, *provider_);
   const std::string_view added = translation_ == nullptr || translates()
                                      ? std::string_view()
                                      : TranslationHeaders(*translation_, *context_.arena);  // its request was adapted
@@ -360,7 +369,7 @@ void ResponseRelay::NoteProviderError(std::string_view said) {
 
 llm::Sent ResponseRelay::sent() const {
   return {.request = request_.all(),
-          .credential = credential_ == nullptr ? std::string_view() : credential_->header_lines,
+          .credential = credential_ == nullptr ? request_.CredentialFor(*provider_) : credential_->header_lines,
           .model = model_->view()};
 }
 

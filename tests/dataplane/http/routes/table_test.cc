@@ -58,7 +58,7 @@ TEST_CASE("the columns of a route agree about its model and its providers") {
     INFO(ExamplePath(*route));
     const bool relay = route->handling == Handling::kRelay;
     const bool local = route->handling == Handling::kModels || route->handling == Handling::kUnsupported ||
-                       route->endpoint == model::Endpoint::kKey;
+                       route->handling == Handling::kDiscard || route->endpoint == model::Endpoint::kKey;
     CHECK((route->allow.empty() || route->allow == "POST" || route->allow == "GET, HEAD"));
     CHECK(static_cast<size_t>(route->dialect) < provider::kProtocols);
     CHECK(relay == !route->operation.empty());

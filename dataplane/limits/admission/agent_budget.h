@@ -1,0 +1,19 @@
+// A caller's budgets in the forms that Claude Code shows. Both describe the fullest budget that counts all models.
+// Source: "Claude Code gateway protocol", in Claude Code 2.1.358. Thread: one loop.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "dataplane/limits/admission/charges.h"
+
+namespace aurora::charges {
+
+// The anthropic-ratelimit-unified headers of a successful response, or of a request that a spent budget has rejected.
+// No other error may have them: the client would replace its message with one about the budget.
+std::string AgentBudgetLines(const Charges& charges, const Hold& hold, int64_t unix_s);
+
+// The response to GET /api/oauth/usage. Both pointers may be null if no limit covers the caller.
+std::string AgentBudgetJson(const Charges* charges, const Hold* hold, int64_t unix_s);
+
+}  // namespace aurora::charges
