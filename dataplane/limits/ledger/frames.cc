@@ -56,12 +56,17 @@ void Keeper::HearAll(Member& from, const Head& head, std::span<const Entry> entr
 }
 
 void Keeper::HearMembers(NodeId from, std::span<const Entry> entries) {
-  // The sender's side has freed the share of this node, so the hubs that it has gained meanwhile get none here.
+  // If a partition has outlasted keep_lost, the hubs that the other side has gained get no share here either. That
+  // shows in the sender, or in what it says of a hub on this side.
   const auto gave_up = [this](const Entry& entry) {
-    return entry.limit == kMemberEntry && entry.owner == node_ && entry.slot == kMemberLost &&
+    const Member* member = entry.limit == kMemberEntry ? members_.Find(entry.owner) : nullptr;
+    return member != nullptr && member->tabled && entry.slot == kMemberLost &&
            Duration::Millis(entry.left_ms) >= rules_.keep_lost;
   };
-  const bool rejoins = rules_.policy == Policy::kFairShare && members_.ready() && std::ranges::any_of(entries, gave_up);
+  const Member* const sender = members_.Find(from);
+  const bool overdue = sender->lost && time_.at - sender->lost_at >= rules_.keep_lost;
+  const bool rejoins =
+      rules_.policy == Policy::kFairShare && members_.ready() && (overdue || std::ranges::any_of(entries, gave_up));
   bool any = false;
   for (const Entry& entry : entries) {
     if (entry.limit == kMemberEntry && entry.owner != node_ && entry.owner != from &&

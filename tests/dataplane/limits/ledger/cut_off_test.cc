@@ -190,7 +190,11 @@ TEST_CASE("shares that keep_lost has freed are not set aside again while the lin
   if (GENERATE(false, true)) {  // as if node 1 had become a hub during the partition
     REQUIRE(alone.SetMembers(cluster.now(), std::vector{cluster[0].id}, unsent).ok());
   }
+  cluster.SetLinked(true);
+  cluster.Connect(0, 1);
+  cluster.Connect(1, 0);
   cluster.Run(31'000);
+  REQUIRE(cluster[0].keeper->counts().heard == 1);
   REQUIRE(cluster[2].Left(1) == 450);
   Outbox table;
   cluster[0].keeper->Connected(cluster.now(), cluster[2].id, table);
