@@ -12,9 +12,10 @@ from dashboard.soak_console import days_left, summed
 from support import released, usage_rows
 from support.billed_cluster import new_key
 from support.budgets import USD, RandomRun, billed, period_start, put_budget, reprice, set_price, spent
-from support.elastic import PLANES, admitted, elastic, kill
+from support.elastic import PLANES, admitted, elastic, kill, shut_down
 from support.netns import NET, Net, NetNode, probe
 from support.node import BIN, Node, until
+from support.outage import start_planes
 
 from limits.test_budgets import await_spent, spend
 from limits.test_spending import SPECS, put, write
@@ -196,3 +197,18 @@ def test_an_upgrade_keeps_the_stored_amount_and_older_nodes_enforce_a_base():
         upgrade(nodes[2], released.programs(released.WITH_LEAVES))
         assert [admitted([node], key, 1) for node in nodes] == [0, 0, 1]
         until(lambda: "tiny: is not enforced on n3" in nodes[0].ctl("status", check=False).stdout, "the warning")
+
+
+def test_a_budget_that_is_written_on_a_hub_just_after_its_start_counts_no_request_twice():
+    with elastic() as cluster:
+        nodes, name = cluster.nodes, "path:/team@month"
+        put_budget(nodes[0], name, 10_000)
+        key, served = spend(nodes, "/team", 3), 3
+        for turn in range(1, 16):
+            node = nodes[turn % 3]
+            shut_down(node)
+            start_planes(node)
+            node.wait_ready(60)
+            served += admitted([other for other in nodes if other is not node], key, 10)
+            put_budget(node, name, 10_000 + turn, wait="local")
+            await_spent(nodes, name, served)
