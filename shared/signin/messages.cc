@@ -15,7 +15,7 @@ Response ErrorResponse(int status, std::string_view code, std::string_view descr
     body += c == '"' ? '\'' : c >= ' ' && c <= '~' && c != '\\' ? c : '?';
   }
   Response response = JsonResponse(status, body + "\"}");
-  response.headers += status == 503 ? "Retry-After: 1\r\n" : status == 429 ? "Retry-After: 60\r\n" : "";
+  response.headers += status >= 500 ? "Retry-After: 1\r\n" : status == 429 ? "Retry-After: 60\r\n" : "";
   return response;
 }
 

@@ -39,10 +39,14 @@ struct Response {
 };
 
 Response JsonResponse(int status, std::string body);
-// RFC 6749, section 5.2. Characters that it forbids in a description are replaced. 429 and 503 get a Retry-After.
+// RFC 6749, section 5.2. Characters that it forbids in a description are replaced. 429 and 5xx get a Retry-After.
 Response ErrorResponse(int status, std::string_view code, std::string_view description);
 inline Response TryAgain(std::string_view description) {
   return ErrorResponse(503, "temporarily_unavailable", description);
+}
+// The request may have been carried out, so a client must repeat a refresh within its minute.
+inline Response OutcomeUnknown(std::string_view description) {
+  return ErrorResponse(504, "temporarily_unavailable", description);
 }
 
 }  // namespace aurora::signin

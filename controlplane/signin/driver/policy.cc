@@ -70,9 +70,6 @@ absl::StatusOr<Policy> LoadPolicy(store::Reader& reader, const crypto::SealKeys&
                                   const std::string& resource) {
   Policy policy;
   AURORA_ASSIGN_OR_RETURN(policy.sign_out, LoadSignOut(reader, person));
-  if (resource.empty()) {  // a token for models stays small
-    return policy;
-  }
   AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> servers,
                           reader.List(schema::kMcpServer, "", store::kListMax));
   for (const store::Entry& row : servers) {
@@ -82,7 +79,7 @@ absl::StatusOr<Policy> LoadPolicy(store::Reader& reader, const crypto::SealKeys&
     }
     if (spec.as_person() != "relay") {
       policy.exchanges = policy.exchanges || !spec.as_person().empty();
-    } else if (resource != "/mcp") {
+    } else if (resource == "/mcp/" + row.id) {
       AURORA_ASSIGN_OR_RETURN(policy.relay, RelayServerOf(spec, keys));
     }
   }

@@ -275,7 +275,9 @@ void Authorization::BeginSession(Flow& flow, const UpstreamTokens& tokens, const
                                  const Respond& respond) {
   const Settings& settings = context_.settings;
   Grant& grant = flow.grant;
-  grant.TakeIdpTokens(tokens, policy);
+  if (flow.product == Product::kSession) {
+    grant.TakeIdpTokens(tokens, policy);
+  }
   // 53 bits are exact in every reader of the audit log's JSON.
   grant.access.session = {StableHash(grant.access.person), StableHash(flows_.NewSecret()) >> 11 | 1,
                           policy.sign_out.at_ms + 1};

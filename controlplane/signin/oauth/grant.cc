@@ -13,8 +13,11 @@ namespace aurora::signin {
 void Grant::TakeIdpTokens(const UpstreamTokens& tokens, const Policy& policy) {
   idp_refresh_token = tokens.refresh_token.empty() ? idp_refresh_token : tokens.refresh_token;
   if (access.upstream_url.empty()) {
-    access.upstream_token = policy.exchanges ? tokens.access_token : "";
-    upstream_expires_s = policy.exchanges ? tokens.expires_s : 0;
+    // A token that is too long must not cost the person the models.
+    constexpr size_t kFittingBytes = (kDelegatingTokenBytesMax - kAccessTokenBytesMax) * 3 / 4;
+    const bool kept = policy.exchanges && (!access.resource.empty() || tokens.access_token.size() <= kFittingBytes);
+    access.upstream_token = kept ? tokens.access_token : "";
+    upstream_expires_s = kept ? tokens.expires_s : 0;
   }
 }
 

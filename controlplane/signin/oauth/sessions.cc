@@ -68,7 +68,7 @@ void Sessions::Refresh(const Grant& grant, const Policy& policy, const Call& cal
   } else if (!grant.idp_refresh_token.empty()) {
     idp_.Refresh(grant.idp_refresh_token,
                  [=, this](const IdentityProvider::Result& result) { OnAccount(grant, policy, result); });
-  } else if (policy.exchanges && context_.now_s() >= grant.upstream_expires_s) {
+  } else if (policy.exchanges && !grant.access.resource.empty() && context_.now_s() >= grant.upstream_expires_s) {
     Reject(grant, "The identity provider's token has expired, and it has issued no refresh token.");
   } else {
     RefreshRelay(grant, policy, context_.settings.token_lifetime_s);

@@ -127,7 +127,7 @@ void TokenEndpoint::OnRefreshToken(Call call) {
       sessions_.Refresh(grant, policy, call);
     } else {
       peers_.ToSession(grant.access.session.id, call,
-                       [respond = call.respond](bool /*unreachable*/) { respond(TryAgain(kPeerUnreachable)); });
+                       [respond = call.respond](bool /*unreachable*/) { respond(OutcomeUnknown(kPeerUnreachable)); });
     }
   });
 }

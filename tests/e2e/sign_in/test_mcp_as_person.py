@@ -6,6 +6,7 @@ from support.node import until
 from support.openid import NONE
 from support.personal_mcp import personal_servers, put_server
 from support.sign_in import CALLBACK, Visitor, direct, query_of, running_company
+from support.upstream import Upstream
 
 pytestmark = pytest.mark.skipif(bool(NONE), reason=NONE)
 MODES = pytest.mark.parametrize("mode", ["exchange", "relay"])
@@ -44,7 +45,7 @@ def test_the_server_sees_two_people_as_two(company, servers, mode, version):
 
 
 def test_the_merged_list_has_the_person_s_own_tools_after_one_exchange(company):
-    people = {name: connect(company, name, "/mcp") for name in ("ann", "bob")}
+    people = {"ann": connect(company, "ann", "/mcp"), "bob": client(company, company.sign_in("bob"), "/mcp").start()}
     company.idp.control(grants=[])
     for name, person in [*people.items()] * 3:
         assert person.text("exchange__whoami") == name
@@ -58,7 +59,8 @@ def test_a_caller_without_the_person_s_token_is_asked_to_sign_in_and_reaches_no_
     key = {"access_token": company.ctl("keys", "create", "--name", "robot", "--tools", "*")["value"]}
     other = company.sign_in("ann", resource=f"{company.url}/mcp/{'relay' if mode == 'exchange' else 'exchange'}")
     servers[mode].requests.clear()
-    for tokens in (key, other, company.sign_in("ann")):
+    page = company.sign_in("ann", client_id="aurora-web", redirect_uri=f"{company.url}/key")
+    for tokens in (key, other, page, *([company.sign_in("ann")] if mode == "relay" else [])):
         reply = client(company, tokens, f"/mcp/{mode}").send("tools/list")
         assert reply.status == 401
         metadata = direct().get(reply.response.getheader("www-authenticate").split('"')[1]).json()
@@ -130,3 +132,21 @@ def test_a_server_s_code_is_not_accepted_at_the_callback_of_another(company):
     visitor, url = Visitor("ann"), company.begin(resource=f"{company.url}/mcp/relay")[0]
     callback = visitor.visit(url, f"{company.url}/oauth/callback/relay")
     assert "another server" in query_of(visitor.visit(callback.replace("/relay?", "/other?")))["error_description"]
+
+
+def test_the_grant_of_entra_id_has_its_own_parameters(company, servers):
+    def token_endpoint(connection):
+        forms.append(query_of("?" + connection.read_body(connection.read_head()).decode()))
+        connection.sock.sendall(b'HTTP/1.1 400 Bad\r\ncontent-length: 25\r\n\r\n{"error":"invalid_grant"}')
+
+    forms, entra = [], Upstream(token_endpoint)
+    spec = {"token_url": f"http://{entra.host}:{entra.port}/token", "client_id": "a", "secret": "s" * 20}
+    put_server(company, "entra", url=servers["exchange"].url, as_person="on_behalf_of", oauth_scope="api://w/x", **spec)
+    try:
+        assert "exchange failed: invalid_grant" in connect(company, "ann", "/mcp").text("entra__whoami")
+        assert company.idp.whose(forms[0].pop("assertion"))["account"] == "ann"
+        grant = "urn:ietf:params:oauth:grant-type:jwt-bearer"
+        assert forms[0] == {"grant_type": grant, "requested_token_use": "on_behalf_of", "scope": "api://w/x"}
+    finally:
+        company.ctl("mcp-servers", "delete", "entra")
+        entra.stop()

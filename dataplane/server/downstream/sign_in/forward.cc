@@ -63,14 +63,14 @@ void SignInForward::OnTick(exchange::Outbox& out) {
   } else if (context().now >= deadline_) {
     client().CloseConnection();
     Respond(number_ == 0 ? signin::ErrorResponse(408, "invalid_request", "The body did not arrive in time.")
-                         : signin::TryAgain("The control plane of this node did not respond in time. Try again."),
+                         : signin::OutcomeUnknown("The control plane of this node did not respond in time. Try again."),
             out);
   }
 }
 
 void SignInForward::Respond(const signin::Response& response, exchange::Outbox& out) {
   const auto status = static_cast<int>(response.status);
-  if (status == 503) {
+  if (status >= 503) {
     client().CloseConnection();  // so that a load balancer can send the retry to another node
   }
   memory::Arena& arena = *context().arena;

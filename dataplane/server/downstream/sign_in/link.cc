@@ -30,7 +30,7 @@ void SignInLink::OnPacketsClosed() {
   socket_.reset();
   while (!waiting_.empty()) {
     waiting_.extract(waiting_.begin())
-        .mapped()(signin::TryAgain("The control plane of this node has stopped. Try again."));
+        .mapped()(signin::OutcomeUnknown("The control plane of this node has stopped. Try again."));
   }
 }
 
