@@ -8,10 +8,10 @@
 #include <functional>
 #include <string>
 
-#include "controlplane/signin/oauth/address_limit.h"
 #include "controlplane/signin/oauth/call.h"
 #include "controlplane/signin/oauth/flows.h"
 #include "controlplane/signin/oauth/identity_provider.h"
+#include "controlplane/signin/oauth/minute_limit.h"
 #include "controlplane/signin/oauth/peers.h"
 
 namespace aurora::signin {
@@ -50,7 +50,7 @@ class Authorization {
   Flows& flows_;
   IdentityProvider& idp_;
   Peers& peers_;
-  AddressLimit wrong_codes_{10};
+  MinuteLimit wrong_codes_{10};
 };
 
 }  // namespace aurora::signin

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "controlplane/signin/oauth/address_limit.h"
 #include "controlplane/signin/oauth/authorization.h"
+#include "controlplane/signin/oauth/minute_limit.h"
 #include "controlplane/signin/oauth/token_endpoint.h"
 
 namespace aurora::signin {
@@ -36,7 +36,7 @@ class Server {
   Sessions sessions_{context_, idp_, peers_};
   Authorization authorization_{context_, flows_, idp_, peers_};
   TokenEndpoint token_endpoint_{context_, flows_, sessions_, peers_};
-  AddressLimit beginnings_{120};
+  MinuteLimit beginnings_{120};
   size_t running_ = 0;
 };
 

@@ -48,7 +48,12 @@ void Sessions::Expire() {
 void Sessions::Refresh(const Grant& grant, const Policy& policy, const Call& call) {
   constexpr size_t kWaitingMax = 64;
   const uint64_t session = grant.access.session.id;
-  if (const uint64_t used = UsedCounter(session); grant.counter <= used) {
+  const uint64_t used = UsedCounter(session);
+  if (used == kAllUsed) {
+    End(grant, "The session has ended.", call.request.address, call.respond);
+    return;
+  }
+  if (grant.counter <= used) {
     const auto recent = recent_.find(session);
     const bool repeat = grant.counter == used && recent != recent_.end() && context_.now_s() <= recent->second.until_s;
     repeat ? call.respond(recent->second.response) : EndAfterReuse(grant, "refresh token", call);
@@ -63,7 +68,9 @@ void Sessions::Refresh(const Grant& grant, const Policy& policy, const Call& cal
   if (running.waiting.size() > 1) {
     return;
   }
-  if (grant.access.upstream_url != (policy.relay.has_value() ? policy.relay->url : "")) {
+  if (!refreshes_.Take(grant.access.person, context_.now_s())) {
+    Finish(grant, ErrorResponse(429, "slow_down", "A person may refresh 120 times a minute."));
+  } else if (grant.access.upstream_url != (policy.relay.has_value() ? policy.relay->url : "")) {
     Reject(grant, "The settings of the MCP server have changed.");
   } else if (!grant.idp_refresh_token.empty()) {
     idp_.Refresh(grant.idp_refresh_token,
@@ -120,9 +127,10 @@ void Sessions::RefreshRelay(const Grant& grant, const Policy& policy, int64_t li
   });
 }
 
+// The session ends, because a later outage would otherwise give a disabled account tokens again.
 void Sessions::Reject(const Grant& grant, const std::string& reason) {
   context_.driver.Report(Event::kRefreshRejected, grant.access.person, reason);
-  Finish(grant, InvalidGrant(reason + " Sign in again."));
+  End(grant, reason, "", [this, grant](const Response& response) { Finish(grant, response); });
 }
 
 void Sessions::Finish(const Grant& grant, const Response& response) {
@@ -141,15 +149,18 @@ void Sessions::Finish(const Grant& grant, const Response& response) {
   }
 }
 
-// If the row cannot be written now, the counter rejects every refresh, and each of those tries the write again.
 void Sessions::EndAfterReuse(const Grant& grant, const std::string& what, const Call& call) {
-  const Rotation end{grant.access.session.id, kAllUsed,
-                     InvalidGrant("A " + what + " was used twice, so the session has ended. Sign in again.")};
   context_.driver.Report(Event::kReuse, grant.access.person, what + " from " + call.request.address);
+  End(grant, "A " + what + " was used twice, so the session has ended.", call.request.address, call.respond);
+}
+
+// If the row cannot be written now, the counter rejects every refresh, and each of those tries the write again.
+void Sessions::End(const Grant& grant, const std::string& reason, const std::string& address, const Respond& respond) {
+  const Rotation end{grant.access.session.id, kAllUsed, InvalidGrant(reason + " Sign in again.")};
   Remember(end);
   peers_.Share(end, [] {});
-  context_.driver.EndSession(grant.access, grant.ends_s, call.request.address,
-                             [respond = call.respond, end](const absl::Status& /*stored*/) { respond(end.response); });
+  context_.driver.EndSession(grant.access, grant.ends_s, address,
+                             [respond, end](const absl::Status& /*stored*/) { respond(end.response); });
 }
 
 }  // namespace aurora::signin

@@ -11,6 +11,7 @@
 
 #include "controlplane/signin/oauth/grant.h"
 #include "controlplane/signin/oauth/identity_provider.h"
+#include "controlplane/signin/oauth/minute_limit.h"
 #include "controlplane/signin/oauth/peers.h"
 
 namespace aurora::signin {
@@ -46,11 +47,13 @@ class Sessions {
   void OnAccount(Grant grant, const Policy& policy, const IdentityProvider::Result& result);
   void RefreshRelay(const Grant& grant, const Policy& policy, int64_t lifetime_s);
   void Reject(const Grant& grant, const std::string& reason);
+  void End(const Grant& grant, const std::string& reason, const std::string& address, const Respond& respond);
   void Finish(const Grant& grant, const Response& response);
 
   const Context& context_;
   IdentityProvider& idp_;
   Peers& peers_;
+  MinuteLimit refreshes_{120};  // by person, so that nobody can make the identity provider throttle Aurora
   // All by session. When the newer half of the counters is full, the older one is dropped.
   std::map<uint64_t, uint64_t> used_;
   std::map<uint64_t, uint64_t> older_used_;

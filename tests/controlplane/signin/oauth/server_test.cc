@@ -157,10 +157,13 @@ TEST_CASE("without a refresh token of the provider a session lasts 12 hours") {
   CHECK(Member(Refresh(w, second), "error") == "invalid_grant");
 }
 
-TEST_CASE("a session ends when its account changes its name or loses its groups") {
+TEST_CASE("a session ends when its account changes its name or loses its groups, and no outage revives it") {
   World w(1);
   const Response tokens = SignIn(w);
   w.idp.claims[GENERATE(as<std::string>(), "sub", "email", "groups")] = "other";
+  CHECK(Member(Refresh(w, tokens), "error") == "invalid_grant");
+  w.idp.outage = HttpReply{429, ""};
+  std::ranges::for_each(w.nodes, &World::Node::Start);
   CHECK(Member(Refresh(w, tokens), "error") == "invalid_grant");
 }
 
