@@ -63,7 +63,8 @@ absl::StatusOr<httpclient::Answer> SendCall(const HttpCall& call, const config::
                                                 at.tls ? rules.For(at.host, at.port, true) : nullptr, &cancel};
   AURORA_ASSIGN_OR_RETURN(const std::unique_ptr<httpclient::Connection> connection,
                           httpclient::Connection::Open(server, options));
-  return connection->Send(RequestText(call, at), kReplyBytesMax, Duration::Seconds(10), true);
+  const bool rotates = call.lane == Lane::kRefresh && !call.body.empty();
+  return connection->Send(RequestText(call, at), kReplyBytesMax, Duration::Seconds(rotates ? 60 : 10), true);
 }
 
 }  // namespace

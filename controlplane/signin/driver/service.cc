@@ -87,8 +87,8 @@ void Service::Drain(std::function<void()> done) {
 
 void Service::Stop() {
   stopped_ = true;
-  for (traffic::Worker& lane : lanes_) {
-    lane.Stop();
+  for (auto& [name, queue] : queues_) {
+    queue.Stop();
   }
 }
 
@@ -97,13 +97,14 @@ std::string Service::RandomBytes(size_t count) {
 }
 
 void Service::Fetch(HttpCall call, Done<HttpReply> done) {
-  traffic::Worker& lane = lanes_.at(static_cast<size_t>(call.lane));
+  const size_t threads = call.lane == Lane::kRefresh ? 8 : call.lane == Lane::kClientDocument ? 1 : 4;
+  traffic::Worker& queue = queues_.try_emplace({call.lane, call.queue}, 16 * threads, threads).first->second;
   traffic::Worker::Task task = [this, call = std::move(call), done = std::move(done),
                                 until = uv::Loop::Now() + kQueuedMax](bool run) mutable {
     Deliver(std::move(done), run && uv::Loop::Now() < until ? FetchNow(call, deps_.config->proxy, stopped_)
                                                             : HttpReply{0, "earlier requests still wait for it"});
   };
-  if (!lane.Post(task)) {
+  if (!queue.Post(task)) {
     task(false);
   }
 }

@@ -3,9 +3,9 @@
 // Lifetime: Stop precedes the end of what `deps` points to, and the mailbox is closed before this object ends.
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -61,8 +61,7 @@ class Service final : private Driver {
   std::atomic<bool> stopped_ = false;
   mutable std::mutex mutex_;
   std::string idp_warning_;  // guarded by mutex_
-  std::array<traffic::Worker, 4> lanes_{traffic::Worker(512, 8), traffic::Worker(64, 4), traffic::Worker(64, 4),
-                                        traffic::Worker(16, 2)};
+  std::map<std::pair<Lane, std::string>, traffic::Worker> queues_;
 };
 
 }  // namespace aurora::signin

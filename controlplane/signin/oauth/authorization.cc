@@ -79,7 +79,7 @@ absl::StatusOr<Flow> Authorization::FlowOf(const Call& call, const absl::StatusO
 
 // Errors are shown and not redirected, because anyone can register a redirect URI (RFC 9700, section 4.11.2).
 void Authorization::BeginCodeFlow(const Call& call) {
-  FindClient(context_, call.client_id(), [this, call](const absl::StatusOr<Client>& client) {
+  FindClient(context_, call.client_id(), call.request.address, [this, call](const absl::StatusOr<Client>& client) {
     const absl::StatusOr<Flow> wanted = FlowOf(call, client, false);
     Flow* const flow = wanted.ok() ? flows_.Add(*wanted) : nullptr;
     if (flow == nullptr) {
@@ -94,7 +94,7 @@ void Authorization::BeginCodeFlow(const Call& call) {
 
 // There is no verification_uri_complete, because such a link could be sent to a colleague (RFC 8628, section 5.4).
 void Authorization::BeginDeviceFlow(const Call& call) {
-  FindClient(context_, call.client_id(), [this, call](const absl::StatusOr<Client>& client) {
+  FindClient(context_, call.client_id(), call.request.address, [this, call](const absl::StatusOr<Client>& client) {
     const absl::StatusOr<Flow> wanted = FlowOf(call, client, true);
     const Flow* const flow = wanted.ok() ? flows_.Add(*wanted) : nullptr;
     if (flow == nullptr) {

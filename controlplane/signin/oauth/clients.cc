@@ -9,6 +9,7 @@
 #include "shared/base/status.h"
 #include "shared/base/utf8.h"
 #include "shared/http/url.h"
+#include "shared/signin/person.h"
 
 namespace aurora::signin {
 namespace {
@@ -38,13 +39,17 @@ std::string WithoutLoopbackPort(std::string_view uri) {
   return http::ParseBaseUrl(uri.substr(0, path)).value_or(http::Url()).host + " " + std::string(uri.substr(path));
 }
 
-void FetchClient(const Context& context, const std::string& url, const Done<absl::StatusOr<Client>>& done) {
+void FetchClient(const Context& context, const std::string& url, const std::string& address,
+                 const Done<absl::StatusOr<Client>>& done) {
   const http::Url at = http::ParseBaseUrl(url).value_or(http::Url());
   if (!context.settings.fetches_documents || !IsRedirectUri(url) || at.path.empty() || !http::IsSafePath(at.path)) {
     done(InvalidArgument("client_id is a URL that this gateway does not fetch. It must have a path and no query."));
     return;
   }
-  const HttpCall call{.lane = Lane::kClientDocument, .url = url, .public_only = context.settings.public_documents_only};
+  const HttpCall call{.lane = Lane::kClientDocument,
+                      .url = url,
+                      .public_only = context.settings.public_documents_only,
+                      .queue = std::to_string(StableHash(address) % 16)};
   context.driver.Fetch(call, [url, host = at.host, done](const HttpReply& reply) {
     // The reason is left out, because it would tell a stranger what answers at an address.
     if (reply.status != 200 || TextOf(ParseObject(reply.body), "client_id") != url) {
@@ -100,13 +105,14 @@ Response RegisterClient(const Context& context, std::string_view metadata) {
   return JsonResponse(201, ToText(registered));
 }
 
-void FindClient(const Context& context, const std::string& id, const Done<absl::StatusOr<Client>>& done) {
+void FindClient(const Context& context, const std::string& id, const std::string& address,
+                const Done<absl::StatusOr<Client>>& done) {
   if (id == kCommandLineClient) {
     done(Client{"aurora login, or a coding agent", {"http://127.0.0.1/callback", "http://[::1]/callback"}});
   } else if (id == kWebClient) {
     done(Client{"The page /key", {context.settings.public_url + "/key"}});
   } else if (id.starts_with("https://")) {
-    FetchClient(context, id, done);
+    FetchClient(context, id, address, done);
   } else if (std::optional<Client> client = context.sealer.Open<Client>(TokenType::kClientId, id)) {
     client->name = "Unverified: " + client->name;
     done(*client);

@@ -26,8 +26,9 @@ struct Client {
 // Errors: InvalidArgument, whose message begins with the member's name.
 absl::StatusOr<Client> ParseClient(std::string_view metadata);
 Response RegisterClient(const Context& context, std::string_view metadata);
-// `done` may run inside this call.
-void FindClient(const Context& context, const std::string& id, const Done<absl::StatusOr<Client>>& done);
+// `done` may run inside this call. `address`: of the requester.
+void FindClient(const Context& context, const std::string& id, const std::string& address,
+                const Done<absl::StatusOr<Client>>& done);
 // Where a redirect URI leads, for the consent page.
 std::string DescribeRedirect(std::string_view uri);
 

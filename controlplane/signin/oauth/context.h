@@ -52,6 +52,7 @@ struct HttpCall {
   std::string authorization = {};
   std::string ca_file = {};
   bool public_only = false;
+  std::string queue = {};  // within the lane, so that one stalled server delays no other; there must be few names
 };
 
 struct HttpReply {

@@ -15,6 +15,7 @@ namespace aurora::signin {
 namespace {
 
 constexpr int64_t kMetadataSeconds = 3600;
+constexpr std::string_view kSlow = "The identity provider has not responded in time.";
 constexpr size_t kClaimBytesMax = 1024;
 
 openid::Claims ClaimsOf(nlohmann::json object) {
@@ -143,8 +144,43 @@ void IdentityProvider::Redeem(const openid::Attempt& attempt, const std::string&
   RequestTokens(openid::TokenForm(client(), attempt, code), {Lane::kSignIn, attempt.nonce, done});
 }
 
+// A slow provider may rotate the token after the client has been told of an outage. The client then returns with the
+// old token, in whose place the new one is sent.
 void IdentityProvider::Refresh(const std::string& refresh_token, const Done<Result>& done) {
-  RequestTokens(openid::RefreshForm(client(), refresh_token), {Lane::kRefresh, "", done});
+  constexpr int64_t kPatienceSeconds = 8;
+  constexpr size_t kSuccessorsMax = 10'000;
+  if (!refreshing_.try_emplace(refresh_token, Waiting{done, context_.now_s() + kPatienceSeconds}).second) {
+    done({std::nullopt, Unavailable(kSlow)});
+    return;
+  }
+  const auto successor = successors_.find(refresh_token);
+  const std::string current = successor == successors_.end() ? refresh_token : successor->second;
+  const auto on_result = [this, refresh_token, current](Result result) {
+    const Done<Result> in_time = std::move(refreshing_.extract(refresh_token).mapped().done);
+    if (result.tokens.has_value()) {
+      std::string& next = result.tokens->refresh_token;
+      next = next.empty() ? current : next;
+      successors_.erase(refresh_token);
+      if (!in_time && next != refresh_token) {
+        if (successors_.size() >= kSuccessorsMax) {
+          successors_.erase(successors_.begin());
+        }
+        successors_[refresh_token] = next;
+      }
+    }
+    if (in_time) {
+      in_time(result);
+    }
+  };
+  RequestTokens(openid::RefreshForm(client(), current), {Lane::kRefresh, "", on_result});
+}
+
+void IdentityProvider::Tick() {
+  for (auto& [token, waiting] : refreshing_) {
+    if (waiting.done && context_.now_s() >= waiting.until_s) {
+      std::exchange(waiting.done, nullptr)({std::nullopt, Unavailable(kSlow)});
+    }
+  }
 }
 
 void IdentityProvider::RequestTokens(const std::string& form, const Job& job) {
@@ -190,22 +226,25 @@ void IdentityProvider::VerifyIdToken(const Job& job, bool may_read_keys) {
 
 // Some providers, such as Okta, put only a few claims into the ID token of the code flow.
 void IdentityProvider::AddUserInfo(const Job& job, const openid::Claims& claims) {
+  if (!IsSecureUrl(metadata_->userinfo_url)) {
+    job.done({job.tokens, claims.all().empty() ? Unavailable("The identity provider has sent no ID token.")
+                                               : AccountOf(context_.settings, claims)});
+    return;
+  }
+  // A failure must not look like an account without groups, which would get the default key.
   const auto on_reply = [this, job, claims](const HttpReply& reply) {
-    nlohmann::json all = ParseObject(reply.status == 200 ? reply.body : "");
-    if (!claims.all().empty() && TextOf(all, "sub") != claims.Text("sub")) {
-      all.clear();
+    nlohmann::json all = ParseObject(reply.body);
+    const std::string subject = TextOf(all, "sub");
+    if (reply.status != 200 || subject.empty() || (!claims.all().empty() && subject != claims.Text("sub"))) {
+      job.done({job.tokens, Unreadable("user info", reply, Internal("it is no JSON about this account"))});
+      return;
     }
     all.update(claims.all());
-    job.done({job.tokens, IsOutage(reply) || all.empty() ? Unreadable("user info", reply, Internal("it is empty"))
-                                                         : AccountOf(context_.settings, ClaimsOf(all))});
+    job.done({job.tokens, AccountOf(context_.settings, ClaimsOf(all))});
   };
-  if (IsSecureUrl(metadata_->userinfo_url)) {
-    context_.driver.Fetch(
-        {job.lane, metadata_->userinfo_url, "", "Bearer " + job.tokens.access_token, context_.settings.ca_file},
-        on_reply);
-  } else {
-    on_reply({404, ""});
-  }
+  context_.driver.Fetch(
+      {job.lane, metadata_->userinfo_url, "", "Bearer " + job.tokens.access_token, context_.settings.ca_file},
+      on_reply);
 }
 
 }  // namespace aurora::signin

@@ -4,6 +4,7 @@
 // be read, because the previous refresh token may no longer work.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,8 +40,14 @@ class IdentityProvider {
   void AuthorizeUrl(const openid::Attempt& attempt, Prompt prompt, const Done<absl::StatusOr<std::string>>& done);
   void Redeem(const openid::Attempt& attempt, const std::string& code, const Done<Result>& done);
   void Refresh(const std::string& refresh_token, const Done<Result>& done);
+  // Reports an outage to the refreshes that have waited too long.
+  void Tick();
 
  private:
+  struct Waiting {
+    Done<Result> done;  // null: it has been told of an outage
+    int64_t until_s = 0;
+  };
   struct Metadata {
     openid::Discovery endpoints;
     std::string userinfo_url;
@@ -68,6 +75,9 @@ class IdentityProvider {
   const Context& context_;
   std::shared_ptr<const Metadata> metadata_;  // the last that could be read
   std::vector<Done<absl::Status>> reading_;
+  // Both by the refresh token that the client has.
+  std::map<std::string, Waiting> refreshing_;
+  std::map<std::string, std::string> successors_;
 };
 
 }  // namespace aurora::signin

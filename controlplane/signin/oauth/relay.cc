@@ -47,7 +47,7 @@ void Relay::Call(const std::string& url, const std::string& body, const std::str
                           OriginOf(UrlOf(url)) == OriginOf(UrlOf(settings.issuer)) ||
                           (IsLoopbackUrl(url) && IsLoopbackUrl(server_.url));
   const bool public_only = settings.public_servers_only || (!configured && settings.public_documents_only);
-  context_.driver.Fetch({Lane::kMcpServer, url, body, authorization, server_.ca_file, public_only}, done);
+  context_.driver.Fetch({Lane::kMcpServer, url, body, authorization, server_.ca_file, public_only, server_.name}, done);
 }
 
 void Relay::GetFirst(std::vector<std::string> urls, const Done<HttpReply>& done) const {
@@ -107,6 +107,10 @@ void Relay::OnServerMetadata(const HttpReply& reply, Setup setup, const Done<abs
              std::ranges::count(TextsOf(document, "code_challenge_methods_supported"), "S256") == 0) {
     done(FailedPrecondition(Who() +
                             " must name itself as the issuer, have https endpoints and support PKCE with S256."));
+  } else if (const std::string own = OriginOf(UrlOf(context_.settings.issuer));
+             own == OriginOf(UrlOf(setup.authorization_url)) || own == OriginOf(UrlOf(setup.client.token_url))) {
+    done(FailedPrecondition(Who() + " is the company's identity provider. An administrator must confirm that with "
+                                    "authorization_url and token_url, or use exchange."));
   } else if (setup.client.id.empty()) {
     Register(TextOf(document, "registration_endpoint"), setup, done);
   } else {

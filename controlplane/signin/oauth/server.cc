@@ -138,6 +138,7 @@ Response Server::Metadata() const {
 }
 
 void Server::Tick() {
+  idp_.Tick();
   flows_.Expire();
   sessions_.Expire();
 }

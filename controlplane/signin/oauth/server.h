@@ -19,7 +19,7 @@ class Server {
   // `request.address` is the client's. `respond` runs once, perhaps inside this call.
   void Serve(const Request& request, const Respond& respond);
   void OnPeerMessage(std::string_view message, const Done<std::string>& reply) { peers_.OnMessage(message, reply); }
-  // Frees what has expired. Call it every few seconds.
+  // Ends what has expired. Call it every second.
   void Tick();
 
  private:

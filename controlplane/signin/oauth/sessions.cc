@@ -85,6 +85,7 @@ void Sessions::Refresh(const Grant& grant, const Policy& policy, const Call& cal
 void Sessions::OnAccount(Grant grant, const Policy& policy, const IdentityProvider::Result& result) {
   if (result.tokens.has_value()) {
     grant.TakeIdpTokens(*result.tokens, policy);
+    grant.confirmed_s = context_.now_s();  // the account is enabled, even if its groups cannot be read
   }
   const absl::StatusOr<Account>& account = result.account;
   const std::string problem(account.status().message());
@@ -94,10 +95,9 @@ void Sessions::OnAccount(Grant grant, const Policy& policy, const IdentityProvid
     Reject(grant, "The name of the account has changed.");
   } else if (account.ok()) {
     grant.access.groups = account->groups;
-    grant.confirmed_s = context_.now_s();
     context_.driver.Report(Event::kRefreshed, grant.access.person, "");
     RefreshRelay(grant, policy, context_.settings.token_lifetime_s);
-  } else if (!tolerated && (absl::IsPermissionDenied(account.status()) || result.tokens.has_value())) {
+  } else if (absl::IsPermissionDenied(account.status())) {
     Reject(grant, problem);
   } else {
     context_.driver.Report(Event::kUnconfirmed, grant.access.person, problem);

@@ -1,6 +1,7 @@
 #include "controlplane/signin/oauth/upstream.h"
 
 #include <algorithm>
+#include <array>
 
 #include <nlohmann/json.hpp>
 
@@ -79,14 +80,19 @@ absl::StatusOr<UpstreamTokens> ReadTokens(const std::string& who, const HttpRepl
   if (reply.status == 200 && IsBearerToken(tokens.access_token)) {
     return tokens;
   }
-  // A response without a code comes from a proxy or a maintenance page.
-  const std::string code = ErrorCode(TextOf(body, "error"));
-  if (IsOutage(reply) || code.empty() || code == "temporarily_unavailable" || code == "server_error") {
-    return Unavailable(who + " is not available: " + Describe(reply) + ".");
+  // Dex uses invalid_request, and GitHub bad_refresh_token. Any other error may come from a proxy or a firewall.
+  constexpr std::array<std::string_view, 9> kOfGrant = {
+      "invalid_grant",  "invalid_request",      "invalid_token",    "expired_token",    "access_denied",
+      "login_required", "interaction_required", "consent_required", "bad_refresh_token"};
+  const std::string code = IsOutage(reply) ? "" : TextOf(body, "error");
+  if (std::ranges::count(kOfGrant, code) > 0) {
+    return PermissionDenied(who + " responded with " + code + ".");
   }
-  return code == "invalid_client" || code == "unauthorized_client"
-             ? FailedPrecondition(who + " rejects the gateway's client id or secret: " + code + ".")
-             : PermissionDenied(who + " responded with " + code + ".");
+  if (!code.empty() && code == ErrorCode(code) && code != "temporarily_unavailable" && code != "server_error" &&
+      reply.status <= 401) {
+    return FailedPrecondition(who + " rejects the gateway's client or its settings: " + code + ".");
+  }
+  return Unavailable(who + " is not available: " + Describe(reply) + ".");
 }
 
 }  // namespace aurora::signin

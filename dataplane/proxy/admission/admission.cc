@@ -104,7 +104,8 @@ Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sh
     caller.token = auth.token;
   }
   secret_ = auth.secret;
-  token_ends_ms_ = auth.token_ends_ms;
+  // A client would repeat a tool call that gets 401, and the tokens of sign-in expire all the time.
+  token_ends_ms_ = sign_in_.id != 0 && !caller.mcp_path.empty() ? INT64_MAX : auth.token_ends_ms;
   caller.user = auth.user;
   caller.by_claim = auth.by_claim;
   return std::nullopt;

@@ -9,6 +9,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
+from support.mcp_peers import MODERN, Client, Server
 from support.node import free_address, until
 from support.openid import NONE
 from support.sign_in import Visitor, running_company
@@ -113,3 +114,20 @@ def test_a_flood_of_device_requests_fits_a_memory_cap_and_ends_no_session():
         many = Counter(begin(f"10.0.{n >> 8}.{n & 255}") for n in range(10_200))
         assert set(many) == {200, 503} and many[200] + one_network[200] <= 10_000
         assert served(node, company.refreshed(tokens))
+
+
+def test_a_tool_call_outlives_its_token_and_a_listening_stream_does_not():
+    server = Server(MODERN)
+    try:
+        with running_company(("n1",), AURORA_SERVER_OAUTH_TOKEN_LIFETIME="6s") as company:
+            [node] = company.nodes
+            company.ctl("mcp-servers", "set", "wiki", "--url", server.url)
+            tokens = company.sign_in("tim")
+            client = Client([node.proxy], tokens["access_token"], MODERN)
+            listener, call = client.send("subscriptions/listen"), client.send("tools/call", name="wiki__wait")
+            assert "result" in listener.last()
+            until(lambda: not served(node, tokens), "it has expired")
+            server.go_on.set()
+            assert call.last()["result"]["content"][0]["text"] == "waited"
+    finally:
+        server.stop()

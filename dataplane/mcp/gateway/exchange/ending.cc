@@ -11,7 +11,7 @@ Instant Exchange::Deadline() const {
 
 // A request keeps the policy that admitted it in memory.
 Instant Exchange::listen_end() const {
-  return in_.listens() && client().begun() ? started_ + Duration::Seconds(3600) : Instant::Never();
+  return in_.listens() && client().begun() ? started_ + listen_for_ : Instant::Never();
 }
 
 void Exchange::OnTick(Outbox& out) {

@@ -141,6 +141,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   const Options& options_;
   Phase phase_ = Phase::kReadBody;
   Instant started_;
+  Duration listen_for_ = Duration::Seconds(3600);
   Instant deadline_ = Instant::Never();
 
   Inbound in_{context(), route(), admission(), record()};

@@ -90,6 +90,9 @@ admission::Rejected Exchange::Admit(const http::Head& head) {
   }
   if (caller.token != nullptr) {
     in_.delegation.Begin(*caller.token, credential);
+    if (caller.token->session.id != 0) {  // its calls outlive the token, and its streams do not
+      listen_for_ = std::min(listen_for_, Duration::Millis(caller.token->ends_ms - context().unix_us / 1000));
+    }
   }
   if (path != route().path) {
     const std::string_view name = path.substr(route().path.size() + 1);

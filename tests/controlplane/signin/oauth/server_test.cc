@@ -146,6 +146,45 @@ TEST_CASE("a rotated refresh token is kept although the provider's new keys cann
   CHECK(Between(Refresh(w, second).body, "\"expires_in\":", ",") == "3600");
 }
 
+TEST_CASE("an error of a proxy or of the user info changes nothing, also after a night") {
+  World w(1, 1);
+  w.idp.claims.erase("groups");
+  w.idp.documents["https://idp/me"] = R"({"sub":"1","groups":["eng"]})";
+  const Response first = SignIn(w);
+  w.idp.outage = HttpReply{404, R"({"error":"Not Found"})"};
+  const Response second = Refresh(w, first);
+  w.idp.outage.reset();
+  w.Pass(14 * kHour);
+  w.idp.documents["https://idp/me"] = GENERATE("<h1>Maintenance", R"({"sub":"2"})");
+  CHECK(Between(Refresh(w, second).body, "\"expires_in\":", ",") == "300");
+  CHECK(Between(ReturnFromIdp(w, Allow(w, Authorize(w))).headers, "?error=", "&") == "server_error");
+}
+
+TEST_CASE("a provider that rotates a token long after the client was served ends no session") {
+  World w(1, 1);
+  Response tokens = SignIn(w);
+  w.idp.delay_ms = 40'000;
+  for (const int64_t pause_s : {0, 60, 60}) {
+    w.nodes[0].Post([&w] { w.nodes[0].server->Tick(); }, 9000);
+    const int64_t began_ms = w.now_ms;
+    tokens = Refresh(w, tokens);
+    CHECK(w.now_ms - began_ms < 10'000);
+    w.Pass(pause_s);
+  }
+  w.idp.delay_ms = 0;
+  CHECK(Refresh(w, Refresh(w, tokens)).status == 200);
+  CHECK(w.idp.reuses == 0);
+}
+
+TEST_CASE("a relayed server cannot make the company's identity provider issue it a token") {
+  World w(1, 1);
+  w.policy.relay.emplace().url = "https://vendor/mcp";
+  w.idp.documents["https://vendor/.well-known/oauth-authorization-server"] = R"({"issuer":"https://vendor",
+      "authorization_endpoint":"https://idp/authorize","token_endpoint":"https://vendor/token",
+      "code_challenge_methods_supported":["S256"]})";
+  CHECK(Between(ReturnFromIdp(w, Allow(w, Authorize(w))).headers, "%20is%20the%20", "%") == "company");
+}
+
 TEST_CASE("without a refresh token of the provider a session lasts 12 hours") {
   World w(1);
   w.idp.offline = false;

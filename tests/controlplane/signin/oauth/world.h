@@ -54,8 +54,10 @@ struct Idp {
   AnyJson claims = ParseObject(R"({"iss":"https://idp","aud":"aurora","sub":"1","email":"ann","groups":["eng"]})");
   std::map<std::string, std::string> documents = {
       {"https://idp/.well-known/openid-configuration", R"({"issuer":"https://idp","jwks_uri":"https://idp/keys",
+          "userinfo_endpoint":"https://idp/me",
           "authorization_endpoint":"https://idp/authorize","token_endpoint":"https://idp/token"})"}};
   std::optional<HttpReply> outage;
+  int64_t delay_ms = 0;
   int keys_status = 200;
   bool offline = true;
   std::map<std::string, int> rotations;
@@ -97,7 +99,8 @@ struct World {
     }
     void Fetch(HttpCall call, Done<HttpReply> done) override {
       w.last_call = call;
-      Post([done, reply = w.idp.Serve(call, w.now_ms / 1000)] { done(reply); }, w.rng.OneIn(5) ? 3000 : 0);
+      Post([done, reply = w.idp.Serve(call, w.now_ms / 1000)] { done(reply); },
+           w.idp.delay_ms + (w.rng.OneIn(5) ? 3000 : 0));
     }
     // Others may still take a dead node for alive.
     void LiveNodes(Done<std::vector<std::string>> done) override {
