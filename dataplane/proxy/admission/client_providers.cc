@@ -4,6 +4,17 @@
 #include <span>
 
 namespace aurora::admission {
+namespace {
+
+// Many vendors share a protocol, so the protocol then does not say whose credential the client has sent.
+const model::Provider* RivalOf(const model::Catalog& catalog, const model::Provider& provider) {
+  const auto rival = std::ranges::find_if(catalog.providers, [&provider](const model::Provider& other) {
+    return &other != &provider && other.client_credential && other.dialect == provider.dialect;
+  });
+  return rival == catalog.providers.end() ? nullptr : &*rival;
+}
+
+}  // namespace
 
 Rejection ClientCredentialRequired(const model::Provider& provider, memory::Arena& arena) {
   return ClientError(400, "client_credential_required",
@@ -25,10 +36,10 @@ Rejected SelectClientProvider(const model::Catalog& catalog, const ClientCredent
       if (!credential.present || !meant) {
         continue;
       }
-      if (chosen != nullptr && chosen != &each) {
+      if (const model::Provider* rival = credential.pinned == routing::kNoModel ? RivalOf(catalog, each) : nullptr) {
         return ClientError(400, "provider_needed",
                            arena.Join({"Name the provider of your credential in the header x-aurora-provider: ",
-                                       chosen->name, " or ", each.name, "."}));
+                                       each.name, " or ", rival->name, "."}));
       }
       chosen = &each;
     }

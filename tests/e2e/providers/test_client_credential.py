@@ -83,7 +83,6 @@ def gateway(vendors):
     try:
         node.start()
         admin(node, "PUT", "providers/own", vendors.spec("own", "mine", "both", "twice", client_credential=True))
-        admin(node, "PUT", "providers/second", vendors.spec("second", "twice", client_credential=True))
         admin(node, "PUT", "providers/company", vendors.spec("company", "both", credentials=[{"api_key": "stored"}]))
         node.ctl("pricing", "set", "/", "--input", "1", "--output", "1")
         node.key = new_key(node, "/all")
@@ -138,10 +137,15 @@ def test_no_credential_of_aurora_is_forwarded(gateway, vendors):
 
 def test_the_credential_reaches_only_the_provider_for_which_it_is_meant(gateway, vendors):
     assert b"own protocol" in ask(gateway, "other/gpt").body
-    assert b"own or second" in ask(gateway, "twice").body
-    assert b"own or second" in ask(gateway, path="/v1/messages/batches/b/cancel").body
-    assert ask(gateway, "twice", x_aurora_provider="own", x_fail="429").status == 429
-    assert vendors.take() == ["own*"]
+    admin(gateway, "PUT", "providers/second", vendors.spec("second", "twice", "theirs", client_credential=True))
+    try:
+        assert b"own or second" in ask(gateway, "twice").body
+        assert b"second or own" in ask(gateway, "theirs").body
+        assert b"own or second" in ask(gateway, path="/v1/messages/batches/b/cancel").body
+        assert ask(gateway, "twice", x_aurora_provider="own", x_fail="429").status == 429
+        assert vendors.take() == ["own*"]
+    finally:
+        admin(gateway, "DELETE", "providers/second")
 
 
 def test_a_fallback_spends_the_budget_and_a_spent_budget_removes_only_the_fallback(gateway, vendors):
