@@ -238,6 +238,12 @@ def test_logout_revokes_and_deletes_the_tokens(machine, gateway):
     assert not [path for path in machine.home.rglob("*") if path.is_file() and "aurora_" in path.read_text()]
 
 
+def test_a_second_login_revokes_the_session_that_it_replaces(machine, gateway):
+    sign_in(machine, gateway)
+    sign_in(machine, gateway)
+    assert gateway.forms[-1] == {"token": "aurora_r1"}
+
+
 def test_a_damaged_file_asks_for_a_new_login(machine, gateway):
     sign_in(machine, gateway)
     machine.session_file().write_text('{"access_token": ' + "[" * 100_000)

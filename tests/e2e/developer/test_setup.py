@@ -145,3 +145,9 @@ def test_the_helper_runs_in_a_shell_and_in_a_project_that_shadows_its_modules(ki
     helper = json.loads((tmp_path / ".claude/settings.json").read_text())["apiKeyHelper"]
     done = subprocess.run(helper, shell=True, env=machine.env, cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode == 3 and f"login {URL}" in done.stderr
+
+
+def test_an_earlier_key_that_would_override_the_sign_in_is_named_and_not_shown(machine):
+    save(machine, ".claude/settings.json", '{"env": {"ANTHROPIC_CUSTOM_HEADERS": "X-Aurora-Key: sk_aur_old"}}')
+    out, err = machine.start("setup", "claude", URL).communicate(timeout=60)
+    assert "env.ANTHROPIC_CUSTOM_HEADERS overrides" in err and "sk_aur_old" not in out + err

@@ -72,7 +72,13 @@ def load(url: str) -> Session:
 
 def begin(session: Session) -> None:
     with system.locked(path_of(session.url)):
+        try:
+            replaced = load(session.url).refresh_token
+        except ClientError:
+            replaced = ""
         session.save()
+    if replaced and session.revocation_endpoint:  # no later logout could end it
+        gateway.call(session.revocation_endpoint, session.ca_file, {"token": replaced})
     system.write(system.own_folder() / "gateway", f"{session.url}\n")
 
 

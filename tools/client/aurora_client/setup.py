@@ -91,6 +91,9 @@ class Draft:
         return "".join(f"{line}\n" for line in lines)
 
     def commit(self) -> None:
+        for file, saved in self.saved.items():
+            if self.texts[file] != saved and system.read(Path(file)) != saved:
+                raise ClientError(f"{file}: another program has just changed it; run setup again")
         with contextlib.ExitStack() as rollback:
             for file, text in self.texts.items():
                 if text != self.saved[file]:
@@ -124,6 +127,9 @@ def apply(draft: Draft, agent: str, values: dict[str, str]) -> list[Change]:
     for entry in files_of(agent):
         choices = [system.folder(entry["variable"], entry["folder"]) / name for name in entry["names"]]
         file = str(next(filter(Path.exists, choices), choices[-1]))
+        for path, text in entry.get("overriding", {}).items():
+            if text in (draft.text(file) or "").lower() and draft.get(file, path):
+                print(f"warning: {file}: a key in {path} overrides your sign-in; remove it", file=sys.stderr)
         for setting in reversed(entry["settings"]):  # each is inserted before the others
             path, condition = setting["path"], setting.get("if")
             if not condition or (draft.get(file, path) if condition == "present" else values[condition]):

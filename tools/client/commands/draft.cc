@@ -79,6 +79,11 @@ std::string Draft::Describe() {
 
 absl::Status Draft::Commit() const {
   absl::Status status = status_;
+  for (const auto& [name, file] : files_) {
+    if (file.text != file.saved && ReadText(name).value_or(std::nullopt) != file.saved) {
+      status.Update(absl::AbortedError(name + ": another program has just changed it; run setup again"));
+    }
+  }
   std::map<std::string, FileText> replaced;
   for (const auto& [name, file] : files_) {
     if (status.ok() && file.text != file.saved) {

@@ -147,7 +147,15 @@ bool Session::Accept(const Response& response, int64_t sent_at) {
 }
 
 absl::Status BeginSession(const Session& session) {
-  AURORA_RETURN_IF_ERROR(WithLock(SessionPath(session.url), [&session] { return SaveSession(session); }));
+  absl::StatusOr<Session> replaced;
+  const auto replace = [&] {
+    replaced = LoadSession(session.url);
+    return SaveSession(session);
+  };
+  AURORA_RETURN_IF_ERROR(WithLock(SessionPath(session.url), replace));
+  if (replaced.ok() && !session.revocation_endpoint.empty()) {  // no later logout could end it
+    (void)Call(session.revocation_endpoint, session.ca_file, {{"token", replaced->refresh_token}});
+  }
   return WriteText(OwnFolder() + "/gateway", session.url + "\n");
 }
 

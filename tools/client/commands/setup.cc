@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include "absl/strings/ascii.h"
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "tools/client/commands/draft.h"
@@ -102,6 +103,12 @@ std::vector<Change> ApplySettings(const std::string& agent, const Placeholders& 
   std::vector<Change> changes;
   for (const Json& entry : agents[agent]) {
     const std::string file = FileOf(entry);
+    for (const auto& [path, text] : entry.value("overriding", Placeholders())) {
+      const std::string content = absl::AsciiStrToLower(ReadText(file).value_or("").value_or(""));
+      if (content.find(text) != std::string::npos && draft.Get(file, path).has_value()) {
+        std::cerr << "warning: " << file << ": a key in " << path << " overrides your sign-in; remove it\n";
+      }
+    }
     // Each is inserted before the others.
     std::for_each(entry["settings"].rbegin(), entry["settings"].rend(), [&](const Json& setting) {
       const std::string condition = setting.value("if", "");
