@@ -1,6 +1,7 @@
 #include "dataplane/limits/driver/budget_corrector.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -23,10 +24,14 @@ constexpr std::chrono::seconds kHubsConfirmWithin{3};
 constexpr std::chrono::milliseconds kPollCountsEvery{5};
 constexpr int kBudgetWarningsMax = 10'000;
 
-bool NeedsCorrection(quota::Keeper& keeper, const quota::Moment& now, BudgetStatement& budget) {
-  if (budget.written && keeper.BalanceOf(now, budget.stored).period == budget.statement.period) {
+bool NeedsCorrection(quota::Keeper& keeper, const quota::Moment& now, BudgetStatement& budget,
+                     std::set<quota::LimitId>& opened) {
+  if (budget.written && keeper.BalanceOf(now, budget.stored).period == budget.statement.period &&
+      !quota::IsBudgetOpen(keeper, now, budget.stored)) {
     quota::OpenBudget(keeper, now, budget.stored);
+    opened.insert(budget.stored);
   }
+  budget.statement.first = opened.contains(budget.stored);
   return (quota::IsBudgetOpen(keeper, now, budget.stored) || quota::IsBudgetOpen(keeper, now, budget.limit.id)) &&
          quota::Compare(keeper, now, budget.statement);
 }
@@ -205,9 +210,10 @@ absl::StatusOr<std::string> BudgetCorrector::Apply(const model::Snapshot& snapsh
   std::vector<BudgetStatement> budgets = StatementsOf(snapshot, usage);
   Correction correction{{},          usage.repricings(), usage.complete(), usage.counts_confirmed(), usage.urgent(),
                         usage.hubs()};
+  std::set<quota::LimitId> opened;
   for (BudgetStatement& budget : budgets) {
     driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
-      if (NeedsCorrection(keeper, now, budget)) {
+      if (NeedsCorrection(keeper, now, budget, opened)) {
         correction.budgets.push_back(budget);
       }
     });

@@ -26,6 +26,7 @@ enum class BaseMark : uint8_t {
   kFinal,          // the part that is never retracted
   kRequests,       // the most that a report had while a part was provisional
   kRequestsAt,     // when that report was applied, in Unix time
+  kFirst,          // the base with which the budget was opened
 };
 
 LimitId IdOfMark(LimitId budget, BaseMark mark) {
@@ -68,6 +69,10 @@ void ExamineProvisional(Keeper& keeper, const Moment& now, Statement& statement,
 // `needed`: the base by a final report. If that lacks rows, it cannot show that the base is too high.
 void FinalizeBase(Keeper& keeper, const Moment& now, const Statement& statement, int64_t needed) {
   const int64_t kept = statement.provisional_base - ReadMark(keeper, now, statement, BaseMark::kRetracted);
+  // Running requests and lost rows look like an excess too. Only old prices can have made the first base too high.
+  if (Repricings(keeper, now) == 0) {
+    needed = std::max(needed, ReadMark(keeper, now, statement, BaseMark::kFirst));
+  }
   RaiseMark(keeper, now, statement, BaseMark::kFinal, statement.lacks_rows ? std::max(needed, kept) : needed);
   RaiseMark(keeper, now, statement, BaseMark::kRetracted,
             statement.provisional_base - ReadMark(keeper, now, statement, BaseMark::kFinal));
@@ -149,6 +154,9 @@ void CorrectBase(Keeper& keeper, const Moment& now, const Statement& statement, 
     return;
   }
   const int64_t needed = BaseFor(statement, balance);
+  if (statement.first && certainty != Certainty::kFinal) {
+    RaiseMark(keeper, now, statement, BaseMark::kFirst, needed);
+  }
   const bool was_provisional = WasProvisional(keeper, now, statement);
   if (certainty == Certainty::kFinal && was_provisional) {
     FinalizeBase(keeper, now, statement, needed);

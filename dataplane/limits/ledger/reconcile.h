@@ -19,6 +19,7 @@ struct Statement {
   int64_t requests = 0;     // that succeeded
   int64_t begun_s = 0;      // when the report was begun, in Unix time
   bool lacks_rows = false;  // requests may have been counted without a usage row
+  bool first = false;       // its pass has opened the budget, so no count of the earlier requests can follow
   // Set by Compare.
   int64_t repriced = 0;
   int64_t provisional_base = 0;  // the base, if a part of it is provisional and this report can decide on it

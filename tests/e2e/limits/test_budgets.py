@@ -149,6 +149,25 @@ def test_a_count_that_reaches_the_hub_after_its_usage_row_counts_once():
         await_spent([hub], name, 13)
 
 
+def test_running_requests_do_not_lower_a_budget_that_was_created_while_a_node_was_absent():
+    with elastic(names=["n1"]) as cluster:
+        hub, leaf, name = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never"), "path:/a@month"
+        set_price(hub, 1, "demo/demo-slow")
+        key = spend([hub], "/a", 5)
+        leaf.kill("controlplane")
+        put_budget(hub, name, 10, wait="local")
+        await_spent([hub], name, 5)
+        streams = [hub.open_stream(key, words=4000) for _ in range(5)]
+        leaf.spawn("controlplane")
+        leaf.wait_ready()
+        cluster.everywhere()
+        for usd in (8, 9, 10):  # each write waits for a pass
+            put_budget(hub, name, usd)
+        assert spent(hub)[name] == 10 * USD and admitted([hub], key, 5) == 0
+        for connection, _ in streams:
+            connection.close()
+
+
 def test_a_budget_loses_the_old_prices_of_an_absent_node_when_it_returns():
     with elastic(names=["n1"]) as cluster:
         hub, leaf, name = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never"), "path:/old@month"
