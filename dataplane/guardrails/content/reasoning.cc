@@ -26,6 +26,7 @@ std::string ReasoningIn(std::string_view signature) {
   if (signature.starts_with(dialect::kEnvelopeStart)) {
     const Unwrapped unwrapped(signature);
     for (const dialect::Block& block : unwrapped.request.blocks) {
+      text += text.empty() || block.text.empty() ? "" : "\n";
       dialect::AppendUnescaped(text, block.text);
     }
   }

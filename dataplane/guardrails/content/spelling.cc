@@ -122,7 +122,8 @@ bool IsAddress(std::string_view content) {
   if (scheme > kSchemeMax || text.find('@') < scheme) {
     return false;
   }
-  std::erase(text, '@');
+  const bool web = text.starts_with("http://") || text.starts_with("https://");
+  std::erase_if(text, [web](char c) { return c == '@' || (web && (c & 0x80) != 0); });
   return IsKeyword(text);
 }
 

@@ -167,6 +167,9 @@ struct Walk {
   }
 
   void AddFile(std::string_view base64, std::string_view type) const {
+    while (base64.starts_with(' ') || base64.starts_with("\\n")) {
+      base64.remove_prefix(base64[0] == ' ' ? 1 : 2);
+    }
     const FileKind kind = KindOfBase64(type, base64);
     if (kind == FileKind::kText) {
       out.list.push_back({.content = base64, .base64 = true, .traits = {.system = system}});
@@ -218,6 +221,7 @@ struct Walk {
     return name == "json" || name == "_meta" ||
            ((name == "args" || name == "response") && (of.named || of.name.starts_with("function"))) ||
            (name == "document" && of.type == name && !member["source"]) ||
+           (name == "data" && of.name == "document" && !member.is_string()) ||
            (name == "arguments" && !member.is_string()) || (!member.is_string() && IsClientToolValue(of.type, name));
   }
 
@@ -271,7 +275,8 @@ struct Walk {
       Add(value, name);
     } else if (kind == MemberKind::kFile) {
       FileMember(of, name, value);
-    } else if (kind == MemberKind::kText || (of.type == name && !value.text().starts_with("gAAAA"))) {  // from Codex
+    } else if (kind == MemberKind::kText ||
+               (name == "encrypted_content" && of.type == name && !value.text().starts_with("gAAAA"))) {  // from Codex
       Prose(of, name, value);
     } else {
       http::StartsWithIgnoreCase(value.text(), "data:") ? AddDataUrl(value.text()) : AddOpaque(value.text());
@@ -295,7 +300,7 @@ struct Walk {
   // Of an MCP server that the provider calls.
   static bool IsCredential(const Parent& of, std::string_view name) {
     return (name == "headers" || name == "authorization") &&
-           ((of.name == "tools" && of.type == "mcp") || of.name.starts_with("streamable"));
+           ((of.name == "tools" && (of.type == "mcp" || of.type == "mcp_server")) || of.name.starts_with("streamable"));
   }
 
   void Member(const Parent& of, Json member) const {

@@ -5,7 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "dataplane/guardrails/content/files.h"
+#include "shared/base/status.h"
 #include "shared/base/utf8.h"
 #include "shared/http/message.h"
 
@@ -54,7 +56,8 @@ PartHeaders ReadPartHeaders(std::string_view lines) {
       out.file = NamesFile(line);
       out.purpose = line.find("purpose") != std::string_view::npos && !out.file;
     } else if (http::StartsWithIgnoreCase(line, "content-transfer-encoding")) {
-      out.ambiguous = out.ambiguous || !(line.ends_with("binary") || line.ends_with("bit"));
+      out.ambiguous = out.ambiguous ||
+                      !(absl::EndsWithIgnoreCase(Absl(line), "binary") || absl::EndsWithIgnoreCase(Absl(line), "bit"));
     }
     if (http::StartsWithIgnoreCase(line, kType)) {
       out.type = line.substr(std::min(line.find_first_not_of(" \t", kType.size()), line.size()));

@@ -53,7 +53,8 @@ class BodyCheck {
     int64_t characters = 0;
     for (const Text& text : work_.texts.list) {
       if (work_.stopped() ||
-          (!checks_.lengths.empty() && !CheckLength(checks_, PlainOf(text, work_.plain), characters, report_)) ||
+          (!checks_.lengths.empty() && !(output_ && text.wrapped) &&
+           !CheckLength(checks_, PlainOf(text, work_.plain), characters, report_)) ||
           (!text.quote && !CheckText(text))) {
         return false;
       }

@@ -124,7 +124,7 @@ bool StreamCheck::CheckPart(OpenTexts::Event& event, const EventTexts::Part& par
 bool StreamCheck::CheckWholeText(const Text& text, bool counts, Edits& edits, Report& report) {
   const std::string_view plain = PlainOf(text, work_->plain);
   work_->checked.clear();
-  if ((counts && !CheckLength(plan_.output, plain, whole_characters_, report)) ||
+  if ((counts && !text.wrapped && !CheckLength(plan_.output, plain, whole_characters_, report)) ||
       !Filter(plan_.output, text.traits).Push(plain, true, work_->checked, report)) {
     return false;
   }

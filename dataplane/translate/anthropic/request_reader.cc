@@ -5,6 +5,7 @@
 #include "dataplane/translate/anthropic/messages.h"
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/list.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
@@ -28,7 +29,7 @@ class RequestReader : RequestReaderBase {
     if (system.is_string()) {
       request_.Add(BlockKind::kText).text = system.text();
     }
-    for (const Json block : system) {
+    for (const Json block : ListOf(system, losses_)) {
       if (!block["text"].text().starts_with(kBillingText)) {
         Content(block);
       }
@@ -38,7 +39,7 @@ class RequestReader : RequestReaderBase {
   void Messages(Json messages) {
     size_t index = 0;
     std::vector<size_t> temporary;  // messages that the next one of the user clears
-    for (const Json message : messages) {
+    for (const Json message : ListOf(messages, losses_)) {
       const std::string_view role = message["role"].text();
       if (request_.full()) {
         return;
@@ -135,7 +136,7 @@ class RequestReader : RequestReaderBase {
     if (content.is_string()) {
       request_.Add(BlockKind::kText).text = content.text();
     }
-    for (const Json block : content) {
+    for (const Json block : ListOf(content, losses_)) {
       Content(block);
     }
   }

@@ -5,6 +5,7 @@
 #include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/list.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
@@ -25,7 +26,7 @@ class ConverseRequestReader : RequestReaderBase {
   }
 
   void Messages(Json messages) {
-    for (const Json message : messages) {
+    for (const Json message : ListOf(messages, losses_)) {
       const std::string_view role = message["role"].text();
       if (request_.full()) {
         return;
@@ -117,7 +118,7 @@ class ConverseRequestReader : RequestReaderBase {
   }
 
   void Contents(Json contents) {
-    for (const Json block : contents) {
+    for (const Json block : ListOf(contents, losses_)) {
       if (request_.full()) {
         return;
       }

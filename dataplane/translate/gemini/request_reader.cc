@@ -3,6 +3,7 @@
 
 #include "dataplane/translate/gemini/gemini.h"
 #include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/list.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/screen.h"
 #include "dataplane/translate/ir/text.h"
@@ -58,7 +59,7 @@ class GeminiRequestReader : RequestReaderBase {
   }
 
   void Contents(Json contents) {
-    for (const Json content : contents) {
+    for (const Json content : ListOf(contents, losses_)) {
       const bool model = content["role"].text() == "model";
       if (request_.full()) {
         return;
@@ -292,7 +293,7 @@ class GeminiRequestReader : RequestReaderBase {
     request_.Add(BlockKind::kText).text = value.is_string() ? value.text()
                                           : value           ? Escape(value.raw(), arena_)
                                                             : Escape(body.raw(), arena_);
-    for (const Json part : response["parts"]) {
+    for (const Json part : ListOf(response["parts"], losses_)) {
       Part(part);
     }
     request_.blocks[at].inside = static_cast<uint32_t>(request_.blocks.size() - at - 1);

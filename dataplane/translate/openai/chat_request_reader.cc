@@ -3,6 +3,7 @@
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/instruct.h"
+#include "dataplane/translate/ir/list.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
@@ -17,7 +18,7 @@ class ChatRequestReader : RequestReaderBase {
 
   void Messages(Json messages) {
     const size_t before = request_.messages.size();
-    for (const Json message : messages) {
+    for (const Json message : ListOf(messages, losses_)) {
       const std::string_view role = message["role"].text();
       if (request_.full()) {
         return;
@@ -133,7 +134,7 @@ class ChatRequestReader : RequestReaderBase {
     if (content.is_string()) {
       request_.Add(BlockKind::kText).text = content.text();
     }
-    for (const Json part : content) {
+    for (const Json part : ListOf(content, losses_)) {
       if (request_.full()) {
         return;
       }
@@ -176,7 +177,7 @@ class ChatRequestReader : RequestReaderBase {
   // Cohere writes a string, and Mistral a list of parts.
   void Thought(Json thinking) {
     std::string text(thinking.text());
-    for (const Json part : thinking) {
+    for (const Json part : ListOf(thinking, losses_)) {
       text += part["text"].text();
     }
     if (!text.empty() && !has_envelope_) {
@@ -210,13 +211,13 @@ class ChatRequestReader : RequestReaderBase {
   void Assistant(Json message) {
     has_envelope_ = false;
     // The signatures stand at the calls, but the thinking came before everything else.
-    for (const Json call : message["tool_calls"]) {
+    for (const Json call : ListOf(message["tool_calls"], losses_)) {
       Signatures(call);
     }
     const Json thinking = message["tool_plan"] ? message["tool_plan"] : message["reasoning_content"];
     Thought(thinking ? thinking : message["reasoning"]);
     Contents(message["content"]);
-    for (const Json image : message["images"]) {
+    for (const Json image : ListOf(message["images"], losses_)) {
       if (!request_.full()) {
         Signatures(image);
         ReadAddress(Plain(image["image_url"]["url"].text(), arena_), request_.Add(BlockKind::kImage));
@@ -225,7 +226,7 @@ class ChatRequestReader : RequestReaderBase {
     if (!message["refusal"].text().empty()) {
       request_.Add(BlockKind::kRefusal).text = message["refusal"].text();
     }
-    for (const Json call : message["tool_calls"]) {
+    for (const Json call : ListOf(message["tool_calls"], losses_)) {
       if (request_.full()) {
         return;
       }

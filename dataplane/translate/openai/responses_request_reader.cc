@@ -3,6 +3,7 @@
 #include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/instruct.h"
+#include "dataplane/translate/ir/list.h"
 #include "dataplane/translate/ir/names.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/screen.h"
@@ -31,7 +32,7 @@ class ResponsesRequestReader : RequestReaderBase {
       request_.Add(Role::kUser, 0);
       request_.Add(BlockKind::kText).text = input.text();
     }
-    for (const Json item : input) {
+    for (const Json item : ListOf(input, losses_)) {
       if (request_.full()) {
         return;
       }
@@ -295,7 +296,7 @@ class ResponsesRequestReader : RequestReaderBase {
   void Reasoning(Json item) {
     std::string text;
     for (const std::string_view list : {std::string_view("summary"), std::string_view("content")}) {
-      for (const Json part : item[list]) {
+      for (const Json part : ListOf(item[list], losses_)) {
         text += part["text"].text();
       }
       if (!text.empty()) {
@@ -309,7 +310,7 @@ class ResponsesRequestReader : RequestReaderBase {
     if (content.is_string()) {
       request_.Add(BlockKind::kText).text = content.text();
     }
-    for (const Json part : content) {
+    for (const Json part : ListOf(content, losses_)) {
       if (request_.full()) {
         return;
       }

@@ -21,7 +21,9 @@ DECOYS = [
     *(("type", kind) for kind in ("redacted", "base64", "text", "tool_use", "shell_call", "input_audio")),
     *((name, "image/png") for name in ("media_type", "mimeType", "mime_type")),
     ("custom_id", "a"),
+    ("source", "a"),
 ]
+LOGPROBS = {"type": "output_text", "logprobs": [SECRET]}
 HI = {"role": "user", "content": "hi"}
 
 
@@ -60,6 +62,7 @@ REQUESTS = [
     ("/v1/responses", "input", shell("shell", {"commands": ["ls"]}, [{"embedding": SECRET}])),
     ("/v1/responses", "input", shell("local_shell", {"env": {"embedding": SECRET}}, "done")),
     ("/v2/chat", "messages", user({"type": "document", "document": {"data": {"embedding": SECRET}}})),
+    ("/v2/chat", "messages", user({"type": "document", "document": {"data": LOGPROBS}})),
     (GEMINI, "contents", gemini({"inlineData": {"mimeType": "text/plain", "data": FILE}})),
     (GEMINI, "contents", called({"embedding": SECRET}, {"a": "b"})),
     (GEMINI, "contents", called({"a": "b"}, {"embedding": SECRET})),
@@ -73,6 +76,7 @@ def variants(value):
     if isinstance(value, list):
         texts = [json.dumps(one) for one in value]
         for i, element in enumerate(value):
+            yield from (json.dumps({name: element}) for name in ("json", "properties", "cache_control"))
             yield from ("[" + ",".join([*texts[:i], other, *texts[i + 1 :]]) + "]" for other in variants(element))
     if not isinstance(value, dict) or not re.search(f"{SECRET}|{FILE}", json.dumps(value)):
         return
@@ -144,3 +148,7 @@ def test_no_signature_carries_a_forbidden_text_to_the_provider(shown):
     body = {"model": "anthropic/m", "reasoning": {"effort": "low"}, "input": turns}
     assert shown("/v1/responses", plain := json.dumps(body), guarded=False)
     assert not [one for one in (plain, *escaped(plain)) if shown("/v1/responses", one, guarded=True)]
+    part = {"text": "a", "type": "thoughtSignature", "thoughtSignature": envelope}
+    config = {"thinkingConfig": {"thinkingBudget": 2000}}
+    decoy = json.dumps({"contents": gemini({"text": "hi"}, part, {"text": "hi"}), "generationConfig": config})
+    assert shown(GEMINI, decoy, guarded=False) and not shown(GEMINI, decoy, guarded=True)
