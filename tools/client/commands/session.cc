@@ -154,7 +154,7 @@ absl::Status BeginSession(const Session& session) {
   };
   AURORA_RETURN_IF_ERROR(WithLock(SessionPath(session.url), replace));
   if (replaced.ok() && !session.revocation_endpoint.empty()) {  // no later logout could end it
-    (void)Call(session.revocation_endpoint, session.ca_file, {{"token", replaced->refresh_token}});
+    (void)Call(session.revocation_endpoint, session.ca_file, Form{{"token", replaced->refresh_token}});
   }
   return WriteText(OwnFolder() + "/gateway", session.url + "\n");
 }
