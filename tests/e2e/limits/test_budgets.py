@@ -160,7 +160,7 @@ def test_running_requests_do_not_lower_a_budget_that_was_created_while_a_node_wa
         streams = [hub.open_stream(key, words=4000) for _ in range(5)]
         leaf.spawn("controlplane")
         leaf.wait_ready()
-        cluster.everywhere()
+        until(lambda: leaf.ctl("keys", "list", check=False).returncode == 0, "the leaf has a hub", 30)
         for usd in (8, 9, 10):  # each write waits for a pass
             put_budget(hub, name, usd)
         assert spent(hub)[name] == 10 * USD and admitted([hub], key, 5) == 0
