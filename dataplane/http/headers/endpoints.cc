@@ -118,6 +118,9 @@ Match FindMended(std::string_view path, memory::Arena& arena) {
   }
   out.path = {text, static_cast<size_t>(end - text)};
   out.endpoint = LookUp(out.path);
+  if (out.endpoint != nullptr && out.endpoint->handling == routes::Handling::kDiscard) {
+    out.endpoint = nullptr;  // "/metrics" comes from a scraper that has the wrong port
+  }
   return out;
 }
 
