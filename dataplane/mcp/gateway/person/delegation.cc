@@ -59,7 +59,10 @@ ServerPtr Delegation::Of(ServerPtr server) const {
   // The copy's identity begins with that of its original.
   const bool has_copy = found != credentials_.end() && found->second.copy != nullptr &&
                         server->identity.starts_with(found->second.original->identity);
-  return has_copy ? found->second.copy : std::move(server);
+  if (has_copy) {
+    server = found->second.copy;
+  }
+  return server;
 }
 
 ServerPtr Delegation::CopyFor(const Credential& credential) const {

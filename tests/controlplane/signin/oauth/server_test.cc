@@ -96,7 +96,7 @@ Response RefreshUnderFaults(World& w, const Response& tokens) {
 }
 
 TEST_CASE("no failed node, lost response or outage ends a session, and a stolen refresh token does") {
-  const char* const seeds = std::getenv("AURORA_SIGN_IN_SEEDS");
+  const char* const seeds = std::getenv("AURORA_SIGN_IN_SEEDS");  // NOLINT(concurrency-mt-unsafe)
   for (uint64_t seed = 0; seed < (seeds == nullptr ? 10 : std::stoul(seeds)); ++seed) {
     INFO("seed " << seed);
     World w(seed, 3 + seed % 5);
