@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controlplane/admin/handlers/catalog_impl.h"
+#include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/policy/kinds/field.h"
 #include "shared/aws/sigv4.h"
 #include "shared/config/provider.h"
@@ -279,7 +280,8 @@ store::WriteRequest ProviderWrite(const Deps& deps, const Caller& caller, const 
     AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
     return PutEdit(ctx, std::move(spec), now);
   };
-  return {std::string(schema::kProvider), r.provider().name(), std::move(edit), AuditOf(caller, "put")};
+  return {std::string(schema::kProvider), r.provider().name(), RequireUpgradedNodes(deps.cluster, std::move(edit)),
+          AuditOf(caller, "put")};
 }
 
 }  // namespace
