@@ -151,6 +151,12 @@ void Peers::ToSession(uint64_t session, const Call& call, const Missing& missing
   });
 }
 
+void Peers::KnowledgeOfOthers(uint64_t session, const Done<uint64_t>& done) {
+  context_.driver.LiveNodes([=, this](const std::vector<std::string>& others) {
+    Choose(NodesOfSession(others, session), "", session, [done](const Choice& choice) { done(choice.knowledge); });
+  });
+}
+
 void Peers::Share(const Rotation& rotation, const std::function<void()>& done) {
   WithNodes([=, this](const std::vector<std::string>& live) {
     const std::vector<std::string> nodes = NodesOfSession(live, rotation.session);

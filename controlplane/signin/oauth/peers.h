@@ -41,6 +41,8 @@ class Peers {
   void ToFlow(const Handle& handle, const Call& call, const Missing& missing);
   void ToUserCode(const std::string& code, const Call& call, const Missing& missing);
   void ToSession(uint64_t session, const Call& call, const Missing& missing);
+  // The most that one of the session's other nodes knows.
+  void KnowledgeOfOthers(uint64_t session, const Done<uint64_t>& done);
   // Tells the session's other nodes, so that they can take over. `done` runs when one has it, or all have failed.
   void Share(const Rotation& rotation, const std::function<void()>& done);
   void OnMessage(std::string_view sealed, const Done<std::string>& reply);

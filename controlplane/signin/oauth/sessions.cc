@@ -68,6 +68,15 @@ void Sessions::Refresh(const Grant& grant, const Policy& policy, const Call& cal
   if (running.waiting.size() > 1) {
     return;
   }
+  // While a node fails or returns, two copies of a request may go to two nodes. Each has marked the session as running
+  // before it looks at the other, so at most one goes on.
+  peers_.KnowledgeOfOthers(session, [=, this](uint64_t others) {
+    const bool alone = others < Knowledge(session) && UsedCounter(session) < grant.counter;
+    alone ? Rotate(grant, policy) : Finish(grant, OutcomeUnknown("Another node is refreshing this session."));
+  });
+}
+
+void Sessions::Rotate(const Grant& grant, const Policy& policy) {
   if (!refreshes_.Take(grant.access.person, context_.now_s())) {
     Finish(grant, ErrorResponse(429, "slow_down", "A person may refresh 120 times a minute."));
   } else if (grant.access.upstream_url != (policy.relay.has_value() ? policy.relay->url : "")) {

@@ -44,6 +44,7 @@ class Sessions {
   };
 
   uint64_t UsedCounter(uint64_t session) const;
+  void Rotate(const Grant& grant, const Policy& policy);
   void OnAccount(Grant grant, const Policy& policy, const IdentityProvider::Result& result);
   void RefreshRelay(const Grant& grant, const Policy& policy, int64_t lifetime_s);
   void Reject(const Grant& grant, const std::string& reason);

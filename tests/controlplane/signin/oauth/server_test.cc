@@ -84,10 +84,14 @@ Response RefreshUnderFaults(World& w, const Response& tokens) {
   FailOneNode(w);
   w.idp.outage = w.rng.OneIn(4) ? std::optional(HttpReply{503, ""}) : std::nullopt;
   std::vector<Response> responses = w.SendAll("/oauth/token", RefreshOf(tokens), 1 + w.rng.Below(4));
+  for (Response& response : responses) {  // two nodes had begun it
+    response = response.status == 504 && responses.size() > 1 ? Refresh(w, tokens) : response;
+  }
   FailOneNode(w);
   responses.push_back(Refresh(w, tokens));
   for (const Response& response : responses) {
-    REQUIRE(Member(response, "error_description").empty());
+    INFO(Member(response, "error_description"));
+    REQUIRE(response.status == 200);
     REQUIRE(response.body == responses.front().body);
   }
   w.Pass(kHour / 2);
@@ -97,7 +101,7 @@ Response RefreshUnderFaults(World& w, const Response& tokens) {
 
 TEST_CASE("no failed node, lost response or outage ends a session, and a stolen refresh token does") {
   const char* const seeds = std::getenv("AURORA_SIGN_IN_SEEDS");  // NOLINT(concurrency-mt-unsafe)
-  for (uint64_t seed = 0; seed < (seeds == nullptr ? 10 : std::stoul(seeds)); ++seed) {
+  for (uint64_t seed = 0; seed < (seeds == nullptr ? 25 : std::stoul(seeds)); ++seed) {
     INFO("seed " << seed);
     World w(seed, 3 + seed % 5);
     std::vector<Response> history = {SignIn(w)};
