@@ -181,7 +181,7 @@ spec:
         app.kubernetes.io/version: 0.3.0
       annotations:
         checksum/config: e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855
-        checksum/secrets: d4ad5f548d345ee5b5a3d1ba0f8d050aa47065efbdbb79ad089047403874a418
+        checksum/secrets: 026b7da0cc68101f9bbd6eb1072c4233555526bc0c7b46f518845d25dd7c3f02
         kubectl.kubernetes.io/default-container: data-plane
     spec:
       serviceAccountName: "aurora"
