@@ -38,10 +38,7 @@ std::string Encoded(std::string_view text) {
 // Codes and tokens must not cross a network in clear.
 absl::Status CheckEndpoint(std::string_view name, std::string_view url) {
   const absl::StatusOr<http::Url> at = http::ParseBaseUrl(url.substr(0, url.find('?')));
-  const bool loopback =
-      at.ok() && (at->host == "localhost" || at->host == "::1" ||
-                  (at->host.starts_with("127.") && at->host.find_first_not_of("0123456789.") == std::string::npos));
-  return at.ok() && (at->tls || loopback)
+  return at.ok() && (at->tls || IsLoopback(at->host))
              ? absl::OkStatus()
              : InvalidArgument("the issuer's " + std::string(name) + " is not an https URL");
 }
@@ -85,9 +82,18 @@ Attempt NewAttempt(std::string_view random, std::string redirect_uri) {
           crypto::Base64UrlEncode(random.substr(2 * part, part)), std::move(redirect_uri)};
 }
 
+std::string ChallengeOf(std::string_view verifier) {
+  const crypto::Digest digest = crypto::Sha256Of(verifier);
+  return crypto::Base64UrlEncode(std::string(digest.begin(), digest.end()));
+}
+
+bool IsLoopback(std::string_view host) {
+  return host == "localhost" || host == "::1" ||
+         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string_view::npos);
+}
+
 std::string AuthorizeUrl(const Discovery& provider, const Client& client, std::string_view scopes,
                          const Attempt& attempt) {
-  const crypto::Digest digest = crypto::Sha256Of(attempt.verifier);
   std::string out = provider.authorization_endpoint;
   out += out.find('?') == std::string::npos ? "?" : "&";
   AddParameter(out, "response_type", "code");
@@ -96,8 +102,7 @@ std::string AuthorizeUrl(const Discovery& provider, const Client& client, std::s
   AddParameter(out, "scope", scopes);
   AddParameter(out, "state", attempt.state);
   AddParameter(out, "nonce", attempt.nonce);
-  AddParameter(out, "code_challenge",
-               crypto::Base64UrlEncode({reinterpret_cast<const char*>(digest.data()), digest.size()}));
+  AddParameter(out, "code_challenge", ChallengeOf(attempt.verifier));
   AddParameter(out, "code_challenge_method", "S256");
   return out;
 }

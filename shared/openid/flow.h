@@ -36,6 +36,11 @@ struct Attempt {
 // `random`: kAttemptRandomBytes.
 Attempt NewAttempt(std::string_view random, std::string redirect_uri);
 
+// The code challenge of RFC 7636 with S256.
+std::string ChallengeOf(std::string_view verifier);
+// Whether codes and tokens may go to this host without TLS.
+bool IsLoopback(std::string_view host);
+
 struct Client {
   std::string id;
   std::string_view secret;  // "" = a public client

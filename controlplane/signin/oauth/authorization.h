@@ -29,7 +29,7 @@ class Authorization {
   void OnCallback(const Call& call);
 
  private:
-  // The flow waits for a call of this node, and then goes on with `next`, unless it has expired or begun anew.
+  // The flow waits for a call of this node, and then continues with `next`, unless it has expired or restarted.
   template <class Result>
   Done<Result> Then(Flow& flow, const Respond& respond, std::function<void(Flow&, const Result&)> next);
   absl::StatusOr<Flow> FlowOf(const Call& call, const absl::StatusOr<Client>& client, bool device) const;

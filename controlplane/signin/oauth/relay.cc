@@ -7,8 +7,6 @@
 #include "absl/strings/str_join.h"
 #include "controlplane/signin/oauth/form.h"
 #include "shared/base/status.h"
-#include "shared/crypto/encoding.h"
-#include "shared/crypto/sha256.h"
 #include "shared/http/form.h"
 
 namespace aurora::signin {
@@ -26,11 +24,6 @@ std::string OriginOf(const http::Url& url) {
 
 }  // namespace
 
-std::string ChallengeOf(std::string_view verifier) {
-  const crypto::Digest digest = crypto::Sha256Of(verifier);
-  return crypto::Base64UrlEncode(std::string(digest.begin(), digest.end()));
-}
-
 bool Relay::MayCall(const std::string& url) const {
   return IsSecureUrl(url) && (UrlOf(url).tls || IsLoopbackUrl(server_.url) || url == server_.token_url);
 }
@@ -44,7 +37,6 @@ void Relay::Call(const std::string& url, const std::string& body, const std::str
   }
   const Settings& settings = context_.settings;
   const bool configured = url == server_.token_url || UrlOf(url).host == UrlOf(server_.url).host ||
-                          OriginOf(UrlOf(url)) == OriginOf(UrlOf(settings.issuer)) ||
                           (IsLoopbackUrl(url) && IsLoopbackUrl(server_.url));
   const bool public_only = settings.public_servers_only || (!configured && settings.public_documents_only);
   context_.driver.Fetch({Lane::kMcpServer, url, body, authorization, server_.ca_file, public_only, server_.name}, done);
@@ -151,7 +143,7 @@ std::string Relay::AuthorizeUrl(const Setup& setup, const openid::Attempt& attem
                                                               {"scope", setup.scope},
                                                               {"state", attempt.state},
                                                               {"resource", Resource()},
-                                                              {"code_challenge", ChallengeOf(attempt.verifier)},
+                                                              {"code_challenge", openid::ChallengeOf(attempt.verifier)},
                                                               {"code_challenge_method", "S256"}}));
 }
 

@@ -51,7 +51,4 @@ class Relay {
   RelayServer server_;
 };
 
-// RFC 7636 with S256.
-std::string ChallengeOf(std::string_view verifier);
-
 }  // namespace aurora::signin

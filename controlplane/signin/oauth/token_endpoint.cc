@@ -56,7 +56,7 @@ void TokenEndpoint::OnCode(const Call& call) {
   if (flow == nullptr) {
     call.respond(CodeMissing(false));
   } else if (verifier.size() < kVerifierBytesMin ||
-             !crypto::ConstantTimeEqual(ChallengeOf(verifier), flow->challenge)) {
+             !crypto::ConstantTimeEqual(openid::ChallengeOf(verifier), flow->challenge)) {
     call.respond(InvalidGrant("code_verifier does not match the challenge, or has fewer than 43 characters."));
   } else if (!redirect_uri.empty() && redirect_uri != flow->redirect_uri) {
     call.respond(InvalidGrant("redirect_uri differs from that of the authorization request."));

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "shared/base/status.h"
 #include "shared/http/url.h"
+#include "shared/openid/flow.h"
 
 namespace aurora::signin {
 
@@ -48,8 +49,7 @@ std::string ToText(const nlohmann::json& value) {
 
 bool IsLoopbackUrl(std::string_view url) {
   const absl::StatusOr<http::Url> at = http::ParseBaseUrl(http::PathOf(url));
-  return at.ok() && (at->host == "localhost" || at->host == "::1" ||
-                     (at->host.starts_with("127.") && at->host.find_first_not_of("0123456789.") == std::string::npos));
+  return at.ok() && openid::IsLoopback(at->host);
 }
 
 bool IsSecureUrl(std::string_view url) {

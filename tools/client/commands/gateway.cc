@@ -9,6 +9,7 @@
 
 #include "shared/http/url.h"
 #include "shared/httpclient/proxy_rules.h"
+#include "shared/openid/flow.h"
 #include "tools/client/commands/files.h"
 
 namespace aurora::client {
@@ -20,16 +21,11 @@ bool IsAlphanumericOr(std::string_view others, std::string_view text) {
   });
 }
 
-bool IsLoopback(std::string_view host) {
-  return host == "localhost" || host == "::1" ||
-         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string_view::npos);
-}
-
 absl::StatusOr<std::unique_ptr<httpclient::Connection>> Connect(const http::Url& at, const std::string& ca_file) {
   const auto either = [](const char* lower, const char* upper) {
     return Variable(Variable(lower).empty() ? upper : lower);
   };
-  const std::string proxy = IsLoopback(at.host) ? "" : either("https_proxy", "HTTPS_PROXY");
+  const std::string proxy = openid::IsLoopback(at.host) ? "" : either("https_proxy", "HTTPS_PROXY");
   AURORA_ASSIGN_OR_RETURN(const auto rules,
                           httpclient::ProxyRules::Create({proxy, "", either("no_proxy", "NO_PROXY")}));
   return httpclient::Connection::Open({.host = at.host, .port = at.port, .tls = at.tls, .ca_file = ca_file},
@@ -43,7 +39,7 @@ absl::StatusOr<std::string> NormalizeUrl(const std::string& text) {
   if (!at.ok() || !IsAlphanumericOr("_.-:[]", at->authority) || !IsAlphanumericOr("_./~-", at->path)) {
     return InvalidArgument("URL: \"" + text + "\" is not an address such as https://ai.example.com");
   }
-  if (!at->tls && !IsLoopback(at->host)) {
+  if (!at->tls && !openid::IsLoopback(at->host)) {
     return InvalidArgument("URL: \"" + text + "\" must use https; http is allowed only on loopback");
   }
   at->path.resize(at->path.size() - (at->path.ends_with("/v1") ? 3 : 0));

@@ -10,9 +10,7 @@
 #include <unistd.h>
 
 #include "shared/base/status.h"
-#include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
-#include "shared/crypto/sha256.h"
 #include "shared/openid/flow.h"
 #include "tools/client/commands/files.h"
 #include "tools/client/commands/session.h"
@@ -51,11 +49,10 @@ absl::StatusOr<Response> CodeFlow(const Session& session, const Members& metadat
   const LoopbackPort port;
   const openid::Attempt attempt =
       openid::NewAttempt(crypto::RandomBytes(openid::kAttemptRandomBytes), port.redirect_uri());
-  const crypto::Digest digest = crypto::Sha256Of(attempt.verifier);
   page += "?" + EncodeForm({{"response_type", "code"},
                             {"redirect_uri", attempt.redirect_uri},
                             {"state", attempt.state},
-                            {"code_challenge", crypto::Base64UrlEncode(std::string(digest.begin(), digest.end()))},
+                            {"code_challenge", openid::ChallengeOf(attempt.verifier)},
                             {"code_challenge_method", "S256"}});
   std::cerr << "Sign in here:\n\n  " << page << "\n\n";
   if (!HasBrowser() || (!OpenWith(Variable("BROWSER"), page) && !OpenWith("xdg-open", page))) {

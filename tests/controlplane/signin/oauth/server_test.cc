@@ -16,7 +16,7 @@ std::string Member(const Response& response, const std::string& name) {
 Response Authorize(World& w,
                    const std::string& client = "client_id=aurora-cli&redirect_uri=http://127.0.0.1:9/callback") {
   return w.Send("/oauth/authorize?response_type=code&code_challenge_method=S256&code_challenge=" +
-                ChallengeOf(kVerifier) + "&" + client);
+                openid::ChallengeOf(kVerifier) + "&" + client);
 }
 
 Response Allow(World& w, const Response& page) {
