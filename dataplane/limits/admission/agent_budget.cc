@@ -78,6 +78,10 @@ std::string AgentBudgetLines(const Charges& charges, const Hold& hold, int64_t u
   return lines;
 }
 
+std::string_view WithoutAgentBudget(std::string_view headers) {
+  return headers.substr(0, headers.find("anthropic-ratelimit-unified-reset: "));
+}
+
 std::string AgentBudgetJson(const Charges* charges, const Hold* hold, int64_t unix_s) {
   const std::vector<BudgetUse> uses = hold == nullptr ? std::vector<BudgetUse>() : UsesOf(*charges, *hold, unix_s);
   if (uses.empty()) {

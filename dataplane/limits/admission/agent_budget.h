@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "dataplane/limits/admission/charges.h"
 
@@ -12,6 +13,8 @@ namespace aurora::charges {
 // The anthropic-ratelimit-unified headers of a successful response, or of a request that a spent budget has rejected.
 // No other error may have them: the client would replace its message with one about the budget.
 std::string AgentBudgetLines(const Charges& charges, const Hold& hold, int64_t unix_s);
+// What precedes those lines in `headers`.
+std::string_view WithoutAgentBudget(std::string_view headers);
 
 // The response to GET /api/oauth/usage. Both pointers may be null if no limit covers the caller.
 std::string AgentBudgetJson(const Charges* charges, const Hold* hold, int64_t unix_s);

@@ -25,10 +25,6 @@ Rejected CheckSignOut(const model::Snapshot& snapshot, const signin::Session& se
   return Rejection{{401, policy::CodeOf(kError), policy::MessageOf(kError), ""}, model::Outcome::kRejected, kChallenge};
 }
 
-Rejection Unavailable(std::string_view code, std::string_view message) {
-  return {{503, code, message, ""}, model::Outcome::kServerError, kRetrySoon};
-}
-
 model::Limited LimitedBy(const charges::Refusal& refusal) {
   if (refusal.unconfirmed) {
     return model::Limited::kUnconfirmed;

@@ -31,4 +31,9 @@ inline Rejection Forbidden(std::string_view code, std::string_view message, std:
 
 inline constexpr std::string_view kRetrySoon = "Retry-After: 1\r\n";
 
+// This node cannot serve the request now, but may soon.
+inline Rejection Unavailable(std::string_view code, std::string_view message) {
+  return {{503, code, message, ""}, model::Outcome::kServerError, kRetrySoon};
+}
+
 }  // namespace aurora::admission

@@ -1,7 +1,9 @@
 #include "dataplane/proxy/admission/reservation.h"
 
+#include <string>
 #include <utility>
 
+#include "dataplane/limits/admission/agent_budget.h"
 #include "dataplane/limits/admission/words.h"
 
 namespace aurora::admission {
@@ -28,6 +30,12 @@ steps::Question Reservation::AwaitHub() {
 std::string_view Reservation::AppendHeaders(std::string_view headers, bool anthropic, int64_t unix_s) {
   hold_->lines = headers;
   charges::AppendLimitLines(*charges_, *hold_, anthropic, unix_s, hold_->lines);
+  return hold_->lines;
+}
+
+std::string_view Reservation::WithBudget(std::string_view headers, bool shown, int64_t unix_s) {
+  hold_->lines = std::string(charges::WithoutAgentBudget(headers)) +
+                 (shown ? charges::AgentBudgetLines(*charges_, *hold_, unix_s) : "");
   return hold_->lines;
 }
 

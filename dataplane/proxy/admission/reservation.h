@@ -43,6 +43,8 @@ class Reservation {
   void Cancel();
   // `headers`, followed by those that report what is left of the limits. Valid until the charge.
   std::string_view AppendHeaders(std::string_view headers, bool anthropic, int64_t unix_s);
+  // `headers`, with or without those of charges::AgentBudgetLines at their end. Valid until the charge.
+  std::string_view WithBudget(std::string_view headers, bool shown, int64_t unix_s);
   // Raises the reservation to what a running stream has cost so far, at most once a second.
   void Grow(int64_t tokens, Instant now);
   void Charge(const charges::Cost& cost, uint64_t output_tokens);

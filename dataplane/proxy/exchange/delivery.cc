@@ -149,9 +149,8 @@ Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
     if (s_.attempts.ForbidsClientRetry(head)) {
       s_.client.ForbidRetry();
     }
-  } else if (source.limited && !source.provider->client_credential) {
-    Workflow(s_).AddBudgetHeaders();
   }
+  Workflow(s_).ShowBudget(head.status < 400 && !source.provider->client_credential);
   // The key names the first target and its workflow.
   const CacheLookup* const cache =
       s_.attempts.on_first_target() && (s_.workflows == nullptr || !s_.workflows->switched) ? &s_.cache : nullptr;

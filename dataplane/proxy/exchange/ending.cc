@@ -67,6 +67,7 @@ void TellClient(State& s, const Ending& ending, EndAction action, Outbox& out) {
     if (s.attempts.ForbidsClientRetry(ending.failure)) {
       s.client.ForbidRetry();
     }
+    Workflow(s).ShowBudget(s.record().limited == model::Limited::kBudget);
     s.client.SendError(error, ending.rejection.headers, out);
   } else if (action == EndAction::kErrorEvent && s.client.provisional()) {
     s.record().status = static_cast<uint16_t>(error.status);

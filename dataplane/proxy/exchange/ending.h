@@ -54,10 +54,7 @@ struct Ending {
   admission::Rejection rejection;
 };
 
-// This node cannot serve the request now, but may soon.
-inline admission::Rejection Unavailable(std::string_view code, std::string_view message) {
-  return {{503, code, message, ""}, model::Outcome::kServerError, admission::kRetrySoon};
-}
+using admission::Unavailable;
 inline constexpr admission::Rejection kShuttingDown{
     {503, "shutting_down", "This node is shutting down.", ""}, model::Outcome::kCancelled, admission::kRetrySoon};
 

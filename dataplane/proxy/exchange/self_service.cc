@@ -1,6 +1,5 @@
 // What this node responds to itself: the list of models, /v1/key, /v1/key/usage, the page that shows them, and the
 // optional endpoints of Claude Code.
-#include <functional>
 #include <string>
 #include <utility>
 
@@ -8,7 +7,8 @@
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/self_service/key_info.h"
 #include "dataplane/proxy/self_service/key_page.h"
-#include "dataplane/routing/router/models.h"
+#include "dataplane/proxy/self_service/key_usage.h"
+#include "dataplane/proxy/self_service/model_list.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -54,25 +54,12 @@ Ended SelfService::Serve(const http::Head& head, std::string_view path, Outbox& 
 }
 
 Ended SelfService::ListModels(std::string_view path, Outbox& out) {
-  constexpr std::string_view kModels = "/models";
-  const model::Dialect dialect = s_.request.dialect();
-  s_.client.set_dialect(dialect);
+  s_.client.set_dialect(s_.request.dialect());
   const listing::Lister lister{s_.admission.catalog(), s_.admission.key(), *s_.context.health, s_.context.now,
                                s_.context.unix_us / 1'000'000};
-  const std::string_view segment = path.substr(path.find(kModels) + kModels.size());  // "", or "/" and a name
-  // Clients encode the name as one path segment: "openai%2Fgpt-4o". A name that cannot be decoded matches no model.
-  std::string name;
-  if (segment.size() > 1 && !http::PercentDecode(segment.substr(1), name)) {
-    name = segment.substr(1);
-  }
-  const std::string body =
-      name.empty() ? listing::ListModels(lister, dialect) : listing::FindModel(lister, dialect, name);
-  if (body.empty()) {
-    const std::string_view message =
-        s_.context.arena->Join({"There is no model '", name.substr(0, 128), "' for this key."});
-    return admission::ClientError(404, "model_not_found", message, "model");
-  }
-  return Respond(kJsonType, s_.context.arena->Copy(body), "", out);
+  std::string body;
+  const Rejected rejected = DescribeModels(lister, s_.request.dialect(), path, *s_.context.arena, body);
+  return rejected ? rejected : Respond(kJsonType, s_.context.arena->Copy(body), "", out);
 }
 
 Ended SelfService::ReportKey(Outbox& out) {
@@ -93,37 +80,17 @@ Ended SelfService::ReportKey(Outbox& out) {
 }
 
 Ended SelfService::ReportUsage(std::string_view query, Outbox& out) {
-  if (s_.admission.lacks_claim()) {
-    return admission::Forbidden("person_required",
-                                "This token names no person, and the usage of its API key includes other people's.");
-  }
-  model::KeyUsageQuery asked{s_.admission.key().id, std::string(s_.admission.PersonOf(s_.record()).path)};
-  if (Rejected rejected = ChooseDays(s_.context, query, asked)) {
+  model::KeyUsageQuery asked;
+  const std::string person(s_.admission.PersonOf(s_.record()).path);
+  if (Rejected rejected = MakeUsageQuery(s_.context, s_.admission, person, query, asked)) {
     return rejected;
   }
   const auto body = std::make_shared<std::string>();
-  const auto start = [source = s_.context.key_usage, asked = std::move(asked), body](std::function<void(int)> done) {
-    if (source == nullptr) {
-      done(503);
-      return;
-    }
-    source->ReadKeyUsage(asked, [body, done = std::move(done)](int status, std::string_view text) {
-      *body = text;
-      done(status);
-    });
+  const auto then = [&s = s_, body](int status, std::string_view /*reply*/, Outbox& later) {
+    return status == 200 ? SelfService(s).Respond(kJsonType, s.context.arena->Copy(*body), kNotStored, later)
+                         : Ended(UsageError(status));
   };
-  const auto then = [&s = s_, body](int status, std::string_view /*reply*/, Outbox& later) -> Ended {
-    if (status == 200) {
-      return SelfService(s).Respond(kJsonType, s.context.arena->Copy(*body), kNotStored, later);
-    }
-    if (status == 429) {
-      return Rejection{{429, "rate_limit_exceeded", "Too many usage queries are running. Try again.", ""},
-                       model::Outcome::kRateLimited,
-                       admission::kRetrySoon};
-    }
-    return Unavailable("usage_unavailable", "This node cannot read the usage now. Try again.");
-  };
-  return s_.Await(Phase::kReport, {.start = start}, then, out);
+  return s_.Await(Phase::kReport, ReadUsage(s_.context.key_usage, std::move(asked), body), then, out);
 }
 
 }  // namespace aurora::exchange

@@ -73,8 +73,8 @@ class Workflow {
   Ended Switch(Outbox& out);
   // Takes an estimate from the limits. If it is not granted yet, Dispatch::Start is called again later.
   Ended Reserve(Outbox& out);
-  // Shows the budget in Claude Code. Requires a reservation.
-  void AddBudgetHeaders();
+  // Whether the response has the headers by which Claude Code shows the budget. The last call decides.
+  void ShowBudget(bool shown);
 
  private:
   steps::Request FilterInput(const routing::Candidate& target) const;

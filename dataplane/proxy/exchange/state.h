@@ -1,6 +1,6 @@
 // State: what an exchange holds for one request, and Attempt: what it holds for one attempt. The stages
 // (dataplane/proxy/exchange/stages.h) work on them.
-// Thread: one loop. Bounds: at most 2368 bytes, so that an idle stream needs no more than 4 KiB in total.
+// Thread: one loop. Bounds: Exchange asserts its size, so that an idle stream needs no more than 4 KiB in total.
 // Always: a member refers only to those above it. Another attempt or another workflow begins by destroying the object
 // of the previous one, so nothing is reset by hand.
 #pragma once

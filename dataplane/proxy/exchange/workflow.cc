@@ -1,7 +1,6 @@
 // From the request's targets to the point where it may be sent: the workflow, the cache and the limits.
 #include <utility>
 
-#include "dataplane/limits/admission/agent_budget.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "shared/http/url.h"
 
@@ -216,20 +215,14 @@ void Workflow::AddLimitHeaders() {
   if (admission::Reservation& reservation = s_.settlement.reservation(); reservation.held()) {
     s_.client.set_common_headers(reservation.AppendHeaders(
         s_.client.common_headers(), s_.client.dialect() == model::Dialect::kAnthropic, s_.context.unix_us / 1'000'000));
-    if (s_.record().limited == model::Limited::kBudget) [[unlikely]] {
-      AddBudgetHeaders();
-    }
   }
 }
 
-void Workflow::AddBudgetHeaders() {
-  if (s_.context.options.agent_endpoints && s_.record().endpoint == model::Endpoint::kMessages &&
-      s_.client.common_headers().find("-unified-") ==
-          std::string_view::npos) {  // an earlier attempt may have added them
-    charges::Hold& hold = s_.settlement.reservation().hold();
-    hold.lines = std::string(s_.client.common_headers()) +
-                 charges::AgentBudgetLines(*s_.context.charges, hold, s_.context.unix_us / 1'000'000);
-    s_.client.set_common_headers(hold.lines);
+void Workflow::ShowBudget(bool shown) {
+  admission::Reservation& reservation = s_.settlement.reservation();
+  if (s_.context.options.agent_endpoints && s_.record().endpoint == model::Endpoint::kMessages && reservation.held()) {
+    const int64_t unix_s = s_.context.unix_us / 1'000'000;
+    s_.client.set_common_headers(reservation.WithBudget(s_.client.common_headers(), shown, unix_s));
   }
 }
 

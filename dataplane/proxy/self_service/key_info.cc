@@ -1,7 +1,6 @@
 #include "dataplane/proxy/self_service/key_info.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <vector>
 
@@ -117,22 +116,6 @@ std::string ParameterOf(std::string_view query, std::string_view name) {
   std::replace(raw.begin(), raw.end(), '+', ' ');
   std::string decoded;
   return http::PercentDecode(raw, decoded) ? decoded : raw;
-}
-
-admission::Rejected ChooseDays(const admission::Environment& context, std::string_view query,
-                               model::KeyUsageQuery& out) {
-  constexpr int64_t kDay = 86'400;
-  constexpr int64_t kDaysMax = 92;
-  int64_t days = 31;
-  if (const std::string text = ParameterOf(query, "days"); !text.empty()) {
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), days);
-    if (error != std::errc() || end != text.data() + text.size() || days < 1 || days > kDaysMax) {
-      return admission::ClientError(400, "invalid_value", "'days' must be a whole number from 1 to 92.", "days");
-    }
-  }
-  out.until_unix_s = (context.unix_us / 1'000'000 / kDay + 1) * kDay;
-  out.since_unix_s = out.until_unix_s - days * kDay;
-  return std::nullopt;
 }
 
 }  // namespace aurora::exchange

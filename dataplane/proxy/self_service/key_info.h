@@ -1,11 +1,10 @@
-// The response to GET /v1/key, and the query of GET /v1/key/usage. Source: docs/keys.md#self-service. Thread: pure.
+// The response to GET /v1/key. Source: docs/keys.md#self-service. Thread: pure.
 // Always: nothing names another key or person.
 #pragma once
 
 #include <string>
 #include <string_view>
 
-#include "dataplane/base/types/key_usage.h"
 #include "dataplane/proxy/admission/admission.h"
 
 namespace aurora::exchange {
@@ -16,9 +15,5 @@ std::string DescribeKey(const admission::Environment& context, const admission::
 
 // The decoded value of a parameter; "" if it is absent.
 std::string ParameterOf(std::string_view query, std::string_view name);
-
-// Sets the times of `out` from the parameter `days`.
-admission::Rejected ChooseDays(const admission::Environment& context, std::string_view query,
-                               model::KeyUsageQuery& out);
 
 }  // namespace aurora::exchange

@@ -86,6 +86,22 @@ def test_claude_code_is_shown_the_fullest_budget(team):
     assert ask()["overage-period"] == "daily" and "representative-claim" not in ask()
 
 
+def test_an_error_after_the_providers_success_does_not_show_the_budget(team):
+    node = team.node
+    node.ctl("budgets", "set", "/blocked", "--usd", "1000")
+    guardrail = {"type": "regex_block", "direction": "output", "user_path": "/blocked", "config": {"patterns": ["veto"]}}
+    admin(node, "PUT", "guardrails/veto", guardrail)
+    headers = {"authorization": f"Bearer {new_key(node, '/blocked')}"}
+
+    def ask(text):
+        body = {"model": "demo-anthropic/demo", "max_tokens": 9, "messages": [{"role": "user", "content": text}]}
+        response = request(node.proxy, "POST", "/v1/messages", body, headers)
+        return response.status, UNIFIED + "status" in response.headers
+
+    until(lambda: ask("hi") == (200, True), "the budget")
+    assert ask("veto") == (400, False)
+
+
 def test_telemetry_is_accepted_only_with_sign_in(team, shared):
     for node, status in ((team.node, 200), (shared, 404)):
         headers = {"authorization": f"Bearer {new_key(node, '/plain')}"}
