@@ -36,16 +36,57 @@ bool IsBinaryByte(char c) {
   return byte < ' ' && (byte < '\t' || byte > '\r') && byte != 0x1B;
 }
 
-// Text with a stray control character, or UTF-16 without a mark. Of the bytes of sound or pixels, fewer than half are
-// printable, but a header followed by silence can look like text.
-bool IsMostlyText(std::string_view bytes) {
-  constexpr size_t kSampleBytes = 4096;
-  bytes = bytes.substr(0, kSampleBytes);
-  const auto zeros = static_cast<size_t>(std::count(bytes.begin(), bytes.end(), '\0'));
-  const auto text = static_cast<size_t>(
-      std::count_if(bytes.begin(), bytes.end(), [](char c) { return !IsBinaryByte(c) && (c & 0x80) == 0; }));
-  const bool container = bytes.starts_with("RIFF") || bytes.starts_with("ID3") || bytes.find("ftyp") == 4;
-  return !container && 3 * text >= bytes.size() && 20 * text >= 19 * (bytes.size() - zeros);
+// Readers of PDF skip up to 1 KiB before its mark. A text that only mentions the mark has no stream.
+bool IsPdf(std::string_view bytes) {
+  constexpr size_t kSkippedBytesMax = 1024;
+  return bytes.substr(0, kSkippedBytesMax).find("%PDF-") != std::string_view::npos &&
+         bytes.find("endstream") != std::string_view::npos;
+}
+
+// It begins with the name of a file, which may resemble any mark.
+bool IsTar(std::string_view bytes) {
+  constexpr size_t kMarkAt = 257;
+  return bytes.size() > kMarkAt && bytes[kMarkAt - 1] == '\0' && bytes.substr(kMarkAt).starts_with("ustar");
+}
+
+// `media`: the file declares a type of media.
+bool IsDocument(std::string_view bytes, bool media) {
+  const auto begins = [&](std::string_view mark) {  // raw sound may begin with any two bytes
+    return bytes.starts_with(mark) && (!media || mark.size() > 2);
+  };
+  return std::ranges::any_of(kDocumentMarks, begins) || IsPdf(bytes) || IsTar(bytes);
+}
+
+// Whether the bytes begin like a known format of pictures, sound or video. Several marks are also words, which the
+// binary fields after them tell from a text.
+bool HasMediaMark(std::string_view bytes) {
+  using namespace std::string_view_literals;
+  constexpr std::string_view kMarks[] = {"\x89PNG",
+                                         "\xFF\xD8\xFF",
+                                         "GIF8",
+                                         "BM",
+                                         "II*",
+                                         "MM\0*"sv,
+                                         "RIFF",
+                                         "RF64",
+                                         "FORM",
+                                         "ID3",
+                                         "OggS",
+                                         "fLaC",
+                                         "caff",
+                                         "#!AMR",
+                                         "FLV",
+                                         "\x1A\x45\xDF\xA3",
+                                         "\x30\x26\xB2\x75",
+                                         "\0\0\x01"sv};
+  constexpr size_t kHeaderBytes = 24;
+  const std::string_view header = bytes.substr(0, kHeaderBytes);
+  if (header.size() > 1 && header[0] == '\xFF' && (header[1] & 0xE0) == 0xE0) {
+    return true;  // a frame of MP3 or AAC
+  }
+  return std::ranges::any_of(header, IsBinaryByte) &&
+         (header.find("ftyp") == 4 || header.find("moov") == 4 ||
+          std::ranges::any_of(kMarks, [header](std::string_view mark) { return header.starts_with(mark); }));
 }
 
 }  // namespace
@@ -56,12 +97,13 @@ bool IsMediaType(std::string_view type) {
   return picture || http::StartsWithIgnoreCase(type, "audio") || http::StartsWithIgnoreCase(type, "video");
 }
 
+bool IsUtf8Text(std::string_view bytes) {
+  return !IsDocument(bytes, false) && bytes.find('\0') == std::string_view::npos && ValidUtf8(bytes) == bytes;
+}
+
 FileKind KindOfFile(std::string_view type, std::string_view bytes) {
   const bool media = IsMediaType(type);
-  const auto begins = [&](std::string_view mark) {  // raw sound may begin with any two bytes
-    return bytes.starts_with(mark) && (!media || mark.size() > 2);
-  };
-  if (std::ranges::any_of(kDocumentMarks, begins)) {
+  if (IsDocument(bytes, media)) {
     return FileKind::kUnreadable;
   }
   if (std::ranges::none_of(bytes, IsBinaryByte) && (!media || (!bytes.empty() && ValidUtf8(bytes) == bytes))) {
@@ -72,7 +114,7 @@ FileKind KindOfFile(std::string_view type, std::string_view bytes) {
   }
   const auto names = [type](std::string_view format) { return type.find(format) != std::string_view::npos; };
   const bool has_text = http::StartsWithIgnoreCase(type, "text") || names("json") || names("xml") || names("pdf");
-  return has_text || IsMostlyText(bytes) ? FileKind::kUnreadable : FileKind::kMedia;
+  return has_text || !HasMediaMark(bytes) ? FileKind::kUnreadable : FileKind::kMedia;
 }
 
 FileKind KindOfBase64(std::string_view type, std::string_view content) {

@@ -9,11 +9,13 @@ namespace aurora::guard {
 
 enum class FileKind : uint8_t {
   kText,
-  kMedia,       // an image, sound, video or other binary data: it has no text
-  kUnreadable,  // a model reads its text, but a guardrail cannot: PDF, Office documents, archives, UTF-16
+  kMedia,       // an image, sound or video, by its declared type or its first bytes
+  kUnreadable,  // anything else, in which a model may find text: PDF, Office documents, archives, UTF-16
 };
 
 bool IsMediaType(std::string_view type);
+// Whether it is UTF-8 and no document, whatever control characters other than NUL it has.
+bool IsUtf8Text(std::string_view bytes);
 // `type`: the media type that the sender declares; "" = none. A text or a document is no media, whatever it declares.
 FileKind KindOfFile(std::string_view type, std::string_view bytes);
 // The same for the content of a JSON string.

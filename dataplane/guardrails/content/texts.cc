@@ -1,12 +1,12 @@
 #include "dataplane/guardrails/content/texts.h"
 
 #include <algorithm>
-#include <cstring>
 #include <string>
 #include <utility>
 
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/member_names.h"
+#include "dataplane/guardrails/content/parent.h"
 #include "dataplane/guardrails/content/reasoning.h"
 #include "shared/http/message.h"
 
@@ -15,12 +15,6 @@ namespace {
 
 using dialect::Json;
 using dialect::JsonKind;
-
-// The walk compares each name with dozens of literals, and GCC makes a call of each comparison of two views.
-template <size_t N>
-[[gnu::always_inline]] inline bool operator==(std::string_view name, const char (&literal)[N]) {
-  return name.size() == N - 1 && std::memcmp(name.data(), literal, N - 1) == 0;
-}
 
 // What a document is taken for if it declares no media type.
 constexpr std::string_view kPlainText = "text/plain";
@@ -61,13 +55,6 @@ bool IsPictureFormat(std::string_view format) {
   return IsKeyword(format) && !http::StartsWithIgnoreCase(format, "svg");
 }
 
-// The arguments and results of tools that a client runs without having defined them.
-bool IsClientToolValue(std::string_view type, std::string_view name) {
-  return (name == "action" || name == "operation" || name == "output" || name == "status") &&
-         (type.starts_with("shell_call") || type.starts_with("local_shell_call") ||
-          type.starts_with("apply_patch_call") || type.starts_with("tool_search"));
-}
-
 // A list of numbers, or of lists of numbers: a text that was cut into tokens.
 bool IsTokens(Json value) {
   while (value.is_array() && value.begin() != value.end()) {
@@ -75,43 +62,6 @@ bool IsTokens(Json value) {
   }
   return value.is_array() && !value.empty();  // a list of numbers has no elements of its own
 }
-
-// What an object says about its members.
-struct Parent {
-  Parent() = default;
-  Parent(Json object, std::string_view own_name) : name(own_name) {
-    bool typed = false;
-    for (const Json member : object) {
-      const std::string_view key = member.name();
-      if (key == "type") {
-        ambiguous = ambiguous || (std::exchange(typed, true) && type != member.text());
-        type = member.text();
-      } else if (key == "role") {
-        ambiguous = ambiguous || (!role.empty() && role != member.text());
-        role = member.text();
-      } else if (key == "index") {
-        index = IndexText(member);
-      } else if (key == "media_type" || key == "mimeType" || key == "mime_type") {
-        ambiguous = ambiguous || (member && media_type && media_type.text() != member.text());
-        media_type = member ? member : media_type;
-      } else if (member) {
-        named = named || key == "name";
-        has_signature = has_signature || key == "signature";
-        in_batch = in_batch || (key == "custom_id" && (name.empty() || name == "requests"));
-      }
-    }
-  }
-
-  std::string_view name;
-  std::string_view type;
-  std::string_view role;
-  std::string_view index = IndexText({});  // the parts of a stream say which call they belong to
-  Json media_type;
-  bool named = false;
-  bool has_signature = false;
-  bool in_batch = false;
-  bool ambiguous = false;  // parsers differ in what it is
-};
 
 struct Walk {
   Texts& out;
@@ -123,6 +73,7 @@ struct Walk {
   bool values = false;  // within the values of a schema
   bool setting = false;
   bool document = false;  // within a document of Converse
+  bool nested = false;    // within the content of a message, which can call nothing a prompt, a setting or a credential
 
   // For values that come whole, also in a stream.
   Walk Whole() const {
@@ -167,7 +118,7 @@ struct Walk {
   }
 
   void AddFile(std::string_view base64, std::string_view type) const {
-    while (base64.starts_with(' ') || base64.starts_with("\\n")) {
+    while (base64.starts_with(' ') || base64.starts_with("\\n") || base64.starts_with("\\r")) {
       base64.remove_prefix(base64[0] == ' ' ? 1 : 2);
     }
     const FileKind kind = KindOfBase64(type, base64);
@@ -209,25 +160,21 @@ struct Walk {
     }
   }
 
-  // The values of a call and of its result have names that the tool's author has chosen.
-  static bool IsFree(const Parent& of, Json member) {
-    const std::string_view name = member.name();
-    if (name == "input") {
-      return !member.is_string() && (of.type.ends_with("tool_use") || of.name == "toolUse");
+  // Of a tool. Only what has a type is a block of the protocol.
+  void Result(const Parent& of, std::string_view name, Json value) const {
+    if (value.is_array() && value.begin() != value.end()) {
+      for (const Json element : value) {
+        Result(of, name, element);
+      }
+    } else {
+      value.is_string() || value["type"] ? Value(of, name, value) : Free(value);
     }
-    if (name == "content" || (name == "output" && of.type == "function_call_output")) {
-      return member.is_object() && (name == "output" || of.role == "tool" || of.type == "tool_result");
-    }
-    return name == "json" || name == "_meta" ||
-           ((name == "args" || name == "response") && (of.named || of.name.starts_with("function"))) ||
-           (name == "document" && of.type == name && !member["source"]) ||
-           (name == "data" && of.name == "document" && !member.is_string()) ||
-           (name == "arguments" && !member.is_string()) || (!member.is_string() && IsClientToolValue(of.type, name));
   }
 
   // A string named "data" is a file, sound, encrypted thinking, or a text.
   void Data(const Parent& of, Json value) const {
     const bool encrypted = of.type.starts_with("redacted") || of.type.ends_with("encrypted");
+    out.unreadable = out.unreadable || (of.name == "document" && of.media_type);  // Cohere reads it as a text
     if (of.name == "inlineData" || of.name == "inline_data" ||
         (of.type != "text" && (of.media_type || of.type == "base64"))) {
       out.unreadable = out.unreadable || encrypted;
@@ -267,8 +214,9 @@ struct Walk {
                             : name == "text" || name == "content"  ? MemberKind::kText
                                                                    : KindOfMember(name);
     if (kind == MemberKind::kKeyword && !values) {
-      // The model reads the name of a message's author, and that of a document of Converse.
-      if (!IsKeyword(value.text()) || (name == "name" && (!of.role.empty() || of.name == "document"))) {
+      // The model reads the name of a message's author, of a document of Converse, and of a link of MCP.
+      if (!IsKeyword(value.text()) ||
+          (name == "name" && (!of.role.empty() || of.name == "document" || of.type == "resource_link"))) {
         AddWhole(value.text());
       }
     } else if (schema) {
@@ -286,8 +234,13 @@ struct Walk {
   // A response only repeats the definitions of its request.
   void Definition(Json value) const {
     if (!answer) {
-      Walk{.out = out, .answer = false, .system = true, .definition = true, .setting = value.is_string()}.Value(
-          {}, value.name(), value);
+      Walk{.out = out,
+           .answer = false,
+           .system = system || !nested,
+           .definition = true,
+           .setting = value.is_string(),
+           .nested = nested}
+          .Value({}, value.name(), value);
     }
   }
 
@@ -295,12 +248,6 @@ struct Walk {
   void Setting(Json member) const {
     Walk{.out = out, .answer = answer, .system = true, .definition = true, .setting = true}.Value({}, member.name(),
                                                                                                   member);
-  }
-
-  // Of an MCP server that the provider calls.
-  static bool IsCredential(const Parent& of, std::string_view name) {
-    return (name == "headers" || name == "authorization") &&
-           ((of.name == "tools" && (of.type == "mcp" || of.type == "mcp_server")) || of.name.starts_with("streamable"));
   }
 
   void Member(const Parent& of, Json member) const {
@@ -314,10 +261,12 @@ struct Walk {
     } else if (!schema && of.name == "variables") {  // of a stored prompt, whose author has named them
       Whole().Value(of, "", member);
     } else if (!schema && (name == "cache_control" || name == "s3Location")) {
-      Setting(member);
+      Walk{.out = out, .answer = answer, .system = system, .definition = true, .setting = true, .nested = true}.Value(
+          {}, name, member);
     } else if (!schema && !definition) {
       ProtocolMember(of, name, member);
-    } else if (schema || !(setting ? name.starts_with("stop") && kIsUnread.contains(name) : IsCredential(of, name))) {
+    } else if (schema || nested ||
+               !(setting ? name.starts_with("stop") && kIsUnread.contains(name) : IsCredential(of, name))) {
       Value(of, name, member);
     }
   }
@@ -331,9 +280,11 @@ struct Walk {
       out.logprobs.push_back(member.raw());
     } else if (IsFree(of, member)) {
       Whole().Free(member);
-    } else if (name == "format" && member.is_object() && (!answer || of.name == "text")) {
+    } else if (stream == 0 && IsResult(of, name)) {
+      Result(of, name, member);
+    } else if (name == "format" && member.is_object() && (!answer || (of.name == "text" && !nested))) {
       Definition(member);
-    } else if (of.in_batch && (name == "body" || name == "params") && member.is_object()) {
+    } else if (of.in_batch && !nested && (name == "body" || name == "params") && member.is_object()) {
       Body(member, "");
     } else {
       (stream != 0 && ComesWhole(name) ? Whole() : *this).Value(of, name, member);
@@ -345,13 +296,15 @@ struct Walk {
     out.unreadable = out.unreadable || (object.ambiguous && !definition && !schema);
     Walk below = *this;
     below.stream = stream == 0 ? 0 : PlaceBelow(PlaceBelow(stream, name), object.index);
-    const bool instructs = object.role == "system" || object.role == "developer";
+    below.nested = nested || name == "content" || name == "contents" || name == "output" || name == "result";
+    const bool instructs = object.instructs() && !below.nested &&
+                           (!answer || name == "data" || name == "item");  // a stored or a repeated message
     below.schema = schema || (!answer && OpensSchema(name, definition));
     below.values = values || (below.schema && kIsSchemaValue.contains(name));
     below.definition = definition || (!answer && name == "tools");  // of a Realtime session, or found by a search
     below.document = document || name == "document" || (name == "image" && !IsPictureFormat(value["format"].text()));
     for (const Json member : value) {
-      below.system = system || (instructs && (!answer || member.name() == "content"));
+      below.system = system || (instructs && (member.name() == "content" || member.name() == "tools"));
       below.Member(object, member);
     }
   }
@@ -383,9 +336,9 @@ struct Walk {
   // `thinking`, and the `metadata` of an error.
   bool IsSetting(Json member, bool failed) const {
     const std::string_view name = member.name();
-    const bool content = answer && (((name == "thinking" || name == "reasoning") && member.is_string()) ||
-                                    (name == "metadata" && failed));
-    return kIsSetting.contains(name) && !content && !(name == "conversation" && member.is_array());
+    const bool own = answer && (((name == "thinking" || name == "reasoning") && member.is_string()) ||
+                                (name == "metadata" && failed));
+    return kIsSetting.contains(name) && !own && !(name == "conversation" && member.is_array());
   }
 
   void BodyMember(const Parent& top, Json member, bool failed) const {
@@ -461,7 +414,7 @@ void FindTextsBeside(Json event, std::string_view except, Texts& out) {
   event.is_object() ? walk.Body(event, except) : walk.Value({}, "", event);
 }
 
-// Walk::IsFree reads the type of the object that has the list.
+// IsFree reads the type of the object that has the list.
 bool HasIndependentLists(Json body) {
   return body.is_object() && Parent(body, "").type.empty();
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "dataplane/guardrails/content/files.h"
 #include "shared/base/status.h"
@@ -66,22 +67,39 @@ PartHeaders ReadPartHeaders(std::string_view lines) {
   return out;
 }
 
-// Each line of a batch is a request or its result. False: this is no batch.
-bool FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
-  dialect::JsonTree json;
-  if (!json.Parse(lines.substr(0, lines.find('\n'))) || !json.root()["custom_id"]) {
-    return false;
+// Skips byte order marks and white space.
+std::string_view WithoutBlanks(std::string_view text) {
+  constexpr std::string_view kMark = "\xEF\xBB\xBF";
+  while (text.starts_with(kMark) || (!text.empty() && absl::ascii_isspace(static_cast<uint8_t>(text[0])))) {
+    text.remove_prefix(text.starts_with(kMark) ? kMark.size() : 1);
   }
-  while (!lines.empty() && out.HasRoom()) {
+  return text;
+}
+
+// Each line of a batch is a request or its result.
+void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
+  dialect::JsonTree json;
+  for (lines = WithoutBlanks(lines); !lines.empty() && out.HasRoom(); lines = WithoutBlanks(lines)) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
-    lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+    lines.remove_prefix(line.size());
     if (json.Parse(line)) {
       out.unreadable = out.unreadable || NeedsRespelling(json.root());
       FindTexts(json.root(), answer, out);
-    } else if (!line.empty()) {
+    } else {  // a more lenient parser may find a request with files in it
+      out.unreadable = out.unreadable || (!answer && line.find('{') != std::string_view::npos);
       out.list.push_back({.content = line, .plain = true});
     }
   }
+}
+
+// False: these are not the results of a batch.
+bool FindResultTexts(std::string_view lines, Texts& out) {
+  dialect::JsonTree json;
+  lines = WithoutBlanks(lines);
+  if (!json.Parse(lines.substr(0, lines.find('\n'))) || !json.root()["custom_id"]) {
+    return false;
+  }
+  FindBatchTexts(lines, true, out);
   return true;
 }
 
@@ -99,7 +117,9 @@ void FindPartTexts(const PartHeaders& headers, std::string_view content, bool ba
   const FileKind kind = headers.file ? KindOfFile(headers.type, content) : FileKind::kText;
   out.unreadable = out.unreadable || headers.ambiguous || kind == FileKind::kUnreadable ||
                    (kind == FileKind::kMedia ? HoldsPart(content) : content.find('\0') != std::string_view::npos);
-  if (kind == FileKind::kText && !content.empty() && !(batch && headers.file && FindBatchTexts(content, false, out))) {
+  if (kind == FileKind::kText && batch && headers.file) {
+    FindBatchTexts(content, false, out);
+  } else if (kind == FileKind::kText && !content.empty()) {
     out.list.push_back({.content = content, .plain = true});
   }
 }
@@ -142,11 +162,11 @@ bool FindFormTexts(std::string_view body, Texts& out) {
 }
 
 void FindFileTexts(std::string_view body, Texts& out) {
-  if (FindBatchTexts(body, true, out)) {
+  if (FindResultTexts(body, out)) {
     return;
   }
   // A model's tool can write any byte into a text, so valid UTF-8 never counts as media.
-  const FileKind kind = KindOfFile("", body);
+  const FileKind kind = IsUtf8Text(body) ? FileKind::kText : KindOfFile("", body);
   out.unreadable = out.unreadable || kind == FileKind::kUnreadable;
   if (kind == FileKind::kText || (kind == FileKind::kMedia && ValidUtf8(body) == body)) {
     out.list.push_back({.content = body, .plain = true});
@@ -156,11 +176,11 @@ void FindFileTexts(std::string_view body, Texts& out) {
 bool FindDownloadTexts(std::string_view body, Texts& out) {
   // Other JSON lines and events may be a stream, whose texts are spread over them.
   constexpr std::string_view kStreamMarks[] = {"{", "[", ":", "data:", "event:", "id:"};
-  if (FindBatchTexts(body, true, out)) {
+  if (FindResultTexts(body, out)) {
     return true;
   }
   // A client skips byte order marks, and lines before the first event that it does not understand.
-  const std::string_view front = body.substr(std::min(body.find_first_not_of(" \t\r\n\xEF\xBB\xBF"), body.size()));
+  const std::string_view front = WithoutBlanks(body);
   const auto has = [body](std::string_view part) { return body.find(part) != std::string_view::npos; };
   if (KindOfFile("", body) != FileKind::kText || has("data: {") || has("data:{") ||
       std::any_of(std::begin(kStreamMarks), std::end(kStreamMarks),

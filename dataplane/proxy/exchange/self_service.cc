@@ -9,6 +9,7 @@
 #include "dataplane/proxy/self_service/key_page.h"
 #include "dataplane/proxy/self_service/key_usage.h"
 #include "dataplane/proxy/self_service/model_list.h"
+#include "dataplane/routing/router/models.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {

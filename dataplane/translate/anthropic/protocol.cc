@@ -11,12 +11,15 @@ namespace {
 
 constexpr FieldTable kMessagesTable = {"messages", MessagesDecisions, {}};
 
-constexpr std::string_view kMessagesPromptMembers[] = {"system"};
+constexpr std::string_view kMessagesPromptMembers[] = {"messages", "system"};
 
 bool AddMessagesPrompt(PromptFor prompt_for, Json body, JsonEdits& edits) {
   const Json system = body["system"];
   const bool has_own = system.is_array() ? !system.empty() : !system.text().empty();
   const SystemPrompt wanted = prompt_for(has_own);
+  if (wanted.replace && body["messages"].is_array()) {
+    MessageList(body["messages"]).RemoveOwn(edits);
+  }
   if (wanted.nothing()) {
     return true;
   }

@@ -62,7 +62,7 @@ class RequestReader : RequestReaderBase {
   }
 
   void Tools(Json tools) {
-    for (const Json tool : tools) {
+    for (const Json tool : ListOf(tools, losses_)) {
       AddTool(tool);
     }
   }
@@ -198,6 +198,9 @@ class RequestReader : RequestReaderBase {
     const std::string_view type = source["type"].text();
     if (type != "base64" && type != "url" && type != "text" && type != "content" && !type.empty()) {
       return;
+    }
+    if (type.empty() && source["data"] && !source["media_type"]) {
+      losses_.RefuseItem("messages", index_, "This source has neither a type nor a media_type.");
     }
     AddText(block["context"]);
     const bool cited = kind == BlockKind::kDocument && block["citations"]["enabled"].is_true();

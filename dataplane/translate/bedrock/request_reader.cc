@@ -42,7 +42,7 @@ class ConverseRequestReader : RequestReaderBase {
   }
 
   void Tools(Json config) {
-    for (const Json tool : config["tools"]) {
+    for (const Json tool : ListOf(config["tools"], losses_)) {
       if (request_.tools.size() > kToolsMax) {
         break;
       }

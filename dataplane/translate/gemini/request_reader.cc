@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <map>
+#include <vector>
 
 #include "dataplane/translate/gemini/gemini.h"
 #include "dataplane/translate/ir/fields.h"
-#include "dataplane/translate/ir/list.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/screen.h"
 #include "dataplane/translate/ir/text.h"
@@ -47,6 +47,18 @@ class PendingCalls {
   size_t pending_ = 0;
 };
 
+// Google takes an object for a list of one.
+std::vector<Json> ElementsOf(Json value) {
+  if (value.is_object()) {
+    return {value};
+  }
+  std::vector<Json> elements;
+  for (const Json element : value) {
+    elements.push_back(element);
+  }
+  return elements;
+}
+
 class GeminiRequestReader : RequestReaderBase {
  public:
   using RequestReaderBase::RequestReaderBase;
@@ -59,7 +71,7 @@ class GeminiRequestReader : RequestReaderBase {
   }
 
   void Contents(Json contents) {
-    for (const Json content : ListOf(contents, losses_)) {
+    for (const Json content : ElementsOf(contents)) {
       const bool model = content["role"].text() == "model";
       if (request_.full()) {
         return;
@@ -74,8 +86,7 @@ class GeminiRequestReader : RequestReaderBase {
   }
 
   void Tools(Json tools) {
-    Functions(GeminiMember(tools, "functionDeclarations"));  // Google takes an object for a list of one
-    for (const Json group : tools) {
+    for (const Json group : ElementsOf(tools)) {
       Functions(GeminiMember(group, "functionDeclarations"));
     }
   }
@@ -144,7 +155,7 @@ class GeminiRequestReader : RequestReaderBase {
 
  private:
   void Functions(Json functions) {
-    for (const Json function : functions) {
+    for (const Json function : ElementsOf(functions)) {
       if (request_.tools.size() > kToolsMax) {
         return;
       }
@@ -187,11 +198,7 @@ class GeminiRequestReader : RequestReaderBase {
       request_.Add(BlockKind::kText).text = content.text();
     }
     position_ = 0;
-    const Json parts = content["parts"];
-    if (parts.is_object()) {
-      Part(parts);
-    }
-    for (const Json part : parts.is_array() ? parts : Json()) {
+    for (const Json part : ElementsOf(content["parts"])) {
       Part(part);
       ++position_;
     }
@@ -293,7 +300,7 @@ class GeminiRequestReader : RequestReaderBase {
     request_.Add(BlockKind::kText).text = value.is_string() ? value.text()
                                           : value           ? Escape(value.raw(), arena_)
                                                             : Escape(body.raw(), arena_);
-    for (const Json part : ListOf(response["parts"], losses_)) {
+    for (const Json part : ElementsOf(response["parts"])) {
       Part(part);
     }
     request_.blocks[at].inside = static_cast<uint32_t>(request_.blocks.size() - at - 1);

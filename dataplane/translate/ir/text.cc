@@ -158,7 +158,7 @@ bool SameName(std::string_view written, std::string_view name) {
   size_t at = 0;
   for (size_t i = 0; i < written.size(); ++i, ++at) {
     char c = written[i];
-    if (c == '_' && i + 1 < written.size() && i > 0) {
+    if (c == '_' && i + 1 < written.size() && i > 0 && written[i + 1] >= 'a' && written[i + 1] <= 'z') {
       c = static_cast<char>(written[++i] & ~0x20);
     }
     if (at >= name.size() || name[at] != c) {

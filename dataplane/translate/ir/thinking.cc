@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/translate/ir/text.h"
 #include "shared/crypto/encoding.h"
 
 namespace aurora::dialect {
@@ -61,7 +62,7 @@ void ReadThinking(std::string_view field, std::string_view text, std::string_vie
                   Request& request) {
   std::optional<std::string> plain;
   if (field.starts_with(kEnvelopeStart)) {
-    plain = crypto::Base64Decode(field);
+    plain = crypto::Base64Decode(CommonBase64(field, arena));  // Google's SDKs resend it in the alphabet for URLs
   }
   if (!plain) {
     Block& block = request.Add(BlockKind::kThinking);

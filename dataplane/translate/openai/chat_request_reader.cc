@@ -44,7 +44,7 @@ class ChatRequestReader : RequestReaderBase {
   }
 
   void Tools(Json tools) {
-    for (const Json tool : tools) {
+    for (const Json tool : ListOf(tools, losses_)) {
       if (request_.tools.size() > kToolsMax) {
         return;
       }

@@ -43,7 +43,7 @@ class ResponsesRequestReader : RequestReaderBase {
 
   // `about` describes the namespace. Codex puts the instructions of an MCP server there.
   void Tools(Json tools, std::string_view space, std::string_view about = {}) {
-    for (const Json tool : tools) {
+    for (const Json tool : ListOf(tools, losses_)) {
       if (request_.tools.size() > kToolsMax) {
         return;
       }
@@ -164,7 +164,7 @@ class ResponsesRequestReader : RequestReaderBase {
       if (role == "assistant") {
         Assistant();
       } else {
-        request_.Add(role == "user" ? Role::kUser : Role::kSystem, index_);
+        request_.Add(role == "system" || role == "developer" ? Role::kSystem : Role::kUser, index_);
       }
       Contents(item["content"]);
     } else if (type == "function_call" || type == "custom_tool_call") {
@@ -229,7 +229,7 @@ class ResponsesRequestReader : RequestReaderBase {
   // Their definitions join the request's tools.
   std::string_view FoundTools(Json tools) {
     std::string names;
-    for (const Json tool : tools) {
+    for (const Json tool : ListOf(tools, losses_)) {
       const std::string_view name = Plain(tool["name"].text(), arena_);
       if (!tool["tools"]) {
         names.append(" ").append(SentName({}, name, arena_));

@@ -87,9 +87,61 @@ TEST_CASE("media is not read") {
             R"({"a":{"url":"data:image/png;base64,TEXT"},"b":{"type":"redacted_thinking","data":"4111111111111111"}})",
             pixels),
         WithText(R"({"input_audio":{"data":"4111111111111111"},"image":{"source":{"bytes":"TEXT"}}})", pixels),
-        Upload("audio/pcm", "\xFF\xFE a@b.org"), Upload("application/octet-stream", "\x01 a@b.org")}) {
+        Upload("audio/pcm", "\xFF\xFE a@b.org"), Upload("application/octet-stream", "OggS\x01 a@b.org"),
+        Upload("", "\xFF\xFB\x01 a@b.org")}) {
     CHECK(SentRedacted(body) == body);
   }
+}
+
+TEST_CASE("binary data that is no known media cannot be checked") {
+  const std::string tar = "BMW.txt" + std::string(250, '\0') + "ustar a@b.org";
+  for (const std::string& file :
+       std::vector<std::string>{tar, "\x01 a@b.org", "BZh91AY&SY\x01\x80", "Привет, a@b.org\x1A",
+                                "FORMS of the year, sent by a@b.org\x1A", "\n%PDF-1.4\nstream\n6140\nendstream"}) {
+    CAPTURE(file);
+    CHECK(SentRedacted(Upload("application/octet-stream", file)).empty());
+  }
+  const std::string source = Upload("text/x-python", "assert data.startswith('%PDF-')");
+  CHECK(SentRedacted(source) == source);
+}
+
+TEST_CASE("a batch is read as people save it") {
+  const auto batch = [](const std::string& front, const std::string& text) {
+    const std::string line =
+        front + R"({"custom_id":"1","body":{"input":[{"file_data":")" + ToBase64(text) + "\"}]}}\r\n";
+    return "--b\r\nContent-Disposition: form-data; name=\"purpose\"\r\n\r\nbatch\r\n" + Upload("", line + line);
+  };
+  for (const std::string front : {"\xEF\xBB\xBF", "\r\n", "  ", "# jobs\n", "{}\n"}) {
+    CHECK(SentRedacted(batch(front, "a@b.org")) == batch(front, "[EMAIL]"));
+  }
+  CHECK(SentRedacted(batch("{}", "a@b.org")).empty());
+  CHECK(SentRedacted(batch("{\"t\\u0079pe\":1}\n", "hi")).empty());
+}
+
+TEST_CASE("the headers of a part decide whether it is a file that all parsers read alike") {
+  const auto passes = [](const std::string& rest) {
+    const std::string form = "--b\r\nContent-Disposition: form-data; name=\"f\"; filename=" + rest + "\r\n\r\nOggS" +
+                             std::string(1, '\0') + "\r\n--b--\r\n";
+    return SentRedacted(form) == form;
+  };
+  CHECK(passes("a\r\nContent-Transfer-Encoding: BINARY"));
+  CHECK(passes("a\r\nContent-Transfer-Encoding: 8bit"));
+  CHECK_FALSE(passes("a\r\nContent-Transfer-Encoding: base64"));
+  CHECK_FALSE(passes("a\r\nContent-Disposition: form-data; name=\"g\"; filename=b"));
+  CHECK_FALSE(passes("\"\""));
+}
+
+TEST_CASE("no name or number in the values of a tool is taken for the protocol's") {
+  for (const std::string body :
+       {R"({"tool_results":[{"call":{"parameters":TEXT}}]})", R"({"tool_results":[{"outputs":[TEXT]}]})",
+        R"({"tool_calls":[{"parameters":TEXT}]})", R"({"input":[{"type":"function_result","result":TEXT}]})",
+        R"({"messages":[{"role":"tool","content":[TEXT]}]})"}) {
+    const std::string raw = WithText(body, R"({"id":"123-45-6789","n":4111111111111111})");
+    const std::string redacted = WithText(body, R"({"id":"[US_SSN]","n":"[CREDIT_CARD]"})");
+    CHECK(SentRedacted(raw) == redacted);
+    CHECK(ReceivedRedacted(raw) == redacted);
+  }
+  CHECK(Has(ReceivedRedacted(R"({"content":[{"type":"resource_link","name":"123-45-6789"}]})"), "[US_SSN]"));
 }
 
 TEST_CASE("an uploaded text file is checked, and each line of a batch as a request") {

@@ -1,10 +1,13 @@
 // Which strings of a body are texts, and how texts are replaced.
 #include "dataplane/guardrails/content/texts.h"
 
+#include <algorithm>
 #include <string>
 
 #include "dataplane/guardrails/content/edits.h"
+#include "dataplane/guardrails/content/reasoning.h"
 #include "dataplane/guardrails/content/uploads.h"
+#include "dataplane/translate/ir/thinking.h"
 #include "tests/support/test.h"
 
 namespace aurora::guard {
@@ -35,6 +38,30 @@ std::string WithReplaced(std::string_view content, std::string_view was, std::st
 }
 
 }  // namespace
+
+TEST_CASE("addresses, media and credentials are no texts, unless their spelling says so") {
+  CHECK(Found(R"({"url":"https://a.org/größe@2x.png"})").empty());
+  CHECK(Found(R"({"url":"https://a.org/?to=a@b.org"})") == "https://a.org/?to=a@b.org");
+  for (const std::string blank : {" ", "\\n", "\\r\\n"}) {
+    CHECK(Found(R"({"url":"data:image/png;base64,)" + blank + R"(iVBORw0KGgo="})").empty());
+  }
+  CHECK(Found(R"({"url":"data:image\/svg+xml;base64,AQE="})") == "?");
+  CHECK(Found(R"({"tools":[{"type":"mcp_server","headers":{"a":"b c"}},{"streamableHttp":{"headers":{"a":"b c"}}}]})")
+            .empty());
+  CHECK(Found(R"({"content":[{"cache_control":{"stop":"a b"},"text":{"format":{"a":"c d"}}}]})", true) == "a b|c d");
+}
+
+TEST_CASE("an object that has two readings cannot be checked") {
+  CHECK(Found(R"({"input":[{"role":[],"role":"developer"}]})") == "?");
+  CHECK(Found(R"({"content":[{"document":{"media_type":"image/png","data":"a-b."}}]})") == "?");
+}
+
+TEST_CASE("a signature is read in both alphabets of base64") {
+  std::string signature = dialect::WrapThinking("p", "s", false, "is it??? >>>");
+  std::ranges::replace(signature, '/', '_');
+  std::ranges::replace(signature, '+', '-');
+  CHECK(ReasoningIn(signature + signature) == "is it??? >>>\nis it??? >>>");
+}
 
 TEST_CASE("texts are what people and models wrote, in each protocol") {
   CHECK(Found(R"({"model":"m","messages":[{"role":"system","content":"A"},

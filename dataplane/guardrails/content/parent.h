@@ -1,0 +1,100 @@
+// Parent: what an object of a body says about its members, and the rules that follow from it. It is a part of the walk
+// in texts.cc, and inline because that runs for each member. Source: docs/guardrails.md. Thread: pure.
+#pragma once
+
+#include <cstring>
+#include <string_view>
+#include <utility>
+
+#include "dataplane/base/json/json.h"
+#include "dataplane/guardrails/content/texts.h"
+
+namespace aurora::guard {
+
+// The walk compares each name with dozens of literals, and GCC makes a call of each comparison of two views.
+template <size_t N>
+[[gnu::always_inline]] inline bool operator==(std::string_view name, const char (&literal)[N]) {
+  return name.size() == N - 1 && std::memcmp(name.data(), literal, N - 1) == 0;
+}
+
+struct Parent {
+  Parent() = default;
+  Parent(dialect::Json object, std::string_view own_name) : name(own_name) {
+    bool typed = false;
+    bool has_role = false;
+    for (const dialect::Json member : object) {
+      const std::string_view key = member.name();
+      if (key == "type") {
+        ambiguous = ambiguous || (std::exchange(typed, true) && type != member.text());
+        type = member.text();
+      } else if (key == "role") {
+        ambiguous = ambiguous || (std::exchange(has_role, true) && role != member.text());
+        role = member.text();
+      } else if (key == "index") {
+        index = IndexText(member);
+      } else if (key == "media_type" || key == "mimeType" || key == "mime_type") {
+        ambiguous = ambiguous || (member && media_type && media_type.text() != member.text());
+        media_type = member ? member : media_type;
+      } else if (member) {
+        named = named || key == "name";
+        has_signature = has_signature || (key == "signature" && !member.text().empty());
+        in_batch = in_batch || (key == "custom_id" && (name.empty() || name == "requests"));
+      }
+    }
+  }
+
+  bool instructs() const {
+    return (role == "system" || role == "developer") &&
+           (type.empty() || type == "message" || type == "additional_tools");
+  }
+
+  std::string_view name;
+  std::string_view type;
+  std::string_view role;
+  std::string_view index = IndexText({});  // the parts of a stream say which call they belong to
+  dialect::Json media_type;
+  bool named = false;
+  bool has_signature = false;
+  bool in_batch = false;
+  bool ambiguous = false;  // parsers differ in what it is
+};
+
+// The arguments and results of tools that a client runs without having defined them.
+inline bool IsClientToolValue(std::string_view type, std::string_view name) {
+  return (name == "action" || name == "operation" || name == "output" || name == "status") &&
+         (type.starts_with("shell_call") || type.starts_with("local_shell_call") ||
+          type.starts_with("apply_patch_call") || type.starts_with("tool_search"));
+}
+
+// The values of a call and of its result have names that the tool's author has chosen.
+inline bool IsFree(const Parent& of, dialect::Json member) {
+  const std::string_view name = member.name();
+  if (name == "input") {
+    return !member.is_string() && (of.type.ends_with("tool_use") || of.name == "toolUse");
+  }
+  if (name == "content" || (name == "output" && of.type == "function_call_output")) {
+    return member.is_object() && (name == "output" || of.role == "tool" || of.type == "tool_result");
+  }
+  return name == "json" || name == "_meta" || (name == "outputs" && of.name == "tool_results") ||
+         (name == "parameters" && (of.name == "tool_calls" || of.name == "call")) ||
+         ((name == "args" || name == "response") && (of.named || of.name.starts_with("function"))) ||
+         (name == "document" && of.type == name && !member["source"]) ||
+         (name == "data" && of.name == "document" && !member.is_string()) ||
+         (name == "arguments" && !member.is_string()) || (!member.is_string() && IsClientToolValue(of.type, name));
+}
+
+inline bool IsResult(const Parent& of, std::string_view name) {
+  return (name == "content" || name == "output" || name == "result") &&
+         (of.name == "messages"
+              ? of.role == "tool"
+              : (of.name == "input" || of.name == "content" || of.name == "output" || of.name == "outputs") &&
+                    (of.type.ends_with("_result") || of.type.ends_with("call_output")));
+}
+
+// Of an MCP server that the provider calls.
+inline bool IsCredential(const Parent& of, std::string_view name) {
+  return (name == "headers" || name == "authorization") &&
+         ((of.name == "tools" && (of.type == "mcp" || of.type == "mcp_server")) || of.name.starts_with("streamable"));
+}
+
+}  // namespace aurora::guard
