@@ -27,7 +27,20 @@ std::vector<const Node*> Uplinks::Choose(Instant now, std::span<const Node* cons
       awaited += now - since < kUplinkPatience ? 1U : 0U;
     }
   }
+  for (const auto& [uid, since] : before) {
+    used_at_[uid] = now;
+  }
+  for (const Node* hub : chosen) {
+    used_at_[hub->uid] = now;
+  }
+  std::erase_if(used_at_, [now](const auto& hub) { return now - hub.second >= kUplinkLingers; });
   return chosen;
+}
+
+void Uplinks::OnClaims(Instant now, std::string_view uid) {
+  if (const auto found = used_at_.find(uid); found != used_at_.end()) {
+    found->second = now;
+  }
 }
 
 }  // namespace aurora::hubs

@@ -25,6 +25,7 @@ absl::Status LimitsLink::OpenLimits() {
   callbacks.send_claims = [this](std::string_view uid, std::string frame) {
     v1::ReplicateFrame out;  // the Control stream takes too few frames a second
     out.set_claims(std::move(frame));
+    role_.OnClaimsSent(uid);
     node_.sync->Send(std::string(uid), std::move(out));
   };
   callbacks.data_plane_started = [this] { roster_driver_.TellLocal(); };  // others must not wait a second to hear of it
@@ -50,6 +51,17 @@ std::vector<limits::Member> LimitsLink::HubsForLimits() const {
     }
   }
   return members;
+}
+
+// A hub that drains, or that better ones have replaced, still settles the requests that it has admitted. It is listed
+// as away, so that it gets no new ones.
+void LimitsLink::AddRetiringHubs(std::vector<limits::Member>& hubs) const {
+  for (const streams::PeerState* peer : node_.links->Peers()) {
+    if (node_.sync->links().up(peer->uid) && peer->heartbeat != nullptr && peer->heartbeat->data_plane() != "down" &&
+        std::ranges::count(hubs, peer->uid, &limits::Member::uid) == 0) {
+      hubs.push_back({peer->uid, limits::MemberState::kAway});
+    }
+  }
 }
 
 limits::Census LimitsLink::TakeCensus() const {
@@ -80,7 +92,9 @@ void LimitsLink::TellLimits() {
   }
   relay_->SetCensus(TakeCensus());
   if (role_.leaf()) {
-    relay_->SetHubs(HubsForLimits());
+    std::vector<limits::Member> hubs = HubsForLimits();
+    AddRetiringHubs(hubs);
+    relay_->SetHubs(hubs);
     return;
   }
   // After the loss of most nodes gossip needs minutes for its verdicts. Otherwise a silent hub may be one that only

@@ -18,7 +18,7 @@ namespace aurora::cluster {
 
 class LimitsLink {
  public:
-  LimitsLink(NodeContext& node, const HubRole& role, RosterDriver& roster_driver)
+  LimitsLink(NodeContext& node, HubRole& role, RosterDriver& roster_driver)
       : node_(node), role_(role), roster_driver_(roster_driver) {}
 
   absl::Status OpenLimits();
@@ -30,10 +30,11 @@ class LimitsLink {
 
  private:
   std::vector<limits::Member> HubsForLimits() const;
+  void AddRetiringHubs(std::vector<limits::Member>& hubs) const;
   limits::Census TakeCensus() const;
 
   NodeContext& node_;
-  const HubRole& role_;
+  HubRole& role_;
   RosterDriver& roster_driver_;
   std::unique_ptr<limits::LimitsRelay> relay_;  // null: not open
   std::set<std::string> uncounted_;  // uids of peers whose version does not count limits together with others

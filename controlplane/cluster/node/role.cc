@@ -293,7 +293,7 @@ void HubRole::ReviewUplinks() {
   };
   if (std::any_of(working.begin(), working.end(), is_chosen)) {
     for (const std::string& uid : node_.LinkedUids()) {
-      if (!is_chosen(uid)) {
+      if (!uplinks_.InUse(uid)) {
         node_.links->Close(uid, streams::ByeReason::kShutdown, "this leaf uses other hubs");
       }
     }

@@ -56,6 +56,7 @@ class HubRole {
   std::vector<const streams::PeerState*> CaughtUpHubs() const;
   bool MayAttachTo(const std::string& uid) const;
   void ReviewUplinks();
+  void OnClaimsSent(std::string_view uid) { uplinks_.OnClaims(uv::Loop::Now(), uid); }
   void FollowLeader();
   bool AwaitsSuccessor() const;
   bool AwaitsStoppingLeaves();

@@ -265,10 +265,11 @@ void Driver::OnHubs(const v1::LimitsMembers& hubs) {
     With([](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox&) { keeper.Resign(now); });
   }
   hubs_.clear();
+  std::vector<quota::NodeId> retiring;
   for (const v1::LimitsMember& hub : hubs.members()) {
-    hubs_.push_back(hub.node());
+    (hub.state() == v1::LimitsMember::LINKED ? hubs_ : retiring).push_back(hub.node());
   }
-  hub_link_.SetHubs(hubs_);
+  hub_link_.SetHubs(hubs_, retiring);
 }
 
 // A hub asks the other hubs while it steps down, and after its promotion until its own books are complete.

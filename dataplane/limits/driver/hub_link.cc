@@ -113,11 +113,11 @@ void HubLink::Update(remote::Ticket ticket, std::span<const int64_t> units, bool
   Wake();
 }
 
-void HubLink::SetHubs(std::vector<quota::NodeId> hubs) {
+void HubLink::SetHubs(std::vector<quota::NodeId> hubs, const std::vector<quota::NodeId>& retiring) {
   const std::lock_guard keeper_lock(keeper_mu_);
   const std::lock_guard lock(mu_);
   Advance();
-  client_.SetHubs(std::move(hubs));
+  client_.SetHubs(std::move(hubs), retiring);
   Wake();
 }
 

@@ -56,7 +56,7 @@ class HubLink final : public charges::Hub {
   remote::Ticket Adopt(std::vector<remote::Part> parts) override;
   void Update(remote::Ticket ticket, std::span<const int64_t> units, bool end) override;
 
-  void SetHubs(std::vector<quota::NodeId> hubs);
+  void SetHubs(std::vector<quota::NodeId> hubs, const std::vector<quota::NodeId>& retiring = {});
   void SetCensus(const remote::Census& census);
   void Receive(quota::NodeId from, const remote::Batch& batch);
   // Any thread. Verdicts under the earlier limits no longer show room.

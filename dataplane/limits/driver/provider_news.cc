@@ -65,7 +65,7 @@ void Driver::ReportPeers(const v1::LimitsMembers& members) {
   capacity::Peers peers{.leaf = members.leaf()};
   SessionLink::Links links;
   for (const v1::LimitsMember& member : members.members()) {
-    if (peers.leaf || member.state() == v1::LimitsMember::LINKED) {
+    if (member.state() == v1::LimitsMember::LINKED) {
       peers.hubs.push_back(member.node());
       if (!peers.leaf || links.empty()) {
         links[member.node()] = member.link();

@@ -1,2 +1,2 @@
-aurora_module(limits_remote SOURCES client.cc headroom.cc restoration.cc server.cc share.cc totals_sync.cc
+aurora_module(limits_remote SOURCES client.cc handover.cc headroom.cc restoration.cc server.cc share.cc totals_sync.cc
   DEPS aurora::base aurora::limits_ledger)

@@ -9,8 +9,16 @@ void Client::Attach(TotalsSync& totals) {
   cut_off_ = !has_hub() || SyncsTotals();
 }
 
-void Client::SetHubs(std::vector<quota::NodeId> hubs) {
-  const bool stays = has_hub() && std::find(hubs.begin(), hubs.end(), hub_) != hubs.end();
+void Client::SetHubs(std::vector<quota::NodeId> hubs, const std::vector<quota::NodeId>& retiring) {
+  const auto connected = [&](quota::NodeId hub) {
+    return std::ranges::count(hubs, hub) > 0 || std::ranges::count(retiring, hub) > 0;
+  };
+  for (auto next = formers_.begin(); next != formers_.end();) {
+    if (const quota::NodeId former = (next++)->first; !connected(former)) {
+      Abandon(former);
+    }
+  }
+  const bool stays = has_hub() && connected(hub_);
   hubs_ = std::move(hubs);
   if (!stays && has_hub()) {
     hub_ = hubs_.front();
@@ -44,6 +52,7 @@ void Client::StartOrQueue(Instant now, Ticket ticket, Request& request) {
 
 void Client::CutOff() {
   if (!std::exchange(cut_off_, true)) {
+    Abandon(hub_);
     StartOver();
   }
 }
@@ -149,7 +158,8 @@ void Client::Update(Ticket ticket, std::span<const int64_t> units, bool end) {
     return;
   }
   Request& request = found->second;
-  bool news = request.held || request.sent || request.local.has_value() || !request.early.empty();
+  bool news =
+      request.held || request.former.has_value() || request.sent || request.local.has_value() || !request.early.empty();
   for (size_t i = 0; i < request.parts.size(); ++i) {
     Part& part = request.parts[i];
     part.units = i < units.size() ? units[i] : 0;
@@ -166,7 +176,7 @@ void Client::Update(Ticket ticket, std::span<const int64_t> units, bool end) {
 
 void Client::Queue(Ticket ticket, Request& request) {
   if (!std::exchange(request.queued, true)) {
-    queue_.push_back(ticket);
+    (request.former.has_value() ? formers_.at(*request.former).queue : queue_).push_back(ticket);
   }
   for (const Part& part : request.parts) {
     if (request.asking || quota::WindowOf(part.limit) == quota::Window::kRunning) {
@@ -192,7 +202,7 @@ void Client::Erase(Requests::iterator request) {
   }
 }
 
-// The hub in use knows none of the requests.
+// The hub in use knows none of the requests, except those that it holds as a former hub.
 void Client::StartOver() {
   if (totals_ != nullptr) {
     totals_->Restart();
@@ -201,6 +211,9 @@ void Client::StartOver() {
   held_ = 0;
   queue_.clear();
   for (auto& [ticket, request] : requests_) {
+    if (request.former.has_value()) {
+      continue;
+    }
     request.queued = request.sent = request.held = false;
     if (!request.verdict.has_value() || request.verdict->kind == Grant::Kind::kAdmitted) {
       Queue(ticket, request);
@@ -209,7 +222,8 @@ void Client::StartOver() {
 }
 
 void Client::ChangeHub() {
-  const auto next = std::find(hubs_.begin(), hubs_.end(), hub_) + 1;
+  Abandon(hub_);
+  const auto next = HubRetires() ? hubs_.end() : std::find(hubs_.begin(), hubs_.end(), hub_) + 1;
   hub_ = next == hubs_.end() ? hubs_.front() : *next;
   StartOver();
 }
@@ -260,9 +274,9 @@ Instant Client::BatchDue() const {
   return std::max(held_ > 0 ? std::min(due, sent_at_ + kKeepalive) : due, paused_until_);
 }
 
-void Client::AddClaims(Batch& batch) {
-  for (size_t parts = 0; !queue_.empty() && parts < kPartsMax; queue_.pop_front()) {
-    if (const auto found = requests_.find(queue_.front()); found != requests_.end()) {
+void Client::AddClaims(std::deque<Ticket>& queue, Batch& batch) {
+  for (size_t parts = 0; !queue.empty() && parts < kPartsMax; queue.pop_front()) {
+    if (const auto found = requests_.find(queue.front()); found != requests_.end()) {
       Request& request = found->second;
       // Also a request that has ended needs its verdict, which shows when a limit gets near its end.
       const bool judged = !request.asking && request.early.empty();
@@ -282,6 +296,10 @@ void Client::AddClaims(Batch& batch) {
 std::optional<std::pair<quota::NodeId, Batch>> Client::Next(Instant now) {
   QueueAsked(now);
   Expire(now);
+  ExpireFormers(now);
+  if (HubRetires() && !sent_.has_value()) {
+    HandOver();
+  }
   if (totals_ != nullptr) {
     totals_->share().SetCutOff(cut_off_);
   }
@@ -293,16 +311,18 @@ std::optional<std::pair<quota::NodeId, Batch>> Client::Next(Instant now) {
   }
   queued_at_ = queue_.empty() ? Instant::Never() : std::min(queued_at_, now);
   if (sent_.has_value() || !has_hub() || now < BatchDue()) {
-    return std::nullopt;
+    return NextForFormer(now);
   }
-  Batch batch{.kind = held_ == 0 ? Batch::Kind::kFirstClaims : Batch::Kind::kClaims, .number = ++number_};
+  sent_number_ = ++number_;
+  const bool first = held_ == 0 && !formers_.contains(hub_);
+  Batch batch{.kind = first ? Batch::Kind::kFirstClaims : Batch::Kind::kClaims, .number = sent_number_};
   sent_totals_ = SyncsTotals() && now >= totals_->due();
   if (sent_totals_) {
     batch.totals = totals_->NextPage();
   }
   // After an absence the hub first gets the totals, because it may have lost its own.
   if (SendsClaims()) {
-    AddClaims(batch);
+    AddClaims(queue_, batch);
   }
   sent_ = batch.claims;
   sent_at_ = now;
@@ -311,10 +331,12 @@ std::optional<std::pair<quota::NodeId, Batch>> Client::Next(Instant now) {
 }
 
 void Client::Receive(Instant now, quota::NodeId from, const Batch& batch) {
-  if (!sent_.has_value() || !has_hub() || from != hub_ || batch.number != number_) {
+  if (ReceiveFromFormer(from, batch) || !sent_.has_value() || !has_hub() || from != hub_ ||
+      batch.number != sent_number_) {
     return;
   }
   if (batch.kind == Batch::Kind::kUnknownLeaf) {
+    Abandon(hub_);
     StartOver();
     return;
   }
@@ -394,7 +416,10 @@ bool Client::HasDelivered(Ticket last) const {
 Instant Client::NextDeadline() const {
   Instant next = expiring_.empty() ? Instant::Never() : expiring_.front().first;
   next = repeating_.empty() ? next : std::min(next, repeating_.front().first);
-  if (!asked_.empty() || (UsesShare() && !queue_.empty())) {
+  for (const auto& [hub, former] : formers_) {
+    next = std::min(next, former.Deadline());
+  }
+  if (!asked_.empty() || (UsesShare() && !queue_.empty()) || (HubRetires() && !sent_.has_value())) {
     return {};
   }
   if (!has_hub()) {

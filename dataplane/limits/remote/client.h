@@ -2,9 +2,10 @@
 // While no hub responds, the leaf is cut off, and its Share judges the requests.
 // Source: docs/protocols/hubs.md#limits. Pure: after any call the driver calls Next(), and again at NextDeadline().
 // Thread: one at a time; only Attach(), SetHubs(), Receive() and Next() use the share and its keeper.
-// Bounds: kRequestsMax requests; one batch is on its way.
+// Bounds: kRequestsMax requests; one batch is on its way to the hub in use, and one to each former hub.
 // Errors: without a usable share, a request that no hub has judged within kVerdictWithin gets Grant::Kind::kNoHub.
-// Always: a claim is repeated until a hub has confirmed it. So a request may count twice, but never not at all.
+// Always: a claim is repeated until a hub has confirmed it. So a request never goes uncounted, and counts twice only
+// if its hub fails while the claim is on its way.
 #pragma once
 
 #include <cstdint>
@@ -42,8 +43,10 @@ class Client {
 
   // Before it, the client exchanges no totals and has no share. Call TotalsSync::Advance() before Receive() and Next().
   void Attach(TotalsSync& totals);
-  // The preferred hub first. The hub in use stays while it is listed.
-  void SetHubs(std::vector<quota::NodeId> hubs);
+  // The preferred hub first. The hub in use stays while it is listed. `retiring`: hubs that are still connected. Such a
+  // hub gets no new requests, but responds to the batch that is on its way, and settles the requests that it has
+  // admitted.
+  void SetHubs(std::vector<quota::NodeId> hubs, const std::vector<quota::NodeId>& retiring = {});
   bool has_hub() const { return !hubs_.empty(); }
   bool cut_off() const { return cut_off_; }
   // False: requests get Grant::Kind::kNoHub.
@@ -80,8 +83,9 @@ class Client {
     bool asking = false;  // it needs a verdict of a hub
     bool ended = false;
     bool queued = false;
-    bool sent = false;  // it is in sent_
-    bool held = false;  // by the hub in use
+    bool sent = false;                                   // it is in a batch that is on its way
+    bool held = false;                                   // by the hub in use
+    std::optional<quota::NodeId> former = std::nullopt;  // the hub of formers_ that holds it
     std::optional<Grant> verdict = std::nullopt;
     std::optional<Share::Hold> local = std::nullopt;  // its part of the share
     // Not empty: it has started with these parts, and a hub has yet to judge it. Only what a hub admits can be
@@ -89,6 +93,15 @@ class Client {
     std::vector<Part> early = {};
   };
   using Requests = std::map<Ticket, Request>;
+  // A hub that is no longer in use, and still holds requests. No other hub can refund their estimates.
+  struct Former {
+    size_t held = 0;
+    std::deque<Ticket> queue;
+    std::optional<Batch> sent;
+    Instant sent_at;
+
+    Instant Deadline() const;
+  };
 
   void Queue(Ticket ticket, Request& request);
   Instant QueueDue() const;
@@ -104,17 +117,27 @@ class Client {
   bool SyncsTotals() const { return totals_ != nullptr && hub_ != kOwnBooks; }
   bool SendsClaims() const { return !cut_off_ || !SyncsTotals(); }
   Instant BatchDue() const;
-  void AddClaims(Batch& batch);
+  void AddClaims(std::deque<Ticket>& queue, Batch& batch);
   void StartOver();
   void ChangeHub();
   void Learn(Instant now, const Claim& claim, const Grant& grant);
   void Confirm(Instant now, const Claim& claim, const Grant* grant);
 
+  // handover.cc
+  bool HubRetires() const;
+  void HandOver();
+  void Abandon(quota::NodeId former);
+  void ExpireFormers(Instant now);
+  std::optional<std::pair<quota::NodeId, Batch>> NextForFormer(Instant now);
+  bool ReceiveFromFormer(quota::NodeId from, const Batch& response);
+
   const bool fail_open_;
   uint64_t number_;
+  uint64_t sent_number_ = 0;  // of sent_
   Ticket last_ticket_ = 0;
   std::vector<quota::NodeId> hubs_;
-  quota::NodeId hub_ = 0;  // one of hubs_, unless that is empty
+  quota::NodeId hub_ = 0;  // one of hubs_, unless that is empty or the hub retires
+  std::map<quota::NodeId, Former> formers_;
   Requests requests_;
   size_t held_ = 0;
   Headroom headroom_;

@@ -188,6 +188,20 @@ TEST_CASE("a leaf keeps its hubs until better ones work, and dials further ones 
   CHECK(UidsOf(Uplinks().Choose(kStart, ranked, {"n2", "n3"})) == Uids{"n0", "n1", "n2", "n3"});
 }
 
+TEST_CASE("a hub that better ones have replaced is in use for as long as it gets claims") {
+  const std::vector<Node> nodes = HubsAndLeaves(3, 0);
+  const std::vector<const Node*> ranked = {nodes.data(), &nodes[1], &nodes[2]};
+  Uplinks uplinks;
+  uplinks.Choose(kStart, ranked, {"n2"});
+  for (int second = 10; second < 30; ++second) {
+    const Instant now = kStart + Duration::Seconds(second);
+    CHECK(UidsOf(uplinks.Choose(now, ranked, {"n0", "n1", "n2"})) == Uids{"n0", "n1"});
+    CHECK(uplinks.InUse("n2") == (now < kStart + Duration::Seconds(20) + kUplinkLingers));
+    uplinks.OnClaims(now, second <= 20 ? "n2" : "n0");
+  }
+  CHECK(uplinks.InUse("n1"));
+}
+
 TEST_CASE("a leaf that loses its last working hub dials the next ones at once") {
   const std::vector<Node> nodes = HubsAndLeaves(5, 0);
   const std::vector<const Node*> ranked = {&nodes[0], &nodes[1], &nodes[2], &nodes[3], &nodes[4]};
