@@ -1,6 +1,7 @@
 #include "shared/schema/usage_table.h"
 
 #include <algorithm>
+#include <cstring>
 #include <memory>
 #include <string>
 #include <utility>
@@ -130,6 +131,17 @@ UsageRow UnpackedRow(const Statement& s) {
   return row;
 }
 
+// A batch stores its texts verbatim. A damaged one is not skipped, so that reading it reports the damage.
+bool BatchLacks(std::string_view blob, std::string_view text) {
+  uint64_t checksum = 0;
+  if (blob.size() < sizeof checksum || memmem(blob.data(), blob.size(), text.data(), text.size()) != nullptr) {
+    return false;
+  }
+  const size_t size = blob.size() - sizeof checksum;
+  std::memcpy(&checksum, blob.data() + size, sizeof checksum);
+  return UsageBatchChecksum(blob.substr(0, size)) == checksum;
+}
+
 // These two return false once `visit` has.
 absl::StatusOr<bool> VisitUnpacked(sqlite::Database& db, std::string_view table, const sqlite::IdRange& range,
                                    UsageVisitor visit) {
@@ -143,7 +155,8 @@ absl::StatusOr<bool> VisitUnpacked(sqlite::Database& db, std::string_view table,
   }
 }
 
-absl::StatusOr<bool> VisitPacked(sqlite::Database& db, const sqlite::IdRange& range, UsageVisitor visit) {
+absl::StatusOr<bool> VisitPacked(sqlite::Database& db, const sqlite::IdRange& range, UsageVisitor visit,
+                                 std::string_view text) {
   AURORA_ASSIGN_OR_RETURN(Statement batches, db.Prepare(SelectBatches(range)));
   batches.Bind(1, range.first).Bind(2, range.last);
   std::vector<UsageRow> rows;
@@ -151,6 +164,9 @@ absl::StatusOr<bool> VisitPacked(sqlite::Database& db, const sqlite::IdRange& ra
     AURORA_ASSIGN_OR_RETURN(const bool more, batches.Step());
     if (!more) {
       return true;
+    }
+    if (!text.empty() && BatchLacks(batches.Blob(1), text)) {
+      continue;
     }
     AURORA_RETURN_IF_ERROR(ReadBatch(batches, range, &rows));
     for (const UsageRow& row : rows) {
@@ -245,17 +261,19 @@ absl::Status ExposeUsage(sqlite::Database& db) {
   return sqlite::Expose(db, "usage", "id, " + std::string(kUsageColumns), std::make_unique<Source>());
 }
 
-absl::Status ForEachUsageRow(sqlite::Database& db, const sqlite::IdRange& range, UsageVisitor visit) {
+absl::Status ForEachUsageRow(sqlite::Database& db, const sqlite::IdRange& range, UsageVisitor visit,
+                             std::string_view text) {
   AURORA_ASSIGN_OR_RETURN(const int64_t version, db.QueryInt64("PRAGMA user_version"));
   if (version < kTrafficVersion) {
     return VisitUnpacked(db, "usage", range, visit).status();
   }
-  AURORA_ASSIGN_OR_RETURN(const bool more, range.descending ? VisitPacked(db, range, visit)
+  AURORA_ASSIGN_OR_RETURN(const bool more, range.descending ? VisitPacked(db, range, visit, text)
                                                             : VisitUnpacked(db, "usage_row", range, visit));
   if (!more) {
     return absl::OkStatus();
   }
-  return (range.descending ? VisitUnpacked(db, "usage_row", range, visit) : VisitPacked(db, range, visit)).status();
+  return (range.descending ? VisitUnpacked(db, "usage_row", range, visit) : VisitPacked(db, range, visit, text))
+      .status();
 }
 
 }  // namespace aurora::schema

@@ -3,6 +3,8 @@
 // statement with DataLoss.
 #pragma once
 
+#include <string_view>
+
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "shared/schema/usage_batch.h"
@@ -15,8 +17,9 @@ namespace aurora::schema {
 absl::Status ExposeUsage(sqlite::Database& db);
 
 // Visits the same rows without SQL, which is several times faster, until `visit` returns false. The texts of a row are
-// valid during the call.
+// valid during the call. It may skip rows in which no field contains `text`, which is several times faster again.
 using UsageVisitor = absl::FunctionRef<bool(const UsageRow&)>;
-absl::Status ForEachUsageRow(sqlite::Database& db, const sqlite::IdRange& range, UsageVisitor visit);
+absl::Status ForEachUsageRow(sqlite::Database& db, const sqlite::IdRange& range, UsageVisitor visit,
+                             std::string_view text = {});
 
 }  // namespace aurora::schema

@@ -120,6 +120,7 @@ absl::Status AddGaps(UsageLog& log, const v1::GetUsageSummaryRequest& request, c
   }
   read.Add(since < inner_since ? sums::Interval{since - 1, inner_since + longest} : sums::Interval());
   read.Add(inner_until < until ? sums::Interval{inner_until - 1, until + longest} : sums::Interval());
+  const std::string text(TextOfMatches(FilterOf(request.filter()), request.filter().session()));
   RowAdder adder(FilterOf(request.filter()), cells);
   const auto add = [&](const schema::UsageRow& row) {
     const int64_t start = row.started_at_us;
@@ -130,7 +131,7 @@ absl::Status AddGaps(UsageLog& log, const v1::GetUsageSummaryRequest& request, c
     return cells->size() <= kCellsMax;
   };
   for (const sums::Interval ids : read.all()) {
-    AURORA_RETURN_IF_ERROR(log.ForEach({std::max(ids.after, summed.floor_id), ids.last}, false, add));
+    AURORA_RETURN_IF_ERROR(log.ForEach({std::max(ids.after, summed.floor_id), ids.last}, false, add, text));
   }
   return cells->size() <= kCellsMax ? absl::OkStatus() : TooManyGroups();
 }
@@ -240,6 +241,7 @@ absl::StatusOr<std::unique_ptr<Summary>> Summary::Begin(const v1::GetUsageSummar
   sums::Selection selection = grouping.selection();
   selection.latencies = sources.latencies;
   std::unique_ptr<Summary> summary(new Summary(request, grouping, selection));
+  summary->omitted_ = sources.omitted;
   const int64_t since = MicrosOf(request.since());
   const int64_t until = MicrosOf(request.until());
   const bool by_minute = selection.unit == TimeUnit::kMinute;
@@ -263,7 +265,7 @@ absl::StatusOr<std::unique_ptr<Summary>> Summary::Begin(const v1::GetUsageSummar
 }
 
 bool Summary::Selects(const std::string& node_id) const {
-  return request_.node_id().empty() || request_.node_id() == node_id;
+  return (request_.node_id().empty() || request_.node_id() == node_id) && !omitted_.contains(node_id);
 }
 
 absl::Status Summary::ReadHeaders(const Sources& sources, Gaps* gaps) {
@@ -338,7 +340,8 @@ absl::Status Summary::Accept(const std::string& node_id, const std::string& resp
 }
 
 void Summary::AddResponse(const std::string& node_id, const absl::StatusOr<std::string>& response) {
-  const absl::Status status = response.ok() ? Accept(node_id, *response) : response.status();
+  const absl::Status status =
+      response.ok() && !omitted_.contains(node_id) ? Accept(node_id, *response) : response.status();
   v1::NodePart& part = report_.nodes.emplace_back();
   part.set_node_id(node_id);
   // This node has accepted the request, so only an older version rejects it.

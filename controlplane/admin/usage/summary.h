@@ -49,6 +49,7 @@ class Summary {
     const NodeIds& members;
     int64_t now_ms = 0;
     bool latencies = true;  // false: the report is faster, and has none
+    NodeIds omitted = {};   // the nodes whose usage is left out
   };
   // Takes a snapshot of the blocks. Requires: SetRange.
   static absl::StatusOr<std::unique_ptr<Summary>> Begin(const v1::GetUsageSummaryRequest& request,
@@ -85,6 +86,7 @@ class Summary {
   const v1::GetUsageSummaryRequest request_;
   const sums::Grouping grouping_;
   const sums::Filter filter_;
+  NodeIds omitted_;
   std::string question_;
   sums::TimeRange inner_;  // the whole hours within the range
   sums::TimeRange outer_;  // the hours that it touches

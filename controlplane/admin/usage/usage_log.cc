@@ -34,11 +34,24 @@ absl::StatusOr<int64_t> UsageLog::FirstId() {
   return first;
 }
 
-absl::Status UsageLog::ForEach(sums::Interval ids, bool newest_first, schema::UsageVisitor visit) {
+absl::Status UsageLog::ForEach(sums::Interval ids, bool newest_first, schema::UsageVisitor visit,
+                               std::string_view text) {
   if (!db_.has_value() || ids.last <= ids.after) {
     return absl::OkStatus();
   }
-  return schema::ForEachUsageRow(*db_, {ids.after + 1, ids.last, newest_first}, visit);
+  return schema::ForEachUsageRow(*db_, {ids.after + 1, ids.last, newest_first}, visit, text);
+}
+
+std::string_view TextOfMatches(const sums::Filter& filter, std::string_view session) {
+  if (!session.empty()) {
+    return session;
+  }
+  if (!filter.key.empty()) {
+    return filter.key;
+  }
+  // The root also matches rows without a path, and a reader of several teams has a path on each line.
+  const std::string_view path = filter.path;
+  return path == "/" || path.find('\n') != std::string_view::npos ? std::string_view() : path;
 }
 
 bool IsFailed(const schema::UsageRow& row) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -26,7 +27,8 @@ class UsageLog {
 
   // The id of the oldest row; 0: there is none.
   absl::StatusOr<int64_t> FirstId();
-  absl::Status ForEach(sums::Interval ids, bool newest_first, schema::UsageVisitor visit);
+  // `text`: as in schema::ForEachUsageRow.
+  absl::Status ForEach(sums::Interval ids, bool newest_first, schema::UsageVisitor visit, std::string_view text = {});
   // Null if there is no file.
   sqlite::Database* db() { return db_.has_value() ? &*db_ : nullptr; }
 
@@ -34,6 +36,8 @@ class UsageLog {
   std::optional<sqlite::Database> db_;
 };
 
+// A text that each row has which matches the filter and the session. It may be empty, and points into the arguments.
+std::string_view TextOfMatches(const sums::Filter& filter, std::string_view session);
 bool IsFailed(const schema::UsageRow& row);
 // The cell in which the request counts.
 sums::Cell CellOf(const schema::UsageRow& row);

@@ -192,14 +192,15 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
   const sums::Filter filter = FilterOf(r.filter());
   const RequestSearch search(r);
   v1::ListUsageResponse out;
-  AURORA_RETURN_IF_ERROR(log.ForEach({since - 1, before - 1}, true, [&](const schema::UsageRow& row) {
+  const auto add = [&](const schema::UsageRow& row) {
     if (row.started_at_us >= since && row.started_at_us < until &&
         (r.filter().session().empty() || row.session == r.filter().session()) &&
         search.Matches(row.request_id, row.status, row.auth_key_id, row.user_path) && filter.Matches(CellOf(row))) {
       FillEntry(row, out.add_entries());
     }
     return static_cast<size_t>(out.entries_size()) < page_size;
-  }));
+  };
+  AURORA_RETURN_IF_ERROR(log.ForEach({since - 1, before - 1}, true, add, TextOfMatches(filter, r.filter().session())));
   if (static_cast<size_t>(out.entries_size()) == page_size && out.entries().rbegin()->id() > 1) {
     out.set_next_page_token(std::to_string(out.entries().rbegin()->id()));
   }
@@ -212,12 +213,13 @@ absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::str
   sums::Filter filter;
   filter.path = user_path;
   std::optional<v1::UsageEntry> entry;
-  AURORA_RETURN_IF_ERROR(log.ForEach({-1, INT64_MAX}, true, [&](const schema::UsageRow& row) {
+  const auto find = [&](const schema::UsageRow& row) {
     if (row.request_id == request_id && filter.Matches(CellOf(row))) {
       FillEntry(row, &entry.emplace());
     }
     return !entry.has_value();
-  }));
+  };
+  AURORA_RETURN_IF_ERROR(log.ForEach({-1, INT64_MAX}, true, find, request_id));
   if (!entry.has_value()) {
     return NotFound("request_id: \"" + request_id.substr(0, 100) + "\" is in no usage log");
   }

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import subprocess
+import time
 from pathlib import Path
 
 from clients.soak_agents import TARGETS, claude_code
@@ -83,7 +84,9 @@ def test_five_million_ids_of_one_key_affect_no_other_key(tmp_path):
             assert "Non-2xx" not in report, report
             sent += int(re.search(r"(\d+) requests in", report)[1])
         assert [served(node, other, "before") for node in nodes] == [0, 0]
+        began = time.monotonic()
         assert admin(first, "GET", "usage/summary?group_by=session&user_path=/other")["total_groups"] == 2
+        print(f"the sessions of the other key are listed in {time.monotonic() - began:.2f} s")
         grown = [round(resident_mb(node) - mb) for node, mb in zip(nodes, before, strict=True)]
         stored = os.path.getsize(f"{first.state}/sessions.counts")
         print(f"{sent} session ids: the data planes grew by {grown} MB, and the file has {stored} bytes")

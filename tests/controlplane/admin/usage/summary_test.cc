@@ -64,6 +64,24 @@ TEST_CASE("any time range is exact, however much of the logs was summed and copi
   }
 }
 
+TEST_CASE("a filtered scan of the log skips no row that matches, and no damaged batch") {
+  Node a("a");
+  a.Serve({{kNow - 4, 1, 0, "/a"}, {kNow - 3, 2, 0, "/a/x"}, {kNow - 2, 4, 0, "/ab"}, {kNow - 1, 8, 0, ""}});
+  v1::GetUsageSummaryRequest request = Between(kNow - 10, kNow, "minute");
+  for (const auto& [path, cost] : std::map<std::string, int>{{"/", 15}, {"/a", 3}, {"/a/x\n/ab", 6}, {"/c", 0}}) {
+    request.mutable_filter()->set_user_path(path);
+    CHECK(a.Sum(request, kNow).total[sums::kCostNanoUsd] == cost);
+  }
+  int visited = 0;
+  const auto count = [&visited](const schema::UsageRow&) { return ++visited > 0; };
+  UsageLog log = Must(UsageLog::Open(a.traffic_path(), std::nullopt));
+  CHECK(log.ForEach({0, INT64_MAX}, false, count, "/a/x").ok());
+  CHECK(visited == 1);
+  REQUIRE(
+      Must(schema::OpenTrafficForWrite(a.traffic_path())).Execute("UPDATE usage_batch SET data = zeroblob(40)").ok());
+  CHECK(absl::IsDataLoss(log.ForEach({0, INT64_MAX}, false, count, "/a/x")));
+}
+
 TEST_CASE("reports are the same with and without rollups, which are deleted with their blocks") {
   Node a("a");
   std::vector<Served> served;
