@@ -26,7 +26,7 @@ auto BudgetReplyTo(OpsRoutes& routes, const httpd::Responder& responder) {
 }  // namespace
 
 void AddBudgetRoutes(const std::string& runtime_dir, const LimitsWiring& wiring, const PublishedSnapshots& snapshots,
-                     MeteringWiring& usage_log, OpsRoutes& routes) {
+                     OpsRoutes& routes) {
   routes.Add("/limits/repricings", [&wiring](const httpd::Request& request, const httpd::Responder& responder) {
     if (AcceptBudgetCall(request, responder)) {
       int64_t count = 0;
@@ -35,15 +35,11 @@ void AddBudgetRoutes(const std::string& runtime_dir, const LimitsWiring& wiring,
       responder.Send(200, std::to_string(count));
     }
   });
-  routes.Add("/limits/confirm",
-             [&wiring, &usage_log, &routes](const httpd::Request& request, const httpd::Responder& responder) {
-               if (!AcceptBudgetCall(request, responder)) {
-                 return;
-               }
-               const metering::Counters rows = usage_log.writer().counters();
-               const bool dropped = rows.alarm || rows.dropped_disk + rows.dropped_ring > 0;
-               wiring.corrector().ConfirmCounts(dropped, BudgetReplyTo(routes, responder));
-             });
+  routes.Add("/limits/confirm", [&wiring, &routes](const httpd::Request& request, const httpd::Responder& responder) {
+    if (AcceptBudgetCall(request, responder)) {
+      wiring.corrector().ConfirmCounts(BudgetReplyTo(routes, responder));
+    }
+  });
   // Any local user can reach the port, but only the control plane can write the file.
   routes.Add("/limits/reconcile", [&wiring, &snapshots, &routes, path = runtime_dir + "/budgets.usage"](
                                       const httpd::Request& request, const httpd::Responder& responder) {

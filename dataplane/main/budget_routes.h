@@ -5,13 +5,12 @@
 #include <string>
 
 #include "dataplane/main/limits_wiring.h"
-#include "dataplane/main/metering_wiring.h"
 #include "dataplane/main/ops_routes.h"
 #include "dataplane/main/published_snapshots.h"
 
 namespace aurora::server {
 
 void AddBudgetRoutes(const std::string& runtime_dir, const LimitsWiring& wiring, const PublishedSnapshots& snapshots,
-                     MeteringWiring& usage_log, OpsRoutes& routes);
+                     OpsRoutes& routes);
 
 }  // namespace aurora::server

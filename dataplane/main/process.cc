@@ -233,7 +233,7 @@ absl::Status Process::StartWorkers() {
 
 absl::Status Process::OpenOps() {
   AddBackupRoutes(config_.storage.runtime_dir, limits_->driver(), *routes_);
-  AddBudgetRoutes(config_.storage.runtime_dir, *limits_, snapshots_, *metering_, *routes_);
+  AddBudgetRoutes(config_.storage.runtime_dir, *limits_, snapshots_, *routes_);
   explain_.emplace(workers_, snapshots_, *routes_);
   httpd::Server::Options options;
   options.host = config_.metrics.dataplane_listen.host;

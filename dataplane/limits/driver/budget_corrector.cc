@@ -1,7 +1,7 @@
 #include "dataplane/limits/driver/budget_corrector.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -10,30 +10,34 @@
 #include "dataplane/limits/driver/budget_messages.h"
 #include "dataplane/limits/driver/now.h"
 #include "dataplane/limits/ledger/calendar.h"
-#include "dataplane/limits/ledger/keeper_times.h"
 #include "shared/crypto/random.h"
 
 namespace aurora::limits {
 namespace {
 
-// Counts that nodes have not confirmed get this long to arrive, so that a provisional base is seldom too high.
-constexpr std::chrono::seconds kProvisionalAfter{3};
-constexpr std::chrono::milliseconds kUrgentProvisionalAfter{2 * quota::kLook.millis()};
 constexpr std::chrono::seconds kCountsDeliveredWithin{1};
 constexpr std::chrono::seconds kHubsConfirmWithin{3};
 constexpr std::chrono::milliseconds kPollCountsEvery{5};
 constexpr int kBudgetWarningsMax = 10'000;
 
-bool NeedsCorrection(quota::Keeper& keeper, const quota::Moment& now, BudgetStatement& budget,
-                     std::set<quota::LimitId>& opened) {
-  if (budget.written && keeper.BalanceOf(now, budget.stored).period == budget.statement.period &&
-      !quota::IsBudgetOpen(keeper, now, budget.stored)) {
-    quota::OpenBudget(keeper, now, budget.stored);
-    opened.insert(budget.stored);
+// While counts may follow, only a new budget is raised, and only once: no hub has counted its earlier requests.
+bool NeedsCorrection(quota::Keeper& keeper, const quota::Moment& now, BudgetStatement& budget, bool counts_may_follow) {
+  const bool open =
+      quota::IsBudgetOpen(keeper, now, budget.stored) || quota::IsBudgetOpen(keeper, now, budget.limit.id);
+  return (open || budget.written) && quota::Compare(keeper, now, budget.statement) &&
+         (!counts_may_follow || (budget.created && !open));
+}
+
+void OpenWrittenBudgets(Driver& driver, std::span<const BudgetStatement> budgets) {
+  for (const BudgetStatement& budget : budgets) {
+    driver.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
+      if (budget.written && keeper.BalanceOf(now, budget.stored).period == budget.statement.period &&
+          !quota::IsBudgetOpen(keeper, now, budget.stored)) {
+        quota::OpenBudget(keeper, now, budget.stored);
+      }
+    });
   }
-  budget.statement.first = opened.contains(budget.stored);
-  return (quota::IsBudgetOpen(keeper, now, budget.stored) || quota::IsBudgetOpen(keeper, now, budget.limit.id)) &&
-         quota::Compare(keeper, now, budget.statement);
+  driver.Wake();
 }
 
 void WarnOfSpentBudgets(Driver& driver, std::span<const BudgetStatement> budgets, v1::BudgetUsageResult& result) {
@@ -120,7 +124,7 @@ BudgetCorrector::~BudgetCorrector() {
   }
 }
 
-bool BudgetCorrector::Post(Clock::duration after, std::function<void()> task) {
+bool BudgetCorrector::Post(std::function<void()> task) {
   const std::lock_guard lock(mutex_);
   if (stopping_ || tasks_.size() >= kTasksMax) {
     return false;
@@ -128,7 +132,7 @@ bool BudgetCorrector::Post(Clock::duration after, std::function<void()> task) {
   if (!thread_.joinable()) {
     thread_ = std::thread([this] { Run(); });
   }
-  tasks_.emplace(Clock::now() + after, std::move(task));
+  tasks_.push_back(std::move(task));
   changed_.notify_all();
   return true;
 }
@@ -136,18 +140,15 @@ bool BudgetCorrector::Post(Clock::duration after, std::function<void()> task) {
 void BudgetCorrector::Run() {
   std::unique_lock lock(mutex_);
   while (true) {
-    if (!tasks_.empty() && tasks_.begin()->first <= Clock::now()) {
-      const auto task = tasks_.extract(tasks_.begin());
-      lock.unlock();
-      task.mapped()();
-      lock.lock();
-    } else if (stopping_) {
+    changed_.wait(lock, [this] { return stopping_ || !tasks_.empty(); });
+    if (tasks_.empty()) {
       return;
-    } else if (tasks_.empty()) {
-      changed_.wait(lock);
-    } else {
-      changed_.wait_until(lock, tasks_.begin()->first);
     }
+    const std::function<void()> task = std::move(tasks_.front());
+    tasks_.pop_front();
+    lock.unlock();
+    task();
+    lock.lock();
   }
 }
 
@@ -159,7 +160,7 @@ bool BudgetCorrector::Pause(Clock::duration time) {
 void BudgetCorrector::Reconcile(std::shared_ptr<const model::Snapshot> snapshot, std::string usage,
                                 const std::function<void(absl::StatusOr<std::string>)>& done) {
   auto task = [this, snapshot = std::move(snapshot), usage = std::move(usage), done] { done(Apply(*snapshot, usage)); };
-  if (!Post({}, std::move(task))) {
+  if (!Post(std::move(task))) {
     done(Unavailable("budgets cannot be corrected now"));
   }
 }
@@ -170,14 +171,14 @@ void BudgetCorrector::Reprice(std::shared_ptr<const model::Snapshot> snapshot, s
     RecordCostChanges(driver_, snapshot->shared_limits.get(), changes);
     driver_.CommitLedger(done);
   };
-  if (!Post({}, std::move(task))) {
+  if (!Post(std::move(task))) {
     done(Unavailable("budgets cannot be corrected now"));
   }
 }
 
-void BudgetCorrector::ConfirmCounts(bool rows_dropped, const std::function<void(absl::StatusOr<std::string>)>& done) {
+void BudgetCorrector::ConfirmCounts(const std::function<void(absl::StatusOr<std::string>)>& done) {
   const Clock::time_point deadline = Clock::now() + kCountsDeliveredWithin;
-  auto task = [this, delivered = driver_.WatchDelivery(), deadline, rows_dropped, done] {
+  auto task = [this, delivered = driver_.WatchDelivery(), deadline, done] {
     while (!delivered()) {
       if (Clock::now() >= deadline || !Pause(kPollCountsEvery)) {
         done(Unavailable("no hub has confirmed the counts of this node"));
@@ -185,11 +186,10 @@ void BudgetCorrector::ConfirmCounts(bool rows_dropped, const std::function<void(
       }
     }
     v1::CountsConfirmation confirmation;
-    confirmation.set_rows_dropped(rows_dropped);
     confirmation.set_hub(driver_.hub() == nullptr);
     done(confirmation.SerializeAsString());
   };
-  if (!Post({}, std::move(task))) {
+  if (!Post(std::move(task))) {
     done(Unavailable("budgets cannot be corrected now"));
   }
 }
@@ -208,24 +208,18 @@ absl::StatusOr<std::string> BudgetCorrector::Apply(const model::Snapshot& snapsh
     return result.SerializeAsString();
   }
   std::vector<BudgetStatement> budgets = StatementsOf(snapshot, usage);
-  Correction correction{{},          usage.repricings(), usage.complete(), usage.counts_confirmed(), usage.urgent(),
-                        usage.hubs()};
-  std::set<quota::LimitId> opened;
+  std::vector<BudgetStatement> too_low;
   for (BudgetStatement& budget : budgets) {
     driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
-      if (NeedsCorrection(keeper, now, budget, opened)) {
-        correction.budgets.push_back(budget);
+      if (NeedsCorrection(keeper, now, budget, usage.counts_may_follow())) {
+        too_low.push_back(budget);
       }
     });
   }
-  driver_.Wake();
+  AURORA_RETURN_IF_ERROR(too_low.empty() ? absl::OkStatus() : Correct(usage, too_low));
+  OpenWrittenBudgets(driver_, budgets);
   if (usage.urgent()) {
-    AURORA_RETURN_IF_ERROR(correction.budgets.empty() ? absl::OkStatus() : Correct(correction));
     WarnOfSpentBudgets(driver_, budgets, result);
-  } else if (!correction.budgets.empty() && !usage.data_plane_down()) {
-    // If it fails, the next report shows the same difference.
-    Post(usage.counts_confirmed() ? Clock::duration() : kProvisionalAfter,
-         [this, later = std::move(correction)] { Correct(later).IgnoreError(); });
   }
   return result.SerializeAsString();
 }
@@ -241,33 +235,20 @@ bool BudgetCorrector::AwaitHubs(Clock::time_point deadline) {
   return confirmed;
 }
 
-// A request that the report has, and whose count is still on its way, would count twice. Each node has confirmed that
+// A request that the report has, and whose count is still on its way, would count twice. Its node has confirmed that
 // its counts are with a hub, and the confirmation of each hub follows the counts that it has.
-absl::Status BudgetCorrector::Correct(const Correction& correction) {
+absl::Status BudgetCorrector::Correct(const v1::BudgetUsage& usage, const std::vector<BudgetStatement>& budgets) {
   const Clock::time_point deadline = Clock::now() + kHubsConfirmWithin;
   // The ledger does not wait for a hub that it takes to be down, as it may in the first second after a start.
-  const auto hears_all = [&] { return driver_.counts().heard + 1 >= correction.hubs; };
-  const bool confirmed = correction.counts_confirmed && hears_all();
-  const bool arrived = (confirmed || Pause(kUrgentProvisionalAfter)) && AwaitHubs(deadline);
-  const bool reconnecting = correction.complete && driver_.counts().cut_off > 0;
-  if (!arrived || reconnecting || !driver_.ready() || driver_.hub() != nullptr) {
+  const auto hears_all = [&] { return driver_.counts().heard + 1 >= usage.hubs(); };
+  if (!hears_all() || !AwaitHubs(deadline) || !hears_all() || !driver_.ready() || driver_.hub() != nullptr) {
     return Unavailable("the counts of other hubs have not arrived");
   }
-  int64_t repricings = 0;
-  driver_.WithLedger(
-      [&](quota::Keeper& keeper, const quota::Moment& now) { repricings = quota::Repricings(keeper, now); });
-  quota::Certainty certainty = quota::Certainty::kOldPrices;
-  if (correction.complete && repricings == correction.repricings) {
-    certainty = confirmed && hears_all() ? quota::Certainty::kFinal : quota::Certainty::kLateCounts;
-  }
-  // Old prices would block a team until the absent node returns. Only a new budget has nothing better to start with.
-  if (certainty == quota::Certainty::kOldPrices && repricings > 0 && !correction.urgent) {
-    return Unavailable("the report may hold old prices");
-  }
-  for (const BudgetStatement& budget : correction.budgets) {
+  bool current = true;
+  for (const BudgetStatement& budget : budgets) {
     const int64_t before = BalanceOf(driver_, budget.limit).spent();
     driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
-      quota::CorrectBase(keeper, now, budget.statement, certainty);
+      current = current && quota::RaiseBase(keeper, now, budget.statement);
     });
     const int64_t after = BalanceOf(driver_, budget.limit).spent();
     if (budget.limit.instance && ThresholdOf(budget.limit, after) > ThresholdOf(budget.limit, before)) {
@@ -275,10 +256,10 @@ absl::Status BudgetCorrector::Correct(const Correction& correction) {
     }
   }
   driver_.CommitLedger([](const absl::Status&) {});  // the driver logs a failure, and saves again
-  if (correction.urgent) {
+  if (usage.urgent()) {
     AwaitHubs(deadline);  // so that they enforce it when the caller continues
   }
-  return absl::OkStatus();
+  return current ? absl::OkStatus() : Unavailable("the report may hold old prices");
 }
 
 }  // namespace aurora::limits

@@ -6,8 +6,8 @@
 
 #include <chrono>
 #include <condition_variable>
+#include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -33,32 +33,23 @@ class BudgetCorrector {
   void Reprice(std::shared_ptr<const model::Snapshot> snapshot, std::vector<CostChange> changes,
                const std::function<void(absl::Status)>& done);
   // `done` gets an encoded v1::CountsConfirmation once a hub has all that this node had counted before the call.
-  void ConfirmCounts(bool rows_dropped, const std::function<void(absl::StatusOr<std::string>)>& done);
+  void ConfirmCounts(const std::function<void(absl::StatusOr<std::string>)>& done);
 
  private:
   using Clock = std::chrono::steady_clock;
-  // The budgets of which the ledger has less than a report, or whose base is provisional.
-  struct Correction {
-    std::vector<BudgetStatement> budgets;
-    int64_t repricings = 0;
-    bool complete = false;
-    bool counts_confirmed = false;
-    bool urgent = false;
-    size_t hubs = 0;  // that have confirmed their counts
-  };
 
-  bool Post(Clock::duration after, std::function<void()> task);
+  bool Post(std::function<void()> task);
   void Run();
   absl::StatusOr<std::string> Apply(const model::Snapshot& snapshot, const std::string& bytes);
-  absl::Status Correct(const Correction& correction);
+  absl::Status Correct(const v1::BudgetUsage& usage, const std::vector<BudgetStatement>& budgets);
   bool AwaitHubs(Clock::time_point deadline);
   bool Pause(Clock::duration time);  // false: it is stopping
 
   Driver& driver_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::multimap<Clock::time_point, std::function<void()>> tasks_;  // guarded by mutex_
-  bool stopping_ = false;                                          // guarded by mutex_
+  std::deque<std::function<void()>> tasks_;  // guarded by mutex_
+  bool stopping_ = false;                    // guarded by mutex_
   std::thread thread_;
 };
 

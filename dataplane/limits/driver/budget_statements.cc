@@ -47,18 +47,16 @@ class StatementTable {
     quota::Statement& sum = all_[position].statement;
     const int64_t cost = std::clamp<int64_t>(group.cost_nano_usd(), 0, quota::kUnitsMax * 1000 - sum.cost);
     sum.cost += cost;
-    sum.requests += std::clamp<int64_t>(group.successes(), 0, quota::kUnitsMax - sum.requests);
     sum.exempt += exempt ? cost : 0;
   }
 
-  std::vector<BudgetStatement> Finish(int64_t begun_s, bool lacks_rows) {
+  std::vector<BudgetStatement> Finish(int64_t repricings) {
     for (BudgetStatement& budget : all_) {
       quota::Statement& sum = budget.statement;
       const int64_t billed = (sum.cost - sum.exempt + 999) / 1000;
       sum.exempt = (sum.exempt + 999) / 1000;
       sum.cost = billed + sum.exempt;
-      sum.begun_s = begun_s;
-      sum.lacks_rows = lacks_rows;
+      sum.repricings = repricings;
     }
     return std::move(all_);
   }
@@ -112,7 +110,12 @@ std::vector<BudgetStatement> StatementsOf(const model::Snapshot& snapshot, const
       if (limit.unit == model::LimitUnit::kMicroUsd && charges::NameOf(limit.window) == usage.period() &&
           limit.model_budget() == budget.model_budget()) {
         const uint32_t period = quota::PeriodAt(quota::WindowOf(limit.id), usage.since_unix_s());
-        table.AddBudget({budget.scope(), limit.id, budget.written(), limit, {.limit = limit.id, .period = period}});
+        table.AddBudget({budget.scope(),
+                         limit.id,
+                         budget.written(),
+                         budget.created(),
+                         limit,
+                         {.limit = limit.id, .period = period}});
       }
     }
   }
@@ -125,9 +128,7 @@ std::vector<BudgetStatement> StatementsOf(const model::Snapshot& snapshot, const
     };
     charges::ForEachShared(*shared, group.auth_key_id(), group.user_path(), add);
   }
-  const guard::Policy* const workflows = WorkflowsOf(snapshot);
-  return table.Finish(usage.begun_unix_s(),
-                      usage.rows_dropped() || (workflows != nullptr && workflows->disables_usage()));
+  return table.Finish(usage.repricings());
 }
 
 }  // namespace aurora::limits

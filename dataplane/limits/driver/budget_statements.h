@@ -19,6 +19,7 @@ struct BudgetStatement {
   std::string scope;          // of the stored Budget; for an instance, that of its default
   quota::LimitId stored = 0;  // the same
   bool written = false;       // see v1::BudgetUsage::Budget
+  bool created = false;       // the same
   model::CountedLimit limit;
   quota::Statement statement;
 };

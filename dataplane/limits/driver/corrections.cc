@@ -31,7 +31,7 @@ void Driver::CommitLedger(const std::function<void(absl::Status)>& done) {
 std::function<bool()> Driver::WatchDelivery() {
   return [this, last = hub_link_.last_ticket()] {
     const std::lock_guard lock(mu_);
-    const bool own_books = ready_ && counting_;
+    const bool own_books = ready_ && rebuilt_.unsaved.empty();
     return (own_books && last == 0) || ((own_books || expects_hub_) && hub_link_.HasDelivered(last));
   };
 }

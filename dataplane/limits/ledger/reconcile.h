@@ -1,7 +1,7 @@
 // Makes the spent amount of a budget agree with its usage. Source: docs/protocols/budgets.md.
 // Thread: the keeper's. Units: micro-USD. Errors: none; a statement of another period changes nothing.
 // Always: any number of hubs may reconcile at once or repeatedly, and a budget is lowered by no more than repricing has
-// taken off its requests and provisional reports have added.
+// taken off its requests.
 #pragma once
 
 #include <cstdint>
@@ -15,21 +15,9 @@ struct Statement {
   LimitId limit = 0;
   uint32_t period = 0;
   int64_t cost = 0;
-  int64_t exempt = 0;       // the part of `cost` to which budgets do not apply
-  int64_t requests = 0;     // that succeeded
-  int64_t begun_s = 0;      // when the report was begun, in Unix time
-  bool lacks_rows = false;  // requests may have been counted without a usage row
-  bool first = false;       // its pass has opened the budget, so no count of the earlier requests can follow
-  // Set by Compare.
-  int64_t repriced = 0;
-  int64_t provisional_base = 0;  // the base, if a part of it is provisional and this report can decide on it
-};
-
-// How far a report can be compared with the ledger.
-enum class Certainty : uint8_t {
-  kOldPrices,   // it may lack a repricing that Compare has seen
-  kLateCounts,  // it may have requests whose counts have not arrived
-  kFinal,       // neither
+  int64_t exempt = 0;      // the part of `cost` to which budgets do not apply
+  int64_t repricings = 0;  // Repricings() before the report was begun
+  int64_t repriced = 0;    // set by Compare
 };
 
 // From now until the end of its period, the budget is reconciled.
@@ -42,10 +30,10 @@ void RecordRepricing(Keeper& keeper, const Moment& now, uint64_t run, LimitId li
 void CountRepricing(Keeper& keeper, const Moment& now, uint64_t run);
 int64_t Repricings(Keeper& keeper, const Moment& now);
 
-// Lowers the budget as far as both repricing and the statement allow. True: CorrectBase has work to do.
+// Lowers the budget as far as both repricing and the statement allow. True: RaiseBase has work to do.
 bool Compare(Keeper& keeper, const Moment& now, Statement& statement);
-// Adds what the ledger still lacks. That is provisional unless the report is final, and a final report retracts what
-// provisional ones have added in excess. Requires: Compare.
-void CorrectBase(Keeper& keeper, const Moment& now, const Statement& statement, Certainty certainty);
+// Adds what the ledger still lacks, for the rest of the period. False: it adds nothing, because the report may hold old
+// prices. Requires: Compare, and that no count of the report's requests is still on its way.
+bool RaiseBase(Keeper& keeper, const Moment& now, const Statement& statement);
 
 }  // namespace aurora::quota

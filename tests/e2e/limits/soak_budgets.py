@@ -4,7 +4,9 @@ import os
 import re
 import subprocess
 import sys
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -12,7 +14,7 @@ from dashboard.soak_console import days_left, summed
 from support import released, usage_rows
 from support.billed_cluster import new_key
 from support.budgets import USD, RandomRun, billed, period_start, put_budget, reprice, set_price, spent
-from support.elastic import PLANES, admitted, elastic, kill, shut_down
+from support.elastic import PLANES, admitted, elastic, eventually, kill, shut_down
 from support.netns import NET, Net, NetNode, probe
 from support.node import BIN, Node, until
 from support.outage import start_planes
@@ -127,12 +129,57 @@ def test_the_usage_of_an_absent_node_is_added_when_it_returns():
         absent.kill("controlplane")
         assert admitted([absent], key, 3) == 3
         cluster.await_status([first], "n3", "failed")
-        assert "latest usage of n3" in put_budget(first, "path:/team@month", 100, wait="local")[0]
+        assert "earlier usage until n3" in put_budget(first, "path:/team@month", 100, wait="local")[0]
         await_spent([first], "path:/team@month", 2)
         assert admitted([absent], key, 1) == 1  # it does not know the budget
         absent.spawn("controlplane")
         absent.wait_ready(60)
         await_spent(cluster.nodes, "path:/team@month", 6)
+
+
+def test_a_budget_that_is_created_while_a_hub_is_dead_gets_the_usage_of_the_others_and_later_its_own():
+    with elastic() as cluster:
+        (first, _, dead), name = cluster.nodes, "path:/team@month"
+        spend([first, dead, cluster.join("leaf", CLUSTER_HUB="never")], "/team", 6)
+        kill(dead)
+        assert "provisional" in put_budget(first, name, 100, wait="local")[0]
+        await_spent([first], name, 4)
+        start_planes(dead)
+        dead.wait_ready(60)
+        await_spent(cluster.nodes, name, 6)
+
+
+def test_a_leaf_that_returns_to_its_preferred_hubs_under_load_counts_each_request_once():
+    def send():
+        served = 0
+        while not done.is_set():
+            assert leaf.chat(key).status == 200
+            served += 1
+        return served
+
+    with elastic() as cluster, ThreadPoolExecutor(4) as pool:
+        leaf, name, done = cluster.join("leaf", CLUSTER_HUB="never"), "path:/team@month", threading.Event()
+        put_budget(cluster.nodes[0], name, 10**6)
+        key, served = spend([leaf], "/team", 1), 1
+        eventually(lambda: len(cluster.hubs_of(leaf)), 2)
+        preferred = set(cluster.hubs_of(leaf))
+        hubs = [node for node in cluster.nodes if node.extra_env["CLUSTER_NODE_ID"] in preferred]
+        for _ in range(4):
+            shut_down(*hubs)
+            until(lambda: set(cluster.hubs_of(leaf)) - preferred, "the leaf uses the third hub", 60)
+            done.clear()
+            clients = [pool.submit(send) for _ in range(4)]
+            try:
+                for hub in hubs:
+                    start_planes(hub)
+                eventually(lambda: set(cluster.hubs_of(leaf)), preferred, 60)
+            finally:
+                done.set()
+            served += sum(client.result() for client in clients)
+            for hub in hubs:
+                hub.wait_ready(60)
+            await_spent(cluster.nodes, name, served)
+        print(f"{served} requests counted once across 4 handovers")
 
 
 def test_a_budget_over_10_000_keys_and_a_month_of_usage_is_enforced_within_two_seconds():

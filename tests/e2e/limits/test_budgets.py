@@ -142,18 +142,22 @@ def test_a_count_that_reaches_the_hub_after_its_usage_row_counts_once():
         leaf.spawn("controlplane")
         eventually(lambda: billed(hub, name)[0], 3 * USD)
         put_budget(hub, name, 200, wait="local")
-        await_spent([hub], name, 3)
+        put_budget(hub, "path:/late@week", 100, wait="local")
+        await_spent([hub], "path:/late@week", 1)  # so a pass has run without the leaf's confirmation
         leaf.children["dataplane"].send_signal(signal.SIGCONT)
         set_price(hub, 10)
         until(lambda: admitted([leaf], key, 1), "the leaf serves", 60)
         await_spent([hub], name, 13)
+        await_spent([hub], "path:/late@week", 13)
 
 
 def test_running_requests_do_not_lower_a_budget_that_was_created_while_a_node_was_absent():
     with elastic(names=["n1"]) as cluster:
         hub, leaf, name = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never"), "path:/a@month"
         set_price(hub, 1, "demo/demo-slow")
-        key = spend([hub], "/a", 5)
+        key = spend([hub], "/a", 5, usd=2)
+        set_price(hub, 1)
+        reprice(hub)
         leaf.kill("controlplane")
         put_budget(hub, name, 10, wait="local")
         await_spent([hub], name, 5)
@@ -168,11 +172,11 @@ def test_running_requests_do_not_lower_a_budget_that_was_created_while_a_node_wa
             connection.close()
 
 
-def test_a_budget_loses_the_old_prices_of_an_absent_node_when_it_returns():
+def test_a_budget_never_gets_the_old_prices_of_an_absent_node():
     with elastic(names=["n1"]) as cluster:
         hub, leaf, name = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never"), "path:/old@month"
         spend([leaf], "/old", 4, usd=2)
-        set_price(hub, 1)
+        spend([hub], "/old/hub", 1)
         copied = "SELECT TOTAL(requests) FROM block WHERE source = 'leaf'"
         until(lambda: stored_number(hub, "usage_sums.db", copied) >= 4, "the hub has the leaf's sums", 60)
         freeze(hub)
@@ -181,9 +185,9 @@ def test_a_budget_loses_the_old_prices_of_an_absent_node_when_it_returns():
         for plane in PLANES:
             hub.children[plane].send_signal(signal.SIGCONT)
         put_budget(hub, name, 100, wait="local")
-        await_spent([hub], name, 8)
+        await_spent([hub], name, 1)
         leaf.spawn("controlplane")
-        await_spent([hub], name, 4)
+        await_spent([hub], name, 5)
 
 
 def test_each_person_starts_with_their_own_usage(shared):

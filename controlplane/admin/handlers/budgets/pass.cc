@@ -26,6 +26,7 @@ constexpr std::string_view kMetaBudgetsSince = "budgets_reconciled_since_ms";
 constexpr std::chrono::seconds kPassStepWithin{30};
 constexpr std::chrono::milliseconds kPassStopsWithin{20};
 constexpr Duration kCountsConfirmedWithin = Duration::Millis(1500);  // a data plane gives up after 1 s
+constexpr int kReportsOfPassMax = 4;
 
 // The period of a Budget, or the name of a ModelBudget.
 std::string SuffixOfBudget(const std::string& name) {
@@ -88,8 +89,21 @@ void SetBudgetGroups(const sums::Groups& groups, v1::BudgetUsage& usage) {
     }
     group->set_auth_key_id(by_key ? values.back() : "");
     group->set_cost_nano_usd(totals[sums::kCostNanoUsd]);
-    group->set_successes(totals[sums::kRequests] - totals[sums::kErrors]);
   }
+}
+
+bool MayServe(const v1::ClusterNode& node) {
+  return node.role() != "guest" && node.role() != "witness" && node.status() != "left";
+}
+
+traffic::NodeIds RespondersOf(const traffic::Report& report) {
+  traffic::NodeIds responders;
+  for (const v1::NodePart& part : report.nodes) {
+    if (part.error().empty() && part.silent().empty()) {
+      responders.insert(part.node_id());
+    }
+  }
+  return responders;
 }
 
 }  // namespace
@@ -118,18 +132,20 @@ absl::StatusOr<Result> BudgetPass::Await(Start start) const {
   return *std::move(slot->result);
 }
 
-absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored(int64_t started_ms) const {
+absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored() const {
   const auto out = std::make_shared<Stored>();
   const auto read = [out](store::Reader& reader) {
     if (!absl::SimpleAtoi(reader.Meta(kMetaBudgetsSince).value_or(""), &out->upgraded_ms)) {
       out->upgraded_ms = 0;
     }
     const auto add = [&out](const std::string& name, const v1::BudgetSpec& spec) {
+      out->created_s[name] = spec.created_at().seconds();
       out->updated_ms[name] = traffic::MicrosOf(spec.updated_at()) / 1000;
     };
     // The instance of such a default has not counted what a person spent under a model budget of their own.
     const auto add_of_models = [&out](const std::string& name, const v1::ModelBudgetSpec& spec) {
       out->updated_ms[name] = spec.scope().ends_with("/*") ? INT64_MAX : traffic::MicrosOf(spec.updated_at()) / 1000;
+      out->created_s[name] = spec.created_at().seconds();
       out->periods[name] = kinds::NameOfPeriod(spec.period());
     };
     const absl::Status status = ForEachBudget<v1::BudgetSpec>(reader, schema::kBudget, add);
@@ -140,16 +156,16 @@ absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored(int64_t started_ms) co
                       [out, done](const absl::Status& status) { status.ok() ? done(std::move(*out)) : done(status); });
   });
   if (stored.ok() && stored->upgraded_ms == 0 && !stored->updated_ms.empty()) {
-    stored->upgraded_ms = started_ms;
-    deps_.store->SetMeta(std::string(kMetaBudgetsSince), std::to_string(started_ms));
+    stored->upgraded_ms = started_ms_;
+    deps_.store->SetMeta(std::string(kMetaBudgetsSince), std::to_string(started_ms_));
   }
   return stored;
 }
 
-absl::StatusOr<BudgetWarnings> BudgetPass::Run(const Selection& selection, int64_t started_ms) {
+absl::StatusOr<BudgetWarnings> BudgetPass::Run(const Selection& selection) {
   Stored stored;
   if (selection.all || std::any_of(selection.written.begin(), selection.written.end(), IsModelBudget)) {
-    AURORA_ASSIGN_OR_RETURN(stored, ReadStored(started_ms));
+    AURORA_ASSIGN_OR_RETURN(stored, ReadStored());
   }
   if (!selection.all) {
     stored.updated_ms.clear();
@@ -200,7 +216,13 @@ std::map<std::string, v1::BudgetUsage> BudgetPass::Select(const Stored& stored, 
 }
 
 absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warnings) const {
-  AURORA_ASSIGN_OR_RETURN(const std::vector<std::string> absent, AddReport(usage));
+  AURORA_ASSIGN_OR_RETURN(const traffic::NodeIds absent, AddConfirmedReport(usage));
+  if (usage.counts_may_follow()) {
+    AURORA_ASSIGN_OR_RETURN(Stored stored, ReadStored());
+    for (v1::BudgetUsage::Budget& budget : *usage.mutable_budgets()) {
+      budget.set_created(stored.created_s[NameOfBudget(budget, usage.period())] >= usage.since_unix_s());
+    }
+  }
   AURORA_ASSIGN_OR_RETURN(const v1::BudgetUsageResult result, Submit(usage));
   if (result.needs_targets() && !usage.by_target()) {
     usage.set_by_target(true);
@@ -210,8 +232,9 @@ absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warni
     warnings[NameOfBudget(warning, usage.period())].push_back(warning.text());
   }
   if (!absent.empty() && usage.urgent()) {
-    const std::string text = "the spent amount is provisional: it may lack the latest usage of " + absent.front() +
-                             (absent.size() > 1 ? " and " + std::to_string(absent.size() - 1) + " more" : "");
+    const std::string text = "the spent amount is provisional: it may lack earlier usage until " + *absent.begin() +
+                             (absent.size() > 1 ? " and " + std::to_string(absent.size() - 1) + " more are" : " is") +
+                             " available and upgraded";
     for (const v1::BudgetUsage::Budget& budget : usage.budgets()) {
       warnings[NameOfBudget(budget, usage.period())].push_back(text);
     }
@@ -219,41 +242,21 @@ absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warni
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<std::string>> BudgetPass::AddReport(v1::BudgetUsage& usage) const {
-  usage.set_begun_unix_s(deps_.unix_ms() / 1000);
-  usage.clear_counts_confirmed();
-  usage.clear_hubs();
-  const auto summarize = [&](auto done) { usage_.Summarize(ReportRequestFor(usage), {.latencies = false}, done); };
-  AURORA_ASSIGN_OR_RETURN(const UsageKeeper::SharedReport report, Await<UsageKeeper::SharedReport>(summarize));
-  SetBudgetGroups(report->groups, usage);
-  v1::ListNodesResponse members;
-  if (deps_.cluster != nullptr) {
-    AURORA_ASSIGN_OR_RETURN(members, Await<v1::ListNodesResponse>([this](auto done) { deps_.cluster->Nodes(done); }));
-  }
-  std::set<std::string_view> responded;
-  for (const v1::NodePart& part : report->nodes) {
-    if (part.error().empty() && part.silent().empty()) {
-      responded.insert(part.node_id());
+// A base never falls. So it must not get the usage of a member whose counts may follow, or whose prices may have
+// changed.
+absl::StatusOr<traffic::NodeIds> BudgetPass::AddConfirmedReport(v1::BudgetUsage& usage) const {
+  UsageKeeper::ReportOptions options{.latencies = false};
+  for (int i = 0; i < kReportsOfPassMax; ++i) {
+    const auto summarize = [&](auto done) { usage_.Summarize(ReportRequestFor(usage), options, done); };
+    AURORA_ASSIGN_OR_RETURN(const UsageKeeper::SharedReport report, Await<UsageKeeper::SharedReport>(summarize));
+    AURORA_ASSIGN_OR_RETURN(const traffic::NodeIds unconfirmed, ConfirmCounts(*report, usage));
+    if (std::includes(options.omitted.begin(), options.omitted.end(), unconfirmed.begin(), unconfirmed.end())) {
+      SetBudgetGroups(report->groups, usage);
+      return options.omitted;
     }
+    options.omitted.insert(unconfirmed.begin(), unconfirmed.end());
   }
-  std::vector<std::string> absent;
-  std::set<std::string> serving = {deps_.config->cluster.node_id};
-  for (const v1::ClusterNode& node : members.nodes()) {
-    if (node.role() == "guest" || node.role() == "witness" || node.status() == "left") {
-      continue;
-    }
-    serving.insert(node.node_id());
-    if (!responded.contains(node.node_id())) {
-      absent.push_back(node.node_id());
-    } else if (node.data_plane() == "down") {
-      usage.set_data_plane_down(true);
-    }
-  }
-  usage.set_complete(absent.empty());
-  if (usage.complete() && !usage.data_plane_down()) {
-    AURORA_RETURN_IF_ERROR(ConfirmCounts(std::move(serving), usage));
-  }
-  return absent;
+  return Unavailable("further members fail to confirm their counts with each report");
 }
 
 absl::StatusOr<std::string> BudgetPass::ConfirmOwnCounts() const {
@@ -261,24 +264,38 @@ absl::StatusOr<std::string> BudgetPass::ConfirmOwnCounts() const {
 }
 
 // A request is counted before its row is written. So the counts that nodes have after the report include all of it.
-absl::Status BudgetPass::ConfirmCounts(std::set<std::string> members, v1::BudgetUsage& usage) const {
+absl::StatusOr<traffic::NodeIds> BudgetPass::ConfirmCounts(const traffic::Report& report,
+                                                           v1::BudgetUsage& usage) const {
   PeerAnswers responses;
+  v1::ListNodesResponse members;
   if (deps_.cluster != nullptr) {
     const auto ask = [this](auto done) {
       deps_.cluster->AskPeers("", std::string(kConfirmQuestion), "", kCountsConfirmedWithin, done);
     };
     AURORA_ASSIGN_OR_RETURN(responses, Await<PeerAnswers>(ask));
+    AURORA_ASSIGN_OR_RETURN(members, Await<v1::ListNodesResponse>([this](auto done) { deps_.cluster->Nodes(done); }));
   }
-  responses.emplace_back(deps_.config->cluster.node_id, ConfirmOwnCounts());
+  AURORA_ASSIGN_OR_RETURN(const std::string own, ConfirmOwnCounts());
+  responses.emplace_back(deps_.config->cluster.node_id, own);
+  traffic::NodeIds confirmed;
+  usage.clear_hubs();
   for (const auto& [node_id, response] : responses) {
     if (v1::CountsConfirmation confirmation; response.ok() && confirmation.ParseFromString(*response)) {
-      members.erase(node_id);
+      confirmed.insert(node_id);
       usage.set_hubs(usage.hubs() + (confirmation.hub() ? 1 : 0));
-      usage.set_rows_dropped(usage.rows_dropped() || confirmation.rows_dropped());
     }
   }
-  usage.set_counts_confirmed(members.empty());
-  return absl::OkStatus();
+  const traffic::NodeIds reported = RespondersOf(report);
+  traffic::NodeIds unconfirmed;
+  bool may_lack_hub = false;
+  for (const v1::ClusterNode& node : members.nodes()) {
+    if (MayServe(node) && (!confirmed.contains(node.node_id()) || !reported.contains(node.node_id()))) {
+      unconfirmed.insert(node.node_id());
+      may_lack_hub = may_lack_hub || !node.may_serve_stale();  // which marks a lost leaf
+    }
+  }
+  usage.set_counts_may_follow(may_lack_hub && confirmed.size() > usage.hubs());
+  return unconfirmed;
 }
 
 // Any local user can reach the data plane's port, but only this one can write the file.

@@ -1,6 +1,6 @@
 // BudgetPass: computes the usage of budgets in their periods, and passes it to this node's data plane.
 // Source: docs/protocols/budgets.md. Thread: the reconciler's, because it blocks. Errors: those of the store, the usage
-// report and the data plane. A node that does not respond is none: the result is provisional.
+// report and the data plane. A node that does not respond is none: its usage is omitted.
 #pragma once
 
 #include <atomic>
@@ -30,10 +30,9 @@ class BudgetPass {
   };
 
   BudgetPass(const Deps& deps, UsageKeeper& usage, const std::atomic<bool>& stopping)
-      : deps_(deps), usage_(usage), stopping_(stopping) {}
+      : deps_(deps), usage_(usage), stopping_(stopping), started_ms_(deps.unix_ms()) {}
 
-  // `started_ms`: when this process started.
-  absl::StatusOr<BudgetWarnings> Run(const Selection& selection, int64_t started_ms);
+  absl::StatusOr<BudgetWarnings> Run(const Selection& selection);
   // Waits until a hub has the counts of this node's data plane. Returns an encoded v1::CountsConfirmation. Any thread
   // that may block.
   absl::StatusOr<std::string> ConfirmOwnCounts() const;
@@ -41,6 +40,7 @@ class BudgetPass {
  private:
   struct Stored {
     std::map<std::string, int64_t> updated_ms;   // by name
+    std::map<std::string, int64_t> created_s;    // the same
     std::map<std::string, std::string> periods;  // of the model budgets among them
     int64_t upgraded_ms = 0;                     // when this node first ran a version that reconciles budgets
   };
@@ -48,18 +48,20 @@ class BudgetPass {
   // Calls `start` with a function that takes the result, and waits for that.
   template <class Result, class Start>
   absl::StatusOr<Result> Await(Start start) const;
-  absl::StatusOr<Stored> ReadStored(int64_t started_ms) const;
+  absl::StatusOr<Stored> ReadStored() const;
   // By period, the budgets that may need a correction.
   std::map<std::string, v1::BudgetUsage> Select(const Stored& stored, bool repriced) const;
   absl::Status Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warnings) const;
-  // Returns the members that did not respond.
-  absl::StatusOr<std::vector<std::string>> AddReport(v1::BudgetUsage& usage) const;
-  absl::Status ConfirmCounts(std::set<std::string> members, v1::BudgetUsage& usage) const;
+  // Returns the members whose usage it omits.
+  absl::StatusOr<traffic::NodeIds> AddConfirmedReport(v1::BudgetUsage& usage) const;
+  // Returns the members that did not respond to the report, or do not confirm.
+  absl::StatusOr<traffic::NodeIds> ConfirmCounts(const traffic::Report& report, v1::BudgetUsage& usage) const;
   absl::StatusOr<v1::BudgetUsageResult> Submit(const v1::BudgetUsage& usage) const;
 
   const Deps& deps_;
   UsageKeeper& usage_;
   const std::atomic<bool>& stopping_;
+  const int64_t started_ms_;
 };
 
 }  // namespace aurora::admin

@@ -101,7 +101,7 @@ void BudgetReconciler::RunPass() {
   if (!selection.written.empty()) {
     std::this_thread::sleep_for(kRowsWrittenWithin);
   }
-  const absl::StatusOr<BudgetWarnings> result = pass_.Run(selection, started_ms_);
+  const absl::StatusOr<BudgetWarnings> result = pass_.Run(selection);
   if (std::exchange(logged_, result.status()) != result.status() && !result.ok() && !stopping_) {
     log::Info("budgets were not reconciled with usage; this is tried again", {{"error", result.status()}});
   }

@@ -22,8 +22,7 @@ class BudgetReconciler {
   // With this question a leaf tells its hubs that it has repriced requests.
   static constexpr std::string_view kQuestion = "ReconcileBudgets";
 
-  BudgetReconciler(const Deps& deps, UsageKeeper& usage)
-      : deps_(deps), pass_(deps, usage, stopping_), started_ms_(deps.unix_ms()) {}
+  BudgetReconciler(const Deps& deps, UsageKeeper& usage) : deps_(deps), pass_(deps, usage, stopping_) {}
   ~BudgetReconciler() { Stop(); }
 
   void Tick();
@@ -58,7 +57,6 @@ class BudgetReconciler {
   const Deps& deps_;
   std::atomic<bool> stopping_{false};
   BudgetPass pass_;
-  const int64_t started_ms_;
   absl::Status logged_;  // on the worker's thread
 
   std::mutex mutex_;  // guards the following, except the workers

@@ -372,7 +372,8 @@ absl::StatusOr<traffic::Report> UsageKeeper::Finish(traffic::Summary& summary, c
   return report;
 }
 
-void UsageKeeper::Compute(v1::GetUsageSummaryRequest request, bool latencies, Reply<traffic::Report> reply) {
+void UsageKeeper::Compute(v1::GetUsageSummaryRequest request, const ReportOptions& options,
+                          Reply<traffic::Report> reply) {
   const int64_t now_ms = deps().unix_ms();
   const int64_t hours_since_ms = now_ms - deps().config->storage.traffic_max_age.millis() - traffic::kDayMs;
   if (const absl::Status status = traffic::SetRange(now_ms, hours_since_ms, &request); !status.ok()) {
@@ -397,15 +398,15 @@ void UsageKeeper::Compute(v1::GetUsageSummaryRequest request, bool latencies, Re
                                [finish, begun = *summary](PeerAnswers answers) { finish(begun, std::move(answers)); });
     }
   };
-  OnWorker(queries_, std::move(ask), [this, request, now_ms, latencies]() -> absl::StatusOr<Begun> {
+  OnWorker(queries_, std::move(ask), [this, request, now_ms, options]() -> absl::StatusOr<Begun> {
     const std::string path = Opened().ok() ? deps().sums_path : "";
-    AURORA_ASSIGN_OR_RETURN(Begun summary,
-                            traffic::Summary::Begin(request, {path, state_->members, now_ms, latencies}));
+    AURORA_ASSIGN_OR_RETURN(Begun summary, traffic::Summary::Begin(request, {path, state_->members, now_ms,
+                                                                             options.latencies, options.omitted}));
     return summary;
   });
 }
 
-void UsageKeeper::Summarize(const v1::GetUsageSummaryRequest& request, ReportOptions options,
+void UsageKeeper::Summarize(const v1::GetUsageSummaryRequest& request, const ReportOptions& options,
                             Reply<SharedReport> reply) {
   const std::string key = ReportKey(request, options.latencies);
   Reply<SharedReport> compute = [this, request, options, key,
@@ -414,14 +415,17 @@ void UsageKeeper::Summarize(const v1::GetUsageSummaryRequest& request, ReportOpt
       reply(std::move(kept));
       return;
     }
-    Compute(request, options.latencies,
-            [this, key, reply = std::move(reply)](absl::StatusOr<traffic::Report> computed) mutable {
+    Compute(request, options,
+            [this, key, whole = options.omitted.empty(),
+             reply = std::move(reply)](absl::StatusOr<traffic::Report> computed) mutable {
               if (!computed.ok()) {
                 reply(computed.status());
                 return;
               }
               const SharedReport report = std::make_shared<traffic::Report>(*std::move(computed));
-              state_->Remember(key, report, deps().unix_ms());
+              if (whole) {
+                state_->Remember(key, report, deps().unix_ms());
+              }
               reply(report);
             });
   };

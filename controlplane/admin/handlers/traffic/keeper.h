@@ -12,6 +12,7 @@
 #include <string>
 
 #include "controlplane/admin/handlers/fetcher.h"
+#include "controlplane/admin/usage/block_reads.h"
 
 namespace aurora::traffic {
 class Blocks;
@@ -33,10 +34,11 @@ class UsageKeeper final : public Fetcher {
     bool latencies = true;
     // For a further page, or a search as people type: a large report is reused if it is at most 15 s old.
     bool reuse = false;
+    traffic::NodeIds omitted = {};  // the nodes whose usage is left out; not with `reuse`
   };
   using SharedReport = std::shared_ptr<const traffic::Report>;
   // Replies on the worker's thread, unless the time range is invalid.
-  void Summarize(const v1::GetUsageSummaryRequest& request, ReportOptions options, Reply<SharedReport> reply);
+  void Summarize(const v1::GetUsageSummaryRequest& request, const ReportOptions& options, Reply<SharedReport> reply);
   // Responds to "GetUsageSummary", "UsageBlocks" and "UsageTotals". False: the method is another one.
   bool Respond(const std::string& method, const std::string& question, Reply<std::string>& reply);
   // On the worker's thread: the costs of requests since this time have changed.
@@ -63,7 +65,7 @@ class UsageKeeper final : public Fetcher {
   absl::StatusOr<std::string> RespondWithBlocks(const std::string& question);
   absl::StatusOr<std::string> RespondWithTotals(const std::string& question);
   absl::StatusOr<std::string> RespondWithSummary(const std::string& question);
-  void Compute(v1::GetUsageSummaryRequest request, bool latencies, Reply<traffic::Report> reply);
+  void Compute(v1::GetUsageSummaryRequest request, const ReportOptions& options, Reply<traffic::Report> reply);
   absl::StatusOr<traffic::Report> Finish(traffic::Summary& summary, const std::string& node_id, PeerAnswers answers);
   // Runs `then` on the worker's thread, once the members are up to date.
   void WithMembers(std::function<void()> then);

@@ -17,15 +17,14 @@ constexpr int64_t kBudgetMax = 1'000'000'000;
 
 struct Hubs {
   Statement Begin(size_t hub, int64_t cost, int64_t exempt = 0) {
-    Statement statement{
-        kBudget,   PeriodAt(Window::kHour, cluster.now().unix_seconds), cost, exempt, rows, cluster.now().unix_seconds,
-        lacks_rows};
+    Statement statement{kBudget, PeriodAt(Window::kHour, cluster.now().unix_seconds), cost, exempt,
+                        Repricings(*cluster[hub].keeper, cluster.now())};
     Compare(*cluster[hub].keeper, cluster.now(), statement);
     return statement;
   }
-  void Finish(size_t hub, const Statement& statement, Certainty certainty = Certainty::kFinal) {
+  void Finish(size_t hub, const Statement& statement) {
     cluster.Run(200);
-    CorrectBase(*cluster[hub].keeper, cluster.now(), statement, certainty);
+    RaiseBase(*cluster[hub].keeper, cluster.now(), statement);
     cluster.Run(50);
   }
   void Reconcile(size_t hub, int64_t cost, int64_t exempt = 0) { Finish(hub, Begin(hub, cost, exempt)); }
@@ -48,8 +47,6 @@ struct Hubs {
 
   Cluster cluster{3, {{kBudget, kBudgetMax}}};
   uint64_t run = 1000;
-  int64_t rows = 1;  // of the next report
-  bool lacks_rows = false;
 };
 
 TEST_CASE("hubs that reconcile at once add earlier usage once, and missing usage takes nothing off") {
@@ -58,8 +55,8 @@ TEST_CASE("hubs that reconcile at once add earlier usage once, and missing usage
   const Statement first = hubs.Begin(0, 7);
   const Statement second = hubs.Begin(1, 7);
   hubs.cluster.Run(200);
-  CorrectBase(*hubs.cluster[0].keeper, hubs.cluster.now(), first, Certainty::kFinal);
-  CorrectBase(*hubs.cluster[1].keeper, hubs.cluster.now(), second, Certainty::kFinal);
+  RaiseBase(*hubs.cluster[0].keeper, hubs.cluster.now(), first);
+  RaiseBase(*hubs.cluster[1].keeper, hubs.cluster.now(), second);
   hubs.Reconcile(2, 0);
   CHECK(hubs.Spent() == 7);
 }
@@ -80,70 +77,21 @@ TEST_CASE("a report with the old prices does not undo a repricing") {
   hubs.Reprice(0, -27);
   hubs.Reconcile(0, 3);
   hubs.Finish(1, before);
-  hubs.Finish(2, hubs.Begin(2, 30), Certainty::kOldPrices);
+  Statement stale = hubs.Begin(2, 30);
+  stale.repricings = before.repricings;
+  hubs.Finish(2, stale);
   CHECK(hubs.Spent() == 3);
 }
 
-TEST_CASE("a final report retracts the old prices that a new budget started with") {
+TEST_CASE("neither running requests nor lost rows lower a base, also after a repricing") {
   Hubs hubs;
-  hubs.Finish(0, hubs.Begin(0, 30), Certainty::kOldPrices);
-  hubs.cluster[2].Admit(0, 2);
-  hubs.Finish(0, hubs.Begin(0, 5), Certainty::kLateCounts);
-  CHECK(hubs.Spent() == 32);
-  const Statement concurrent = hubs.Begin(2, 5);
-  hubs.Reconcile(1, 5);
-  hubs.Finish(2, concurrent);
-  CHECK(hubs.Spent() == 5);
-  hubs.Reconcile(0, 0);
-  CHECK(hubs.Spent() == 5);
-  hubs.Reconcile(0, 9);
-  CHECK(hubs.Spent() == 9);
-}
-
-TEST_CASE("a count that arrives after a provisional report counts once, and a final base is not retracted") {
-  Hubs hubs;
-  hubs.Reconcile(0, 10);
-  hubs.Finish(0, hubs.Begin(0, 12), Certainty::kLateCounts);
-  hubs.cluster[1].Admit(0, 2);
-  hubs.Reconcile(2, 12);
-  CHECK(hubs.Spent() == 12);
-  hubs.Finish(0, hubs.Begin(0, 15), Certainty::kLateCounts);
-  hubs.Reconcile(1, 0);
-  CHECK(hubs.Spent() == 12);
-}
-
-TEST_CASE("missing usage does not lower a provisional base") {
-  Hubs hubs;
-  hubs.rows = 5;
-  hubs.Finish(0, hubs.Begin(0, 50), Certainty::kOldPrices);
+  hubs.Reconcile(0, 50);
   hubs.cluster[1].Admit(0, 60);
-  SECTION("rows are lost") {
-    hubs.rows = 11;
-    hubs.Finish(0, hubs.Begin(0, 110), Certainty::kOldPrices);
-    hubs.cluster.Run(5000);
-    hubs.rows = 6;
+  hubs.Reprice(2, -1);
+  for (const int64_t reported : {49, 0, 109}) {
+    hubs.Reconcile(1, reported);
+    CHECK(hubs.Spent() == 109);
   }
-  SECTION("rows are not written") {
-    hubs.lacks_rows = true;
-  }
-  hubs.Reconcile(1, 60);
-  CHECK(hubs.Spent() == 110);
-  hubs.rows = 100;
-  hubs.lacks_rows = false;
-  hubs.Reconcile(1, 60);
-  CHECK(hubs.Spent() == 110);
-}
-
-TEST_CASE("a final report that is older than a provisional one leaves the decision to the next") {
-  Hubs hubs;
-  hubs.rows = 5;
-  hubs.Finish(0, hubs.Begin(0, 50), Certainty::kOldPrices);
-  hubs.rows = 4;
-  hubs.Reconcile(1, 4);
-  CHECK(hubs.Spent() == 50);
-  hubs.rows = 5;
-  hubs.Reconcile(1, 5);
-  CHECK(hubs.Spent() == 5);
 }
 
 TEST_CASE("exempt requests stay exempt when their workflow is removed") {
@@ -215,7 +163,7 @@ TEST_CASE("reports and the ledger have the same periods") {
 // Each hub learns on its own that the budget was created or deleted, and reconciles while the others go on.
 class BudgetHistory {
  public:
-  explicit BudgetHistory(uint64_t seed) : random_(seed) {}
+  BudgetHistory(uint64_t seed, bool loses_rows) : random_(seed), loses_rows_(loses_rows) {}
 
   void Step() {
     const size_t hub = random_() % 3;
@@ -225,16 +173,19 @@ class BudgetHistory {
     } else if (choice < 6) {
       const int64_t cost = logged_[hub] * static_cast<int64_t>(random_() % 7) / 4;
       hubs_.Reprice(hub, cost - logged_[hub]);
+      may_fall_by_ += std::max<int64_t>(logged_[hub] - cost, 0);
       logged_[hub] = cost;
     } else if (choice < 10) {
       reports_.push_back({hub, Bill(), Repricings(*hubs_.cluster[hub].keeper, hubs_.cluster.now())});
     } else if (choice < 14 && !reports_.empty()) {
       const Report report = reports_[random_() % reports_.size()];
-      const bool current = report.repricings == Repricings(*hubs_.cluster[report.hub].keeper, hubs_.cluster.now());
-      hubs_.Finish(report.hub, hubs_.Begin(report.hub, report.cost),
-                   current ? Certainty::kFinal : Certainty::kOldPrices);
-    } else if (choice == 15) {
-      hubs_.Finish(hub, hubs_.Begin(hub, Bill() + static_cast<int64_t>(random_() % 500)), Certainty::kLateCounts);
+      Pass(report);
+    } else if (choice == 15) {  // a member is absent
+      Pass({hub, Bill() - logged_[random_() % 3], Repricings(*hubs_.cluster[hub].keeper, hubs_.cluster.now())});
+    } else if (choice == 16 && loses_rows_) {
+      const int64_t lost = logged_[hub] / static_cast<int64_t>(1 + random_() % 4);
+      logged_[hub] -= lost;
+      missing_ += lost;
     } else if (choice == 14) {
       EndRequests();
       hubs_.cluster.Start(hub, random_() % 2 == 0 ? hubs_.Disk(hub) : std::vector<Total>());
@@ -250,12 +201,16 @@ class BudgetHistory {
   }
   void CheckAtRest() {
     EndRequests();
-    hubs_.Reconcile(random_() % 3, Bill());
-    REQUIRE(hubs_.Spent() == Bill());
+    const size_t hub = random_() % 3;
+    Pass({hub, Bill(), Repricings(*hubs_.cluster[hub].keeper, hubs_.cluster.now())});
+    REQUIRE(hubs_.Spent() >= Bill());
+    REQUIRE(hubs_.Spent() <= Bill() + missing_);
+    may_fall_by_ = 0;  // a repricing that a whole pass has seen must not excuse a later fall
   }
   void NextPeriod() {
     hubs_.cluster.Run((3602 - hubs_.cluster.now().unix_seconds % 3600) * 1000);
     logged_ = {};
+    missing_ = 0;
     reports_.clear();
   }
 
@@ -272,19 +227,33 @@ class BudgetHistory {
   };
 
   int64_t Bill() const { return logged_[0] + logged_[1] + logged_[2]; }
+  // Whatever the report lacks, and whatever is running, only repricing lowers what admission sees.
+  void Pass(const Report& report) {
+    hubs_.cluster.Run(200);
+    const int64_t before = hubs_.Spent();
+    REQUIRE(before >= 0);
+    Statement statement = hubs_.Begin(report.hub, report.cost);
+    statement.repricings = report.repricings;
+    hubs_.Finish(report.hub, statement);
+    may_fall_by_ -= std::max<int64_t>(before - hubs_.Spent(), 0);
+    REQUIRE(may_fall_by_ >= 0);
+  }
   void EndRequests() {
     for (Request& request : running_) {
       const auto cost = static_cast<int64_t>(random_() % 100);
       if (request.counted) {
         (void)hubs_.cluster[request.hub].loop->Settle(request.booking, cost);
       }
-      logged_[request.hub] += cost;
+      (loses_rows_ && random_() % 10 == 0 ? missing_ : logged_[request.hub]) += cost;
     }
     running_.clear();
     hubs_.cluster.Run(200);
   }
 
   std::mt19937_64 random_;
+  const bool loses_rows_;
+  int64_t missing_ = 0;  // the cost of requests whose rows were lost or never written
+  int64_t may_fall_by_ = 0;
   Hubs hubs_;
   std::array<bool, 3> enforces_{};
   std::array<int64_t, 3> logged_{};
@@ -292,10 +261,10 @@ class BudgetHistory {
   std::vector<Report> reports_;
 };
 
-TEST_CASE("at rest a budget equals the bill, after random writes, repricings, restarts and lost disks") {
-  for (uint64_t seed = 1; seed <= 10; ++seed) {
+TEST_CASE("in random histories only repricing lowers a budget, and at rest it exceeds the bill only by missing rows") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
-    BudgetHistory history(seed);
+    BudgetHistory history(seed, seed > 10);
     for (int step = 1; step <= 12'000; ++step) {
       history.Step();
       if (step % 200 == 0) {
