@@ -89,8 +89,8 @@ def test_claude_code_is_shown_the_fullest_budget(team):
 def test_an_error_after_the_providers_success_does_not_show_the_budget(team):
     node = team.node
     node.ctl("budgets", "set", "/blocked", "--usd", "1000")
-    guardrail = {"type": "regex_block", "direction": "output", "user_path": "/blocked", "config": {"patterns": ["veto"]}}
-    admin(node, "PUT", "guardrails/veto", guardrail)
+    guardrail = {"type": "regex_block", "direction": "output", "user_path": "/blocked"}
+    admin(node, "PUT", "guardrails/veto", guardrail | {"config": {"patterns": ["veto"]}})
     headers = {"authorization": f"Bearer {new_key(node, '/blocked')}"}
 
     def ask(text):
