@@ -123,21 +123,23 @@ def check_dashboard(root: str, files: list[str]) -> Iterable[bool]:
     yield ran("tsc", ["node", "node_modules/typescript/bin/tsc", "--noEmit"], work)
 
 
-def tidy(root: str, build_folder: str, everything: bool = False) -> bool:
+def tidy(root: str, build_folder: str, everything: bool = False, since: str | None = None) -> bool:
     """clang-tidy with the compile commands of a build, whose generated headers are there.
 
     Without `everything` there is no time for all files, so the ones that changed last come first. New files that
     are compiled as one unit are checked as one, because most of the time goes into their common headers.
+    With `since`, a revision, all files that differ from it are checked, however long it takes.
     """
     files = latest_first(root, new_files(root))
     place = f"{build_folder}/tidy"
     os.makedirs(place, exist_ok=True)
     shutil.copy(f"{root}/tests/.clang-tidy", f"{build_folder}/tests")  # the units of the tests stand there
-    units = units_of(root, build_folder, [path for path in files if path.endswith(".cc")])
+    sources = [path for path in files if path.endswith(".cc")]
+    units = units_of(root, build_folder, changed_sources(root, files, since) if since else sources)
     with open(f"{place}/compile_commands.json", "w", encoding="utf-8") as f:
         json.dump([unit.command for unit in units], f)
     reported = "|".join(re.escape(path) for path in files)
-    until = time.monotonic() + (math.inf if everything else TIDY_SECONDS)
+    until = time.monotonic() + (math.inf if everything or since else TIDY_SECONDS)
     unseen: list[str] = []
 
     def one(unit: Unit) -> bool:
@@ -157,6 +159,33 @@ def tidy(root: str, build_folder: str, everything: bool = False) -> bool:
     print(f"lint: clang-tidy had no time for {len(unseen)} of {sum(len(unit.files) for unit in units)} new files")
     print("".join(f"  not reached: {path}\n" for path in files if path in unseen), end="")
     return all(good)
+
+
+def changed_sources(root: str, files: list[str], revision: str) -> list[str]:
+    """The sources to check for those of `files` that differ from `revision`. A header needs one that includes it."""
+
+    def git(*arguments: str) -> list[str]:
+        p = subprocess.run(["git", *arguments], cwd=root, capture_output=True, text=True, check=False)
+        if p.returncode > 1:  # 1: git grep found nothing
+            sys.exit(f"lint: cannot compare with '{revision}': {p.stderr.strip()}")
+        return p.stdout.splitlines()
+
+    changed = {
+        *git("diff", "--name-only", "--merge-base", revision, "--"),
+        *git("ls-files", "-o", "--exclude-standard"),
+    }
+    sources = [path for path in files if path in changed and path.endswith(".cc")]
+    for header in (path for path in files if path in changed and path.endswith(".h")):
+        reached = [header]
+        for path in reached:  # grows until it has a source
+            users = git("grep", "--untracked", "-lF", f'#include "{path}"')
+            if candidates := [user for user in users if user.endswith(".cc") and user in files]:
+                sources += [] if set(candidates) & set(sources) else candidates[:1]
+                break
+            reached += [user for user in users if user.endswith(".h") and user not in reached]
+        else:
+            print(f"lint: no new source includes {header}, so clang-tidy does not check it")
+    return sources
 
 
 def latest_first(root: str, files: list[str]) -> list[str]:
