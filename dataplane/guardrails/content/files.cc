@@ -40,7 +40,7 @@ bool IsBinaryByte(char c) {
 bool IsPdf(std::string_view bytes) {
   constexpr size_t kSkippedBytesMax = 1024;
   return bytes.substr(0, kSkippedBytesMax).find("%PDF-") != std::string_view::npos &&
-         bytes.find("endstream") != std::string_view::npos;
+         (bytes.find("\nendstream") != std::string_view::npos || bytes.find("\rendstream") != std::string_view::npos);
 }
 
 // It begins with the name of a file, which may resemble any mark.
@@ -81,11 +81,13 @@ bool HasMediaMark(std::string_view bytes) {
                                          "\0\0\x01"sv};
   constexpr size_t kHeaderBytes = 24;
   const std::string_view header = bytes.substr(0, kHeaderBytes);
-  if (header.size() > 1 && header[0] == '\xFF' && (header[1] & 0xE0) == 0xE0) {
+  const std::string_view frame = bytes.substr(std::min(bytes.find_first_not_of('\0'), bytes.size()));
+  if (frame.size() > 1 && frame[0] == '\xFF' && (frame[1] & 0xE0) == 0xE0) {
     return true;  // a frame of MP3 or AAC
   }
   return std::ranges::any_of(header, IsBinaryByte) &&
-         (header.find("ftyp") == 4 || header.find("moov") == 4 ||
+         (header.find("ftyp") == 4 || header.find("moov") == 4 || header.find("wide") == 4 ||
+          header.find("mdat") == 4 ||
           std::ranges::any_of(kMarks, [header](std::string_view mark) { return header.starts_with(mark); }));
 }
 

@@ -75,7 +75,8 @@ inline bool IsFree(const Parent& of, dialect::Json member) {
   if (name == "content" || (name == "output" && of.type == "function_call_output")) {
     return member.is_object() && (name == "output" || of.role == "tool" || of.type == "tool_result");
   }
-  return name == "json" || name == "_meta" || (name == "outputs" && of.name == "tool_results") ||
+  return name == "json" || name == "_meta" || name == "attributes" ||
+         (name == "outputs" && of.name == "tool_results") ||
          (name == "parameters" && (of.name == "tool_calls" || of.name == "call")) ||
          ((name == "args" || name == "response") && (of.named || of.name.starts_with("function"))) ||
          (name == "document" && of.type == name && !member["source"]) ||

@@ -119,7 +119,8 @@ bool IsAddress(std::string_view content) {
   constexpr size_t kSchemeMax = 16;
   std::string text = Decoded(content);
   const size_t scheme = text.find("://");
-  if (scheme > kSchemeMax || text.find('@') < scheme || text.find('@', text.find('?')) != std::string::npos) {
+  if (scheme > kSchemeMax || text.find('@') < scheme ||
+      text.find('@', text.find_first_of("/?#", scheme + 3)) != std::string::npos) {
     return false;
   }
   const bool web = text.starts_with("http://") || text.starts_with("https://");

@@ -301,7 +301,7 @@ struct Walk {
                            (!answer || name == "data" || name == "item");  // a stored or a repeated message
     below.schema = schema || (!answer && OpensSchema(name, definition));
     below.values = values || (below.schema && kIsSchemaValue.contains(name));
-    below.definition = definition || (!answer && name == "tools");  // of a Realtime session, or found by a search
+    below.definition = definition || (!answer && name == "tools");  // found by a search
     below.document = document || name == "document" || (name == "image" && !IsPictureFormat(value["format"].text()));
     for (const Json member : value) {
       below.system = system || (instructs && (member.name() == "content" || member.name() == "tools"));
@@ -316,10 +316,16 @@ struct Walk {
     } else if (value.is_object()) {
       Object(name, value);
     } else {
+      size_t count = 0;
       for (const Json element : value) {
+        ++count;
         const bool continues =
             stream != 0 && name == "content" && element["type"].text() == "text" && !element["text"].is_object();
         continues ? ContentPart(element) : Value(of, name, element);
+      }
+      if (count > out.messages && !nested && !definition &&
+          (name == "messages" || name == "contents" || name == "input")) {
+        out.messages = count;
       }
     }
   }
@@ -349,6 +355,8 @@ struct Walk {
       }
     } else if (kIsDefinition.contains(name)) {
       Definition(member);
+    } else if (!answer && member.is_object() && (name == "session" || name == "response")) {  // of Realtime
+      Body(member, "");
     } else if (kIsNamedByClient.contains(name)) {
       Free(member);
     } else {
@@ -409,6 +417,10 @@ void FindTexts(Json body, bool answer, Texts& out) {
   body.is_object() ? walk.Body(body, "") : walk.Value({}, "", body);
 }
 
+void FindAllTexts(Json value, Texts& out) {
+  Walk{.out = out}.Free(value);
+}
+
 void FindTextsBeside(Json event, std::string_view except, Texts& out) {
   const Walk walk{.out = out};
   event.is_object() ? walk.Body(event, except) : walk.Value({}, "", event);
@@ -417,19 +429,6 @@ void FindTextsBeside(Json event, std::string_view except, Texts& out) {
 // IsFree reads the type of the object that has the list.
 bool HasIndependentLists(Json body) {
   return body.is_object() && Parent(body, "").type.empty();
-}
-
-size_t CountMessages(Json body) {
-  for (const std::string_view name : {"messages", "contents", "input"}) {
-    if (const Json list = body[name]; list.is_array()) {
-      size_t count = 0;
-      for (const Json message : list) {
-        count += message ? 1u : 0u;
-      }
-      return count;
-    }
-  }
-  return 1;
 }
 
 }  // namespace aurora::guard

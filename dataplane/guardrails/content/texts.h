@@ -39,6 +39,7 @@ struct Text {
 struct Texts {
   std::vector<Text> list;
   std::vector<std::string_view> logprobs;  // JSON values that repeat a text token by token
+  size_t messages = 0;                     // in the longest conversation; a batch has many
   bool unreadable = false;                 // a text is given as tokens, as a stored batch or as a binary document
 
   // For what the bounds of a JSON document do not limit. Without room the rest is unreadable.
@@ -50,12 +51,15 @@ struct Texts {
   void Clear() {
     list.clear();
     logprobs.clear();
+    messages = 0;
     unreadable = false;
   }
 };
 
 // The texts of a request, or of a whole answer. An answer may repeat the request's instructions, which are not its own.
 void FindTexts(dialect::Json body, bool answer, Texts& out);
+// Every string, name and long number of JSON that belongs to no protocol.
+void FindAllTexts(dialect::Json value, Texts& out);
 // The texts of an event outside of one member, which the caller reads itself. They are whole. A second member of that
 // name is unreadable, because clients differ in which one they take.
 void FindTextsBeside(dialect::Json event, std::string_view except, Texts& out);
@@ -68,9 +72,6 @@ bool RepeatsText(std::string_view parent, dialect::Json member);
 
 // Whether the texts of an object in one of this request's lists depend only on that object and the name of the list.
 bool HasIndependentLists(dialect::Json body);
-
-// How many messages the request has.
-size_t CountMessages(dialect::Json body);
 
 // The text of an index. Encoders of Protocol Buffers omit a zero.
 inline std::string_view IndexText(dialect::Json index) {

@@ -82,9 +82,12 @@ void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
   for (lines = WithoutBlanks(lines); !lines.empty() && out.HasRoom(); lines = WithoutBlanks(lines)) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(line.size());
-    if (json.Parse(line)) {
-      out.unreadable = out.unreadable || NeedsRespelling(json.root());
-      FindTexts(json.root(), answer, out);
+    if (json.Parse(line) && json.root().is_object()) {
+      const dialect::Json root = json.root();
+      const bool known = answer ? root["custom_id"].is_string()
+                                : root["body"].is_object() || root["params"].is_object() || root["request"].is_object();
+      out.unreadable = out.unreadable || NeedsRespelling(root);
+      known ? FindTexts(root, answer, out) : FindAllTexts(root, out);
     } else {  // a more lenient parser may find a request with files in it
       out.unreadable = out.unreadable || (!answer && line.find('{') != std::string_view::npos);
       out.list.push_back({.content = line, .plain = true});

@@ -12,9 +12,9 @@
 namespace aurora::guard {
 namespace {
 
-bool TooManyMessages(const Checks& checks, dialect::Json body, Report& report) {
+bool TooManyMessages(const Checks& checks, size_t messages, Report& report) {
   for (const Guardrail* guardrail : checks.lengths) {
-    if (guardrail->messages_max > 0 && CountMessages(body) > static_cast<size_t>(guardrail->messages_max)) {
+    if (guardrail->messages_max > 0 && messages > static_cast<size_t>(guardrail->messages_max)) {
       report.blocked = guardrail;
       return true;
     }
@@ -47,7 +47,7 @@ class BodyCheck {
       return false;
     }
     report_.checked = true;
-    if (!output_ && work_.json.root() && TooManyMessages(checks_, work_.json.root(), report_)) {
+    if (!output_ && TooManyMessages(checks_, work_.texts.messages, report_)) {
       return false;
     }
     int64_t characters = 0;
@@ -87,14 +87,17 @@ class BodyCheck {
   // False: the body has no form that is known here.
   bool FindBodyTexts(Form form, std::string_view body) {
     work_.texts.Clear();
-    if (messages_.Parse(body)) {
+    // Digits are JSON too, but as a whole body they are a transcript or a file.
+    if (messages_.Parse(body) && work_.json.root().kind() != dialect::JsonKind::kNumber) {
       Edits spelling;
       Respell(work_.json.root(), spelling);
       if (!spelling.empty()) {
         spelling.Apply(body, respelled_.emplace());
         return true;
       }
-      FindTexts(work_.json.root(), output_, work_.texts);
+      const dialect::Json root = work_.json.root();
+      const bool file = form == Form::kStored && !root.is_object();
+      file ? FindAllTexts(root, work_.texts) : FindTexts(root, output_, work_.texts);
       messages_.CollectNew();
       return true;
     }

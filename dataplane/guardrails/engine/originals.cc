@@ -4,6 +4,20 @@
 #include <utility>
 
 namespace aurora::guard {
+namespace {
+
+constexpr size_t kFrontBytes = 3;  // no value is shorter
+constexpr size_t kFronts = 4096;
+
+size_t HashOfFront(std::string_view text) {
+  size_t hash = 0;
+  for (const char c : text.substr(0, kFrontBytes)) {
+    hash = 31 * hash + static_cast<unsigned char>(c);
+  }
+  return hash % kFronts;
+}
+
+}  // namespace
 
 std::string_view Originals::Replace(pii::Entity entity, std::string_view value) {
   if (const auto known = placeholders_.find(value); known != placeholders_.end()) {
@@ -16,6 +30,8 @@ std::string_view Originals::Replace(pii::Entity entity, std::string_view value) 
   bytes_ += 2 * (kNodeBytes + value.size());
   std::string placeholder(pii::PlaceholderOf(entity));
   placeholder.insert(placeholder.size() - 1, "_" + std::to_string(++counts_[entity]));
+  fronts_.resize(kFronts);
+  fronts_[HashOfFront(value)] = true;
   values_.emplace(placeholder, value);
   return placeholders_.emplace(value, std::move(placeholder)).first->second;
 }
@@ -50,12 +66,15 @@ std::string Originals::TakenOutOf(std::string text) const {
     return text;
   }
   std::string out;
-  for (std::string_view rest = text; !rest.empty();) {
-    const Entry* found = ValueAtFront(rest);
-    out += found == nullptr ? rest.substr(0, 1) : std::string_view(found->second);
-    rest.remove_prefix(found == nullptr ? 1 : found->first.size());
+  size_t copied = 0;
+  for (size_t at = 0; at < text.size(); at = std::max(at + 1, copied)) {
+    const std::string_view rest = std::string_view(text).substr(at);
+    if (const Entry* const found = fronts_[HashOfFront(rest)] ? ValueAtFront(rest) : nullptr) {
+      out.append(text, copied, at - copied).append(found->second);
+      copied = at + found->first.size();
+    }
   }
-  return out;
+  return out.append(text, copied);
 }
 
 void Originals::AppendTo(std::string& out) const {

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "dataplane/guardrails/pii/pii.h"
 
@@ -40,6 +41,7 @@ class Originals {
   std::map<std::string, std::string, std::less<>> placeholders_;  // by value
   std::map<std::string, std::string, std::less<>> values_;        // by placeholder
   std::map<pii::Entity, size_t> counts_;
+  std::vector<bool> fronts_;  // by a hash of the first bytes of each value
   size_t bytes_ = 0;
   size_t restored_bytes_ = 0;
 };

@@ -61,6 +61,14 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
                                             : CheckWhole(plan_, subject_.output, form_, content_, work, out, report))) {
     return false;
   }
+  if (!subject_.output && report.originals.bytes() > 0) {
+    // An earlier response has put these values where the model chose, and there they may not be detected.
+    if (!replacements_.empty()) {
+      std::exchange(replacements_, {}).Apply(content_, out.emplace());
+    }
+    Become(std::move(out));
+    out = TakeOut(report.originals, content_, work);
+  }
   for (const Edits::Edit& edit : replacements_.Sorted()) {
     const auto begin = static_cast<uint32_t>(edit.old.data() - content_.data());
     edits_.push_back({{begin, static_cast<uint32_t>(begin + edit.old.size())}, edit.text});

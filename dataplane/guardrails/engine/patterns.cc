@@ -214,16 +214,25 @@ Finding Patterns::Search(Window& window, std::string_view part, bool last, std::
     }
     return finding;
   }
-  if (window.text.size() - window.context > kHeldMax) {
-    out.append(window.text, window.context);
-    window.text.erase(0, window.text.size() - 1);
-    window.context = 1;
-    window.look_from = 0;
-    return Failure();
+  const auto too_long = [&window] { return window.text.size() - window.context > kHeldMax; };
+  Finding finding;
+  if (!shards_.empty() && (window.text.size() >= window.look_from || too_long())) {
+    finding = Release(window, out);
+  } else if (too_long()) {
+    finding = CheckWhole(window.text);
   }
-  if (shards_.empty() || window.text.size() < window.look_from) {
-    return {};
+  if (finding.result == Result::kBlocked || !too_long()) {
+    return finding;
   }
+  out.append(window.text, window.context);
+  window.text.erase(0, window.text.size() - 1);
+  window.context = 1;
+  window.look_from = 0;
+  return Failure();
+}
+
+// Lets through what precedes the first unfinished match.
+Finding Patterns::Release(Window& window, std::string& out) const {
   const size_t end = window.text.size();
   const std::string_view unsent = std::string_view(window.text).substr(window.context);
   size_t begin = beginnings_ == nullptr ? 0 : window.context + beginnings_->FirstIn(unsent);

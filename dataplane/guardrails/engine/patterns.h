@@ -43,6 +43,7 @@ class Patterns final : public Stage {
   size_t FirstUnfinished(const Window& window) const;
   Finding CheckWhole(std::string_view text) const;
   Finding CheckBothForms(WholeText& text) const;
+  Finding Release(Window& window, std::string& out) const;
   Finding Search(Window& window, std::string_view part, bool last, std::string& out) const;
   Finding SearchBothForms(Flow& flow, std::string_view part, bool last, std::string& out) const;
   Finding Failure() const;

@@ -71,4 +71,12 @@ std::optional<std::string> ReplaceTexts(bool output, Form form, std::string_view
   return GoThrough(output, form, content, change, work);
 }
 
+std::optional<std::string> TakeOut(const Originals& originals, std::string_view request, Workspace& work) {
+  std::string changed;
+  const auto change = [&](std::string_view text) -> std::string_view {
+    return changed = originals.TakenOutOf(std::string(text));
+  };
+  return GoThrough(false, Form::kBody, request, change, work);
+}
+
 }  // namespace aurora::guard

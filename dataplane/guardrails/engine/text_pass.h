@@ -22,4 +22,7 @@ std::optional<std::string> ReplaceTexts(bool output, Form form, std::string_view
                                         const std::map<std::string, std::string, std::less<>>& changes,
                                         Workspace& work);
 
+// The request with the placeholders in place of every occurrence of these values. Empty: it stays as it is.
+std::optional<std::string> TakeOut(const Originals& originals, std::string_view request, Workspace& work);
+
 }  // namespace aurora::guard

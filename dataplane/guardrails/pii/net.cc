@@ -25,7 +25,8 @@ bool InWord(std::string_view text, size_t at) {
   }
   if (!IsAlnum(text[at - 1]) && !IsWideLetter(text[at - 1])) {
     const std::string_view before = text.substr(0, at);
-    return (at > 1 && IsAlnum(text[at - 2])) || (before.ends_with("..") && !before.ends_with("..."));
+    return (at > 1 && IsAlnum(text[at - 2])) ||
+           (before.ends_with("..") && at > 2 && (IsAlnum(text[at - 3]) || IsWideLetter(text[at - 3])));
   }
   const bool rest_of_character = (static_cast<unsigned char>(text[at - 1]) & 0xC0) == 0x80;
   return !rest_of_character ||
@@ -60,6 +61,10 @@ size_t DomainSize(std::string_view run) {
   for (int labels = 1; begin < run.size(); ++labels) {
     const size_t end = std::min(run.find('.', begin), run.size());
     const std::string_view label = run.substr(begin, end - begin);
+    if (const std::string_view word = label.substr(0, label.find('-'));
+        labels > 1 && end <= kDomainMax && IsTopLevel(word)) {
+      size = begin + word.size();  // a dash may follow an address
+    }
     if (!IsLabel(label) || end > kDomainMax) {
       break;
     }
@@ -243,7 +248,7 @@ Span MatchEmail(const Sight& s) {
 Span MatchIpAddress(const Sight& s) {
   constexpr size_t kLongest = 45;  // an IPv6 address that ends in an IPv4 address
   const char before = s.begin > 0 ? s.text[s.begin - 1] : ' ';
-  if (before == '.' || before == '_' || before == '-') {
+  if ((before == '.' || before == '_' || before == '-') && s.begin > 1 && IsAlnum(s.text[s.begin - 2])) {
     return {};
   }
   size_t at = s.begin;
@@ -259,7 +264,7 @@ Span MatchIpAddress(const Sight& s) {
   if (s.Cut(at)) {
     return {Match::kOpen};
   }
-  if (IsAlnum(s.At(at)) || s.At(at) == '_') {
+  if (IsAlnum(s.At(at))) {
     return {};
   }
   std::string_view run = s.text.substr(s.begin, at - s.begin);

@@ -50,16 +50,16 @@ Groups ReadGroups(const Sight& s, size_t at, std::string_view between, size_t be
   }
 }
 
-// Whether a number that ends at `end` is only a part of something longer: "12a", "12.5".
+// Whether a number that ends at `end` is only a part of something longer: "12a", "12.5", "12_000".
 Match GoesOn(const Sight& s, size_t end) {
   if (s.Cut(end)) {
     return Match::kOpen;
   }
   const char next = s.At(end);
-  if (IsAlnum(next) || next == '_') {
+  if (IsAlnum(next)) {
     return Match::kYes;
   }
-  if (next == '.') {
+  if (next == '.' || next == '_') {
     return s.Cut(end + 1) ? Match::kOpen : IsDigit(s.At(end + 1)) ? Match::kYes : Match::kNo;
   }
   return Match::kNo;
@@ -319,7 +319,7 @@ Span MatchSsn(const Sight& s) {
 Span MatchPhone(const Sight& s) {
   const char first = s.text[s.begin];
   if (!(IsDigit(first) || first == '+' || first == '(') || InNumber(s) || AfterHyphen(s) ||
-      (s.begin > 0 && s.text[s.begin - 1] == '+')) {
+      (first != '+' && s.begin > 0 && s.text[s.begin - 1] == '+')) {
     return {};
   }
   size_t at = s.begin;

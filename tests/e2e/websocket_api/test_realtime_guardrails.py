@@ -241,3 +241,13 @@ def test_a_delta_after_the_end_of_its_response_is_dropped(gateway, voice):
     with session(gateway, guarded_key(gateway, "late", PII), VOICE) as ws:
         play(ws, voice, [created, delta, done, {**delta, "delta": "mple.org now "}, *response("a", " again")])
         assert text_of(events_until(ws, count=2), "a") == "to ann@exa again"
+
+
+def test_a_session_cannot_change_to_a_model_with_other_guardrails(gateway):
+    write(gateway, "guardrails/strict", {**BAN, "direction": "input", "user_path": "/nobody"})
+    write(gateway, "workflows/voice%2Fstrict", {"guardrails": [{"ref": "strict", "step": 1}]})
+    with session(gateway, new_key(gateway), VOICE) as ws:
+        update(ws, model="strict", instructions="top secret")
+        assert events_until(ws, "error")[-1]["error"]["code"] == "workflow_not_enforceable"
+        update(ws, model="gpt-realtime")
+        assert [event["type"] for event in events_until(ws, "session.updated")] == ["session.updated"]

@@ -71,6 +71,15 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
 
 // Such as the model that transcribes. The session's route has positions in the catalog of its handshake.
 Rejected RealtimeSession::CheckOtherModels(const admission::Admission& present, Json event) {
+  // The guardrails of a session are those of its first model.
+  for (const Json model : {event["session"]["model"], event["response"]["model"]}) {
+    if (model && context().steps != nullptr) {
+      const admission::JsonBody named{.text = context().arena->Join({R"({"session":{"model":)", model.raw(), "}}"})};
+      if (Rejected rejected = present.CheckOtherWorkflows(FilterInput(present, named.text), named)) {
+        return rejected;
+      }
+    }
+  }
   const admission::JsonBody body{.text = context().arena->Copy(event.raw())};
   const auto& providers = present.catalog().providers;
   for (uint32_t i = 0; i < providers.size(); ++i) {

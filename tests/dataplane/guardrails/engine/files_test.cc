@@ -134,7 +134,8 @@ TEST_CASE("the headers of a part decide whether it is a file that all parsers re
 TEST_CASE("no name or number in the values of a tool is taken for the protocol's") {
   for (const std::string body :
        {R"({"tool_results":[{"call":{"parameters":TEXT}}]})", R"({"tool_results":[{"outputs":[TEXT]}]})",
-        R"({"tool_calls":[{"parameters":TEXT}]})", R"({"input":[{"type":"function_result","result":TEXT}]})",
+        R"({"tool_calls":[{"parameters":TEXT}]})", R"({"results":[{"attributes":TEXT}]})",
+        R"({"input":[{"type":"function_result","result":TEXT}]})",
         R"({"messages":[{"role":"tool","content":[TEXT]}]})"}) {
     const std::string raw = WithText(body, R"({"id":"123-45-6789","n":4111111111111111})");
     const std::string redacted = WithText(body, R"({"id":"[US_SSN]","n":"[CREDIT_CARD]"})");
@@ -142,6 +143,35 @@ TEST_CASE("no name or number in the values of a tool is taken for the protocol's
     CHECK(ReceivedRedacted(raw) == redacted);
   }
   CHECK(Has(ReceivedRedacted(R"({"content":[{"type":"resource_link","name":"123-45-6789"}]})"), "[US_SSN]"));
+}
+
+TEST_CASE("JSON that is no message of a protocol has no exemptions") {
+  CHECK(ReceivedRedacted("4111111111111111\n") == "[CREDIT_CARD]\n");
+  const std::string purpose = "--b\r\nContent-Disposition: form-data; name=\"purpose\"\r\n\r\nbatch\r\n";
+  CHECK(SentRedacted(purpose + Upload("", "{\"user\":\"a@b.org\"}\n4111111111111111\n")) ==
+        purpose + Upload("", "{\"user\":\"[EMAIL]\"}\n[CREDIT_CARD]\n"));
+}
+
+TEST_CASE("a request inside another one is read as a request") {
+  Guardrail limit = Rail("limit", Type::kLengthLimit);
+  limit.messages_max = 2;
+  for (const std::string body : {R"({"type":"response.create","response":{"input":[TEXT]}})",
+                                 R"({"requests":[{"custom_id":"a","params":{"messages":[TEXT]}},{},{}]})"}) {
+    CHECK(Rig({limit}).Sent(kAnyPath, WithText(body, "{},{}")) == WithText(body, "{},{}"));
+    CHECK(Rig({limit}).Sent(kAnyPath, WithText(body, "{},{},{}")).empty());
+  }
+  const std::string event = R"({"response":{"metadata":{"to":"a@b.org"},"instructions":"TEXT"}})";
+  CHECK(SentRedacted(WithText(event, "a@b.org")) == WithText(event, "[EMAIL]"));
+}
+
+TEST_CASE("a restored value is taken out again wherever the model has put it") {
+  Guardrail pii = Rail("pii", Type::kPiiRedact, true, false);
+  pii.restore = true;
+  const auto body = [](const std::string& address) {
+    return R"({"model":"gpt-4o","messages":[{"content":"scp a )" + address + R"(:/srv"},{"content":")" + address +
+           "\"}]}";
+  };
+  CHECK(Rig({pii}).Sent("/v1/chat/completions", body("ann@example.org")) == body("[EMAIL_1]"));
 }
 
 TEST_CASE("an uploaded text file is checked, and each line of a batch as a request") {

@@ -178,6 +178,17 @@ TEST_CASE("a text that stays open for too long cannot be checked") {
   CHECK(out.size() == pushed + 7);  // a guardrail that allows errors lets it go on
 }
 
+TEST_CASE("a part of any size is searched, because only what is kept back is bounded") {
+  const Guardrail guardrail = Blocking("g", {"top secret"});
+  const auto patterns = Patterns::Compile({&guardrail}, true);
+  const std::string filler(kHeldMax + 1, 'x');
+  CHECK(Run(*patterns, {"top secret" + filler, "."}).blocked == "g");
+  CHECK(Run(*patterns, {filler + "top se", "cret"}).blocked == "g");
+  Flow flow;
+  std::string out;
+  CHECK(patterns->Push(flow, filler, false, out).result == Result::kPassed);
+}
+
 TEST_CASE("ten times the patterns take about ten times as long on a stream, and each of them is found") {
   std::mt19937 random(1);
   const auto word = [&random](size_t size) {

@@ -40,7 +40,8 @@ std::string WithReplaced(std::string_view content, std::string_view was, std::st
 }  // namespace
 
 TEST_CASE("addresses, media and credentials are no texts, unless their spelling says so") {
-  CHECK(Found(R"({"url":"https://a.org/größe@2x.png"})").empty());
+  CHECK(Found(R"({"url":"https://me@a.org/größe.png"})").empty());
+  CHECK(Found(R"({"url":"https://a.org/a@b.org"})") == "https://a.org/a@b.org");
   CHECK(Found(R"({"url":"https://a.org/?to=a@b.org"})") == "https://a.org/?to=a@b.org");
   for (const std::string blank : {" ", "\\n", "\\r\\n"}) {
     CHECK(Found(R"({"url":"data:image/png;base64,)" + blank + R"(iVBORw0KGgo="})").empty());
@@ -176,7 +177,7 @@ TEST_CASE("a text in tokens or in a stored file cannot be read") {
 }
 
 TEST_CASE("a member that is named like an address, a signature or a picture is a text if it is none") {
-  CHECK(Found(R"({"x":{"url":"A a","signature":"b@B"},"y":{"url":"https://h/@u","signature":"a\/b="}})") == "A a|b@B");
+  CHECK(Found(R"({"x":{"url":"A a","signature":"b@B"},"y":{"url":"https://u@h/","signature":"a\/b="}})") == "A a|b@B");
   CHECK(Found(R"({"x":{"url":"data:image/svg+xml;base64,PHN2Zz4="}})") == "PHN2Zz4=");
 }
 

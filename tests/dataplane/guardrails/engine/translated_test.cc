@@ -234,7 +234,7 @@ std::string ReplacedPrompt(Protocol protocol, dialect::Json body) {
 }
 
 TEST_CASE("the translator sends only texts that guardrails have read", "[long]") {
-  const char* const wanted = std::getenv("AURORA_READING_SEEDS");
+  const char* const wanted = std::getenv("AURORA_READING_SEEDS");  // NOLINT(concurrency-mt-unsafe)
   const auto seeds = static_cast<uint32_t>(wanted == nullptr ? 4000 : std::stoi(wanted));
   for (const auto& [protocol, sample] : kSamples) {
     dialect::JsonTree json;

@@ -2,6 +2,7 @@
 // (tests/dataplane/guardrails/pii/tables).
 #include "dataplane/guardrails/pii/pii.h"
 
+#include <algorithm>
 #include <fstream>
 #include <random>
 #include <string>
@@ -63,6 +64,22 @@ std::vector<std::string> Table(std::string_view name) {
 }
 
 }  // namespace
+
+TEST_CASE("no punctuation around personal data hides it") {
+  for (const std::string value : {"ann@example.org", "123-45-6789", "4111 1111 1111 1111", "4111111111111111",
+                                  "+1 415 555 2671", "203.0.113.77", "2001:db8::7:1", "DE89370400440532013000"}) {
+    for (const char c : std::string_view(R"(!"#$%&'()*+,-./;=?[\]^_`{|}~)")) {
+      for (const std::string& mark : {std::string(1, c), std::string(2, c)}) {
+        const std::string text = std::string("is ").append(mark).append(value).append(mark).append(" now");
+        CAPTURE(text);
+        CHECK(std::ranges::any_of(
+            kEntities, [&](Entity entity) { return Marked(text, entity).find(value + ">>") != std::string::npos; }));
+      }
+    }
+  }
+  CHECK(Marked("123-45-6789_w2.pdf 4111111111111111_000", kAllEntities) ==
+        "<<123-45-6789>>_w2.pdf 4111111111111111_000");
+}
 
 TEST_CASE("each kind of personal data is found by the rules of its format, and nothing else is") {
   for (const Entity entity : kEntities) {
