@@ -24,7 +24,8 @@ inline size_t First(uint64_t bits) {
 // A body that has just been received is not in the nearest caches, and the processor does not look beyond a page.
 inline void Prefetch(std::string_view text, size_t at) {
   constexpr size_t kAheadBytes = 2048;
-  __builtin_prefetch(text.data() + std::min(at + kAheadBytes, text.size()));
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): a prefetch may point beyond the text, but pointer arithmetic may not
+  __builtin_prefetch(reinterpret_cast<const void*>(reinterpret_cast<uintptr_t>(text.data()) + at + kAheadBytes));
 }
 
 // The kinds of the bytes of a block.

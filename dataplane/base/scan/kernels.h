@@ -45,15 +45,16 @@ const Kernels& ScalarKernels();
 const Kernels* VectorKernels();
 const Kernels* Avx512Kernels();
 
+// For short and for long texts. They may be null while other globals are being initialized, because a static inside a
+// function would cost each search a stack frame.
+extern const std::array<const Kernels*, 2> kBestKernels;
+
 // The best kernels for a text of this size. A core slows down for some microseconds when it begins to use 512-bit
 // registers, which the short events of a stream would pay each time.
 inline const Kernels& KernelsFor(size_t bytes) {
   constexpr size_t kLongBytes = 512;
-  static const std::array<const Kernels*, 2> kBest = [] {
-    const Kernels* const narrow = VectorKernels() != nullptr ? VectorKernels() : &ScalarKernels();
-    return std::array{narrow, Avx512Kernels() != nullptr ? Avx512Kernels() : narrow};
-  }();
-  return *kBest[bytes < kLongBytes ? 0 : 1];
+  const Kernels* const best = kBestKernels[bytes < kLongBytes ? 0 : 1];
+  return best != nullptr ? *best : ScalarKernels();
 }
 
 }  // namespace aurora::scan

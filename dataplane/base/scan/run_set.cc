@@ -34,7 +34,8 @@ RunSet::Mask RunSet::AtFront(std::string_view text, Mask candidates) const {
   Mask found = 0;
   for (Mask rest = candidates & all(); rest != 0; rest &= rest - 1) {
     const Run& run = runs_[static_cast<size_t>(std::countr_zero(rest))];
-    if (run.size() <= text.size() && std::equal(run.begin(), run.end(), text.begin(), has)) {
+    // From the back, because the front has passed the tables.
+    if (run.size() <= text.size() && std::equal(run.rbegin(), run.rend(), text.substr(0, run.size()).rbegin(), has)) {
       found |= rest & -rest;
     }
   }

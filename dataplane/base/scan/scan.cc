@@ -1,8 +1,8 @@
 #include "dataplane/base/scan/scan.h"
 
-#include <algorithm>
 #include <cstring>
 
+#include "dataplane/base/scan/hex.h"
 #include "dataplane/base/scan/kernels.h"
 
 namespace aurora::scan {
@@ -17,11 +17,15 @@ size_t EscapeBytes(std::string_view text) {
   if (const char c = text[1]; c != 'u') {
     return c == 'n' || c == '"' || c == '\\' || c == 't' || c == 'r' || c == '/' || c == 'b' || c == 'f' ? 2 : 0;
   }
-  const auto is_hex = [](char c) { return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f'); };
-  return text.size() >= kUnicodeBytes && std::ranges::all_of(text.substr(2, 4), is_hex) ? kUnicodeBytes : 0;
+  return text.size() >= kUnicodeBytes && ValueOfHex4(&text[2]) >= 0 ? kUnicodeBytes : 0;
 }
 
 }  // namespace
+
+const std::array<const Kernels*, 2> kBestKernels = []() noexcept {
+  const Kernels* const narrow = VectorKernels() != nullptr ? VectorKernels() : &ScalarKernels();
+  return std::array{narrow, Avx512Kernels() != nullptr ? Avx512Kernels() : narrow};
+}();
 
 size_t Find(std::string_view text, std::string_view part, size_t from) {
   // A text with more false candidates than one in this many bytes was made to have them.

@@ -43,6 +43,16 @@ AURORA_VECTOR inline Vector Lookup(const std::array<uint8_t, 16>& table, Vector 
   const __m256i both = _mm256_broadcastsi128_si256(_mm_loadu_si128(reinterpret_cast<const __m128i*>(table.data())));
   return reinterpret_cast<Vector>(_mm256_shuffle_epi8(both, reinterpret_cast<__m256i>(indexes)));
 }
+// As Lookup by the lower halves of the bytes, but 0 for bytes above 127.
+AURORA_VECTOR inline Vector LookupAscii(const std::array<uint8_t, 16>& table, Vector bytes) {
+  return Lookup(table, bytes);
+}
+// Hides a value from the optimizer. GCC otherwise rebuilds constants inside loops, and turns `a & ~b` of two
+// comparisons into three instructions.
+AURORA_VECTOR inline Vector Opaque(Vector bytes) {
+  asm("" : "+x"(bytes));
+  return bytes;
+}
 
 #else
 
@@ -66,6 +76,12 @@ inline bool AllZero(Vector bytes) {
 inline Vector Lookup(const std::array<uint8_t, 16>& table, Vector indexes) {
   return reinterpret_cast<Vector>(vqtbl1q_u8(vld1q_u8(table.data()), reinterpret_cast<uint8x16_t>(indexes)));
 }
+inline Vector LookupAscii(const std::array<uint8_t, 16>& table, Vector bytes) {
+  return Lookup(table, bytes & static_cast<int8_t>(0x8F));
+}
+inline Vector Opaque(Vector bytes) {
+  return bytes;
+}
 
 #endif
 
@@ -75,6 +91,9 @@ AURORA_VECTOR inline Vector Load(const char* at) {
   Vector bytes;
   std::memcpy(&bytes, at, kWidth);
   return bytes;
+}
+AURORA_VECTOR inline Vector Splat(int byte) {
+  return Opaque(Vector{} + static_cast<int8_t>(byte));
 }
 // Compares the bytes without their sign.
 AURORA_VECTOR inline Vector AtMost(Vector bytes, uint8_t most) {
