@@ -7,6 +7,7 @@
 #include "dataplane/base/json/json_limits.h"
 #include "dataplane/base/scan/scan.h"
 #include "shared/base/json_string.h"
+#include "shared/base/short_text.h"
 
 namespace aurora::dialect {
 namespace {
@@ -28,10 +29,21 @@ class JsonReader {
  private:
   [[gnu::always_inline]] bool Is(const char* at, char c) const { return at != end_ && *at == c; }
   [[gnu::always_inline]] const char* Space(const char* at) const {
-    while (at != end_ && *at <= ' ' && (*at == ' ' || *at == '\n' || *at == '\r' || *at == '\t')) {
+    if (at != end_ && *at > ' ') [[likely]] {
+      return at;
+    }
+    while (at != end_ && (*at == ' ' || *at == '\n' || *at == '\r' || *at == '\t')) {
       ++at;
     }
     return at;
+  }
+  // Whether `c` is next after any white space, which is skipped. Most documents have none.
+  [[gnu::always_inline]] bool Reaches(const char*& at, char c) const {
+    if (Is(at, c)) [[likely]] {
+      return true;
+    }
+    at = Space(at);
+    return Is(at, c);
   }
   const char* Word(const char* at, std::string_view word) const {
     return std::string_view(at, end_).starts_with(word) ? at + word.size() : nullptr;
@@ -65,22 +77,16 @@ class JsonReader {
     return end == scan::kNone ? nullptr : at + end;
   }
 
-  // GCC inlines this overload of push_back, but not emplace_back.
-  [[gnu::always_inline]] JsonNode& NewNode() {
-    nodes_.push_back(kNoJson);
-    return nodes_.back();
-  }
-
   // Most values are strings, which need no call.
   [[gnu::always_inline]] const char* Value(const char* at, std::string_view name, int depth) {
     if (at == end_) {
       return nullptr;
     }
-    if (depth > kJsonDepthMax || nodes_.size() >= kJsonValuesMax) {
+    if (depth > kJsonDepthMax || nodes_.size() >= kJsonValuesMax) [[unlikely]] {
       exceeded_ = depth > kJsonDepthMax ? JsonLimit::kDepth : JsonLimit::kValues;
       return nullptr;
     }
-    JsonNode& node = NewNode();  // filled in place: copying fields that were just written stalls
+    JsonNode& node = nodes_.emplace_back();  // filled in place: copying fields that were just written stalls
     node.name = name.data();
     node.name_size = static_cast<uint32_t>(name.size());
     node.text = at;
@@ -94,7 +100,7 @@ class JsonReader {
   }
 
   // Fills in the last node.
-  const char* OtherValue(const char* at, int depth) {
+  [[gnu::flatten]] const char* OtherValue(const char* at, int depth) {
     const size_t index = nodes_.size() - 1;
     JsonKind kind = JsonKind::kNull;
     const char* end = nullptr;
@@ -135,24 +141,24 @@ class JsonReader {
         return at + size;
       }
     }
-    at = Space(at + 1);
-    if (Is(at, '}')) {
-      return at + 1;
+    if (!Reaches(++at, '"')) {
+      return Is(at, '}') ? at + 1 : nullptr;
     }
-    while (Is(at, '"')) {
+    do {
       bool escaped = false;
       const char* const name_end = String(at, escaped);
-      const char* const colon = name_end == nullptr ? end_ : Space(name_end);
-      if (!Is(colon, ':')) {
+      const char* colon = name_end;
+      if (name_end == nullptr || !Reaches(colon, ':')) {
         break;
       }
       at = Value(Space(colon + 1), {at + 1, name_end - 1}, depth + 1);
-      at = at == nullptr ? end_ : Space(at);
-      if (!Is(at, ',')) {
+      if (at == nullptr) {
+        break;
+      }
+      if (!Reaches(at, ',')) {
         return Is(at, '}') ? at + 1 : nullptr;
       }
-      at = Space(at + 1);
-    }
+    } while (Reaches(++at, '"'));
     return nullptr;
   }
 
@@ -177,8 +183,7 @@ class JsonReader {
       list_ = Json(&nodes_.back()).name();
     }
     while ((at = Value(at, "", depth + 1)) != nullptr) {
-      at = Space(at);
-      if (!Is(at, ',')) {
+      if (!Reaches(at, ',')) {
         break;
       }
       at = Space(at + 1);
@@ -226,7 +231,7 @@ void JsonTree::Trim() {
 Json Json::operator[](std::string_view name) const {
   if (is_object()) {
     for (const Json member : *this) {
-      if (member.name() == name) {
+      if (EqualShort(member.name(), name)) {
         return member;
       }
     }

@@ -4,13 +4,20 @@
 #include <array>
 #include <cstring>
 
+#include "dataplane/base/json/json_unescape.h"
+#include "dataplane/base/scan/hex.h"
 #include "dataplane/base/scan/scan.h"
 #include "shared/base/json_string.h"
+#include "shared/base/short_text.h"
 
 namespace aurora::dialect {
 namespace {
 
-uint32_t HexOf(std::string_view digits) {
+// Of four bytes, up to the first one that is no digit.
+[[gnu::always_inline]] inline uint32_t HexOf(std::string_view digits) {
+  if (const int32_t all = scan::ValueOfHex4(digits.data()); all >= 0) [[likely]] {
+    return static_cast<uint32_t>(all);
+  }
   uint32_t value = 0;
   std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
   return value;
@@ -38,9 +45,9 @@ char* PutUtf8(char* to, uint32_t code) {
 }
 
 // Writes the text of `content` to `to`, which has room for content.size() bytes, and returns the end.
-char* UnescapeTo(char* to, std::string_view content) {
+[[gnu::flatten]] char* UnescapeTo(char* to, std::string_view content) {
   for (size_t i = 0; i < content.size();) {
-    i = content.substr(i).starts_with("\\u") ? i : scan::UnescapeShort(content, i, to);
+    i = EqualShort(content.substr(i, 2), "\\u") ? i : scan::UnescapeShort(content, i, to);
     if (i + 1 >= content.size()) {
       break;
     }
@@ -65,15 +72,19 @@ char* UnescapeTo(char* to, std::string_view content) {
 
 // Short parts are joined first, because each append is a call into the library.
 template <class... Parts>
-[[gnu::always_inline]] inline void AppendAll(std::string& out, Parts... parts) {
+[[gnu::always_inline]] inline void AppendAll(std::string& out, bool comma, Parts... parts) {
   std::array<char, 256> joined;  // NOLINT(cppcoreguidelines-pro-type-member-init): only what is written is read
-  if ((std::string_view(parts).size() + ...) > joined.size()) {
+  if ((std::string_view(parts).size() + ...) >= joined.size()) {
+    if (comma) {
+      out += ',';
+    }
     (out.append(parts), ...);
     return;
   }
-  size_t size = 0;
-  ((size += std::string_view(parts).copy(joined.data() + size, std::string_view::npos)), ...);
-  out.append(joined.data(), size);
+  joined[0] = ',';
+  char* end = joined.data() + (comma ? 1 : 0);
+  ((end = CopyShort(parts, end)), ...);
+  out.append(joined.data(), static_cast<size_t>(end - joined.data()));
 }
 
 }  // namespace
@@ -83,12 +94,20 @@ void AppendEscaped(std::string& out, std::string_view text) {
 }
 
 void AppendUnescaped(std::string& out, std::string_view content) {
-  if (content.empty()) {
+  if (content.find('\\') == std::string_view::npos) {
+    out += content;
     return;
   }
   const size_t before = out.size();
   out.resize(before + content.size());
   out.resize(static_cast<size_t>(UnescapeTo(out.data() + before, content) - out.data()));
+}
+
+std::string_view UnescapeInto(std::string& scratch, std::string_view content) {
+  if (scratch.size() < content.size()) {
+    scratch.resize(content.size());
+  }
+  return {scratch.data(), UnescapeTo(scratch.data(), content)};
 }
 
 std::string_view Unescape(std::string_view content, memory::Arena& arena) {
@@ -104,6 +123,12 @@ std::string_view Unescape(std::string_view content, memory::Arena& arena) {
 std::string_view Escape(std::string_view text, memory::Arena& arena) {
   if (FindJsonSpecial(text.data(), text.data() + text.size()) == text.data() + text.size()) {
     return text;
+  }
+  if (constexpr size_t kShortBytes = 512; text.size() <= kShortBytes) {  // the arguments of most tool calls
+    std::array<char, 6 * kShortBytes> bytes;  // NOLINT(cppcoreguidelines-pro-type-member-init): written, then read
+    char* end = bytes.data();
+    EscapeJson(text, JsonNewline::kShort, [&end](std::string_view part) { end = CopyShort(part, end); });
+    return arena.Copy({bytes.data(), end});
   }
   std::string escaped;
   AppendEscaped(escaped, text);
@@ -127,12 +152,12 @@ std::string_view Join(std::string_view a, std::string_view b, memory::Arena& are
 }
 
 JsonWriter& JsonWriter::Quoted(std::string_view content, std::string_view end) {
-  AppendAll(out_, std::string_view(",\"").substr(NeedsComma() ? 0 : 1), content, end);
+  AppendAll(out_, NeedsComma(), "\"", content, end);
   return *this;
 }
 
 JsonWriter& JsonWriter::Text(std::string_view name, std::string_view content) {
-  AppendAll(out_, std::string_view(",\"").substr(NeedsComma() ? 0 : 1), name, "\":\"", content, "\"");
+  AppendAll(out_, NeedsComma(), "\"", name, "\":\"", content, "\"");
   return *this;
 }
 

@@ -54,7 +54,7 @@ void DeltaShape::Learn(std::string_view event, std::string_view text) {
   bytes_.append(after.substr(pads_with_spaces_ ? brace : brace - 1));
 }
 
-std::string_view DeltaShape::TextOf(std::string_view event) const {
+[[gnu::flatten]] std::string_view DeltaShape::TextOf(std::string_view event) const {
   const std::string_view shape = bytes_;
   if (shape.empty() || event.size() <= shape.size() || !event.starts_with(shape.substr(0, text_at_))) {
     return {};

@@ -105,7 +105,7 @@ std::string MergeDefaults(std::string_view object, std::string_view defaults) {
 bool HasEscapedLetter(std::string_view json) {
   constexpr std::string_view kEscape = "\\u00";
   for (size_t at = scan::Find(json, kEscape); at != scan::kNone; at = scan::Find(json, kEscape, at + 1)) {
-    if (const std::string_view digit = json.substr(at + kEscape.size(), 1); digit >= "4" && digit <= "7") {
+    if (const size_t digit = at + kEscape.size(); digit < json.size() && json[digit] >= '4' && json[digit] <= '7') {
       return true;
     }
   }

@@ -1,6 +1,7 @@
 #include "dataplane/http/payload/json_outline.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "dataplane/http/payload/json_skip.h"
 
@@ -61,13 +62,17 @@ std::string_view JsonOutline::Abridge(std::string_view body) {
   if (size > body.size() / 3) {
     return {};  // it would not be worth its memory
   }
-  abridged_.reserve(size);
+  abridged_.reserve(size + size / 8);  // edits of the body add to it
   const char* at = body.data();
   for (const std::string_view middle : middles_) {
     abridged_.append(at, middle.data());
     at = middle.data() + middle.size();
   }
   return abridged_.append(at, body.data() + body.size());
+}
+
+std::string JsonOutline::TakeAbridged(std::string_view abridged) {
+  return abridged.data() == abridged_.data() ? std::exchange(abridged_, {}) : std::string(abridged);
 }
 
 uint32_t JsonOutline::InBody(uint32_t offset) const {

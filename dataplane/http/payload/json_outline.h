@@ -31,6 +31,8 @@ class JsonOutline {
   bool cut_a_string() const { return cut_a_string_; }
   // For RequestScan::abridged. Requires: Build has read this body.
   std::string_view Abridge(std::string_view body);
+  // Hands over its own string if `abridged` views that, and otherwise a copy.
+  std::string TakeAbridged(std::string_view abridged);
   size_t held_bytes() const { return abridged_.capacity() + middles_.capacity() * sizeof(std::string_view); }
 
  private:
@@ -48,5 +50,8 @@ class JsonOutline {
   std::vector<std::string_view> middles_;  // of the body's long strings
   std::string abridged_;
 };
+
+// RequestScan::abridged as a string, which replaces that view. It is not copied if `parser` has made it.
+std::string TakeAbridged(JsonParser& parser, std::string_view abridged);
 
 }  // namespace aurora::llm

@@ -294,6 +294,10 @@ void ScanRequest(JsonParser& parser, std::string_view text, RequestScan& out) {
   }
 }
 
+std::string TakeAbridged(JsonParser& parser, std::string_view abridged) {
+  return parser.impl().outline.TakeAbridged(abridged);
+}
+
 // Inlined, most of simdjson's assertions are decided at compile time.
 [[gnu::flatten]] void ScanWhole(JsonParser& parser, std::string_view text, RequestScan& out) {
   out = RequestScan{};

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "dataplane/http/payload/frame.h"
+#include "shared/base/short_text.h"
 
 namespace aurora::llm {
 namespace {
@@ -50,7 +51,7 @@ SseSplitter::Step SseSplitter::NextFrame(std::string_view in) {
   return {pos + left, true, false};
 }
 
-SseSplitter::Step SseSplitter::Next(std::string_view in) {
+[[gnu::flatten]] SseSplitter::Step SseSplitter::Next(std::string_view in) {
   if (!text_) [[unlikely]] {
     if (frame_read_ > 0 || in.starts_with('\0')) {
       return NextFrame(in);
@@ -71,7 +72,7 @@ SseSplitter::Step SseSplitter::Next(std::string_view in) {
       }
     }
     ended_ = false;
-    const size_t end = FindLineEnd(in, pos);
+    const size_t end = in[pos] == '\n' ? pos : FindLineEnd(in, pos);
     if (end > pos) {
       line_started_ = true;
     }
@@ -98,7 +99,7 @@ SseSplitter::Step SseSplitter::Next(std::string_view in) {
   return {in.size(), false, false};
 }
 
-SseEvent ParseSseEvent(std::string_view raw, char* scratch) {
+[[gnu::flatten]] SseEvent ParseSseEvent(std::string_view raw, char* scratch) {
   SseEvent out;
   if (!raw.empty() && raw.front() == '\0') [[unlikely]] {
     const Frame frame = ReadFrame(raw);
@@ -106,24 +107,24 @@ SseEvent ParseSseEvent(std::string_view raw, char* scratch) {
   }
   size_t joined = 0;
   bool copied = false;
-  if (raw.substr(0, 3) == "\xEF\xBB\xBF") {
+  if (EqualShort(raw.substr(0, 3), "\xEF\xBB\xBF")) {
     raw.remove_prefix(3);
   }
-  while (!raw.empty()) {
+  while (!raw.empty() && !EqualShort(raw, "\n")) {
     const size_t end = FindLineEnd(raw, 0);
     const std::string_view line = raw.substr(0, end);
     // if CR LF ends the line, the LF counts as one more blank line
     raw.remove_prefix(end < raw.size() ? end + 1 : end);
-    const size_t colon = line.find(':');
+    const size_t colon = EqualShort(line.substr(0, 5), "data:") ? 4 : line.find(':');
     const std::string_view field = line.substr(0, colon);
     // A field without a colon has an empty value. The value still needs a valid pointer, because it is copied later.
     std::string_view value = line.substr(colon == std::string_view::npos ? line.size() : colon + 1);
     if (!value.empty() && value.front() == ' ') {
       value.remove_prefix(1);
     }
-    if (field == "event") {
+    if (EqualShort(field, "event")) {
       out.event = value;
-    } else if (field == "data") {
+    } else if (EqualShort(field, "data")) {
       if (!out.has_data) {
         out.has_data = true;
         out.data = value;

@@ -1,8 +1,10 @@
 #include "dataplane/http/payload/token_estimate.h"
 
 #include <algorithm>
+#include <array>
 
 #include "dataplane/http/payload/text_find.h"
+#include "shared/base/short_text.h"
 
 namespace aurora::llm {
 namespace {
@@ -12,15 +14,21 @@ constexpr size_t kProbeBytes = 32;
 
 // Some encoders escape the slash, or break lines with an escaped line feed.
 bool IsBase64Probe(std::string_view probe) {
-  return std::all_of(probe.begin(), probe.end(), [](char c) {
-    return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '+' || c == '/' || c == '-' ||
-           c == '_' || c == '=' || c == '\\';
-  });
+  static constexpr std::array<bool, 256> kAllowed = [] {
+    std::array<bool, 256> table{};
+    for (size_t c = 0; c < table.size(); ++c) {
+      table[c] = (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '+' || c == '/' ||
+                 c == '-' || c == '_' || c == '=' || c == '\\';
+    }
+    return table;
+  }();
+  return std::ranges::all_of(probe, [](char c) { return kAllowed[static_cast<uint8_t>(c)]; });
 }
 
 // The name of the member whose string value opens at `quote`; "" if it is an element or a name itself.
 std::string_view MemberOf(std::string_view text, size_t quote) {
   size_t at = quote;
+#pragma GCC unroll 2
   for (const char wanted : {':', '"'}) {
     while (at > 0 && IsJsonSpace(text[at - 1])) {
       --at;
@@ -50,9 +58,9 @@ bool OpensMedia(std::string_view body, size_t quote) {
 }
 
 bool IsOutputMember(std::string_view name) {
-  return name == "content" || name == "text" || name == "delta" || name == "arguments" || name == "partial_json" ||
-         name == "thinking" || name == "reasoning" || name == "reasoning_content" || name == "refusal" ||
-         name == "input" || name == "tool_plan";
+  const auto is_one_of = [name](auto... names) { return (EqualShort(name, names) || ...); };
+  return is_one_of("content", "text", "delta", "arguments", "partial_json", "thinking", "reasoning",
+                   "reasoning_content", "refusal", "input", "tool_plan");
 }
 
 // Reads the string that begins at `at`, and leaves `at` at its closing quote. A character outside ASCII is about a
@@ -61,6 +69,10 @@ uint64_t StringQuarters(std::string_view text, size_t& at) {
   uint64_t quarters = 0;
   for (; at < text.size() && text[at] != '"'; ++at) {
     const auto byte = static_cast<unsigned char>(text[at]);
+    if (byte < 0x80 && byte != '\\') [[likely]] {
+      ++quarters;
+      continue;
+    }
     const bool unicode = byte == '\\' && text.substr(at + 1).starts_with('u');
     const bool wide = byte >= 0xc0 || (unicode && !text.substr(at + 2).starts_with("00"));
     quarters += wide ? kQuartersPerToken : byte < 0x80 ? 1 : 0;
@@ -104,7 +116,7 @@ bool OpensOutput(std::string_view event, size_t quote) {
   return event[quote] == '"' && IsOutputMember(MemberOf(event, quote));
 }
 
-uint64_t EventQuarters(std::string_view event) {
+[[gnu::flatten]] uint64_t EventQuarters(std::string_view event) {
   uint64_t quarters = 0;
   // A string value follows a colon. Looking for that also works in Amazon's frames, whose other bytes may be quotes.
   for (size_t at = event.find(':'); at < event.size(); at = event.find(':', at + 1)) {
@@ -116,7 +128,7 @@ uint64_t EventQuarters(std::string_view event) {
     at = quote + 1;
     if (IsOutputMember(member)) {
       quarters += StringQuarters(event, at);
-    } else if (member == "type" && event.substr(at, event.find('"', at) - at).ends_with(".done")) {
+    } else if (EqualShort(member, "type") && event.substr(at, event.find('"', at) - at).ends_with(".done")) {
       return 0;  // the Responses API repeats what its deltas have delivered
     }
   }

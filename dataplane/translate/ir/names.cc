@@ -36,7 +36,12 @@ std::array<char, 16> HashDigits(std::string_view text) {
 }
 
 bool Fits(std::string_view text, size_t size_max) {
-  return !text.empty() && text.size() <= size_max && std::ranges::all_of(text, [](char c) { return NameCharacter(c); });
+  bool fits = !text.empty() && text.size() <= size_max;
+#pragma GCC unroll 4
+  for (const char c : text.substr(0, size_max)) {
+    fits &= NameCharacter(c);
+  }
+  return fits;
 }
 
 }  // namespace

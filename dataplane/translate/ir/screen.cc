@@ -7,13 +7,14 @@
 #include "dataplane/translate/ir/decisions.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/text.h"
+#include "shared/base/short_text.h"
 
 namespace aurora::dialect {
 namespace {
 
-const Decision* FindDecision(const std::vector<Decision*>& list, std::string_view name) {
+[[gnu::always_inline]] inline const Decision* FindDecision(const std::vector<Decision*>& list, std::string_view name) {
   for (const Decision* decision : list) {
-    if (decision->name.size() == name.size() && decision->name[0] == name[0] && decision->name == name) {
+    if (EqualShort(decision->name, name)) {
       return decision;
     }
   }
@@ -72,7 +73,7 @@ class Screen {
     bool is_content = false;
   };
 
-  const Decision* FindField(const Decision& place, std::string_view name) const {
+  [[gnu::always_inline]] const Decision* FindField(const Decision& place, std::string_view name) const {
     const Decision* const exact = FindDecision(place.fields, name);
     if (exact != nullptr || fields_.spelling == Spelling::kExact) {
       return exact;
@@ -105,7 +106,7 @@ class Screen {
     }
     const bool is_unknown_block = place.conversation && place.variants.empty() && !HasKnownVariant(object, place);
     for (const Json member : object) {
-      if (!place.variants.empty() && member.name() == "type") {
+      if (!place.variants.empty() && EqualShort(member.name(), "type")) {
         continue;
       }
       const Decision* field = variant == nullptr ? nullptr : FindDecision(variant->fields, member.name());
@@ -127,16 +128,18 @@ class Screen {
     return false;
   }
 
-  void Member(Json member, const Decision* field, const Decision& place) {
+  [[gnu::always_inline]] void Member(Json member, const Decision* field, const Decision& place) {
+    if (field == nullptr || field->verdict != Verdict::kTranslated || !field->values.empty()) [[unlikely]] {
+      UnusualMember(member, field, place);
+    } else if (field->contents != nullptr) {
+      Contents(member, *field->contents);
+    }
+  }
+
+  void UnusualMember(Json member, const Decision* field, const Decision& place) {
     if (field == nullptr) {
       if (!SaysNothing(member)) {
         Apply(nullptr, {place.prefix, member.name()});
-      }
-      return;
-    }
-    if (field->verdict == Verdict::kTranslated && field->values.empty()) [[likely]] {
-      if (field->contents != nullptr) {
-        Contents(member, *field->contents);
       }
       return;
     }

@@ -58,7 +58,7 @@ class ChatMessagesWriter : RequestWriterBase {
   void Others(std::span<const Message> messages) {
     ForEachBlock(messages, [this](const Message&, const Block& block) {
       if (block.kind == BlockKind::kToolResult) {
-        writer_.Object().Text("role", "tool").Text("tool_call_id", IdOf(block));
+        writer_.Raw(R"({"role":"tool")").Text("tool_call_id", IdOf(block));
         TextContent(ResultText(block, arena_), block.cache);
         writer_.EndObject();
         after_result_ = true;
@@ -193,7 +193,7 @@ class ChatMessagesWriter : RequestWriterBase {
   }
 
   void Assistant(std::span<const Message> messages, bool last) {
-    std::string text;
+    std::string& text = assistant_text_.erase();
     std::string_view cache;
     std::vector<const Block*> thoughts;
     bool calls = false;
@@ -212,7 +212,7 @@ class ChatMessagesWriter : RequestWriterBase {
     if (text.empty() && !calls) {
       return;
     }
-    writer_.Object().Text("role", "assistant");
+    writer_.Raw(R"({"role":"assistant")");
     if (!messages.front().name.empty()) {
       writer_.Text("name", messages.front().name);
     }
@@ -278,7 +278,7 @@ class ChatMessagesWriter : RequestWriterBase {
     if (call.free_text && can_.free_text_tools) {
       writer_.Text("type", "custom").Object("custom").Text("name", name).Text("input", call.text);
     } else {
-      writer_.Text("type", "function").Object("function").Text("name", name);
+      writer_.Raw(R"("type":"function","function":{)").Text("name", name);
       writer_.Text("arguments", Escape(CallArguments(call, arena_), arena_));
     }
     writer_.EndObject();
@@ -289,6 +289,7 @@ class ChatMessagesWriter : RequestWriterBase {
   }
 
   std::vector<Part> parts_;
+  std::string assistant_text_;  // reused, to spare each message an allocation
   bool after_result_ = false;
 };
 

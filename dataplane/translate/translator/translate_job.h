@@ -26,10 +26,14 @@ class TranslateJob final : public steps::Job {
   }
 
   void Run() override {
-    const auto own = std::make_unique<dialect::Workspace>();
-    own->pause = [this] { (void)cancelled(); };  // the driver yields the core in this call
-    own->Pause();
-    translation_ = std::make_unique<translation::Translation>(*own, task_);
+    constexpr size_t kBytesPerArenaByte = 32;  // long texts are not copied into the arena
+    dialect::Workspace own{.tree = {},
+                           .arena = memory::Arena(task_.body.size() / kBytesPerArenaByte),
+                           .request = {},
+                           .events = {},
+                           .pause = [this] { (void)cancelled(); }};  // the driver yields the core in this call
+    own.Pause();
+    translation_ = std::make_unique<translation::Translation>(own, task_);
     translation_->MoveTo(workspace_);
   }
   // The tree of values, the neutral message, and the output while its string grows.

@@ -6,6 +6,7 @@
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/person.h"
+#include "dataplane/http/payload/json_outline.h"
 #include "dataplane/http/payload/multipart.h"
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/http/routes/request_rules.h"
@@ -20,8 +21,7 @@ bool RefersToStoredObject(std::string_view body) {
   constexpr std::array<std::string_view, 6> kMembers = {
       "\"previous_response_id\"", "\"conversation\"",     "\"file_id\"",
       "\"input_file_id\"",        "\"vector_store_ids\"", "\"container\""};
-  return std::any_of(kMembers.begin(), kMembers.end(),
-                     [body](std::string_view member) { return scan::Contains(body, member); });
+  return std::ranges::any_of(kMembers, [body](std::string_view member) { return scan::Contains(body, member); });
 }
 
 // Google accepts a model as "models/NAME" and as "projects/…/models/NAME" too.
@@ -89,7 +89,7 @@ void ClientRequest::TakeScan(const llm::RequestScan& scan) {
   usage_edit_ = scan.usage_edit;
   empty_object_ = scan.empty_object;
   if (!scan.abridged.empty()) [[unlikely]] {
-    extras().abridged = scan.abridged;
+    extras().abridged = llm::TakeAbridged(context_.tools->json, scan.abridged);
   }
   const uint64_t of_all = uint64_t{scan.max_tokens} * scan.choices;
   const bool known = of_all > 0 && of_all < UINT32_MAX && LimitsOutput(*rules_, scan.max_tokens_name);
