@@ -4,7 +4,6 @@
 #include <array>
 #include <utility>
 
-#include "dataplane/guardrails/regex/needed.h"
 #include "dataplane/guardrails/regex/rewrite.h"
 
 namespace aurora::guard {
@@ -46,10 +45,10 @@ std::string AnyOf(const Guardrail& guardrail) {
 
 // Null: a pattern may match a text that has nothing to look for.
 std::unique_ptr<const regex::Prefilter> PrefilterOf(const std::vector<const Guardrail*>& guardrails) {
-  std::vector<std::vector<regex::Clause>> all;
+  std::vector<regex::Prefilter::Source> all;
   for (const Guardrail* guardrail : guardrails) {
     for (const std::string& pattern : guardrail->patterns) {
-      all.push_back(regex::Needed(pattern, guardrail->ignore_case));
+      all.push_back({pattern, guardrail->ignore_case});
     }
   }
   return regex::Prefilter::Build(all);

@@ -33,6 +33,9 @@ size_t Beginnings::FirstIn(std::string_view text) const {
   for (size_t at = 0; at < text.size(); ++at) {
     const auto first = static_cast<uint8_t>(text[at]);
     uint8_t node = first < kAscii ? nodes_[0][first] : after_other_bytes_;
+    if (node == kNoMatch) [[likely]] {
+      continue;
+    }
     for (size_t next = at + 1; node != kNoMatch && node != kUnknown && next < text.size(); ++next) {
       const auto byte = static_cast<uint8_t>(text[next]);
       node = byte < kAscii ? nodes_[node][byte] : kUnknown;

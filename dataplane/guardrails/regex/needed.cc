@@ -318,4 +318,17 @@ std::vector<Clause> Needed(std::string_view pattern, bool ignore_case) {
   return clauses;
 }
 
+scan::ByteSet AlphabetOf(std::string_view pattern) {
+  Bytes alphabet = ~Bytes() << 0x80;  // the Kelvin sign may stand for a k
+  PatternReader reader(pattern);
+  for (PatternPart part{}; reader.Next(part);) {
+    if (part.kind == Kind::kCharacter || part.kind == Kind::kClass ||
+        (part.kind == Kind::kEscape && part.text != "\\b")) {
+      const std::vector<Bytes> places = BytesOf(part, true);
+      alphabet |= places.size() == 1 ? places.front() : ~Bytes();
+    }
+  }
+  return alphabet;
+}
+
 }  // namespace aurora::regex

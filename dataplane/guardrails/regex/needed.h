@@ -16,4 +16,7 @@ using Clause = std::vector<scan::Run>;  // a text satisfies it if it contains on
 // Kelvin sign or the long s instead.
 std::vector<Clause> Needed(std::string_view pattern, bool ignore_case);
 
+// All bytes that a match may contain, with or without regard to case, and perhaps others.
+scan::ByteSet AlphabetOf(std::string_view pattern);
+
 }  // namespace aurora::regex

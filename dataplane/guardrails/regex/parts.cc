@@ -25,14 +25,16 @@ size_t RepeatSize(std::string_view text) {
     while (at < text.size() && IsDecimal(text[at])) {
       ++at;
     }
-    return at > begin;
+    constexpr size_t kDigitsMax = 9;  // RE2 takes a longer number, or one with a leading zero, for text
+    return at == begin + 1 || (at > begin && at - begin <= kDigitsMax && text[begin] != '0');
   };
   if (!digits()) {
     return 0;
   }
   if (at < text.size() && text[at] == ',') {
-    ++at;
-    digits();
+    if (!text.substr(++at).starts_with('}') && !digits()) {
+      return 0;
+    }
   }
   return at < text.size() && text[at] == '}' ? at + 1 : 0;
 }

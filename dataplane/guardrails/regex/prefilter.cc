@@ -25,13 +25,14 @@ scan::RunSet::Mask AddClause(const Clause& clause, scan::RunSet& runs) {
 
 }  // namespace
 
-std::unique_ptr<const Prefilter> Prefilter::Build(const std::vector<std::vector<Clause>>& patterns) {
+std::unique_ptr<const Prefilter> Prefilter::Build(const std::vector<Source>& patterns) {
   auto out = std::make_unique<Prefilter>();
-  for (const std::vector<Clause>& clauses : patterns) {
+  for (const Source& source : patterns) {
+    const std::vector<Clause> clauses = Needed(source.pattern, source.ignore_case);
     if (clauses.empty()) {
       return nullptr;
     }
-    out->Add(clauses);
+    out->Add(source, clauses);
     if (out->passes_.size() > kPassesMax) {
       return nullptr;
     }
@@ -39,23 +40,50 @@ std::unique_ptr<const Prefilter> Prefilter::Build(const std::vector<std::vector<
   return out;
 }
 
-void Prefilter::Add(const std::vector<Clause>& clauses) {
+void Prefilter::Add(const Source& source, const std::vector<Clause>& clauses) {
   const auto roomy = std::find_if(passes_.begin(), passes_.end(), [&clauses](const Pass& pass) {
     const auto is_new = [&pass](const scan::Run& run) { return !pass.runs.Has(run); };
     return pass.runs.size() + static_cast<size_t>(std::ranges::count_if(clauses.front(), is_new)) <=
            scan::RunSet::kRunsMax;
   });
-  folds_ = folds_ || std::ranges::any_of(clauses, Folds);
+  const bool may_ignore_case = source.ignore_case || scan::Contains(source.pattern, "(?");
+  folds_ = folds_ || (may_ignore_case && std::ranges::any_of(clauses, Folds));
   Pass& pass = roomy == passes_.end() ? passes_.emplace_back() : *roomy;
   Pattern& pattern = pass.patterns.emplace_back();
+  pattern.alphabet = AlphabetOf(source.pattern);
   pattern.first = AddClause(clauses.front(), pass.runs);
   for (size_t i = 1; i < clauses.size(); ++i) {
     AddClause(clauses[i], pattern.others.emplace_back());
   }
 }
 
+// A long text has most common words somewhere. But no match spans a byte outside the pattern's alphabet, so all clauses
+// must hold in one piece between two such bytes. Requires: the text satisfies the first clause.
+bool Prefilter::HasAllClauses(const Pass& pass, const Pattern& pattern, std::string_view text) {
+  constexpr size_t kPieceBytesMin = 256;
+  const auto has_others = [&pattern](std::string_view part) {
+    return std::ranges::all_of(pattern.others, [part](const scan::RunSet& clause) { return clause.FindIn(part) != 0; });
+  };
+  if (!has_others(text)) {
+    return false;
+  }
+  if (pattern.others.empty() || pattern.alphabet.all()) {
+    return true;
+  }
+  while (!text.empty()) {
+    size_t size = std::min(kPieceBytesMin, text.size());
+    while (size < text.size() && pattern.alphabet[static_cast<uint8_t>(text[size])]) {
+      ++size;
+    }
+    if (has_others(text.substr(0, size)) && (pass.runs.FindIn(text.substr(0, size)) & pattern.first) != 0) {
+      return true;
+    }
+    text.remove_prefix(size);
+  }
+  return false;
+}
+
 bool Prefilter::MayMatch(std::string_view text) const {
-  const auto satisfied = [text](const scan::RunSet& clause) { return clause.FindIn(text) != 0; };
   size_t looks = 0;
   for (const Pass& pass : passes_) {
     const scan::RunSet::Mask found = pass.runs.FindIn(text);
@@ -63,8 +91,7 @@ bool Prefilter::MayMatch(std::string_view text) const {
       continue;
     }
     for (const Pattern& pattern : pass.patterns) {
-      if ((found & pattern.first) != 0 &&
-          (++looks > kPassesMax || std::all_of(pattern.others.begin(), pattern.others.end(), satisfied))) {
+      if ((found & pattern.first) != 0 && (++looks > kPassesMax || HasAllClauses(pass, pattern, text))) {
         return true;
       }
     }

@@ -18,8 +18,13 @@ class Prefilter {
   // More passes over a text would take as long as RE2.
   static constexpr size_t kPassesMax = 8;
 
-  // `patterns`: what Needed returns for each. Null: one of them needs nothing, or there are too many.
-  static std::unique_ptr<const Prefilter> Build(const std::vector<std::vector<Clause>>& patterns);
+  struct Source {
+    std::string_view pattern;  // that RE2 accepts
+    bool ignore_case = false;
+  };
+
+  // Null: one of the patterns needs nothing, or there are too many.
+  static std::unique_ptr<const Prefilter> Build(const std::vector<Source>& patterns);
   // False: no pattern matches.
   bool MayMatch(std::string_view text) const;
 
@@ -27,12 +32,14 @@ class Prefilter {
   struct Pattern {
     scan::RunSet::Mask first = 0;  // the runs of its first clause
     std::vector<scan::RunSet> others;
+    scan::ByteSet alphabet;
   };
   struct Pass {
     scan::RunSet runs;
     std::vector<Pattern> patterns;
   };
-  void Add(const std::vector<Clause>& clauses);
+  void Add(const Source& source, const std::vector<Clause>& clauses);
+  static bool HasAllClauses(const Pass& pass, const Pattern& pattern, std::string_view text);
 
   std::vector<Pass> passes_;
   bool folds_ = false;  // a letter outside ASCII may stand for one of a run

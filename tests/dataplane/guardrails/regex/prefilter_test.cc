@@ -99,7 +99,7 @@ TEST_CASE("a prefilter lets no match pass") {
     INFO(pattern);
     const RE2 regex(Grouped(pattern, false));
     REQUIRE(regex.ok());
-    const auto prefilter = Prefilter::Build({Needed(pattern, false)});
+    const auto prefilter = Prefilter::Build({{pattern}});
     for (int i = 0; prefilter != nullptr && i < 4000; ++i) {
       const std::string text = RandomText(pieces, random);
       const bool match = RE2::PartialMatch(text, regex);
@@ -113,6 +113,31 @@ TEST_CASE("a prefilter lets no match pass") {
   }
   CHECK(matches > 500);
   CHECK(spared > 20'000);
+}
+
+TEST_CASE("words that stand far apart reach RE2 only if a match could span what lies between them") {
+  const auto prefilter = Prefilter::Build({{R"(reveal\s+(\w+\s+)*prompt)"}});
+  const std::string gap(300, ' ');
+  CHECK(prefilter->MayMatch("reveal" + gap + "a" + gap + "prompt"));
+  CHECK_FALSE(prefilter->MayMatch("reveal" + gap + "=" + gap + "prompt"));
+}
+
+TEST_CASE("a prefilter finds a match at every position of a long text, whatever stands between its words") {
+  const std::vector<std::pair<std::string, std::string>> betweens = {
+      {R"(\s+)", " \n\t"},    {".+", "=;"},          {"[^a]+", "=;"},
+      {R"(\W+)", "=;"},       {R"(\x3d+)", "=="},    {R"(\Q(=\E+)", "(=="},
+      {"(?i:q+)", "QQ"},      {"(?i:k+)", "\u212A"}, {"(?i:\u212A+)", "K"},
+      {"[[:punct:]]+", "=;"}, {"[]:-=]+", "];"},     {R"(\b(=|;)+\b)", "=;"},
+      {"é+", "éé"},           {"={02}", "={02}"},    {"={1,1000000000}", "={1,1000000000}"}};
+  for (const auto& [syntax, text] : betweens) {
+    const std::string pattern = "reveal" + syntax + "prompt";
+    INFO(pattern);
+    REQUIRE(RE2::FullMatch("reveal" + text + "prompt", pattern));
+    const auto prefilter = Prefilter::Build({{pattern}});
+    for (size_t at = 0; at < 600; ++at) {
+      REQUIRE(prefilter->MayMatch(std::string(600, '#').insert(at, "reveal" + text + "prompt")));
+    }
+  }
 }
 
 }  // namespace aurora::regex
