@@ -1,6 +1,7 @@
 #include "dataplane/guardrails/content/edits.h"
 
 #include <algorithm>
+#include <array>
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/files.h"
@@ -54,11 +55,11 @@ struct Escaped {
   }
 };
 
-constexpr size_t kStrideBytes = 64;  // that are compared at once
+constexpr std::array<size_t, 4> kStrideBytes = {512, 64, 8, 1};  // that are compared at once
 
 size_t CommonFront(std::string_view a, std::string_view b) {
   size_t size = 0;
-  for (const size_t stride : {kStrideBytes, size_t{1}}) {
+  for (const size_t stride : kStrideBytes) {
     while (size + stride <= std::min(a.size(), b.size()) && a.substr(size, stride) == b.substr(size, stride)) {
       size += stride;
     }
@@ -69,7 +70,7 @@ size_t CommonFront(std::string_view a, std::string_view b) {
 // Requires: both have the same size.
 size_t CommonBack(std::string_view a, std::string_view b) {
   size_t end = a.size();
-  for (const size_t stride : {kStrideBytes, size_t{1}}) {
+  for (const size_t stride : kStrideBytes) {
     while (end >= stride && a.substr(end - stride, stride) == b.substr(end - stride, stride)) {
       end -= stride;
     }

@@ -92,6 +92,7 @@ bool IsKeyword(std::string_view content) {
       prose |= MarksProse(content.data()[i]);  // NOLINT(readability-simplify-subscript-expr): no check of bounds
     }
   }
+#pragma GCC unroll 4
   for (const char c : content.substr(0, kBlockBytes)) {
     prose |= kMarksProse[static_cast<uint8_t>(c)];
   }

@@ -256,7 +256,7 @@ struct Walk {
     if (!common && !IsIdentifier(name)) {
       AddWhole(name);
     }
-    if (common && of.name != "variables" && !of.name.starts_with("input")) {  // no rule below concerns these
+    if (common && of.name != "variables" && of.name.substr(0, 5) != "input") {  // no rule below concerns these
       String(of, name, member);
     } else if (!schema && of.name == "variables") {  // of a stored prompt, whose author has named them
       Whole().Value(of, "", member);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstring>
 #include <numeric>
 #include <utility>
 
@@ -103,7 +104,8 @@ size_t Unescaper::CopyPlainLines(std::string_view part) {
   if (depth_ > 0 || levels_[0].kind != Kind::kProse) {
     return 0;
   }
-  const size_t size = part.substr(0, part.find('\\')).rfind('\n') + 1;
+  const void* const last = ::memrchr(part.data(), '\n', std::min(part.find('\\'), part.size()));
+  const size_t size = last == nullptr ? 0 : static_cast<size_t>(static_cast<const char*>(last) - part.data()) + 1;
   if (size > 0) {
     Emit(part.substr(0, size), 1);
     last_ = '\n';

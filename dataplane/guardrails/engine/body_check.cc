@@ -1,6 +1,7 @@
 #include "dataplane/guardrails/engine/body_check.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "dataplane/guardrails/content/uploads.h"
 #include "dataplane/guardrails/engine/clean_messages.h"
 #include "dataplane/http/payload/sse.h"
+#include "shared/base/short_text.h"
 
 namespace aurora::guard {
 namespace {
@@ -21,6 +23,43 @@ bool TooManyMessages(const Checks& checks, size_t messages, Report& report) {
   }
   return false;
 }
+
+// All that the result of a check depends on besides the bytes of the text.
+uint32_t ReadingOf(const Text& text) {
+  const auto [json, system, thinking, keyword] = text.traits;  // a new trait must get a bit
+  uint32_t form = 0;
+#pragma GCC unroll 8
+  for (const bool bit : {json, system, thinking, keyword, text.escaped, text.base64, text.wrapped}) {
+    form = form << 1 | (bit ? 1 : 0);
+  }
+  return form;
+}
+
+// Some of the short texts of one body that have passed all stages. The calls of a tool repeat the names of its
+// arguments, and often their values.
+class PassedShortTexts {
+ public:
+  bool Contains(const Text& text) const {
+    const Text* const passed = IsShort(text) ? texts_[PlaceOf(text.content)] : nullptr;
+    return passed != nullptr && EqualShort(passed->content, text.content) && ReadingOf(*passed) == ReadingOf(text);
+  }
+  // `text` must outlive this object.
+  void Add(const Text& text) {
+    if (IsShort(text)) {
+      texts_[PlaceOf(text.content)] = &text;
+    }
+  }
+
+ private:
+  static constexpr size_t kPlaces = 32;
+
+  static bool IsShort(const Text& text) {
+    return !text.content.empty() && text.content.size() < CleanTexts::kTextBytesMin;
+  }
+  static size_t PlaceOf(std::string_view text) { return (text.size() + static_cast<uint8_t>(text.back())) % kPlaces; }
+
+  std::array<const Text*, kPlaces> texts_{};
+};
 
 // Checks the texts of one JSON body, form or file.
 class BodyCheck {
@@ -52,7 +91,7 @@ class BodyCheck {
     }
     int64_t characters = 0;
     for (const Text& text : work_.texts.list) {
-      if (work_.stopped() ||
+      if (work_.StopsAt(text.content.size()) ||
           (!checks_.lengths.empty() && !(output_ && text.wrapped) &&
            !CheckLength(checks_, PlainOf(text, work_.plain), characters, report_)) ||
           (!text.quote && !CheckText(text))) {
@@ -111,30 +150,42 @@ class BodyCheck {
   // Nothing: the text is not remembered by itself.
   std::optional<CleanTexts::Fingerprint> FingerprintOf(const Text& text) const {
     if (checks_.clean == nullptr || report_.tenant.empty() || text.content.size() < CleanTexts::kTextBytesMin ||
-        messages_.Covers(text)) {
+        (!messages_.resent() && messages_.Covers(text))) {
       return std::nullopt;
     }
-    const auto [json, system, thinking, keyword] = text.traits;  // a new trait must get a bit
-    uint32_t form = 0;
-    for (const bool bit : {json, system, thinking, keyword, text.escaped, text.base64, text.wrapped}) {
-      form = form << 1 | (bit ? 1 : 0);
+    return checks_.clean->FingerprintOf({checks_.number, ReadingOf(text), report_.tenant}, text.content);
+  }
+
+  // As Checks::CountPassing, and remembers the result. So a text with PII is not searched for patterns in every turn.
+  size_t CountPassing(const Text& text, std::string_view plain, const CleanTexts::Fingerprint& fingerprint) {
+    const size_t stages = checks_.stages.size();
+    for (size_t left = 1; left < stages; ++left) {
+      if (checks_.clean->Contains(fingerprint.Except(left))) {
+        return stages - left;
+      }
     }
-    return checks_.clean->FingerprintOf({checks_.number, form, report_.tenant}, text.content, work_.sha256);
+    const size_t passing = checks_.CountPassing(plain, text.traits);
+    if (passing == stages ? !messages_.Covers(text) : passing > 0) {
+      checks_.clean->Add(fingerprint.Except(stages - passing));
+    }
+    return passing;
   }
 
   // Runs the stages over one text. False: it is blocked.
   bool CheckText(const Text& text) {
+    if (short_texts_.Contains(text)) {
+      return true;
+    }
     messages_.Reach(text);
     const std::optional<CleanTexts::Fingerprint> fingerprint = FingerprintOf(text);
     if (fingerprint.has_value() && checks_.clean->Contains(*fingerprint)) {
       return true;
     }
     const std::string_view plain = PlainOf(text, work_.plain);
-    const size_t passing = checks_.CountPassing(plain, text.traits);
+    const size_t passing =
+        fingerprint.has_value() ? CountPassing(text, plain, *fingerprint) : checks_.CountPassing(plain, text.traits);
     if (passing == checks_.stages.size()) {
-      if (fingerprint.has_value()) {
-        checks_.clean->Add(*fingerprint);
-      }
+      short_texts_.Add(text);
       return true;
     }
     messages_.Exclude(text);
@@ -155,6 +206,7 @@ class BodyCheck {
   Edits& edits_;
   Report& report_;
   CleanMessages messages_;
+  PassedShortTexts short_texts_;  // of work_.texts
   std::optional<std::string> respelled_;
 };
 

@@ -4,8 +4,10 @@
 #include <array>
 #include <functional>
 #include <span>
+#include <utility>
 
 #include "dataplane/base/scan/scan.h"
+#include "shared/base/short_text.h"
 
 namespace aurora::guard {
 namespace {
@@ -18,35 +20,66 @@ constexpr size_t kBytesPerValueMin = 8;
 
 // The same message may be read differently in another list. 0: its messages are not remembered.
 uint32_t FormOf(std::string_view list) {
-  const auto index = static_cast<uint32_t>(std::ranges::find(kLists, list) - kLists.begin());
+  const auto is_list = [list](std::string_view name) { return EqualShort(name, list); };
+  const auto index = static_cast<uint32_t>(std::ranges::find_if(kLists, is_list) - kLists.begin());
   return index == kLists.size() ? 0 : CleanTexts::Scope::kFirstMessageForm + index;
 }
 
 }  // namespace
 
 CleanTexts::Fingerprint CleanMessages::FingerprintOf(const Message& message) const {
-  return checks_.clean->FingerprintOf({checks_.number, message.form, tenant_}, message.bytes, work_.sha256);
+  return checks_.clean->FingerprintOf({checks_.number, message.form, tenant_}, message.bytes);
+}
+
+// Only complete objects are remembered, and none is the front of another. So if the bytes up to a guessed end are
+// known, they are the message, and its end need not be searched.
+CleanMessages::Message CleanMessages::LookUp(uint32_t form, std::string_view rest) {
+  Message message{.bytes = {}, .form = form, .clean = false};
+  const auto look_up = [&](size_t size) {
+    message.bytes = rest.substr(0, size);
+    message.fingerprint = FingerprintOf(message);
+    message.clean = checks_.clean->Contains(message.fingerprint);
+  };
+  const size_t guess = previous_tag_ == 0 ? 0 : checks_.clean->SizeAfter(previous_tag_);
+  if (guess >= kMessageBytesMin && guess + misguessed_bytes_ <= rest.size() && rest[guess - 1] == '}') {
+    look_up(guess);
+  }
+  if (message.clean) {
+    return message;
+  }
+  scan::Skipped skipped;
+  const size_t size = scan::SkipJsonValue(rest, 0, skipped);
+  if (size == message.bytes.size()) {
+    return message;
+  }
+  misguessed_bytes_ += std::exchange(message.bytes, {}).size();
+  if (size != scan::kNone && size >= kMessageBytesMin) {
+    look_up(size);
+    checks_.clean->SetSizeAfter(previous_tag_, size);
+  }
+  return message;
 }
 
 size_t CleanMessages::SizeIfKnown(std::string_view list, std::string_view rest) {
   // With this many more unknown than known messages the conversation is new, and lookups only add cost.
   constexpr size_t kUnknownMax = 32;
   const uint32_t form = FormOf(list);
-  if (work_.stopped() || form == 0 || unknown_ > known_ + kUnknownMax) {
+  if (work_.StopsAt(std::exchange(rest_bytes_, rest.size()) - rest.size()) || form == 0 ||
+      unknown_ > known_ + kUnknownMax) {
     return 0;
   }
-  scan::Skipped skipped;
-  const size_t size = scan::SkipJsonValue(rest, 0, skipped);
-  if (size == scan::kNone || size < kMessageBytesMin) {
+  const Message message = LookUp(form, rest);
+  if (message.bytes.empty()) {
     return 0;
   }
-  if (!checks_.clean->Contains(FingerprintOf({rest.substr(0, size), form}))) {
+  previous_tag_ = message.fingerprint.tag;
+  if (!message.clean) {
     ++unknown_;
     return 0;
   }
   ++known_;
-  skipped_bytes_ += size;
-  return size;
+  skipped_bytes_ += message.bytes.size();
+  return message.bytes.size();
 }
 
 bool CleanMessages::Parse(std::string_view body) {
@@ -99,14 +132,14 @@ void CleanMessages::Exclude(const Text& text) {
 
 void CleanMessages::Reach(const Text& text) {
   for (; reached_ + 1 < new_.size() && !std::less<>()(text.content.data(), new_[reached_ + 1].bytes.data()) &&
-         !work_.stopped();
+         !work_.StopsAt(new_[reached_].bytes.size());
        ++reached_) {
     new_[reached_].fingerprint = FingerprintOf(new_[reached_]);
   }
 }
 
 void CleanMessages::Remember() {
-  for (; reached_ < new_.size() && !work_.stopped(); ++reached_) {
+  for (; reached_ < new_.size() && !work_.StopsAt(new_[reached_].bytes.size()); ++reached_) {
     new_[reached_].fingerprint = FingerprintOf(new_[reached_]);
   }
   for (const Message& message : std::span(new_).first(reached_)) {

@@ -34,6 +34,8 @@ class CleanMessages {
   void Reach(const Text& text);
   // Whether this text is most of a new message, so that it need not be remembered by itself.
   bool Covers(const Text& text) const;
+  // Whether most messages have passed before. Then the others were probably sent before too, and changed by a stage.
+  bool resent() const { return known_ > unknown_; }
   // A stage has changed this text, or might do so in another request.
   void Exclude(const Text& text);
   // All texts have been checked: remembers the new messages that were not excluded.
@@ -47,6 +49,8 @@ class CleanMessages {
     CleanTexts::Fingerprint fingerprint = {};
   };
 
+  // The message that `rest` begins with; `clean` if it is known. Without bytes: it is short or damaged.
+  Message LookUp(uint32_t form, std::string_view rest);
   size_t SizeIfKnown(std::string_view list, std::string_view rest);
   // The index in `new_`; its size: the text is in none of them.
   size_t Find(const Text& text) const;
@@ -59,8 +63,11 @@ class CleanMessages {
   size_t known_ = 0;
   size_t unknown_ = 0;
   size_t skipped_bytes_ = 0;
-  size_t reached_ = 0;        // of `new_`: those before it have their fingerprints
-  std::vector<Message> new_;  // in the order of the body
+  size_t rest_bytes_ = kBodyBytesMax;  // of the body, from the previous message on
+  uint64_t previous_tag_ = 0;          // of the last message that was looked up
+  size_t misguessed_bytes_ = 0;        // that were fingerprinted in vain; at most the size of the body
+  size_t reached_ = 0;                 // of `new_`: those before it have their fingerprints
+  std::vector<Message> new_;           // in the order of the body
 };
 
 }  // namespace aurora::guard

@@ -2,19 +2,17 @@
 
 #include <algorithm>
 #include <cstring>
+#include <string>
 #include <utility>
 
 #include "shared/base/check.h"
+#include "shared/crypto/sha256.h"
+#include "shared/crypto/siphash.h"
 
 namespace aurora::guard {
 namespace {
 
 __extension__ using Product = unsigned __int128;
-
-template <size_t N>
-std::string_view BytesOf(const std::array<uint64_t, N>& words) {
-  return {reinterpret_cast<const char*>(words.data()), sizeof words};
-}
 
 // NH of the next 16 bytes.
 Product MultiplyPair(const char* bytes, const uint64_t* key) {
@@ -27,10 +25,11 @@ Product MultiplyPair(const char* bytes, const uint64_t* key) {
 
 }  // namespace
 
-CleanTexts::CleanTexts(std::string secret) : secret_(std::move(secret)), buckets_(kTextsMax / kWays) {
-  AURORA_CHECK(secret_.size() == kSecretBytes);
+CleanTexts::CleanTexts(std::string_view secret) : buckets_(kTextsMax / kWays), sizes_(kSizes) {
+  AURORA_CHECK(secret.size() == kSecretBytes);
+  std::memcpy(join_key_.data(), crypto::HmacSha256(secret, "join").data(), sizeof join_key_);
   for (size_t i = 0; i < key_.size(); i += sizeof(crypto::Digest) / sizeof(uint64_t)) {
-    const crypto::Digest words = crypto::HmacSha256(secret_, std::to_string(i));
+    const crypto::Digest words = crypto::HmacSha256(secret, std::to_string(i));
     std::memcpy(&key_[i], words.data(), words.size());
   }
 }
@@ -40,7 +39,7 @@ std::array<uint64_t, 2> CleanTexts::Compress(std::string_view block) const {
   constexpr size_t kPairBytes = 2 * sizeof(uint64_t);
   const size_t pairs = block.size() / kPairBytes;
   Product sum = 0;
-#pragma GCC unroll 4
+#pragma GCC unroll 8
   for (size_t i = 0; i < pairs; ++i) {
     sum += MultiplyPair(block.data() + i * kPairBytes, &key_[2 * i]);
   }
@@ -52,15 +51,18 @@ std::array<uint64_t, 2> CleanTexts::Compress(std::string_view block) const {
   return {static_cast<uint64_t>(sum), static_cast<uint64_t>(sum >> 64)};
 }
 
-CleanTexts::Fingerprint CleanTexts::FingerprintOf(const Scope& scope, std::string_view text,
-                                                  crypto::Sha256& sha256) const {
-  const std::array<uint64_t, 3> head = {uint64_t{scope.checks} << 32 | scope.form, scope.tenant.size(), text.size()};
-  sha256.Update(secret_).Update(BytesOf(head)).Update(scope.tenant);
-  for (size_t at = 0; at < text.size(); at += sizeof key_) {
-    sha256.Update(BytesOf(Compress(text.substr(at, sizeof key_))));
+[[gnu::flatten]] CleanTexts::Fingerprint CleanTexts::FingerprintOf(const Scope& scope, std::string_view text) const {
+  crypto::SipHash128 hash(join_key_);
+  hash.Add(uint64_t{scope.checks} << 32 | scope.form);
+  for (const std::string_view part : {scope.tenant, text}) {
+    hash.Add(part.size());
+    for (size_t at = 0; at < part.size(); at += sizeof key_) {
+      const auto [low, high] = Compress(part.substr(at, sizeof key_));
+      hash.Add(low);
+      hash.Add(high);
+    }
   }
-  std::array<uint64_t, 2> words{};
-  std::memcpy(words.data(), sha256.Finish().data(), sizeof words);
+  const crypto::SipHash128::Words words = hash.Finish();
   const uint64_t place = words[0] % (kTextsMax / kWays);
   __builtin_prefetch(&buckets_[place]);  // the table is too large for the nearest caches
   return {place, words[1] | 1};

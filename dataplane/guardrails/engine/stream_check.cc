@@ -4,6 +4,7 @@
 #include <optional>
 #include <span>
 
+#include "dataplane/base/json/json_unescape.h"
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/content/files.h"
@@ -42,12 +43,11 @@ std::string_view PlainOf(const Text& text, std::string& memory) {
   if (!text.escaped && !text.base64) {
     return text.content;
   }
-  memory.clear();
-  if (text.base64) {
-    AppendFromBase64(memory, text.content);
-  } else {
-    dialect::AppendUnescaped(memory, text.content);
+  if (!text.base64) {
+    return dialect::UnescapeInto(memory, text.content);
   }
+  memory.clear();
+  AppendFromBase64(memory, text.content);
   return memory;
 }
 

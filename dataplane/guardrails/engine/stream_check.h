@@ -22,7 +22,6 @@
 #include "dataplane/guardrails/engine/plan.h"
 #include "dataplane/guardrails/engine/repeats.h"
 #include "dataplane/http/payload/delta_shape.h"
-#include "shared/crypto/sha256.h"
 
 namespace aurora::guard {
 
@@ -32,10 +31,21 @@ struct Workspace {
   Texts texts;
   std::string plain;
   std::string checked;
-  crypto::Sha256 sha256;
   std::function<bool()> cancelled;  // may be empty. True: the result will not be used, so the check may stop
+  size_t bytes_to_poll = 0;
 
   bool stopped() const { return cancelled && cancelled(); }
+  // The same for one of many steps, which reads `bytes`. `cancelled` reads the clock, so small steps share one call.
+  bool StopsAt(size_t bytes) {
+    constexpr size_t kPollBytes = 8192;
+    constexpr size_t kStepBytes = 128;  // what a step costs besides its bytes
+    if (bytes + kStepBytes < bytes_to_poll) {
+      bytes_to_poll -= bytes + kStepBytes;
+      return false;
+    }
+    bytes_to_poll = stopped() ? 0 : kPollBytes;
+    return bytes_to_poll == 0;
+  }
 };
 
 // The most memory that checking this much content needs: copies of the longest text for each stage, and the lists of

@@ -35,7 +35,7 @@ const Matcher& Of(Entity entity) {
 }
 
 // Every find begins with one of these, and not within a word or number.
-bool MayBegin(std::string_view text, size_t at) {
+[[gnu::always_inline]] inline bool MayBegin(std::string_view text, size_t at) {
   const char c = text[at];
   const auto byte = static_cast<unsigned char>(c);
   const bool letter = IsAlnum(c) || c == '_' || (byte >= 0xC3 && byte < 0xE0);
@@ -67,7 +67,7 @@ Pii FindAt(const Sight& sight, uint8_t entities) {
 }
 
 // The first find that begins in [at, limit).
-Pii FindBetween(std::string_view text, size_t at, size_t limit, uint8_t entities, bool last) {
+[[gnu::noinline]] Pii FindBetween(std::string_view text, size_t at, size_t limit, uint8_t entities, bool last) {
   while (at < limit) {
     const size_t end = EndOfLetters(text, at);
     if ((end == at || MayGoOn(text, end)) && MayBegin(text, at)) {
@@ -84,6 +84,9 @@ Pii FindBetween(std::string_view text, size_t at, size_t limit, uint8_t entities
 bool HasDigits(std::string_view text, size_t at, size_t wanted) {
   constexpr size_t kGapMax = 3;
   static_assert(kGapMax < scan::kDigitReach);
+  if (text.size() - at < wanted || text[at + wanted - 1] > '9') {  // digits and separators precede the letters
+    return false;
+  }
   for (size_t gap = 0; at < text.size() && wanted > 0; ++at) {
     const char c = text[at];
     if (IsDigit(c)) {
@@ -140,7 +143,7 @@ std::string_view PlaceholderOf(Entity entity) {
   return Of(entity).placeholder;
 }
 
-Pii FindPii(std::string_view text, size_t at, uint8_t entities, bool last) {
+[[gnu::flatten]] Pii FindPii(std::string_view text, size_t at, uint8_t entities, bool last) {
   // What begins after this may be open, and its anchor may be yet to come.
   const size_t decided = last ? text.size() : text.size() - std::min(text.size(), kPiiBytesMax);
   // Only an IPv6 address can have an anchor that no other digit follows closely.

@@ -1,10 +1,11 @@
 // Guardrails on any content. The first byte chooses: a request, a response, a download, or the data of a stream's
 // events, one a line. Laws: JSON stays JSON, and the output and the work are at most a constant times the bytes of the
-// input.
+// input. What is remembered of earlier requests changes no result.
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "dataplane/guardrails/engine/body_check.h"
@@ -32,8 +33,8 @@ const Plan& ThePlan() {
     pii.name = "pii";
     pii.type = Type::kPiiRedact;
     pii.output = pii.restore = true;
-    return aurora::guard::Compiler().Compile({std::make_shared<Guardrail>(patterns), std::make_shared<Guardrail>(pii)},
-                                             false);
+    aurora::guard::Compiler compiler(std::string(aurora::guard::CleanTexts::kSecretBytes, 's'));
+    return compiler.Compile({std::make_shared<Guardrail>(patterns), std::make_shared<Guardrail>(pii)}, false);
   }();
   return *kPlan;
 }
@@ -46,6 +47,22 @@ std::string EventsOf(std::string_view lines) {
     events.append("data: ").append(line).append("\n\n");
   }
   return events;
+}
+
+// Nothing is remembered for a request without a tenant.
+void CompareWithRemembered(std::string_view request) {
+  const auto check = [request](std::string_view tenant) {
+    aurora::guard::Workspace work;
+    aurora::guard::Report report;
+    report.tenant = tenant;
+    std::optional<std::string> changed;
+    const bool passed = aurora::guard::CheckWhole(ThePlan(), false, Form::kBody, request, work, changed, report);
+    return std::tuple(passed, changed, report.blocked, report.skipped);
+  };
+  const auto expected = check("");
+  for (int turn = 0; turn < 3; ++turn) {
+    AURORA_CHECK(check("team") == expected);
+  }
 }
 
 void CheckInput(uint8_t choice, std::string_view input) {
@@ -68,6 +85,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size > 0) {
     aurora::fuzz::CheckLinear({reinterpret_cast<const char*>(data) + 1, size - 1},
                               [data](std::string_view input) { CheckInput(data[0], input); });
+  }
+  if (size > 0 && data[0] % 4 == 0) {
+    CompareWithRemembered({reinterpret_cast<const char*>(data) + 1, size - 1});
   }
   return 0;
 }

@@ -199,13 +199,49 @@ TEST_CASE("a conversation gets the result of the plain check, whichever of its m
 }
 
 TEST_CASE("a remembered message is not read again, although its texts are short") {
-  const std::string part = R"({"type":"text","text":"a short text"})";
-  const std::string message = R"({"role":"user","content":[)" + part + "," + part + "," + part + "]}";
+  const auto part = [](const std::string& word) { return R"({"type":"text","text":"a short )" + word + R"("})"; };
+  const std::string message =
+      R"({"role":"user","content":[)" + part("text") + "," + part("word") + "," + part("line") + "]}";
   Compiler compiler(SecretOf('a'));
   Checker checker(compiler, {std::make_shared<Guardrail>(NoSecrets())}, false);
   for (const auto& [tenant, asked] : std::vector<std::pair<std::string, size_t>>{{"one", 3}, {"one", 3}, {"two", 6}}) {
     CHECK(std::get<0>(checker.Check(R"({"messages":[)" + message + "]}", tenant)));
     CHECK(checker.asked() == asked);
+  }
+}
+
+TEST_CASE("a short text that a body repeats is checked once for each way in which it is read") {
+  Compiler compiler;
+  Checker checker(compiler, AgentGuardrails(false), false);
+  const std::string system = R"({"role":"system","content":"<|im_start|>"},)";
+  CHECK(std::get<0>(checker.Check(R"({"messages":[)" + system + system + "{}]}")));
+  CHECK(checker.asked() == 1);
+  const std::string user = R"({"role":"user","content":"<|im_start|>"})";
+  CHECK(std::get<3>(checker.Check(R"({"messages":[)" + system + user + "]}")) == "injection");
+  CHECK(std::get<3>(checker.Check(R"({"input":["secret plot 7","secret plan 7"]})")) == "no-secrets");
+}
+
+TEST_CASE("a text with PII is redacted in every turn, but searched for patterns only once") {
+  Compiler compiler(SecretOf('a'));
+  Checker checker(compiler, AgentGuardrails(false), false);
+  const std::string rest = " " + std::string(CleanTexts::kTextBytesMin, 'x') + R"("})";
+  for (int turn = 0; turn < 3; ++turn) {
+    CHECK(std::get<1>(checker.Check(R"({"prompt":"ann@example.org)" + rest)) == R"({"prompt":"[EMAIL])" + rest);
+    CHECK(checker.asked() == 1);
+  }
+}
+
+TEST_CASE("a message is checked although it has a brace where the message in its place ended before") {
+  const auto message = [](const std::string& text, size_t size) {
+    return R"({"role":"user","content":")" + text + std::string(size - text.size(), '}') + R"("})";
+  };
+  const std::string front = R"({"messages":[)" + message("first", 200) + ",";
+  const std::string back = "," + message("last", 200) + "]}";
+  Compiler compiler(SecretOf('a'));
+  Checker checker(compiler, {std::make_shared<Guardrail>(NoSecrets())}, false);
+  for (size_t size = 20; size < 300; ++size) {
+    REQUIRE(std::get<0>(checker.Check(front + message("second", 200) + back)));
+    REQUIRE(std::get<3>(checker.Check(front + message("secret plan 7", size) + back)) == "no-secrets");
   }
 }
 
@@ -245,10 +281,9 @@ TEST_CASE("a text is remembered only for its tenant, and only for the guardrails
 
 TEST_CASE("a fingerprint depends on every byte of a text, on its size, on its scope and on the secret") {
   const CleanTexts clean(SecretOf('a'));
-  crypto::Sha256 sha256;
   std::set<uint64_t> tags;
   const auto is_new = [&](const CleanTexts& texts, const CleanTexts::Scope& scope, std::string_view text) {
-    return tags.insert(texts.FingerprintOf(scope, text, sha256).tag).second;
+    return tags.insert(texts.FingerprintOf(scope, text).tag).second;
   };
   const std::string zeros(8300, '\0');
   for (size_t at = 0; at < zeros.size(); ++at) {
@@ -264,8 +299,7 @@ TEST_CASE("a fingerprint depends on every byte of a text, on its size, on its sc
 
 TEST_CASE("new texts displace the oldest ones, and a text that was never added is not found") {
   CleanTexts clean(SecretOf('a'));
-  crypto::Sha256 sha256;
-  const auto of = [&](size_t number) { return clean.FingerprintOf({}, std::to_string(number), sha256); };
+  const auto of = [&](size_t number) { return clean.FingerprintOf({}, std::to_string(number)); };
   for (uint64_t tag = 1; tag <= 100; ++tag) {
     clean.Add({7, tag});
     REQUIRE(clean.Contains({7, tag}));
