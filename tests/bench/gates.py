@@ -23,7 +23,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 # in software and about 1 000 simdjson's AVX2 kernel.
 INSTRUCTIONS_MAX = 21500
 # Of a conversation that continues, and of text that was never seen.
-TURN_INSTRUCTIONS_MAX = {False: 7_300_000, True: 13_300_000}
+TURN_INSTRUCTIONS_MAX = {False: 4_500_000, True: 9_000_000}
 SYSCALLS_MAX = 4.5
 CONNECTIONS = 64
 

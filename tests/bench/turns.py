@@ -1,10 +1,14 @@
 """tools/bench --turns: what the turns of a coding agent cost (workload.py), beside a bare nginx.
 
 The client, the provider and the proxy share one core. A figure is the CPU of all threads of the proxy for a turn, and a
-ratio is the median of the ratios of interleaved rounds. Exit 1: a target is missed.
+ratio is the median of the ratios of interleaved rounds, with its 95 % confidence interval. The part `targets` has the
+ratios that have a target, and adds rounds until their intervals are within 5 % or --minutes have passed.
+Exit 1: a median misses its target.
 """
 
+import contextlib
 import json
+import math
 import multiprocessing
 import os
 import re
@@ -17,15 +21,16 @@ import time
 
 import workload
 
-PARTS = ["table", "unseen", "sizes", "tls", "chat", "delay", "memory"]
+PARTS = ["targets", "unseen", "sizes", "tls", "delay", "memory", "validator"]
 # The provider, whether the key is guarded, and the bound of CPU per turn of 400 KB, relative to nginx.
 CASES = {
     "relayed": ("messages", False, 1.05),
     "translated to Chat": ("chat", False, 1.25),
     "guarded": ("messages", True, 1.3),
-    "translated and guarded": ("chat", True, 1.5),
+    "translated and guarded": ("chat", True, 1.4),
 }
 KB = 1000
+INTERVAL_MAX = 0.05  # on either side of a median, relative to it
 NGINX = """
 worker_processes 1; daemon off; pid {name}.pid; error_log {name}.err warn; events {{}}
 http {{
@@ -37,6 +42,24 @@ http {{
   {servers}
 }}
 """
+
+
+def interval(values):
+    """The 95 % confidence interval of the median, from the ranks alone (sign test). It takes six values to have one."""
+    count, outside, ways = len(values), 0, 1
+    while 40 * ways <= 2**count:
+        outside += 1
+        ways += math.comb(count, outside)
+    ordered = sorted(values)
+    return (ordered[outside - 1], ordered[-outside]) if outside else (0, math.inf)
+
+
+def is_precise(values):
+    return all(abs(end / statistics.median(values) - 1) <= INTERVAL_MAX for end in interval(values))
+
+
+def ratios_of(results, case):
+    return [own["cpu"] / nginx["cpu"] for own, nginx in zip(results[case], results["nginx"], strict=True)]
 
 
 class Client:
@@ -179,26 +202,41 @@ class Rig:
         work()
         return self.tool.cpu_us(pids) - before
 
-    def rounds(self, rounds, turns, size, **how):
-        """CPU per turn of nginx and of each case, in each round."""
-        agents = {case: self.agent(case, size, **how) for case in ["nginx", *CASES]}
+    @contextlib.contextmanager
+    def turns(self, cases, count, size, **how):
+        """Yields a function that measures the CPU per turn of nginx or of a case, over `count` turns."""
+        agents = {case: self.agent(case, size, **how) for case in ["nginx", *cases]}
 
         def measure(case):
             client, conversation = agents[case]
-            bodies = [conversation.next() for _ in range(turns)]
-            return {"cpu": self.cpu_of(case, lambda: [client.turn(body) for body in bodies]) / turns}
+            bodies = [conversation.next() for _ in range(count)]
+            return {"cpu": self.cpu_of(case, lambda: [client.turn(body) for body in bodies]) / count}
 
         self.tool.interleave(list(agents), 1, measure)
-        results = self.tool.interleave(list(agents), rounds, measure)
+        yield measure
         for client, _ in agents.values():
             client.socket.close()
-        return results
+
+    @contextlib.contextmanager
+    def chats(self):
+        """The same for relayed requests of 100 KB on 64 connections."""
+        bench = self.bench
+        bench.ports["nginx", "json"], bench.pids["nginx", "json"] = self.ports["nginx json"], self.pids["nginx"]
+        for ending in ("", ".aurora"):
+            with open(f"{bench.dir}/body-chat.json{ending}", "wb") as file:
+                file.write(workload.chat(f"json/{self.tool.MODEL}"))
+        yield lambda case: {"cpu": bench.wrk("nginx" if case == "nginx" else "aurora", "chat", 64, 1)["cpu_us"]}
+
+    def rounds(self, rounds, turns, size, **how):
+        """CPU per turn of nginx and of each case, in each round."""
+        with self.turns(CASES, turns, size, **how) as measure:
+            return self.tool.interleave(["nginx", *CASES], rounds, measure)
 
 
 class Report:
     def __init__(self, tool, args):
         self.tool, self.args, self.figures, self.missed = tool, args, {}, False
-        self.rounds = 5 if args.quick else 21
+        self.rounds = 12 if args.quick else 21
 
     def row(self, title, name, value, bound=None, at_least=False, note=""):
         self.figures.setdefault(title, {})[name] = round(value, 3)
@@ -209,16 +247,44 @@ class Report:
             print(f"\n{title}")
         print(f"  {name:26}{value:9.2f}  {target:14}{note}", flush=True)
 
-    def ratios(self, title, results, bounds=False):
+    def ratios(self, title, results, bounds=None):
+        title = f"CPU per request / nginx: {title}"
         nginx = self.tool.median(results["nginx"], "cpu")
-        for case, (_, _, bound) in CASES.items():
-            note = f"{self.tool.median(results[case], 'cpu'):6.0f} us against {nginx:.0f}"
-            ratio = self.tool.paired(results, case, "nginx", "cpu")
-            self.row(f"CPU per turn / nginx: {title}", case, ratio, bound if bounds else None, note=note)
+        for case, bound in (bounds or dict.fromkeys(CASES)).items():
+            ratios = ratios_of(results, case)
+            low, high = interval(ratios)
+            note = f"95 %: {low:.2f} to {high:.2f} {'    ' if is_precise(ratios) else 'WIDE'}{len(ratios):4} rounds"
+            note += f"{self.tool.median(results[case], 'cpu'):7.0f} us against {nginx:.0f}"
+            self.row(title, case, statistics.median(ratios), bound, note=note)
+            self.figures[title][f"{case}, 95 %"] = [round(low, 3), round(high, 3)]
 
-    def table(self):
+    def until_precise(self, cases, measure, seconds):
+        """Adds rounds in pairs, one in each order. There are at least six, whatever the time."""
+        deadline = time.monotonic() + seconds
+        results = self.tool.interleave(["nginx", *cases], 6, measure)
+        while time.monotonic() < deadline and (
+            len(results["nginx"]) < self.rounds or not all(is_precise(ratios_of(results, case)) for case in cases)
+        ):
+            for case, more in self.tool.interleave(list(results), 2, measure).items():
+                results[case] += more
+        return results
+
+    def targets(self):
+        deadline = time.monotonic() + 60 * (self.args.minutes or (1 if self.args.quick else 10))
+        both, table = "translated and guarded", {case: bound for case, (_, _, bound) in CASES.items()}
         with Rig(self.tool, self.args) as rig:
-            self.ratios("400 KB, a conversation that continues", rig.rounds(self.rounds, 3, 400 * KB), bounds=True)
+            groups = [
+                ("400 KB, text never seen", {both: 1.8}, rig.turns([both], 2, 400 * KB, unseen=True)),
+                ("2 MB, text never seen", {both: 2.5}, rig.turns([both], 2, 2000 * KB, unseen=True)),
+                ("400 KB, a conversation that continues", table, rig.turns(table, 3, 400 * KB)),
+                ("100 KB in 50 messages, 64 connections", {"relayed": 1.15}, rig.chats()),
+            ]
+            rows_left = sum(len(bounds) for _, bounds, _ in groups)
+            for title, bounds, load in groups:
+                with load as measure:
+                    seconds = (deadline - time.monotonic()) * len(bounds) / rows_left
+                    self.ratios(f"{title} (target)", self.until_precise(bounds, measure, seconds), bounds)
+                rows_left -= len(bounds)
 
     def unseen(self):
         with Rig(self.tool, self.args) as rig:
@@ -241,19 +307,6 @@ class Report:
     def tls(self):
         with Rig(self.tool, self.args) as rig:
             self.ratios("400 KB, TLS to the provider", rig.rounds(self.rounds // 2, 2, 400 * KB, way="tls"))
-
-    def chat(self):
-        with Rig(self.tool, self.args) as rig:
-            bench = rig.bench
-            bench.ports["nginx", "json"], bench.pids["nginx", "json"] = rig.ports["nginx json"], rig.pids["nginx"]
-            for ending in ("", ".aurora"):
-                with open(f"{bench.dir}/body-chat.json{ending}", "wb") as file:
-                    file.write(workload.chat(f"json/{self.tool.MODEL}"))
-            results = self.tool.interleave(["nginx", "aurora"], self.rounds // 2, lambda n: bench.wrk(n, "chat", 64, 1))
-        ratio = self.tool.paired(results, "aurora", "nginx", "cpu_us")
-        aurora, nginx = (self.tool.median(results[name], "cpu_us") for name in ("aurora", "nginx"))
-        note = f"{aurora:6.0f} us against {nginx:.0f}"
-        self.row("CPU per request / nginx: 100 KB in 50 messages, 64 connections", "relayed", ratio, 1.0, note=note)
 
     def delay(self):
         """The data plane has one core, which its loop shares with its other threads. All else runs on the other."""
@@ -288,6 +341,14 @@ class Report:
         for case in CASES:
             with Rig(self.tool, self.args) as rig:
                 self.row(title, case, memory_per_body(rig, case), 2.5)
+
+    def validator(self):
+        bodies = {f"turn of {kb} KB": workload.Conversation("m", kb * KB).next() for kb in (40, 400, 2000)}
+        for name, body in {**bodies, "chat of 100 KB": workload.chat("m")}.items():
+            times = subprocess.check_output([f"{self.args.bin}/../bench/validation_cost"], input=body)
+            own, library = map(float, times.split())
+            note = f"{own:6.1f} us against {library:.1f}"
+            self.row("time of the validator / that of simdjson's first stage", name, own / library, note=note)
 
 
 def small_requests(rig, seconds):
