@@ -291,7 +291,7 @@ absl::StatusOr<traffic::NodeIds> BudgetPass::ConfirmCounts(const traffic::Report
   for (const v1::ClusterNode& node : members.nodes()) {
     if (MayServe(node) && (!confirmed.contains(node.node_id()) || !reported.contains(node.node_id()))) {
       unconfirmed.insert(node.node_id());
-      may_lack_hub = may_lack_hub || !node.may_serve_stale();  // which marks a lost leaf
+      may_lack_hub = may_lack_hub || node.role() != "leaf";
     }
   }
   usage.set_counts_may_follow(may_lack_hub && confirmed.size() > usage.hubs());
