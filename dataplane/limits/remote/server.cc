@@ -80,9 +80,11 @@ TotalsPage Server::Exchange(const quota::Moment& now, const TotalsPage& page) {
   return response;
 }
 
+// A named limit is pinned too, and keeps its maximum. If it is deleted, its requests must still be settled, because its
+// cells count again when it is created again.
 quota::Index Server::PlaceOf(const Part& part, Held& held) {
-  if (part.max == 0) {
-    return keeper_.PlaceOfNamed(part.limit).value_or(kNoPlace);
+  if (part.max == 0 && !keeper_.PlaceOfNamed(part.limit).has_value()) {
+    return kNoPlace;
   }
   const std::optional<quota::Index> place = keeper_.Pin({part.limit, part.max});
   if (place.has_value()) {
@@ -128,14 +130,11 @@ void Server::Settle(const Claim& claim, Leaf& leaf) {
   Held& held = request->second;
   for (size_t i = 0; i < claim.parts.size(); ++i) {
     const Part& part = claim.parts[i];
-    const bool pinned = part.max > 0 && !adopted && i < held.bookings.size();
-    const quota::Index place = pinned ? held.bookings[i].limit : PlaceOf(part, held);
     const bool running = IsRunning(part.limit);
     if (adopted) {
-      held.bookings.push_back({.limit = place, .running = running, .units = running ? 0 : part.counted});
+      held.bookings.push_back({.limit = PlaceOf(part, held), .running = running, .units = running ? 0 : part.counted});
     }
-    // The place of a limit that was deleted may belong to another one now.
-    const bool counts = i < held.bookings.size() && place != kNoPlace && place == held.bookings[i].limit;
+    const bool counts = i < held.bookings.size() && held.bookings[i].limit != kNoPlace;
     if (counts && (!running || (adopted && claim.kind == Claim::Kind::kUpdate))) {
       (void)admission_.Settle(held.bookings[i], part.units);
     }
@@ -146,7 +145,6 @@ void Server::Settle(const Claim& claim, Leaf& leaf) {
   }
 }
 
-// A place with running requests is not reused, also if its limit was deleted.
 void Server::Release(Held& held) {
   for (quota::Booking& booking : held.bookings) {
     if (booking.running && booking.limit != kNoPlace) {

@@ -130,6 +130,22 @@ TEST_CASE("the actual cost replaces the estimate, and a request that is cancelle
   CHECK(rig.leaves[0].idle());
 }
 
+TEST_CASE("a limit that is deleted while a request runs has its cost when it is created again") {
+  for (const int64_t cost : {30, 170}) {
+    Rig rig(1, 1, 1000);
+    quota::Keeper& keeper = *rig.hubs[0].keeper;
+    const Ticket ticket = rig.Ask(0, kDay, 100).first;
+    const auto deleted = keeper.SetLimits(rig.hubs.now(), {}, {&kDay, 1});
+    REQUIRE(deleted.ok());
+    keeper.Reclaim(deleted->generation);
+    rig.End(0, ticket, cost);
+    rig.Run(1000);
+    const quota::Limit again{kDay, 1000};
+    REQUIRE(keeper.SetLimits(rig.hubs.now(), {&again, 1}).ok());
+    CHECK(rig.LeftAtRest() == 1000 - cost);
+  }
+}
+
 TEST_CASE("a running request counts for as long as its leaf lives, also on the leaf's next hub") {
   Rig rig(2, 2, 1000);
   const Ticket first = rig.Ask(0, kRunning).first;
