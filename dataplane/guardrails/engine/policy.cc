@@ -76,7 +76,6 @@ void Policy::Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Comp
   }
   Providers& providers = workflows_[std::string(Normal(workflow.user_path))];
   providers.disables_budgets = providers.disables_budgets || !workflow.budget;
-  disables_usage_ = disables_usage_ || !workflow.usage;
   const std::string provider = workflow.provider;
   const std::string model = workflow.model;
   rule.workflow = std::move(workflow);

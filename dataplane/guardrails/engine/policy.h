@@ -34,8 +34,6 @@ class Policy {
                                                           std::string_view model) const;
   // Whether a workflow of this path or of one above it switches budgets off, for any target.
   bool MayDisableBudgets(std::string_view user_path) const;
-  // Whether any workflow switches usage rows off.
-  bool disables_usage() const { return disables_usage_; }
 
  private:
   struct Rule {
@@ -58,7 +56,6 @@ class Policy {
 
   StringMap<Providers> workflows_;                     // by user path
   StringMap<std::shared_ptr<const Plan>> path_plans_;  // by user path
-  bool disables_usage_ = false;
 };
 
 // The scope of a workflow as operators write it: "/", "openai/", "openai/gpt-4o#/team".
