@@ -40,7 +40,7 @@ bool IsBinaryByte(char c) {
 bool IsPdf(std::string_view bytes) {
   constexpr size_t kSkippedBytesMax = 1024;
   return bytes.substr(0, kSkippedBytesMax).find("%PDF-") != std::string_view::npos &&
-         (bytes.find("\nendstream") != std::string_view::npos || bytes.find("\rendstream") != std::string_view::npos);
+         bytes.find("endstream") != std::string_view::npos;
 }
 
 // It begins with the name of a file, which may resemble any mark.
@@ -105,7 +105,8 @@ bool IsUtf8Text(std::string_view bytes) {
 
 FileKind KindOfFile(std::string_view type, std::string_view bytes) {
   const bool media = IsMediaType(type);
-  if (IsDocument(bytes, media)) {
+  if (IsDocument(bytes, media) ||
+      (type.find("pdf") != std::string_view::npos && bytes.find("%PDF-") != std::string_view::npos)) {
     return FileKind::kUnreadable;
   }
   if (std::ranges::none_of(bytes, IsBinaryByte) && (!media || (!bytes.empty() && ValidUtf8(bytes) == bytes))) {

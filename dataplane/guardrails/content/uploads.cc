@@ -76,6 +76,15 @@ std::string_view WithoutBlanks(std::string_view text) {
   return text;
 }
 
+// Such a line may be a request in a form that is not known here, with files in it.
+bool HasNestedValues(dialect::Json line) {
+  bool nested = false;
+  for (const dialect::Json member : line) {
+    nested = nested || member.is_object() || member.is_array();
+  }
+  return nested;
+}
+
 // Each line of a batch is a request or its result.
 void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
   dialect::JsonTree json;
@@ -86,7 +95,7 @@ void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
       const dialect::Json root = json.root();
       const bool known = answer ? root["custom_id"].is_string()
                                 : root["body"].is_object() || root["params"].is_object() || root["request"].is_object();
-      out.unreadable = out.unreadable || NeedsRespelling(root);
+      out.unreadable = out.unreadable || NeedsRespelling(root) || (!known && !answer && HasNestedValues(root));
       known ? FindTexts(root, answer, out) : FindAllTexts(root, out);
     } else {  // a more lenient parser may find a request with files in it
       out.unreadable = out.unreadable || (!answer && line.find('{') != std::string_view::npos);

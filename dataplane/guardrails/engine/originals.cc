@@ -61,20 +61,26 @@ const Originals::Entry* Originals::ValueAtFront(std::string_view text) const {
   return nullptr;
 }
 
-std::string Originals::TakenOutOf(std::string text) const {
-  if (placeholders_.empty()) {
-    return text;
-  }
-  std::string out;
-  size_t copied = 0;
-  for (size_t at = 0; at < text.size(); at = std::max(at + 1, copied)) {
-    const std::string_view rest = std::string_view(text).substr(at);
+pii::Pii Originals::Find(std::string_view text, size_t at, bool last) const {
+  for (; at < text.size() && !placeholders_.empty(); ++at) {
+    const std::string_view rest = text.substr(at);
+    if (!last && rest.size() < pii::kPiiBytesMax) {
+      return {pii::Match::kOpen, at};
+    }
     if (const Entry* const found = fronts_[HashOfFront(rest)] ? ValueAtFront(rest) : nullptr) {
-      out.append(text, copied, at - copied).append(found->second);
-      copied = at + found->first.size();
+      return {pii::Match::kYes, at, at + found->first.size()};
     }
   }
-  return out.append(text, copied);
+  return {};
+}
+
+std::string Originals::TakenOutOf(std::string text) const {
+  std::string out;
+  size_t at = 0;
+  for (pii::Pii found; (found = Find(text, at, true)).match == pii::Match::kYes; at = found.end) {
+    out.append(text, at, found.begin - at).append(ValueAtFront(std::string_view(text).substr(found.begin))->second);
+  }
+  return at == 0 ? std::move(text) : std::move(out.append(text, at));
 }
 
 void Originals::AppendTo(std::string& out) const {

@@ -26,6 +26,8 @@ class Originals {
   std::string_view Replace(pii::Entity entity, std::string_view value);
   // The value for a placeholder in the response. "": nothing was replaced by it, or kRestoredBytesMax is reached.
   std::string_view Restore(std::string_view placeholder);
+  // As pii::FindPii, for any occurrence of a value. The entity of the result has no meaning.
+  pii::Pii Find(std::string_view text, size_t at, bool last) const;
   // The text with the placeholders instead of the values.
   std::string TakenOutOf(std::string text) const;
   // Appends every placeholder with its value. Different originals give different bytes.

@@ -67,7 +67,7 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
       std::exchange(replacements_, {}).Apply(content_, out.emplace());
     }
     Become(std::move(out));
-    out = TakeOut(report.originals, content_, work);
+    out = TakeOutOriginals(content_, work, report);
   }
   for (const Edits::Edit& edit : replacements_.Sorted()) {
     const auto begin = static_cast<uint32_t>(edit.old.data() - content_.data());

@@ -60,7 +60,8 @@ void Compiler::AddChecks(const std::vector<GuardrailPtr>& guardrails, bool by_pa
         break;
       case Type::kPiiRedact:
         AddPatterns(std::exchange(group, {}), output, checks);
-        checks.stages.push_back(std::make_shared<Redactor>(*guardrail, !output && guardrail->restore));
+        checks.stages.push_back(std::make_shared<Redactor>(
+            *guardrail, !output && guardrail->restore ? Redactor::Mode::kNumbered : Redactor::Mode::kPlain));
         break;
       case Type::kLengthLimit:
         checks.lengths.push_back(guardrail.get());

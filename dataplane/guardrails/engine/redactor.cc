@@ -36,7 +36,8 @@ bool Redactor::Replace(Flow& flow, bool last, std::string& out) const {
   size_t at = flow.context;
   bool changed = false;
   while (true) {
-    const pii::Pii found = pii::FindPii(text, at, entities_, last);
+    const pii::Pii found =
+        mode_ == Mode::kKnown ? flow.originals->Find(text, at, last) : pii::FindPii(text, at, entities_, last);
     const size_t end = found.match == pii::Match::kNo ? text.size() : found.begin;
     out += unescaper == nullptr ? text.substr(at, end - at) : unescaper->Take(end - at);
     at = end;
@@ -44,7 +45,7 @@ bool Redactor::Replace(Flow& flow, bool last, std::string& out) const {
       break;
     }
     const std::string_view value = text.substr(found.begin, found.end - found.begin);
-    const std::string_view placeholder = numbered_                        ? flow.originals->Replace(found.entity, value)
+    const std::string_view placeholder = mode_ != Mode::kPlain            ? flow.originals->Replace(found.entity, value)
                                          : guardrail_.replacement.empty() ? pii::PlaceholderOf(found.entity)
                                                                           : std::string_view(guardrail_.replacement);
     if (unescaper == nullptr) {
@@ -63,7 +64,8 @@ bool Redactor::Replace(Flow& flow, bool last, std::string& out) const {
 }
 
 bool Redactor::Passes(WholeText& text) const {
-  return pii::FindPii(text.Decoded(text.traits().json), 0, entities_, true).match == pii::Match::kNo;
+  return mode_ != Mode::kKnown &&
+         pii::FindPii(text.Decoded(text.traits().json), 0, entities_, true).match == pii::Match::kNo;
 }
 
 size_t Redactor::Releases(std::string_view text, size_t from) const {

@@ -9,9 +9,14 @@ namespace aurora::guard {
 
 class Redactor final : public Stage {
  public:
-  // `numbered`: the placeholders are those of the request's Originals.
-  explicit Redactor(const Guardrail& guardrail, bool numbered = false)
-      : guardrail_(guardrail), entities_(guardrail.entities), numbered_(numbered) {}
+  enum class Mode : uint8_t {
+    kPlain,
+    kNumbered,  // the placeholders are those of the request's Originals
+    kKnown,     // the same for every occurrence of the values that those have already; only for requests
+  };
+
+  explicit Redactor(const Guardrail& guardrail, Mode mode = Mode::kPlain)
+      : guardrail_(guardrail), entities_(guardrail.entities), mode_(mode) {}
   bool Passes(WholeText& text) const override;
   size_t Releases(std::string_view text, size_t from) const override;
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
@@ -21,7 +26,7 @@ class Redactor final : public Stage {
 
   const Guardrail& guardrail_;
   const uint8_t entities_;  // a copy, so that an event need not load the guardrail
-  const bool numbered_;
+  const Mode mode_;
 };
 
 }  // namespace aurora::guard

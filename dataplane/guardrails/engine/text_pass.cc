@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "dataplane/guardrails/engine/redactor.h"
+
 namespace aurora::guard {
 namespace {
 
@@ -71,12 +73,13 @@ std::optional<std::string> ReplaceTexts(bool output, Form form, std::string_view
   return GoThrough(output, form, content, change, work);
 }
 
-std::optional<std::string> TakeOut(const Originals& originals, std::string_view request, Workspace& work) {
-  std::string changed;
-  const auto change = [&](std::string_view text) -> std::string_view {
-    return changed = originals.TakenOutOf(std::string(text));
-  };
-  return GoThrough(false, Form::kBody, request, change, work);
+std::optional<std::string> TakeOutOriginals(std::string_view request, Workspace& work, Report& report) {
+  const Guardrail unnamed;  // it blocks nothing, so the report does not refer to it
+  Plan plan;
+  plan.input.stages.push_back(std::make_shared<Redactor>(unnamed, Redactor::Mode::kKnown));
+  std::optional<std::string> out;
+  (void)CheckWhole(plan, false, Form::kBody, request, work, out, report);
+  return out;
 }
 
 }  // namespace aurora::guard

@@ -22,7 +22,7 @@ std::optional<std::string> ReplaceTexts(bool output, Form form, std::string_view
                                         const std::map<std::string, std::string, std::less<>>& changes,
                                         Workspace& work);
 
-// The request with the placeholders in place of every occurrence of these values. Empty: it stays as it is.
-std::optional<std::string> TakeOut(const Originals& originals, std::string_view request, Workspace& work);
+// The request with the placeholders in place of every occurrence of its originals. Empty: it stays as it is.
+std::optional<std::string> TakeOutOriginals(std::string_view request, Workspace& work, Report& report);
 
 }  // namespace aurora::guard

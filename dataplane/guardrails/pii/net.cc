@@ -258,30 +258,34 @@ Span MatchIpAddress(const Sight& s) {
     colon = colon || s.text[at] == ':';
     ++at;
   }
-  if (at - s.begin > kLongest + 1) {
-    return {};
-  }
-  if (s.Cut(at)) {
+  const bool too_long = at - s.begin > kLongest + 1;
+  if (!too_long && s.Cut(at)) {
     return {Match::kOpen};
   }
-  if (IsAlnum(s.At(at))) {
-    return {};
-  }
   std::string_view run = s.text.substr(s.begin, at - s.begin);
-  while (!run.empty() && run.back() == '.') {
-    run.remove_suffix(1);  // the end of a sentence
-  }
   if (const size_t dotted = DottedSize(run); dotted > 0) {
     // "192.0.2.1:8080" is an address with a port, "1.2.3.4.5" none at all.
-    const bool whole = dotted == run.size() || run[dotted] == ':';
-    return whole && !IsCommonIpv4(run.substr(0, dotted)) ? Span{Match::kYes, s.begin + dotted} : Span{};
+    const size_t end = s.begin + dotted;
+    const bool whole = !IsAlnum(s.At(s.At(end) == '.' ? end + 1 : end));
+    return whole && !IsCommonIpv4(run.substr(0, dotted)) ? Span{Match::kYes, end} : Span{};
   }
+  if (too_long) {
+    return {};
+  }
+  if (IsAlnum(s.At(at))) {  // the last group begins a word, such as the name of a port
+    run = run.substr(0, run.find_last_of(":.") + 1);
+    run = run.ends_with("::") ? "" : run;
+  }
+  run = run.substr(0, run.find(".."));
+  run.remove_suffix(run.ends_with('.') ? 1 : 0);  // the end of a sentence
   if (run.ends_with(':') && !run.ends_with("::")) {
     run.remove_suffix(1);
   }
-  // "ip:2001:db8::1" has a label, but "ab:2001:db8::1" is one longer value.
+  // "ip:2001:db8::1" has a label, but a fingerprint such as "ab:12:..." is one longer value.
   const bool continues =
-      before == ':' && (s.begin < 2 || s.text[s.begin - 2] == ':' || HexValue(s.text[s.begin - 2]) >= 0);
+      before == ':' &&
+      (s.begin < 2 || s.text[s.begin - 2] == ':' ||
+       (HexValue(s.text[s.begin - 2]) >= 0 && run.find("::") == std::string_view::npos && run.find(':') <= 2));
   return colon && !continues && IsIpv6(run) && !IsCommonIpv6(run) ? Span{Match::kYes, s.begin + run.size()} : Span{};
 }
 

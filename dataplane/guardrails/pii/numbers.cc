@@ -2,11 +2,38 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <utility>
 
+#include "dataplane/base/scan/scan.h"
 #include "dataplane/guardrails/pii/pii.h"
 
 namespace aurora::pii {
 namespace {
+
+// A character between the groups of a number. Web pages and models also write spaces and hyphens that do not break.
+struct Separator {
+  char plain = '\0';  // in ASCII
+  size_t size = 1;    // 0: the text ends too early to tell
+};
+
+Separator SeparatorAt(const Sight& s, size_t at) {
+  constexpr std::pair<std::string_view, char> kWide[] = {{"\u00A0", ' '}, {"\u2007", ' '}, {"\u2009", ' '},
+                                                         {"\u202F", ' '}, {"\u2010", '-'}, {"\u2011", '-'},
+                                                         {"\u2012", '-'}, {"\u2013", '-'}};
+  if ((s.At(at) & 0x80) == 0) {
+    return {s.At(at), s.Cut(at) ? 0U : 1U};
+  }
+  const std::string_view rest = s.text.substr(at);
+  for (const auto& [wide, plain] : kWide) {
+    if (rest.starts_with(wide)) {
+      return {plain, wide.size()};
+    }
+    if (!s.last && wide.starts_with(rest)) {
+      return {.size = 0};
+    }
+  }
+  return {};
+}
 
 // Digits that stand in groups, as people write long numbers.
 struct Groups {
@@ -37,14 +64,17 @@ Groups ReadGroups(const Sight& s, size_t at, std::string_view between, size_t be
       return out;
     }
     const size_t gap = at;
-    while (at < s.text.size() && at - gap < between_max && between.find(s.text[at]) != std::string_view::npos) {
-      ++at;
+    Separator next = SeparatorAt(s, at);
+    for (size_t count = 0; count < between_max && between.find(next.plain) != std::string_view::npos; ++count) {
+      at += next.size;
+      next = SeparatorAt(s, at);
     }
-    if (s.Cut(at)) {
+    if (next.size == 0) {
       out.open = true;
       return out;
     }
-    if (at == gap || !IsDigit(s.At(at)) || out.size == Groups::kDigitsMax) {
+    const bool lone = out.size == 1 && at - gap >= scan::kDigitReach;  // FindPii does not stop at such a digit
+    if (at == gap || lone || !IsDigit(s.At(at)) || out.size == Groups::kDigitsMax) {
       return out;
     }
   }
@@ -269,16 +299,16 @@ Span MatchIban(const Sight& s) {
   size_t count = 0;
   size_t at = s.begin;
   while (count < size) {
-    if (s.Cut(at)) {
+    const auto [c, bytes] = SeparatorAt(s, at);
+    if (bytes == 0) {
       return {Match::kOpen};
     }
-    const char c = s.At(at);
     if (IsAlnum(c)) {
       iban[count++] = Upper(c);
     } else if ((c != ' ' && c != '-') || !IsAlnum(s.text[at - 1])) {
       return {};
     }
-    ++at;
+    at += bytes;
   }
   if (size == 0 || !Mod97(iban.data(), size)) {
     return {};
@@ -291,22 +321,24 @@ Span MatchSsn(const Sight& s) {
   if (!IsDigit(s.text[s.begin]) || InNumber(s) || AfterHyphen(s)) {
     return {};
   }
-  const char separator = s.At(s.begin + 3);
+  std::array<char, kForm.size()> plain{};
+  size_t end = s.begin;
   for (size_t i = 0; i < kForm.size(); ++i) {
-    if (s.Cut(s.begin + i)) {
+    const auto [c, bytes] = SeparatorAt(s, end);
+    if (bytes == 0) {
       return {Match::kOpen};
     }
-    const char c = s.At(s.begin + i);
-    if (kForm[i] == 'd' ? !IsDigit(c) : c != separator || (c != '-' && c != ' ')) {
+    plain[i] = c;
+    end += bytes;
+    if (kForm[i] == 'd' ? !IsDigit(c) : c != plain[3] || (c != '-' && c != ' ')) {
       return {};
     }
   }
-  const std::string_view number = s.text.substr(s.begin, kForm.size());
+  const std::string_view number(plain.data(), plain.size());
   if (number.starts_with("000") || number.starts_with("666") || number[0] == '9' || number.substr(4, 2) == "00" ||
       number.ends_with("0000")) {
     return {};
   }
-  const size_t end = s.begin + kForm.size();
   Match on = GoesOn(s, end);
   if (on == Match::kNo && s.At(end) == '-') {
     on = s.Cut(end + 1) ? Match::kOpen : IsAlnum(s.At(end + 1)) ? Match::kYes : Match::kNo;

@@ -34,12 +34,24 @@ const Matcher& Of(Entity entity) {
   return kMatchers[0];
 }
 
+// Whether the letter before a number is no part of a word, because it ends a terminal's color or an escape like "\n".
+bool FollowsEscape(std::string_view text, size_t at) {
+  if (at < 2 || at >= text.size() || !(IsDigit(text[at]) || text[at] == '+')) {
+    return false;
+  }
+  const char before = text[at - 2];
+  if (text[at - 1] == 'm') {
+    return before == '[' || (IsDigit(before) && at > 2 && !IsLetter(text[at - 3]));
+  }
+  return before == '\\' && (text[at - 1] == 'n' || text[at - 1] == 'r' || text[at - 1] == 't');
+}
+
 // Every find begins with one of these, and not within a word or number.
 [[gnu::always_inline]] inline bool MayBegin(std::string_view text, size_t at) {
   const char c = text[at];
   const auto byte = static_cast<unsigned char>(c);
   const bool letter = IsAlnum(c) || c == '_' || (byte >= 0xC3 && byte < 0xE0);
-  return (letter || c == '+' || c == '(' || c == ':') && (at == 0 || !IsAlnum(text[at - 1]));
+  return (letter || c == '+' || c == '(' || c == ':') && (at == 0 || !IsAlnum(text[at - 1]) || FollowsEscape(text, at));
 }
 
 size_t EndOfLetters(std::string_view text, size_t at) {
@@ -66,16 +78,39 @@ Pii FindAt(const Sight& sight, uint8_t entities) {
   return {};
 }
 
+// In "10:05 4111 1111 1111 1111" a phone number seems to begin at "05", and would leave half of the card behind. So a
+// number ends before another one that begins inside of it and ends later.
+Pii WithoutOverlap(std::string_view text, Pii found, uint8_t entities, bool last) {
+  constexpr size_t kRestBytesMin = 8;
+  if (found.match != Match::kYes || (found.entity != kPhone && found.entity != kCreditCard)) {
+    return found;
+  }
+  for (size_t at = found.begin + 1, digits_end = found.begin; at < found.end; ++at) {
+    digits_end = IsDigit(text[at - 1]) ? at : digits_end;
+    const Pii inner = digits_end > found.begin && MayBegin(text, at)
+                          ? FindAt({text, at, last}, static_cast<uint8_t>(entities & ~kEmail))
+                          : Pii();
+    if (inner.match == Match::kOpen) {
+      return {Match::kOpen, found.begin, 0, found.entity};
+    }
+    if (inner.match == Match::kYes && inner.end > found.end) {
+      return digits_end - found.begin < kRestBytesMin ? Pii() : Pii{Match::kYes, found.begin, digits_end, found.entity};
+    }
+  }
+  return found;
+}
+
 // The first find that begins in [at, limit).
 [[gnu::noinline]] Pii FindBetween(std::string_view text, size_t at, size_t limit, uint8_t entities, bool last) {
   while (at < limit) {
     const size_t end = EndOfLetters(text, at);
     if ((end == at || MayGoOn(text, end)) && MayBegin(text, at)) {
-      if (const Pii found = FindAt({text, at, last}, entities); found.match != Match::kNo) {
+      if (const Pii found = WithoutOverlap(text, FindAt({text, at, last}, entities), entities, last);
+          found.match != Match::kNo) {
         return found;
       }
     }
-    at = end + 1;  // nothing begins behind a letter, so each word is read once
+    at = end > at && FollowsEscape(text, end) ? end : end + 1;  // nothing else begins behind a letter
   }
   return {};
 }
@@ -84,7 +119,8 @@ Pii FindAt(const Sight& sight, uint8_t entities) {
 bool HasDigits(std::string_view text, size_t at, size_t wanted) {
   constexpr size_t kGapMax = 3;
   static_assert(kGapMax < scan::kDigitReach);
-  if (text.size() - at < wanted || text[at + wanted - 1] > '9') {  // digits and separators precede the letters
+  if (text.size() - at < wanted ||
+      static_cast<int8_t>(text[at + wanted - 1]) > '9') {  // digits and separators precede the letters
     return false;
   }
   for (size_t gap = 0; at < text.size() && wanted > 0; ++at) {
@@ -92,6 +128,10 @@ bool HasDigits(std::string_view text, size_t at, size_t wanted) {
     if (IsDigit(c)) {
       --wanted;
       gap = 0;
+    } else if ((c & 0x80) != 0) {  // it may be a wide separator
+      if ((c & 0x40) != 0 && ++gap > kGapMax) {
+        break;
+      }
     } else if (++gap > kGapMax || (c != ' ' && c != '-' && c != '.' && c != '/' && c != '(' && c != ')')) {
       break;
     }

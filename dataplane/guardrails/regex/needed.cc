@@ -304,9 +304,24 @@ class Search {
   std::optional<PatternPart> part_;
 };
 
+// In "secrets(?i)?", RE2 repeats the "s".
+bool RepeatsAcrossFlags(std::string_view pattern) {
+  PatternReader reader(pattern);
+  bool after_flags = false;
+  for (PatternPart part{}; reader.Next(part);) {
+    if (std::exchange(after_flags, part.kind == Kind::kFlags) && part.kind == Kind::kRepeat) {
+      return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 std::vector<Clause> Needed(std::string_view pattern, bool ignore_case) {
+  if (RepeatsAcrossFlags(pattern)) {
+    return {};
+  }
   Sequence whole;
   for (Need& need : Search(pattern).Alternatives(ignore_case)) {
     whole.Consider(std::move(need));

@@ -247,7 +247,8 @@ def test_a_session_cannot_change_to_a_model_with_other_guardrails(gateway):
     write(gateway, "guardrails/strict", {**BAN, "direction": "input", "user_path": "/nobody"})
     write(gateway, "workflows/voice%2Fstrict", {"guardrails": [{"ref": "strict", "step": 1}]})
     with session(gateway, new_key(gateway), VOICE) as ws:
-        update(ws, model="strict", instructions="top secret")
-        assert events_until(ws, "error")[-1]["error"]["code"] == "workflow_not_enforceable"
+        for members in ('"model":"strict"', '"mod\\u0065l":"strict"', '"model":"gpt-realtime","model":"strict"'):
+            ws.send('{"type":"session.update","session":{"instructions":"top secret",' + members + "}}")
+            assert events_until(ws, "error")[-1]["error"]["code"] == "workflow_not_enforceable"
         update(ws, model="gpt-realtime")
         assert [event["type"] for event in events_until(ws, "session.updated")] == ["session.updated"]

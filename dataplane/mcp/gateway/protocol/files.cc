@@ -86,7 +86,7 @@ void FindFiles(Json value, bool free, std::vector<File>& files) {
   for (const Json member : value) {
     if (!member.is_string()) {
       FindFiles(member, free || member.name() == "_meta", files);
-    } else if ((free || (holder.has_uri && IsNamed(member, "uri"))) && IsBase64Url(member)) {
+    } else if ((free || IsNamed(member, "src") || (holder.has_uri && IsNamed(member, "uri"))) && IsBase64Url(member)) {
       files.push_back({.value = member, .media_type = {}, .url = true, .free = true});
     } else if ((holder.has_uri && IsNamed(member, "blob")) || (free && holder.is_media && IsNamed(member, "data"))) {
       files.push_back({.value = member, .media_type = holder.media_type, .free = free});

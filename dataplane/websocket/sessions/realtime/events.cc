@@ -15,6 +15,19 @@ std::string Replaced(Json event, Json value, std::string_view json) {
   return std::string(event.raw().substr(0, begin)).append(json).append(event.raw().substr(begin + value.raw().size()));
 }
 
+// {"model":...} for each model that any parser may take for that of the event's session or response, with commas.
+std::string SessionModelsOf(Json event, memory::Arena& arena) {
+  std::string models;
+  for (const Json holder : event) {
+    for (const Json member : holder) {
+      if (http::EqualsIgnoreCase(dialect::Unescape(member.name(), arena), "model")) {
+        models.append(models.empty() ? "" : ",").append(R"({"model":)").append(member.raw()).append("}");
+      }
+    }
+  }
+  return models;
+}
+
 model::Outcome OutcomeOfStatus(std::string_view status) {
   return status == "failed"      ? model::Outcome::kServerError
          : status == "cancelled" ? model::Outcome::kCancelled
@@ -72,12 +85,11 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
 // Such as the model that transcribes. The session's route has positions in the catalog of its handshake.
 Rejected RealtimeSession::CheckOtherModels(const admission::Admission& present, Json event) {
   // The guardrails of a session are those of its first model.
-  for (const Json model : {event["session"]["model"], event["response"]["model"]}) {
-    if (model && context().steps != nullptr) {
-      const admission::JsonBody named{.text = context().arena->Join({R"({"session":{"model":)", model.raw(), "}}"})};
-      if (Rejected rejected = present.CheckOtherWorkflows(FilterInput(present, named.text), named)) {
-        return rejected;
-      }
+  if (const std::string models = SessionModelsOf(event, *context().arena);
+      !models.empty() && context().steps != nullptr) {
+    const admission::JsonBody named{.text = context().arena->Join({R"({"sessions":[)", models, "]}"})};
+    if (Rejected rejected = present.CheckOtherWorkflows(FilterInput(present, named.text), named)) {
+      return rejected;
     }
   }
   const admission::JsonBody body{.text = context().arena->Copy(event.raw())};

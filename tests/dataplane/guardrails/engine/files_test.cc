@@ -97,7 +97,7 @@ TEST_CASE("binary data that is no known media cannot be checked") {
   const std::string tar = "BMW.txt" + std::string(250, '\0') + "ustar a@b.org";
   for (const std::string& file :
        std::vector<std::string>{tar, "\x01 a@b.org", "BZh91AY&SY\x01\x80", "Привет, a@b.org\x1A",
-                                "FORMS of the year, sent by a@b.org\x1A", "\n%PDF-1.4\nstream\n6140\nendstream"}) {
+                                "FORMS of the year, sent by a@b.org\x1A", "\n%PDF-1.4\nstream\n6140~>endstream"}) {
     CAPTURE(file);
     CHECK(SentRedacted(Upload("application/octet-stream", file)).empty());
   }
@@ -115,6 +115,7 @@ TEST_CASE("a batch is read as people save it") {
     CHECK(SentRedacted(batch(front, "a@b.org")) == batch(front, "[EMAIL]"));
   }
   CHECK(SentRedacted(batch("{}", "a@b.org")).empty());
+  CHECK(SentRedacted(batch("{\"body\":null,\"body\":{}}\n", "hi")).empty());
   CHECK(SentRedacted(batch("{\"t\\u0079pe\":1}\n", "hi")).empty());
 }
 
@@ -172,6 +173,10 @@ TEST_CASE("a restored value is taken out again wherever the model has put it") {
            "\"}]}";
   };
   CHECK(Rig({pii}).Sent("/v1/chat/completions", body("ann@example.org")) == body("[EMAIL_1]"));
+  const std::string call =
+      R"({"a":"jörg@b.org 4111111111111111","arguments":"[\"j\\u00f6rg@b.org:/srv\",0.4111111111111111]"})";
+  CHECK(Rig({pii}).Sent(kAnyPath, call) ==
+        R"({"a":"[EMAIL_1] [CREDIT_CARD_1]","arguments":"[\"[EMAIL_1]:/srv\",0.0]"})");
 }
 
 TEST_CASE("an uploaded text file is checked, and each line of a batch as a request") {

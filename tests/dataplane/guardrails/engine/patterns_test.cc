@@ -189,6 +189,15 @@ TEST_CASE("a part of any size is searched, because only what is kept back is bou
   CHECK(patterns->Push(flow, filler, false, out).result == Result::kPassed);
 }
 
+TEST_CASE("a repeat after flags or after an empty quote applies to what precedes them") {
+  for (const std::string pattern : {"secrets(?i)?", "secrets\\Q\\E?"}) {
+    const Guardrail guardrail = Blocking("g", {pattern});
+    const auto patterns = Patterns::Compile({&guardrail}, true);
+    CHECK(Run(*patterns, {std::string(500, '.') + "secret."}).blocked == "g");
+    CHECK(Run(*patterns, {"a sec", "ret", "."}).blocked == "g");
+  }
+}
+
 TEST_CASE("ten times the patterns take about ten times as long on a stream, and each of them is found") {
   std::mt19937 random(1);
   const auto word = [&random](size_t size) {

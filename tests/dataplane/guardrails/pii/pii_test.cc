@@ -81,6 +81,24 @@ TEST_CASE("no punctuation around personal data hides it") {
         "<<123-45-6789>>_w2.pdf 4111111111111111_000");
 }
 
+TEST_CASE("personal data is found in logs and in pasted text, wherever they are cut") {
+  guard::Guardrail guardrail;
+  guardrail.entities = kAllEntities;
+  for (const std::string line :
+       {"<<203.0.113.7>>:https", "root@<<203.0.113.7>>:backup/", "<<203.0.113.7>>...connected",
+        "[IPv6:<<2001:db8:1::17>>]", "source:<<2001:db8:1::17>>:ssh", "10:05 <<4111 1111 1111 1111>>",
+        "<<+49 30 1234567>> <<4111 1111 1111 1111>>", "02134 <<415-555-2671>>",
+        "<<4111\u00A01111\u00A01111\u00A01111>>", "<<DE89\u00A03704\u00A00044\u00A00532\u00A00130\u00A000>>",
+        "<<+1\u202F415\u2011555\u20112671>>", "<<(415)\u202F555\u20132671>>", "<<123\u201145\u20116789>>",
+        "\x1B[32m<<203.0.113.7>>\x1B[0m<<123-45-6789>>", "'a\\n<<123-45-6789>>'", "item4111111111111111"}) {
+    const std::string text = Without(Without(line, "<<"), ">>");
+    CHECK(Marked(text, kAllEntities) == line);
+    for (size_t cut = 0; cut < text.size(); ++cut) {
+      CHECK(Redacted(guardrail, text, cut) == Redacted(guardrail, text, text.size()));
+    }
+  }
+}
+
 TEST_CASE("each kind of personal data is found by the rules of its format, and nothing else is") {
   for (const Entity entity : kEntities) {
     size_t with = 0;
@@ -98,7 +116,7 @@ TEST_CASE("each kind of personal data is found by the rules of its format, and n
 }
 
 TEST_CASE("looking only near numbers and @ finds exactly what trying every word finds") {
-  constexpr std::string_view kBytes = "0123456789 -.:/()+@_afAZ\n\xc3";
+  constexpr std::string_view kBytes = "0123456789 -.:/()+@_afAZmn\\\n\xc3";
   std::vector<std::string> lines = {std::string(60, 'a'), std::string(300, ' '), "+(", "a:b:c:d:e:f:a:", "::"};
   for (const Entity entity : kEntities) {
     for (const std::string& line : Table(NameOf(entity))) {
@@ -112,6 +130,9 @@ TEST_CASE("looking only near numbers and @ finds exactly what trying every word 
     for (size_t left = 1 + random() % 24; left > 0; --left) {
       text += lines[random() % (random() % 8 == 0 ? 5 : lines.size())] + (random() % 2 == 0 ? " " : "");
       text[random() % text.size()] = kBytes[random() % kBytes.size()];
+      if (const size_t space = text.rfind(' ', random() % text.size()); space != std::string::npos) {
+        text.replace(space, 1, "\u202F");
+      }
     }
     const auto entities = static_cast<uint8_t>(random() % 2 == 0 ? random() % 64 : 1U << (random() % 6));
     const bool last = random() % 2 == 0;
