@@ -7,6 +7,7 @@
 #include "dataplane/base/types/charge.h"
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/proxy/admission/client_providers.h"
+#include "dataplane/proxy/admission/model_budgets.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
 
@@ -167,7 +168,7 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
   if (!reservation.Open(charges, *snapshot_, key(), demand.budgets, PersonOf(record))) {
     return false;
   }
-  // The client's own account costs nothing, but a fallback needs no second admission.
+  // The client's own account or a local model costs nothing, but a fallback needs no second admission.
   const routing::Candidate* const billed =
       client_credential_ && demand.route != nullptr ? FirstBilledTarget(catalog(), *demand.route) : &demand.target;
   const routing::Candidate& target = billed == nullptr ? demand.target : *billed;
@@ -176,11 +177,14 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
   const std::string_view provider = routed ? catalog().providers[target.provider].name : demand.server;
   const std::string_view name = routed ? routing::ModelName(catalog(), target, demand.model) : demand.model;
   const model::Facts* facts = known != nullptr ? known->facts.get() : model::FactsOf(catalog(), provider, name);
+  const int64_t unix_s = record.started_unix_us / 1'000'000;
+  const model::Price* price = model::PriceOf(catalog(), facts, provider, name, unix_s);
+  const bool has_fallback = demand.route != nullptr && demand.route->count > 1;
+  price = has_fallback ? FirstPriceOf(catalog(), demand, unix_s, price) : price;
   const bool opaque = demand.metering == routes::Metering::kOpaque;
   charges.Estimate(reservation.hold(), key(), known == nullptr ? 0 : known->slot,
                    opaque ? std::min(demand.prompt_bytes, kOpaqueBytesMax) : demand.prompt_bytes,
-                   demand.metering != routes::Metering::kFree,
-                   model::PriceOf(catalog(), facts, provider, name, record.started_unix_us / 1'000'000));
+                   demand.metering != routes::Metering::kFree, price);
   if (opaque && billed != nullptr) {
     charges.EstimateUnpriced(reservation.hold(), key());
   }
@@ -262,7 +266,7 @@ Rejected Admission::Precheck(const Demand& demand, Reservation& reservation, mod
     if (LacksSession(hold)) [[unlikely]] {
       return SessionRequired(hold, *environment_.arena);
     }
-    const bool may_drop = hold.by_model && environment_.charges->ready();
+    const bool may_drop = rest.route != nullptr && rest.route->count > 1 && environment_.charges->ready();
     const model::CountedLimit* const spent = may_drop ? environment_.charges->Foresee(hold).limit : nullptr;
     if (spent == nullptr || !DropTargets(rest, *spent)) {
       return Foresee(reservation, record);

@@ -1,11 +1,12 @@
 // Budgets that count only some models. A request reserves from those of all its targets, so a retry, a fallback or a
 // hedge needs no second admission. Source: docs/spending.md#model-budgets.
+#include "dataplane/proxy/admission/model_budgets.h"
+
 #include <algorithm>
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/limits/admission/budgets.h"
-#include "dataplane/proxy/admission/admission.h"
 
 namespace aurora::admission {
 namespace {
@@ -24,6 +25,10 @@ struct BilledModel {
     const model::Facts* const facts = listed == nullptr ? model::FactsOf(catalog, provider, name) : listed->facts.get();
     return model::PriceOf(catalog, facts, provider, name, unix_s);
   }
+  bool CostsAt(const model::Catalog& catalog, int64_t unix_s) const {
+    const model::Price* const price = PriceAt(catalog, unix_s);
+    return !paid_by_client && price != nullptr && model::TypicalCost(price, {}) > 0;
+  }
 };
 
 BilledModel BilledAt(const model::Catalog& catalog, const routing::Candidate& target, std::string_view asked) {
@@ -33,6 +38,16 @@ BilledModel BilledAt(const model::Catalog& catalog, const routing::Candidate& ta
 }
 
 }  // namespace
+
+const model::Price* FirstPriceOf(const model::Catalog& catalog, const Demand& demand, int64_t unix_s,
+                                 const model::Price* otherwise) {
+  for (const routing::Candidate& target : std::span(demand.route->candidates).first(demand.route->count)) {
+    if (const BilledModel billed = BilledAt(catalog, target, demand.model); billed.CostsAt(catalog, unix_s)) {
+      return billed.PriceAt(catalog, unix_s);
+    }
+  }
+  return otherwise;
+}
 
 void Admission::EstimateModels(const Demand& demand, charges::Hold& hold, const model::UsageRecord& record) const {
   const BilledModel first = demand.server.empty() ? BilledAt(catalog(), demand.target, demand.model)
@@ -62,10 +77,15 @@ bool Admission::DropTargets(Demand& demand, const model::CountedLimit& budget) c
   if (demand.route == nullptr || budget.unit != model::LimitUnit::kMicroUsd) {
     return false;
   }
+  // A free first target still serves. A spent budget does not turn a request to a model that only lacks a price.
+  const int64_t unix_s = environment_.unix_us / 1'000'000;
+  const BilledModel first = BilledAt(catalog(), demand.target, demand.model);
+  const bool keeps_free = !first.paid_by_client && !first.CostsAt(catalog(), unix_s);
   routing::Route rest = *demand.route;
   rest.count = 0;
   for (const routing::Candidate& target : std::span(demand.route->candidates).first(demand.route->count)) {
-    if (!BilledAt(catalog(), target, demand.model).IsIn(budget)) {
+    const BilledModel billed = BilledAt(catalog(), target, demand.model);
+    if (!billed.IsIn(budget) || (keeps_free && !billed.CostsAt(catalog(), unix_s))) {
       rest.candidates[rest.count++] = target;
     }
   }

@@ -150,6 +150,26 @@ def test_an_alias_skips_a_spent_model_and_does_not_cache_its_substitute(tmp_path
         node.stop()
 
 
+@pytest.mark.parametrize("guarded", [False, True])
+def test_a_spent_budget_stops_the_priced_fallback_of_a_free_target(guarded):
+    node = Node()
+    try:
+        key = spend([node.start()], "/local", 0)
+        put_budget(node, "path:/local@month", 2)
+        for name, free in (("failing", "demo/demo-fail-500"), ("working", CHEAP)):
+            put(node, "model-pricing/" + free.replace("/", "%2F"), per_request=0)
+            alias(node, name, free, DEAR)
+        if guarded:
+            put(node, "guardrails/pii", type="pii_redact")
+        assert node.chat(key, "working").json()["model"] == "demo-tool"
+        await_spent([node], "path:/local@month", 0)
+        assert [node.chat(key, "failing").status == 200 for _ in range(4)] == [True, True, False, False]
+        assert node.chat(key, "working").json()["model"] == "demo-tool"
+        await_spent([node], "path:/local@month", 2)
+    finally:
+        node.stop()
+
+
 def test_a_budget_under_another_spelling_is_listed_billed_and_repriced_with_its_person(shared):
     key = spend([shared], "/spelled", 0, person_from_body=True)
     put_budget(shared, "path:/spelled/Ann@month", 2)
