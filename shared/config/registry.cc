@@ -302,7 +302,7 @@ constexpr Setting kSettings[] = {
     {"storage.traffic_max_age", Time(kH, 3650 * kDay), "30d", TIME(storage.traffic_max_age),
      "Retention of usage records"},
     {"storage.usage_sums_max_age", Time(kDay, 3650 * kDay), "762d", TIME(storage.usage_sums_max_age),
-     "Retention of daily usage sums; the default is 25 months"},
+     "Retention of daily usage totals; the default is 25 months"},
     {"storage.traffic_max_bytes", Bytes(1 << 20, kHuge), "2147483648",
      INT(storage.traffic_max_bytes),
      "Maximum size of usage records; the oldest are deleted"},

@@ -130,7 +130,7 @@ void AddMcp(CLI::App& group, std::function<int(Session&)>& action) {
     WriteFlags write;
   };
   const auto flags = std::make_shared<Flags>();
-  CLI::App* tools = group.add_subcommand("tools", "Ask the servers for their tools now");
+  CLI::App* tools = group.add_subcommand("tools", "Query the servers for their tools now");
   tools->add_option("NAME", flags->server, "One server; default: all");
   tools->add_option("--search", flags->search, "Only tools with all these words");
   tools->callback(
