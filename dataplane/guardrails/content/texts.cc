@@ -210,9 +210,10 @@ struct Walk {
   }
 
   void String(const Parent& of, std::string_view name, Json value) const {
-    const MemberKind kind = (setting && !schema) || name == "type" ? MemberKind::kKeyword
-                            : name == "text" || name == "content"  ? MemberKind::kText
-                                                                   : KindOfMember(name);
+    const MemberKind kind = (setting && !schema) || name == "type" || name == "role" || name == "id" || name == "name"
+                                ? MemberKind::kKeyword
+                            : name == "text" || name == "content" ? MemberKind::kText
+                                                                  : KindOfMember(name);
     if (kind == MemberKind::kKeyword && !values) {
       // The model reads the name of a message's author, of a document of Converse, and of a link of MCP.
       if (!IsKeyword(value.text()) ||
@@ -252,7 +253,9 @@ struct Walk {
 
   void Member(const Parent& of, Json member) const {
     const std::string_view name = member.name();
-    const bool common = member.is_string() && (name == "type" || name == "text" || name == "role" || name == "content");
+    const bool common =
+        member.is_string() && (name == "type" || name == "text" || name == "role" || name == "content" ||
+                               name == "id" || name == "name" || name == "tool_use_id" || name == "description");
     if (!common && !IsIdentifier(name)) {
       AddWhole(name);
     }

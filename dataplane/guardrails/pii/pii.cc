@@ -139,6 +139,13 @@ bool HasDigits(std::string_view text, size_t at, size_t wanted) {
   return wanted == 0;
 }
 
+// Whether the shortest IBAN could follow its country here.
+bool MayBeAccount(std::string_view rest) {
+  constexpr size_t kBytesMin = 13;
+  return std::ranges::all_of(rest.substr(0, kBytesMin),
+                             [](char c) { return IsAlnum(c) || c == ' ' || c == '-' || (c & 0x80) != 0; });
+}
+
 // Every find has an anchor: the @ of an e-mail address, and the first digit of anything else. False: no find has its
 // anchor at this digit or @.
 bool MayBeAnchor(std::string_view text, size_t at, uint8_t entities) {
@@ -148,7 +155,8 @@ bool MayBeAnchor(std::string_view text, size_t at, uint8_t entities) {
   if (text[at] == '@') {
     return (entities & kEmail) != 0;
   }
-  const bool iban = at >= 2 && IsLetter(text[at - 1]) && IsLetter(text[at - 2]) && MayBegin(text, at - 2);
+  const bool iban = at >= 2 && IsLetter(text[at - 1]) && IsLetter(text[at - 2]) && MayBegin(text, at - 2) &&
+                    MayBeAccount(text.substr(at));
   if (iban || (entities & kIpAddress) == 0) {
     return iban || HasDigits(text, at, kPhoneDigitsMin);
   }
