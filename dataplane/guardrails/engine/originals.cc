@@ -6,7 +6,9 @@
 namespace aurora::guard {
 namespace {
 
-constexpr size_t kFrontBytes = 3;  // no value is shorter
+// A shorter value is the front of a number that overlaps another one, and says nothing by itself.
+constexpr size_t kValueBytesMin = 6;
+constexpr size_t kFrontBytes = 3;
 constexpr size_t kFronts = 4096;
 
 size_t HashOfFront(std::string_view text) {
@@ -67,7 +69,8 @@ pii::Pii Originals::Find(std::string_view text, size_t at, bool last) const {
     if (!last && rest.size() < pii::kPiiBytesMax) {
       return {pii::Match::kOpen, at};
     }
-    if (const Entry* const found = fronts_[HashOfFront(rest)] ? ValueAtFront(rest) : nullptr) {
+    if (const Entry* const found = fronts_[HashOfFront(rest)] ? ValueAtFront(rest) : nullptr;
+        found != nullptr && found->first.size() >= kValueBytesMin) {
       return {pii::Match::kYes, at, at + found->first.size()};
     }
   }

@@ -15,11 +15,18 @@ std::string JsonEscaped(std::string_view text) {
   return out;
 }
 
-// The placeholder in the form that keeps JSON valid. `before`: the byte in front of the value that it replaces.
-std::string FittedTo(JsonPlace place, char before, std::string_view value, std::string_view placeholder) {
+bool IsInNumber(std::string_view text, const pii::Pii& found) {
+  const char before = found.begin > 0 ? text[found.begin - 1] : ' ';
+  const std::string_view after = text.substr(found.end, 2);
+  return before == '-' || before == '+' || before == '.' || pii::IsDigit(before) ||
+         (after.size() == 2 && after[0] == '.' && pii::IsDigit(after[1]));
+}
+
+// The placeholder in the form that keeps JSON valid. `in_number`: the value has a sign, or is a part of a number.
+std::string FittedTo(JsonPlace place, bool in_number, std::string_view value, std::string_view placeholder) {
   std::string out(placeholder);
   if (place.bare && std::all_of(value.begin(), value.end(), pii::IsDigit)) {
-    out = before == '-' || before == '+' || before == '.' ? "0" : '"' + JsonEscaped(out) + '"';  // no string has a sign
+    out = in_number ? "0" : '"' + JsonEscaped(out) + '"';
   }
   for (uint8_t i = 0; i < place.depth; ++i) {
     out = JsonEscaped(out);
@@ -51,7 +58,7 @@ bool Redactor::Replace(Flow& flow, bool last, std::string& out) const {
     if (unescaper == nullptr) {
       out += placeholder;
     } else {
-      out += FittedTo(unescaper->place(), at > 0 ? text[at - 1] : ' ', value, placeholder);
+      out += FittedTo(unescaper->place(), IsInNumber(text, found), value, placeholder);
       unescaper->Take(value.size());
     }
     changed = true;

@@ -248,7 +248,8 @@ Span MatchEmail(const Sight& s) {
 Span MatchIpAddress(const Sight& s) {
   constexpr size_t kLongest = 45;  // an IPv6 address that ends in an IPv4 address
   const char before = s.begin > 0 ? s.text[s.begin - 1] : ' ';
-  if ((before == '.' || before == '_' || before == '-') && s.begin > 1 && IsAlnum(s.text[s.begin - 2])) {
+  const bool range = before == '-' && s.begin > 2 && IsDigit(s.text[s.begin - 2]) && !IsLetter(s.text[s.begin - 3]);
+  if (!range && (before == '.' || before == '_' || before == '-') && s.begin > 1 && IsAlnum(s.text[s.begin - 2])) {
     return {};
   }
   size_t at = s.begin;

@@ -19,7 +19,7 @@ struct Separator {
 Separator SeparatorAt(const Sight& s, size_t at) {
   constexpr std::pair<std::string_view, char> kWide[] = {{"\u00A0", ' '}, {"\u2007", ' '}, {"\u2009", ' '},
                                                          {"\u202F", ' '}, {"\u2010", '-'}, {"\u2011", '-'},
-                                                         {"\u2012", '-'}, {"\u2013", '-'}};
+                                                         {"\u2012", '-'}};
   if ((s.At(at) & 0x80) == 0) {
     return {s.At(at), s.Cut(at) ? 0U : 1U};
   }
@@ -69,12 +69,13 @@ Groups ReadGroups(const Sight& s, size_t at, std::string_view between, size_t be
       at += next.size;
       next = SeparatorAt(s, at);
     }
-    if (next.size == 0) {
+    // FindPii does not stop at a digit so far from the next one, so it must stop at that.
+    const bool lone = out.size == 1 && at - gap >= scan::kDigitReach;
+    if (next.size == 0 || (lone && s.Cut(at + 1))) {
       out.open = true;
       return out;
     }
-    const bool lone = out.size == 1 && at - gap >= scan::kDigitReach;  // FindPii does not stop at such a digit
-    if (at == gap || lone || !IsDigit(s.At(at)) || out.size == Groups::kDigitsMax) {
+    if (at == gap || (lone && !IsDigit(s.At(at + 1))) || !IsDigit(s.At(at)) || out.size == Groups::kDigitsMax) {
       return out;
     }
   }
@@ -86,6 +87,9 @@ Match GoesOn(const Sight& s, size_t end) {
     return Match::kOpen;
   }
   const char next = s.At(end);
+  if (next == 'x') {  // the extension of a phone
+    return s.Cut(end + 1) ? Match::kOpen : IsDigit(s.At(end + 1)) ? Match::kNo : Match::kYes;
+  }
   if (IsAlnum(next)) {
     return Match::kYes;
   }
@@ -273,14 +277,14 @@ Span MatchCard(const Sight& s) {
     return {};
   }
   const Groups groups = ReadGroups(s, s.begin, " -", 1);
-  if (groups.count > 1 && groups.SizeOf(0) != 4) {
-    return {};
-  }
-  if (groups.open) {
+  const bool grouped = groups.SizeOf(0) == 4;
+  if (groups.open && (grouped || groups.count == 1)) {
     return {Match::kOpen};
   }
   // "4111 1111 1111 1111 123" may end in the card's check value, which is not part of its number.
-  return LongestRun(s, groups, [&](size_t last) { return IsCard(groups.digits.data(), groups.sums[last]); });
+  return LongestRun(s, groups, [&](size_t last) {
+    return (grouped || last == 0) && IsCard(groups.digits.data(), groups.sums[last]);
+  });
 }
 
 Span MatchIban(const Sight& s) {

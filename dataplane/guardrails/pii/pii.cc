@@ -40,7 +40,7 @@ bool FollowsEscape(std::string_view text, size_t at) {
     return false;
   }
   const char before = text[at - 2];
-  if (text[at - 1] == 'm') {
+  if (text[at - 1] == 'm' || text[at - 1] == 'K') {
     return before == '[' || (IsDigit(before) && at > 2 && !IsLetter(text[at - 3]));
   }
   return before == '\\' && (text[at - 1] == 'n' || text[at - 1] == 'r' || text[at - 1] == 't');
@@ -79,22 +79,20 @@ Pii FindAt(const Sight& sight, uint8_t entities) {
 }
 
 // In "10:05 4111 1111 1111 1111" a phone number seems to begin at "05", and would leave half of the card behind. So a
-// number ends before another one that begins inside of it and ends later.
+// number ends before another one that begins inside of it and ends later. Either may be the true one, and both are
+// found.
 Pii WithoutOverlap(std::string_view text, Pii found, uint8_t entities, bool last) {
-  constexpr size_t kRestBytesMin = 8;
-  if (found.match != Match::kYes || (found.entity != kPhone && found.entity != kCreditCard)) {
+  if (found.match != Match::kYes || (found.entity & (kPhone | kCreditCard | kUsSsn)) == 0) {
     return found;
   }
   for (size_t at = found.begin + 1, digits_end = found.begin; at < found.end; ++at) {
     digits_end = IsDigit(text[at - 1]) ? at : digits_end;
-    const Pii inner = digits_end > found.begin && MayBegin(text, at)
-                          ? FindAt({text, at, last}, static_cast<uint8_t>(entities & ~kEmail))
-                          : Pii();
+    const Pii inner = digits_end > found.begin && MayBegin(text, at) ? FindAt({text, at, last}, entities) : Pii();
     if (inner.match == Match::kOpen) {
       return {Match::kOpen, found.begin, 0, found.entity};
     }
     if (inner.match == Match::kYes && inner.end > found.end) {
-      return digits_end - found.begin < kRestBytesMin ? Pii() : Pii{Match::kYes, found.begin, digits_end, found.entity};
+      return {Match::kYes, found.begin, digits_end, found.entity};
     }
   }
   return found;
@@ -149,7 +147,7 @@ bool MayBeAccount(std::string_view rest) {
 // Every find has an anchor: the @ of an e-mail address, and the first digit of anything else. False: no find has its
 // anchor at this digit or @.
 bool MayBeAnchor(std::string_view text, size_t at, uint8_t entities) {
-  constexpr size_t kPhoneDigitsMin = 8;  // cards and SSNs have more
+  constexpr size_t kPhoneDigitsMin = 7;  // after a lone digit; cards and SSNs have more
   constexpr size_t kIpv4DigitsMin = 4;
   constexpr size_t kIpv6GroupMax = 4;
   if (text[at] == '@') {
@@ -171,7 +169,8 @@ size_t EarliestBegin(std::string_view text, size_t at, size_t anchor) {
          (IsLocal(text[begin - 1]) || text[begin - 1] == ':' || text[begin - 1] == '(')) {
     --begin;
   }
-  return begin;
+  constexpr size_t kLoneDigitBytes = 12;  // "+(7", and three wide separators
+  return text[anchor] == '@' ? begin : std::min(begin, anchor - std::min(anchor - at, kLoneDigitBytes));
 }
 
 size_t EndOfAnchor(std::string_view text, size_t at) {

@@ -17,8 +17,8 @@ enum Entity : uint8_t { kEmail = 1, kPhone = 2, kCreditCard = 4, kIban = 8, kIpA
 inline constexpr uint8_t kAllEntities = 63;
 inline constexpr std::array<Entity, 6> kEntities = {kEmail, kPhone, kCreditCard, kIban, kIpAddress, kUsSsn};
 
-inline constexpr size_t kPiiBytesMax = 400;
-inline constexpr size_t kLocalMax = 64;  // bytes of an e-mail address before its @
+inline constexpr size_t kPiiBytesMax = 600;  // a number, and an e-mail address that begins inside of it
+inline constexpr size_t kLocalMax = 64;      // bytes of an e-mail address before its @
 // How many bytes before a text decide whether something may begin in it.
 inline constexpr size_t kPiiContext = 3;
 

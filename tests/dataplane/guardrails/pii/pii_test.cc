@@ -84,18 +84,70 @@ TEST_CASE("no punctuation around personal data hides it") {
 TEST_CASE("personal data is found in logs and in pasted text, wherever they are cut") {
   guard::Guardrail guardrail;
   guardrail.entities = kAllEntities;
-  for (const std::string line :
-       {"<<203.0.113.7>>:https", "root@<<203.0.113.7>>:backup/", "<<203.0.113.7>>...connected",
-        "[IPv6:<<2001:db8:1::17>>]", "source:<<2001:db8:1::17>>:ssh", "10:05 <<4111 1111 1111 1111>>",
-        "<<+49 30 1234567>> <<4111 1111 1111 1111>>", "02134 <<415-555-2671>>",
-        "<<4111\u00A01111\u00A01111\u00A01111>>", "<<DE89\u00A03704\u00A00044\u00A00532\u00A00130\u00A000>>",
-        "<<+1\u202F415\u2011555\u20112671>>", "<<(415)\u202F555\u20132671>>", "<<123\u201145\u20116789>>",
-        "\x1B[32m<<203.0.113.7>>\x1B[0m<<123-45-6789>>", "'a\\n<<123-45-6789>>'", "item4111111111111111"}) {
+  for (const std::string line : {"<<203.0.113.7>>:https",
+                                 "root@<<203.0.113.7>>:backup/",
+                                 "<<203.0.113.7>>...connected",
+                                 "[IPv6:<<2001:db8:1::17>>]",
+                                 "source:<<2001:db8:1::17>>:ssh",
+                                 "10:<<05>> <<4111 1111 1111 1111>>",
+                                 "<<+49 30 1234567>> <<4111 1111 1111 1111>>",
+                                 "<<02134>> <<415-555-2671>>",
+                                 "<<4111\u00A01111\u00A01111\u00A01111>>",
+                                 "<<DE89\u00A03704\u00A00044\u00A00532\u00A00130\u00A000>>",
+                                 "<<+1\u202F415\u2011555\u20112671>>",
+                                 "<<(415)\u202F555\u20112671>>",
+                                 "<<123\u201145\u20116789>>",
+                                 "\x1B[32m<<203.0.113.7>>\x1B[0m<<123-45-6789>>",
+                                 "'a\\n<<123-45-6789>>'",
+                                 "item4111111111111111",
+                                 "<<4111111111111111>> 12/27",
+                                 "01/2019 \u2013 03/2022",
+                                 "<<+7\u202F(912)\u202F345\u201167\u201189>>",
+                                 "<<415-555-2671>>x12",
+                                 "<<203.0.113.7>>-<<203.0.113.9>>",
+                                 "\x1B[K<<203.0.113.7>>"}) {
     const std::string text = Without(Without(line, "<<"), ">>");
     CHECK(Marked(text, kAllEntities) == line);
     for (size_t cut = 0; cut < text.size(); ++cut) {
       CHECK(Redacted(guardrail, text, cut) == Redacted(guardrail, text, text.size()));
     }
+  }
+}
+
+TEST_CASE("no digit of a value is left, whatever stands beside it") {
+  const std::vector<std::string> forms = {"4### #### #### ####", "4###############",   "37## ###### #####",
+                                          "4###-####-####-####", "415-555-####",       "(415) 555-####",
+                                          "+1 415 555 ####",     "+49 30 #######",     "06 ## ## ## ##",
+                                          "030 #######",         "1##-##-####",        "1## ## ####",
+                                          "203.0.11#.1#",        "##.ann@example.org", "DE## #### #### #### #### ##"};
+  const std::vector<std::string> others = {"##/##", "1#:0#", "#####", "2026-0#-1#", "##.##", "#", "0###"};
+  std::mt19937 random(3);  // NOLINT: the same texts each time
+  const auto draw = [&random](std::string form) {
+    std::ranges::for_each(form, [&random](char& c) { c = c == '#' ? static_cast<char>('0' + random() % 10) : c; });
+    return form;
+  };
+  guard::Guardrail guardrail;
+  guardrail.entities = kAllEntities;
+  for (int round = 0; round < 10'000; ++round) {
+    std::string text;
+    std::string secret;  // the values, each in its place
+    for (int part = 0; part < 3; ++part) {
+      const bool is_value = random() % 3 > 0;
+      const std::string& form = is_value ? forms[random() % forms.size()] : others[random() % others.size()];
+      std::string value = draw(form);
+      while (is_value && Marked(value, kAllEntities) != "<<" + value + ">>") {
+        value = draw(form);
+      }
+      text += value + (random() % 4 == 0 ? "\u00A0" : " ");
+      secret += is_value ? value : "";
+      secret.resize(text.size(), ' ');
+    }
+    for (Pii pii; (pii = FindPii(text, pii.end, kAllEntities, true)).match == Match::kYes;) {
+      secret.replace(pii.begin, pii.end - pii.begin, pii.end - pii.begin, ' ');
+    }
+    INFO(Marked(text, kAllEntities));
+    REQUIRE(std::ranges::none_of(secret, IsAlnum));
+    REQUIRE(Redacted(guardrail, text, random() % text.size()) == Redacted(guardrail, text, text.size()));
   }
 }
 
