@@ -284,7 +284,8 @@ class Operation {
       case Shape::Gives::kResponse:
         break;
     }
-    if (route_.method == http::Method::kDelete && !EntityKindOf(route_).empty()) {
+    if (route_.shape.method == "ListLimits" ||
+        (route_.method == http::Method::kDelete && !EntityKindOf(route_).empty())) {
       return WithWarnings(response.name(), schemas_.Object(response, Use::kOutput));
     }
     return route_.kind != nullptr ? EntityList() : schemas_.Ref(response, Use::kOutput);

@@ -125,6 +125,8 @@ void ShowOrOff(Call call) {
   });
 }
 
+void ListLimits(Call call);
+
 // One table for each face. `kinds` must outlive it. The routes never move in memory.
 class EntityRoutes {
  public:

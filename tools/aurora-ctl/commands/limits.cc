@@ -3,10 +3,13 @@
 #include <cstdio>
 #include <ctime>
 #include <memory>
+#include <set>
+#include <string>
 
 #include <CLI/CLI.hpp>
 
 #include "shared/base/status.h"
+#include "shared/policyfile/provisional.h"
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/traffic/budget_bills.h"
@@ -33,6 +36,25 @@ void AddBilled(BudgetBills& bills, const v1::LimitState& budget, Json& row) {
     row["billed"] = Amount(budget, *billed);
     row["difference"] = Amount(budget, spent - std::min(*billed, budget.max()));
   }
+}
+
+std::set<std::string> NodesWithMissingUsage(Session& session, const v1::ListLimitsResponse& response,
+                                            BudgetBills& bills) {
+  if (!policyfile::HasBudget(response)) {
+    return {};
+  }
+  v1::ListNodesResponse members;
+  if (!session.Call(v1::ListNodesRequest(), &members).ok()) {
+    // A team may not list nodes, but its usage reports name those that do not respond.
+    for (const v1::LimitState& limit : response.limits()) {
+      if (limit.unit() == "micro_usd") {
+        (void)bills.Of(limit);
+      }
+    }
+  }
+  std::set<std::string> nodes = policyfile::UnconfirmedMembers(members);
+  nodes.insert(bills.absent().begin(), bills.absent().end());
+  return nodes;
 }
 
 int UsageLimits(Session& session, const std::string& key, const std::string& person) {
@@ -69,7 +91,12 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
       AddBilled(bills, limit, rows.back());
     }
   }
-  Print(session.out, session.format, protojson::ToJson(response), rows,
+  Json body = protojson::ToJson(response);
+  const std::set<std::string> missing = NodesWithMissingUsage(session, response, bills);
+  for (const std::string& node : missing) {
+    body["warnings"].push_back(policyfile::ProvisionalWarning(node));
+  }
+  Print(session.out, session.format, body, rows,
         {{"WHOSE", "whose"},
          {"UNIT", "unit"},
          {"WINDOW", "window"},
@@ -80,8 +107,8 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
          {"DIFFERENCE", "difference"},
          {"CREDIT", "credit"},
          {"MODEL-BUDGET", "model_budget"}});
-  for (const std::string& node : bills.absent()) {
-    session.err << "aurora-ctl: the amounts are provisional: they may lack the latest usage of " << node << "\n";
+  for (const std::string& node : missing) {
+    session.err << "aurora-ctl: " << policyfile::ProvisionalWarning(node) << "\n";
   }
   if (response.total() > response.limits_size()) {
     session.err << response.limits_size() << " of " << response.total() << " are shown, the most used ones\n";
