@@ -315,7 +315,21 @@ void Process::Stopping() {
   }
   tick_->Start(Duration());  // it may have been slow
   phase_ = Phase::kGrace;
+  stopping_since_ = uv::Loop::Now();
   phase_ends_ = uv::Loop::Now() + config_.server.drain_grace;
+}
+
+bool Process::AwaitsLeaves(Instant now) {
+  // A leaf that still sends requests after this time has no other hub, and would prolong every drain to its limit.
+  constexpr Duration kLeavesMoveWithin = Duration::Seconds(5);
+  // The other hubs need the last refunds, because this one may never return.
+  constexpr Duration kRefundsSentWithin = Duration::Millis(300);
+  if (limits_->driver().HoldsLeafRequests(stopping_since_ + kLeavesMoveWithin)) {
+    leaves_settled_ = Instant::Never();
+  } else if (leaves_settled_ == Instant::Never()) {
+    leaves_settled_ = now + kRefundsSentWithin;
+  }
+  return now < leaves_settled_;
 }
 
 void Process::Advance() {
@@ -328,11 +342,12 @@ void Process::Advance() {
     phase_ = Phase::kDraining;
     phase_ends_ = now + config_.server.drain_timeout;
   }
+  const bool awaits_leaves = phase_ != Phase::kServing && AwaitsLeaves(now);
   if (phase_ != Phase::kDraining) {
     return;
   }
   const bool drained = std::ranges::all_of(workers_.all(), [](const auto& one) { return one->drained(); });
-  if (!drained && now < phase_ends_) {
+  if ((!drained || awaits_leaves) && now < phase_ends_) {
     return;
   }
   uint64_t cut = 0;

@@ -4,6 +4,7 @@
 // Shutdown after the first SIGTERM: the node reports that it is not ready, and `draining` in the role page. It
 // answers with Connection: close. After drain_grace it accepts no further connections. When no connection is left or
 // drain_timeout is over, the rest is cut and reported; exit 0. A second SIGTERM ends the process at once.
+// Within the same time, a hub also waits for the requests of leaves that it has admitted.
 // Errors: Create says in one line what to change; main prints it and exits 2.
 #pragma once
 
@@ -66,6 +67,7 @@ class Process {
   void StartPolicy();
   void Tick();
   void Stopping();
+  bool AwaitsLeaves(Instant now);
   void Advance();
 
   const config::Config config_;
@@ -106,6 +108,8 @@ class Process {
   std::unique_ptr<uv::Signal> interrupt_;
   Instant second_due_;  // for the work that Tick does once a second
   Phase phase_ = Phase::kServing;
+  Instant stopping_since_;
+  Instant leaves_settled_;  // Never(): this hub holds requests of leaves
   Instant phase_ends_;
 };
 

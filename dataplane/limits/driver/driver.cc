@@ -59,7 +59,14 @@ Driver::Driver(DriverOptions options)
         share_saved_at_ = uv::Loop::Now();
         Save(Saving::kShare);
       }) {
-  thread_ = std::thread([this] { Run(); });
+  thread_ = std::thread([this] {
+    began_ = uv::Loop::Now();
+    save_.StartRepeating(kSaveEvery);
+    if (!options_.socket.empty()) {
+      connect_.StartRepeating(kConnectEvery);
+    }
+    loop_.Run();
+  });
 }
 
 Driver::~Driver() {
@@ -75,15 +82,6 @@ Driver::~Driver() {
   sessions_.Save();
   control_.reset();
   mailbox_.Close();
-}
-
-void Driver::Run() {
-  began_ = uv::Loop::Now();
-  save_.StartRepeating(kSaveEvery);
-  if (!options_.socket.empty()) {
-    connect_.StartRepeating(kConnectEvery);
-  }
-  loop_.Run();
 }
 
 void Driver::Begin(std::string_view node_uid) {
@@ -177,6 +175,11 @@ Duration Driver::RetryAfter(quota::Index limit, int64_t units) {
 quota::Counts Driver::counts() const {
   const std::lock_guard lock(mu_);
   return keeper_ == nullptr ? quota::Counts() : keeper_->counts();
+}
+
+bool Driver::HoldsLeafRequests(Instant taken_before) const {
+  const std::lock_guard lock(mu_);
+  return server_ != nullptr && server_->HoldsRequests(taken_before);
 }
 
 template <class F>

@@ -105,6 +105,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // True on one of the nodes that reach each other: it tells operators what all of them see.
   bool speaks() const { return speaks_.load(std::memory_order_relaxed); }
   quota::Counts counts() const;
+  // From any thread. As remote::Server::HoldsRequests.
+  bool HoldsLeafRequests(Instant taken_before) const;
   LeafState leaf_state() const { return IsClient() ? hub_link_.state() : LeafState(); }
 
  private:
@@ -120,7 +122,6 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   enum class Saving : uint8_t { kShare, kChanges, kAll };  // kShare: and the totals if a hub has sent any
 
   bool IsClient() const { return expects_hub_ || asks_hub_; }
-  void Run();
   void Step();
   // Calls the keeper, then sends what it wants sent.
   template <class F>

@@ -96,6 +96,7 @@ quota::Index Server::PlaceOf(const Part& part, Held& held) {
 Grant Server::Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf) {
   Grant grant{.ticket = claim.ticket};
   Held held;
+  held.taken = now.at;
   for (const Part& part : claim.parts) {
     const quota::Index place = PlaceOf(part, held);
     if (place == kNoPlace || leaf.requests.contains(claim.ticket)) {
@@ -128,6 +129,7 @@ Grant Server::Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf) {
 void Server::Settle(const Claim& claim, Leaf& leaf) {
   const auto [request, adopted] = leaf.requests.try_emplace(claim.ticket);
   Held& held = request->second;
+  held.taken = adopted ? leaf.heard : held.taken;
   for (size_t i = 0; i < claim.parts.size(); ++i) {
     const Part& part = claim.parts[i];
     const bool running = IsRunning(part.limit);
@@ -165,6 +167,12 @@ void Server::Forget(Leaf& leaf) {
     Release(held);
   }
   leaf.requests.clear();
+}
+
+bool Server::HoldsRequests(Instant taken_before) const {
+  const auto is_earlier = [taken_before](const auto& request) { return request.second.taken < taken_before; };
+  return std::ranges::any_of(leaves_,
+                             [&](const auto& leaf) { return std::ranges::any_of(leaf.second.requests, is_earlier); });
 }
 
 void Server::Expire(Instant now) {

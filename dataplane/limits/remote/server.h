@@ -27,6 +27,8 @@ class Server {
   Batch Receive(const quota::Moment& now, quota::NodeId leaf, const Batch& batch);
   // Call it about once a second.
   void Expire(Instant now);
+  // True if a request that this hub took before that time is still running. No other hub can refund its estimate.
+  bool HoldsRequests(Instant taken_before) const;
   // How long a request of a leaf may wait for the confirmations of other hubs.
   void SetConfirmationTime(Duration time) { confirmation_time_ = time; }
   Restoration& restoration() { return restoration_; }
@@ -35,6 +37,7 @@ class Server {
   struct Held {
     std::vector<quota::Booking> bookings;  // one for each part of the claim
     std::vector<quota::Index> pinned;
+    Instant taken;
   };
   struct Leaf {
     std::map<Ticket, Held> requests;

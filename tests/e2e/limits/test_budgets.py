@@ -11,8 +11,9 @@ from contextlib import closing
 import pytest
 from support.billed_cluster import admin, new_key
 from support.budgets import USD, RandomRun, billed, delete_budget, put_budget, reprice, set_price, spent
-from support.elastic import PLANES, admitted, elastic, eventually, freeze, kill
+from support.elastic import PLANES, admitted, elastic, eventually, freeze, kill, shut_down
 from support.node import BIN, until
+from support.outage import start_planes
 
 from limits.test_leaf_shares import await_totals
 
@@ -256,3 +257,63 @@ def test_a_write_without_the_data_plane_is_provisional_and_is_completed_later(no
     node.spawn("dataplane")
     node.wait_ready(60)
     await_spent([node], "path:/late@month", 2)
+
+
+def test_the_list_of_limits_is_provisional_and_names_the_nodes_while_they_are_absent(tmp_path):
+    def named():
+        bodies = [admin(node, "GET", "limits") for node in (hub, leaf)]
+        bodies.append(hub.request(hub.rest, "GET", "/admin/api/v1/limits", None, team).json())
+        bodies.append(json.loads(hub.ctl("usage", "limits").stdout))
+        assert all(body["limits"] for body in bodies)
+        texts = [*(str(body.get("warnings")) for body in bodies), hub.ctl("usage", "limits").stderr]
+        return {tuple(re.findall(r"provisional: .*? until (\w+)", text)) for text in texts}
+
+    with elastic() as cluster:
+        (hub, _, third), leaf = cluster.nodes, cluster.join("leaf", CLUSTER_HUB="never")
+        token = json.loads(hub.ctl("tokens", "create", "--name", "t", "--role", "team", "--user-path", "/team").stdout)
+        team = {"authorization": f"Bearer {token['value']}"}
+        put_budget(hub, "path:/team@month", 3)
+        eventually(named, {()})
+        kill(third)
+        eventually(named, {("n3",)})
+        (tmp_path / "token").write_text(token["value"])
+        (tmp_path / "token").chmod(0o600)
+        command = [f"{BIN}/aurora-ctl", "--addr", f"{hub.host}:7948", "--token-file", tmp_path / "token", "-o", "json"]
+        assert "until n3" in json.loads(subprocess.check_output([*command, "usage", "limits"]))["warnings"][0]
+        start_planes(third)
+        third.wait_ready(60)
+        eventually(named, {()})
+        leaf.kill("dataplane")
+        eventually(named, {("leaf",)})
+
+
+def test_hubs_that_shut_down_settle_the_running_requests_of_their_leaves():
+    with elastic() as cluster:
+        leaf, name = cluster.join("leaf", CLUSTER_HUB="never"), "path:/team@month"
+        eventually(lambda: len(cluster.hubs_of(leaf)), 2)
+        hubs = [node for node in cluster.nodes if node.extra_env["CLUSTER_NODE_ID"] in cluster.hubs_of(leaf)]
+        (stays,) = (node for node in cluster.nodes if node not in hubs)
+        price = {"selector": "demo/demo-slow", "input_per_mtok": 15, "output_per_mtok": 75}
+        admin(stays, "POST", "model-pricing?wait=all", {**price, "effective_from": "2020-01-01T00:00:00Z"})
+        put_budget(stays, name, 100)
+        connection, response = leaf.open_stream(new_key(stays, "/team"), words=100)
+        with closing(connection):
+            estimate = until(lambda: spent(stays)[name], "the estimate is counted")
+            shut_down(*hubs)
+            assert b"[DONE]" in response.read()
+        eventually(lambda: billed(stays, name)[1], 1)
+        cost = billed(stays, name)[0]
+        assert cost < estimate
+        eventually(lambda: spent(stays)[name], cost)
+
+
+def test_a_hub_waits_for_the_requests_of_leaves_no_longer_than_the_drain_timeout():
+    with elastic(names=["n1"], AURORA_SERVER_DRAIN_TIMEOUT="1s") as cluster:
+        hub, leaf = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never")
+        set_price(hub, 1, "demo/demo-slow")
+        put_budget(hub, "path:/team@month", 100)
+        connection, _ = leaf.open_stream(new_key(hub, "/team"), words=2000)
+        with closing(connection):
+            await_spent([hub], "path:/team@month", 1)
+            assert hub.kill("dataplane", signal.SIGTERM) == 0
+            assert len(admin(leaf, "GET", "exchanges")["exchanges"]) == 1

@@ -80,6 +80,23 @@ struct Rig {
 
 }  // namespace
 
+TEST_CASE("a hub holds a request until it ends or its leaf is silent, and tells it from later ones") {
+  Rig rig(1, 1, 60);
+  const Server& hub = *rig.servers[0];
+  const Ticket first = rig.Ask(0, kDay).first;
+  const Instant between = rig.hubs.now().at;
+  REQUIRE(rig.Ask(0, kDay).second == Kind::kAdmitted);
+  rig.Run(2 * kLeafSilence.millis());
+  CHECK(hub.HoldsRequests(between));
+  rig.End(0, first, 1);
+  rig.Run(100);
+  CHECK(!hub.HoldsRequests(between));
+  CHECK(hub.HoldsRequests(Instant::Never()));
+  rig.loses_claims = [](quota::NodeId) { return true; };
+  rig.Run(kLeafSilence.millis() + 100);
+  CHECK(!hub.HoldsRequests(Instant::Never()));
+}
+
 TEST_CASE("256 and 1024 leaves that ask at once get the limit, and at most one more for each further hub") {
   for (const auto& [hubs, leaves] : {std::pair<size_t, size_t>(3, 256), {16, 1024}}) {
     Rig rig(hubs, leaves, 60);
