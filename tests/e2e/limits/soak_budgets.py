@@ -7,12 +7,14 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 import pytest
 from dashboard.soak_console import days_left, summed
 from support import released, usage_rows
 from support.billed_cluster import new_key
+from support.budget_kills import Kills
 from support.budgets import USD, RandomRun, billed, period_start, put_budget, reprice, set_price, spent
 from support.elastic import PLANES, admitted, elastic, eventually, kill, shut_down
 from support.netns import NET, Net, NetNode, probe
@@ -76,22 +78,24 @@ def partition(net, run, node):
     net.heal()
 
 
+def start_again(node):
+    start_planes(node)
+    node.wait_ready(60)
+
+
 def replace(run, node, name, host):
     """Its disk is lost, with the rows that no other node had added up."""
     cluster, old = run.cluster, node.extra_env["CLUSTER_NODE_ID"]
     hub = next(n for n in cluster.nodes if n is not node)
-    kill(node)
     cluster.await_status([hub], old, "failed")
     hub.ctl("nodes", "remove", old)
     new = cluster.join(name, host, CLUSTER_HUB="always" if node in cluster.nodes else "never")
     if node in cluster.nodes:
         cluster.nodes[cluster.nodes.index(node)], cluster.others[-1] = new, node
-    total = cluster.get(hub, "usage/summary")["total"]
-    run.lost = len(run.served) - (total["requests"] - total["errors"])
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_budgets_exceed_the_report_only_by_lost_rows_after_kills_partitions_and_lost_disks(seed, request):
+def test_budgets_exceed_the_report_only_within_the_bound_after_kills_partitions_and_lost_disks(seed, request):
     if probe()[0]:
         pytest.skip(probe()[0])
     if "AURORA_E2E_ISOLATED" not in os.environ:  # only there may the test connect itself to the nodes' bridge
@@ -109,17 +113,19 @@ def test_budgets_exceed_the_report_only_by_lost_rows_after_kills_partitions_and_
         with elastic(make, hosts[:3], **env) as cluster:
             leaf = cluster.join("leaf", hosts[3], CLUSTER_HUB="never")
             run = RandomRun(cluster, seed)
+            kills = Kills(run)
             for number in range(10):
-                victim = leaf if number in (3, 8) else run.random.choice(cluster.nodes)
+                victim = leaf if number in (3, 4, 8) else run.random.choice(cluster.nodes)
                 if number in (3, 5):
                     partition(net, run, victim)
                 elif number >= 8:
-                    replace(run, victim, f"new{number}", hosts[number - 4])
+                    kills.kill(victim, partial(replace, run, victim, f"new{number}", hosts[number - 4]))
                 elif number > 0:
-                    run.restart(killed=True)
+                    kills.kill(victim, partial(start_again, victim))
                 run.await_connected()
                 run.round(requests=1000, changes=10)
-            print(f"seed {seed}: {len(run.budgets)} budgets agree, apart from {run.lost} lost rows")
+            print(f"seed {seed}: {len(run.budgets)} budgets agree, apart from {kills.without_row} lost rows")
+            assert kills.excess >= run.PRICE_MAX * USD, "the kills have not exercised the bound"
 
 
 def test_the_usage_of_an_absent_node_is_added_when_it_returns():
@@ -224,6 +230,7 @@ def test_an_upgrade_keeps_the_stored_amount_and_older_nodes_enforce_a_base():
         upgrade(nodes[0])
         for path, spec in SPECS.items():
             assert re.search(rb"first upgrade (n2, n3|n3, n2)", write(nodes[0], nodes[0].token, path, spec).body)
+        assert re.findall(r"until (\w+)", str(cluster.get(nodes[0], "limits")["warnings"])) == ["n2", "n3"]
         reprice(nodes[0])  # it changes no cost, and waits for a pass over all budgets
         put_budget(nodes[0], name, 3)  # no change either
         assert admitted(nodes[:1], key, 1) == 1

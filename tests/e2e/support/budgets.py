@@ -13,7 +13,7 @@ from datetime import UTC, datetime, timedelta
 from urllib.parse import quote
 
 from support.billed_cluster import admin
-from support.elastic import PLANES, Elastic, kill, shut_down
+from support.elastic import PLANES, Elastic, shut_down
 from support.node import Node, until
 
 USD = 10**6
@@ -78,18 +78,17 @@ class RandomRun:
         self.budgets: dict[str, tuple[str, str, int]] = {}  # period, model or "", and limit
         self.credits: list[tuple[str, float, int]] = []  # budget, end and amount
         self.crossing: Counter[float] = Counter()  # the requests that ran when this hour began
-        self.served: list[Node] = []
-        self.lost = 0  # rows that a disk has taken with it
+        self.excess_max: Counter[str] = Counter()  # micro-USD that kills may have added, by budget
+        self.prices = dict.fromkeys(self.MODELS, 0.01)
         first = cluster.nodes[0]
         self.keys = [admin(first, "POST", "auth-keys?wait=all", {"name": "k", "user_path": p}) for p in self.PATHS]
         self.scopes = [f"path:{path}" for path in ("/run", *self.PATHS)] + [f"key:{key['id']}" for key in self.keys]
-        for model in self.MODELS:
-            set_price(first, 0.01, model)
+        for model, usd in self.prices.items():
+            set_price(first, usd, model)
 
     def send(self, node: Node, secret: str, model: str) -> None:
         began = self.clock()
         until(lambda: node.chat(secret, model).status == 200, "the request is served", 60)
-        self.served.append(node)
         hour = (self.clock() + 0.2) // 3600 * 3600
         self.crossing[hour] += began - 0.2 < hour
 
@@ -121,7 +120,9 @@ class RandomRun:
         elif action == "credit" and self.budgets:
             self.credit(node, pick(list(self.budgets)))
         elif action == "reprice":
-            set_price(node, round(self.random.uniform(0, self.PRICE_MAX), 8), pick(self.MODELS))
+            usd, model = round(self.random.uniform(0, self.PRICE_MAX), 8), pick(self.MODELS)
+            self.prices[model] = usd
+            set_price(node, usd, model)
             reprice(pick(self.cluster.nodes))
         elif action == "move":
             node.ctl("keys", "update", pick(self.keys)["id"], "--user-path", pick(self.PATHS), "--wait", "all")
@@ -135,7 +136,7 @@ class RandomRun:
         for name, (period, model, usd) in self.budgets.items():
             cost, requests = billed(nodes[0], f"{name.rsplit('@', 1)[0]}@{period}", now, model)
             slack = requests + self.crossing[period_start(period, now).timestamp()] * self.PRICE_MAX * USD
-            most = cost + slack + self.lost * self.PRICE_MAX * USD
+            most = cost + slack + self.excess_max[name]
             wrong += [(name, of[name], cost) for of in amounts if not cost - slack <= of[name] <= most]
             limits.append(USD * (usd + sum(more for to, end, more in self.credits if to == name and now < end)))
         for node in nodes:
@@ -153,9 +154,9 @@ class RandomRun:
                     one.result()
         until(lambda: not self.differences(), self.differences, 90)
 
-    def restart(self, *, killed: bool = False) -> None:
+    def restart(self) -> None:
         node = self.random.choice(self.cluster.running())
-        (kill if killed else shut_down)(node)
+        shut_down(node)
         for plane in PLANES:
             node.spawn(plane)
         node.wait_ready(60)
