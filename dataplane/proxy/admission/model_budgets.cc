@@ -78,9 +78,11 @@ bool Admission::DropTargets(Demand& demand, const model::CountedLimit& budget) c
     return false;
   }
   // A free first target still serves. A spent budget does not turn a request to a model that only lacks a price.
+  // An opaque request reserves something whatever its price, so none of its targets is free.
   const int64_t unix_s = environment_.unix_us / 1'000'000;
   const BilledModel first = BilledAt(catalog(), demand.target, demand.model);
-  const bool keeps_free = !first.paid_by_client && !first.CostsAt(catalog(), unix_s);
+  const bool keeps_free =
+      demand.metering != routes::Metering::kOpaque && !first.paid_by_client && !first.CostsAt(catalog(), unix_s);
   routing::Route rest = *demand.route;
   rest.count = 0;
   for (const routing::Candidate& target : std::span(demand.route->candidates).first(demand.route->count)) {

@@ -170,6 +170,30 @@ def test_a_spent_budget_stops_the_priced_fallback_of_a_free_target(guarded):
         node.stop()
 
 
+def test_an_alias_skips_a_spent_model_that_is_priced_per_image():
+    def serve(connection):
+        if head := connection.read_head():
+            model = json.loads(connection.read_body(head) or "{}").get("model")
+            body = {"model": model, "data": [{"url": "u"}] if model else []}
+            connection.answer(json.dumps(body), headers="connection: close\r\n")
+
+    provider = Upstream(serve)
+    url = f"http://127.0.0.1:{provider.port}/v1"
+    node = Node(toml=f'[providers.art]\ntype = "openai"\nbase_url = "{url}"\napi_key = "k"\n')
+    try:
+        headers = {"authorization": f"Bearer {spend([node.start()], '/art', 0)}"}
+        put(node, "model-pricing/art%2Fdear", per_image=1)
+        put(node, "model-budgets/path:/art@dear", models=["art/dear"], limit_usd=1)
+        alias(node, "draw", "art/dear", "art/plain")
+        for model in ("dear", "plain"):
+            response = request(node.proxy, "POST", "/v1/images/generations", {"model": "draw", "prompt": "a"}, headers)
+            assert response.json().get("model") == model
+            await_spent([node], "path:/art@dear", 1)
+    finally:
+        node.stop()
+        provider.stop()
+
+
 def test_a_budget_under_another_spelling_is_listed_billed_and_repriced_with_its_person(shared):
     key = spend([shared], "/spelled", 0, person_from_body=True)
     put_budget(shared, "path:/spelled/Ann@month", 2)
