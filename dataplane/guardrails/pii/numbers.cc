@@ -16,17 +16,18 @@ struct Separator {
   size_t size = 1;    // 0: the text ends too early to tell
 };
 
-Separator SeparatorAt(const Sight& s, size_t at) {
+// `dashes`: an en dash is a hyphen. It also joins dates and pages, so only strict formats can allow it.
+Separator SeparatorAt(const Sight& s, size_t at, bool dashes = true) {
   constexpr std::pair<std::string_view, char> kWide[] = {{"\u00A0", ' '}, {"\u2007", ' '}, {"\u2009", ' '},
                                                          {"\u202F", ' '}, {"\u2010", '-'}, {"\u2011", '-'},
-                                                         {"\u2012", '-'}};
+                                                         {"\u2012", '-'}, {"\u2013", '-'}};
   if ((s.At(at) & 0x80) == 0) {
     return {s.At(at), s.Cut(at) ? 0U : 1U};
   }
   const std::string_view rest = s.text.substr(at);
   for (const auto& [wide, plain] : kWide) {
     if (rest.starts_with(wide)) {
-      return {plain, wide.size()};
+      return dashes || wide != "\u2013" ? Separator{plain, wide.size()} : Separator{};
     }
     if (!s.last && wide.starts_with(rest)) {
       return {.size = 0};
@@ -51,7 +52,7 @@ struct Groups {
 };
 
 // Reads groups from `at` on, with one of `between` between two of them, or ") " and the like.
-Groups ReadGroups(const Sight& s, size_t at, std::string_view between, size_t between_max) {
+Groups ReadGroups(const Sight& s, size_t at, std::string_view between, size_t between_max, bool dashes) {
   Groups out;
   while (true) {
     while (IsDigit(s.At(at)) && out.size < Groups::kDigitsMax) {
@@ -64,10 +65,10 @@ Groups ReadGroups(const Sight& s, size_t at, std::string_view between, size_t be
       return out;
     }
     const size_t gap = at;
-    Separator next = SeparatorAt(s, at);
+    Separator next = SeparatorAt(s, at, dashes);
     for (size_t count = 0; count < between_max && between.find(next.plain) != std::string_view::npos; ++count) {
       at += next.size;
-      next = SeparatorAt(s, at);
+      next = SeparatorAt(s, at, dashes);
     }
     // FindPii does not stop at a digit so far from the next one, so it must stop at that.
     const bool lone = out.size == 1 && at - gap >= scan::kDigitReach;
@@ -87,7 +88,7 @@ Match GoesOn(const Sight& s, size_t end) {
     return Match::kOpen;
   }
   const char next = s.At(end);
-  if (next == 'x') {  // the extension of a phone
+  if (next == 'x' && IsDigit(s.At(end - 2))) {  // the extension of a phone, but not "0x05"
     return s.Cut(end + 1) ? Match::kOpen : IsDigit(s.At(end + 1)) ? Match::kNo : Match::kYes;
   }
   if (IsAlnum(next)) {
@@ -276,7 +277,7 @@ Span MatchCard(const Sight& s) {
   if (!IsDigit(s.text[s.begin]) || InNumber(s)) {
     return {};
   }
-  const Groups groups = ReadGroups(s, s.begin, " -", 1);
+  const Groups groups = ReadGroups(s, s.begin, " -", 1, true);
   const bool grouped = groups.SizeOf(0) == 4;
   if (groups.open && (grouped || groups.count == 1)) {
     return {Match::kOpen};
@@ -367,7 +368,7 @@ Span MatchPhone(const Sight& s) {
   if (!IsDigit(s.At(at))) {
     return {};
   }
-  const Groups groups = ReadGroups(s, at, " -./()", 3);
+  const Groups groups = ReadGroups(s, at, " -./()", 3, !IsDigit(first));
   if (groups.open) {
     return {Match::kOpen};
   }

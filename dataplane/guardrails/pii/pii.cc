@@ -66,16 +66,19 @@ bool MayGoOn(std::string_view text, size_t end) {
   return end == text.size() || IsLocal(text[end]) || text[end] == '@' || text[end] == ':';
 }
 
+// The longest find that begins here.
 Pii FindAt(const Sight& sight, uint8_t entities) {
+  Pii longest;
   for (const Matcher& matcher : kMatchers) {
-    if ((entities & matcher.entity) == 0) {
-      continue;
-    }
-    if (const Span span = matcher.match(sight); span.match != Match::kNo) {
+    const Span span = (entities & matcher.entity) == 0 ? Span() : matcher.match(sight);
+    if (span.match == Match::kOpen) {
       return {span.match, sight.begin, span.end, matcher.entity};
     }
+    if (span.match == Match::kYes && span.end > longest.end) {
+      longest = {span.match, sight.begin, span.end, matcher.entity};
+    }
   }
-  return {};
+  return longest;
 }
 
 // In "10:05 4111 1111 1111 1111" a phone number seems to begin at "05", and would leave half of the card behind. So a
