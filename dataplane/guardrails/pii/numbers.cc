@@ -88,7 +88,7 @@ Match GoesOn(const Sight& s, size_t end) {
     return Match::kOpen;
   }
   const char next = s.At(end);
-  if (next == 'x' && IsDigit(s.At(end - 2))) {  // the extension of a phone, but not "0x05"
+  if (next == 'x' && s.At(end - 2) != ' ') {  // the extension of a phone, but not "0x05"
     return s.Cut(end + 1) ? Match::kOpen : IsDigit(s.At(end + 1)) ? Match::kNo : Match::kYes;
   }
   if (IsAlnum(next)) {

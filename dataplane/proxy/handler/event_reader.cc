@@ -8,6 +8,12 @@ namespace {
 
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
+// Guardrails do not read this field, so it must not hold more than a time in milliseconds.
+bool IsRetryTime(std::string_view value) {
+  return value.size() <= std::string_view(": 86400000").size() &&
+         value.find_first_not_of(": 0123456789") == std::string_view::npos;
+}
+
 void ReadEvent(std::string_view raw, Event& event) {
   event = {};
   while (!raw.empty()) {
@@ -18,7 +24,7 @@ void ReadEvent(std::string_view raw, Event& event) {
       std::string_view value = line.substr(std::min(field.size() + 1, line.size()));
       value.remove_prefix(value.starts_with(' ') ? 1 : 0);
       event.data.append(std::exchange(event.has_data, true) ? "\n" : "").append(value);
-    } else if (field == "id" || field == "event" || field == "retry") {
+    } else if (field == "id" || field == "event" || (field == "retry" && IsRetryTime(line.substr(field.size())))) {
       event.fields.append(line).append("\n");
     }
   }

@@ -3,6 +3,7 @@
 #include "dataplane/mcp/gateway/protocol/handles.h"
 #include "dataplane/mcp/gateway/protocol/texts.h"
 #include "dataplane/mcp/gateway/protocol/tool.h"
+#include "dataplane/proxy/handler/event_reader.h"
 #include "dataplane/routing/auth/session_token.h"
 #include "dataplane/routing/mcp/servers.h"
 #include "shared/crypto/seal.h"
@@ -171,6 +172,14 @@ TEST_CASE("A signed handle holds for one owner and kind, also after the key was 
   CHECK_FALSE(HandleSigner(first, "ann").Verify(HandleKind::kEvent, handle));
   CHECK_FALSE(HandleSigner(first, "ann").Verify(HandleKind::kTask, "b" + handle.substr(1)));
   CHECK_FALSE(HandleSigner(first, "ann").Verify(HandleKind::kTask, ""));
+}
+
+TEST_CASE("the retry field of an event is relayed only if it is a time") {
+  exchange::EventReader reader(true);
+  reader.Append("retry: ann@example.org\nretry: 4111111111111111\nretry: 500\ndata: {}\n\n");
+  exchange::Event event;
+  REQUIRE(reader.Next(event));
+  CHECK(event.fields == "retry: 500\n");
 }
 
 }  // namespace
