@@ -131,6 +131,9 @@ struct History {
   const Connection& ConnectionOf(const Request& request) const { return connections[request.client]; }
   uint8_t GuardsOf(const Attempt& attempt) const {
     const bool exempt = PromptOf(requests[attempt.request]).in_session == InSession::kUnguardedCall;
+    if (exempt && scenario.HasOneWorkflow()) {
+      return scenario.targets[0].guards;  // its scope is everything, so also the tools without a workflow
+    }
     return exempt ? 0 : scenario.targets[attempt.target].guards;
   }
   // The latest one with the prompt that `text` names; null: it names none.
