@@ -7,7 +7,7 @@ import pytest
 from support.mcp_peers import LEGACY, META, MODERN
 from support.node import Node
 
-from mcp_gateway.test_mcp import GENERATIONS, ROUTES, Rig
+from mcp_gateway.test_mcp import GENERATIONS, ROUTES, Rig, write
 
 SERVER = {LEGACY: "old", MODERN: "new"}
 RELATED = META + "related-task"
@@ -75,6 +75,21 @@ def test_a_listener_hears_only_of_tasks_that_it_has_shown_to_be_its_own(rig, mon
     assert [message["params"] for message in heard] == [{"taskId": task}, {}]
     assert code(ann.send("subscriptions/listen", notifications={"taskIds": [task, "2"]})) == -32602
     assert [message["params"] for message in relayed(rig, rig.bob, LEGACY).raw(None, None, "GET").messages()] == [{}]
+
+
+def test_a_listener_gets_nothing_of_a_task_if_a_tool_has_guardrails_of_its_own(rig, monkeypatch):
+    write(rig.node, "guardrails/pii", {"type": "pii_redact", "direction": "both", "user_path": "/none"})
+    for name in SERVER.values():
+        write(rig.node, f"workflows/mcp%3A{name}%2Freturn%23%2Fstrict", {"guardrails": [{"ref": "pii", "step": 1}]})
+    key = rig.key("*", user_path="/strict")
+    client = relayed(rig, key, MODERN)
+    reply = client.send("subscriptions/listen", notifications={"taskIds": [start_task(rig, client, "1")]})
+    assert "guardrails of its own" in reply.last()["error"]["message"]
+    log = {"method": "notifications/message", "params": {"data": "a@b.org", "_meta": {RELATED: {"taskId": "1"}}}}
+    changed = {"method": "notifications/tools/list_changed", "params": {}}
+    monkeypatch.setattr(rig.servers["old"], "broadcast", [log, changed])
+    assert [message["params"] for message in relayed(rig, key, LEGACY).raw(None, None, "GET").messages()] == [{}]
+    assert len(list(relayed(rig, rig.bob, LEGACY).raw(None, None, "GET").messages())) == 2
 
 
 def test_a_task_that_runs_at_the_client_keeps_its_id(rig, monkeypatch):

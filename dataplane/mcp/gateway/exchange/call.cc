@@ -53,7 +53,7 @@ void Exchange::Guard(Outbox& out) {
 // A resumed stream and a task deliver the result of a call without the name of its tool.
 admission::Rejected Exchange::CheckLateResults() const {
   const bool late = !target_.bridged && (!in_.headers.last_event.empty() || in_.message.method().starts_with("tasks/"));
-  if (!late || !in_.HasGuardrailsByTool(target_)) {
+  if (!(late || (in_.message.is_request() && NamesTask(in_.message))) || !in_.HasGuardrailsByTool(target_)) {
     return std::nullopt;
   }
   return admission::Forbidden("workflow_not_enforceable",

@@ -67,10 +67,17 @@ Message::Problem VerifyHandles(Inbound& in, const Server& server) {
   return in.message.Parse(in.body);
 }
 
+bool NamesTask(const Message& message) {
+  return std::ranges::count(HandlesOf(message), HandleKind::kTask, &Handle::kind) > 0;
+}
+
 std::optional<std::string> SignHandles(const Inbound& in, const Target& target, const Message& message) {
   std::vector<Handle> handles = HandlesOf(message);
   if (handles.empty() || message.method().starts_with("tasks/")) {  // those tasks run at the client
     return "";
+  }
+  if (in.listens() && NamesTask(message) && in.HasGuardrailsByTool(target)) {
+    return std::nullopt;  // it belongs to a call whose tool is unknown here
   }
   const bool in_session = !target.session.id.empty();
   const bool notifies = !message.is_request() && !message.is_response();

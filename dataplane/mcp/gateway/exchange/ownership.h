@@ -15,6 +15,9 @@ namespace aurora::mcp {
 // Puts the server's own values into the body and headers of `in`. After a problem, `in` must not be sent.
 Message::Problem VerifyHandles(Inbound& in, const Server& server);
 
+// Whether the message has the id of a task, in any place.
+bool NamesTask(const Message& message);
+
 // The server's message with signed handles. "": it needs no change. Absent: the caller must not get it.
 std::optional<std::string> SignHandles(const Inbound& in, const Target& target, const Message& message);
 // `fields`: as in exchange::Event.
