@@ -223,6 +223,26 @@ bool IsCommonIpv6(std::string_view address) {
                       address.size() - gap - 2 <= kShortGroup);
 }
 
+// As in "lib-1.2.3.4", but not the second address of a range.
+bool IsJoinedToWord(const Sight& s, char before) {
+  const bool range = before == '-' && s.begin > 2 && IsDigit(s.text[s.begin - 2]) && !IsLetter(s.text[s.begin - 3]);
+  return !range && (before == '.' || before == '_' || before == '-') && s.begin > 1 && IsAlnum(s.text[s.begin - 2]);
+}
+
+// A run of hexadecimal digits, colons and dots, without what follows an IPv6 address in it. `next`: the byte after it.
+std::string_view WithoutEnding(std::string_view run, char next) {
+  if (IsAlnum(next)) {  // the last group begins a word, such as the name of a port
+    run = run.substr(0, run.find_last_of(":.") + 1);
+    run = run.ends_with("::") ? "" : run;
+  }
+  run = run.substr(0, run.find(".."));
+  run.remove_suffix(run.ends_with('.') ? 1 : 0);  // the end of a sentence
+  if (run.ends_with(':') && !run.ends_with("::")) {
+    run.remove_suffix(1);
+  }
+  return run;
+}
+
 }  // namespace
 
 Span MatchEmail(const Sight& s) {
@@ -248,8 +268,7 @@ Span MatchEmail(const Sight& s) {
 Span MatchIpAddress(const Sight& s) {
   constexpr size_t kLongest = 45;  // an IPv6 address that ends in an IPv4 address
   const char before = s.begin > 0 ? s.text[s.begin - 1] : ' ';
-  const bool range = before == '-' && s.begin > 2 && IsDigit(s.text[s.begin - 2]) && !IsLetter(s.text[s.begin - 3]);
-  if (!range && (before == '.' || before == '_' || before == '-') && s.begin > 1 && IsAlnum(s.text[s.begin - 2])) {
+  if (IsJoinedToWord(s, before)) {
     return {};
   }
   size_t at = s.begin;
@@ -273,15 +292,7 @@ Span MatchIpAddress(const Sight& s) {
   if (too_long) {
     return {};
   }
-  if (IsAlnum(s.At(at))) {  // the last group begins a word, such as the name of a port
-    run = run.substr(0, run.find_last_of(":.") + 1);
-    run = run.ends_with("::") ? "" : run;
-  }
-  run = run.substr(0, run.find(".."));
-  run.remove_suffix(run.ends_with('.') ? 1 : 0);  // the end of a sentence
-  if (run.ends_with(':') && !run.ends_with("::")) {
-    run.remove_suffix(1);
-  }
+  run = WithoutEnding(run, s.At(at));
   // "ip:2001:db8::1" has a label, but a fingerprint such as "ab:12:..." is one longer value.
   const bool continues =
       before == ':' &&
