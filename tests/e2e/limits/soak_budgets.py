@@ -119,7 +119,9 @@ def test_budgets_exceed_the_report_only_within_the_bound_after_kills_partitions_
                 if number in (3, 5):
                     partition(net, run, victim)
                 elif number >= 8:
-                    kills.kill(victim, partial(replace, run, victim, f"new{number}", hosts[number - 4]))
+                    kills.kill(
+                        victim, partial(replace, run, victim, f"new{number}", hosts[number - 4]), loses_disk=True
+                    )
                 elif number > 0:
                     kills.kill(victim, partial(start_again, victim))
                 run.await_connected()

@@ -42,13 +42,15 @@ class Kills:
         run.prices[SLOW] = 0.01
         set_price(run.cluster.nodes[0], run.prices[SLOW], SLOW)
 
-    def kill(self, victim: Node, recover: Callable[[], None]) -> None:
+    def kill(self, victim: Node, recover: Callable[[], None], loses_disk: bool = False) -> None:
         """Requires a quiet point, and ends at one. Keys and prices do not change in between."""
         run = self.run
         hub, is_hub = next(node for node in run.cluster.nodes if node is not victim), victim in run.cluster.nodes
         leaves = [node for node in run.cluster.running() if node not in run.cluster.nodes]
         run.await_connected()
         excess_before, bound_before, rows_before = self.reconcile(hub), run.excess_max[WHOLE], self.rows(hub)
+        # The other nodes may not have copied the latest of these rows.
+        on_disk = self.rows(hub, victim.extra_env["CLUSTER_NODE_ID"]) if loses_disk else Counter()
         sent, signalled, dead = self.kill_under_load(victim)
         recover()
         run.await_connected()
@@ -57,7 +59,8 @@ class Kills:
             return Counter(one.kind for one in sent) + rows_before - self.rows(hub)
 
         of_victim = Counter(one.kind for one in sent if one.node is victim)
-        until(lambda: missing() <= of_victim, "only the killed node has lost rows", 30)
+        until(lambda: missing() <= of_victim + on_disk, "only the killed node has lost rows", 30)
+        print(f"{(missing() - of_victim).total()} earlier rows are lost")
         recent = [one for one in sent if one.began < dead and one.ended > signalled - CLAIM_CONFIRMED_WITHIN]
         lost, repeated = missing(), Counter(one.kind for one in recent if is_hub and one.node in leaves)
         self.allow(hub, lost + repeated)
@@ -101,9 +104,10 @@ class Kills:
                 one.result()
         return sent, signalled, dead
 
-    def rows(self, hub: Node) -> Counter[Kind]:
+    def rows(self, hub: Node, node_id: str = "") -> Counter[Kind]:
         rows: Counter[Kind] = Counter()
-        for group in admin(hub, "GET", "usage/summary?group_by=auth_key,provider,model")["groups"]:
+        query = "usage/summary?group_by=auth_key,provider,model" + (f"&node_id={node_id}" if node_id else "")
+        for group in admin(hub, "GET", query)["groups"]:
             key_id, provider, model = group["values"]
             rows[key_id, f"{provider}/{model}"] = group["requests"] - group["errors"]
         return rows
