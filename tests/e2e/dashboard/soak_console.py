@@ -31,6 +31,7 @@ pytestmark = pytest.mark.skipif(bool(why_none()), reason=why_none())
 
 ROWS = int(os.environ.get("AURORA_E2E_USAGE_ROWS", "1000000"))
 DAYS = 60
+WEEK_REQUESTS_MIN = 10_000  # a week with fewer gets no rollup (controlplane/admin/usage/weeks.h)
 WITHIN_S = 1.0
 AREAS = "search ads billing support research mobile data growth security platform".split()
 TEAMS = [f"/{area}{suffix}" for suffix in ("", *(f"-{i}" for i in range(2, 11))) for area in AREAS]
@@ -127,10 +128,13 @@ def summed(state: str) -> int:
 
 def days_left(state: str) -> int:
     """How many past days lack a weekly rollup. In a running company that is yesterday, for 30 s after midnight."""
-    query = """SELECT COUNT(DISTINCT day) FROM block WHERE day BETWEEN ?1 - ?2 + 2 AND ?1 - 1
-               AND id NOT IN (SELECT value FROM week, json_each('[' || block_ids || ']'))"""
+    query = """SELECT COUNT(DISTINCT day) FROM (
+                 SELECT id, day, SUM(requests) OVER (
+                   PARTITION BY day - (strftime('%d', day * 86400, 'unixepoch') - 1) % 7) AS in_week
+                 FROM block WHERE day < ?)
+               WHERE in_week >= ? AND id NOT IN (SELECT value FROM week, json_each('[' || block_ids || ']'))"""
     with closing(sqlite3.connect(f"{state}/usage_sums.db")) as db:
-        return int(db.execute(query, (int(time.time()) // 86_400, DAYS)).fetchone()[0]) if ROWS >= 1_000_000 else 0
+        return int(db.execute(query, (int(time.time()) // 86_400, WEEK_REQUESTS_MIN)).fetchone()[0])
 
 
 def test_the_sums_of_teams_equal_the_rows_and_their_budgets_and_add_up_to_the_total(company: Company) -> None:
