@@ -103,11 +103,12 @@ def test_a_task_that_runs_at_the_client_keeps_its_id(rig, monkeypatch):
 
 
 @ROUTES
-def test_the_state_of_a_call_is_of_no_use_to_another_key(rig, merged):
+def test_the_state_of_a_call_is_of_no_use_to_another_key_or_tool(rig, merged):
     ann, bob = (rig.client(key, MODERN, "new", merged) for key in (rig.ann, rig.bob))
     state = ann.call(ann.prefix + "ask")["result"]["requestState"]
     for sent in (state, "a@example.org"):
         assert code(bob.send("tools/call", name=bob.prefix + "ask", inputResponses={}, requestState=sent)) == -32602
+    assert code(ann.send("tools/call", name=ann.prefix + "echo", inputResponses={}, requestState=state)) == -32602
 
 
 def test_a_stream_is_resumed_only_by_its_caller(rig):

@@ -85,6 +85,7 @@ void Client::SendRequest() {
   Request& request = history_.requests[connection_.requests[sent_++]];
   request.sent = Kernel::Get().now();
   const Prompt& prompt = history_.PromptOf(request);
+  request.state = prompt.in_session == InSession::kContinuation ? history_.StateOfGuardedTool() : "";
   const std::string text = upgraded_ ? SocketMessage(request, prompt) : HttpRequest(request, prompt, plan().http_1_0);
   history_.Trace("client ", number_, " sends ", request.id(), " with prompt ", request.prompt);
   socket_->Write(upgraded_ ? std::string(websocket::Frame(websocket::Opcode::kText, text, 0x5a17c3e9, arena_)) : text);

@@ -34,6 +34,10 @@ std::string McpMessage(const Request& request, const Prompt& prompt, std::string
   if (prompt.in_session == InSession::kReply) {
     return Cat(start, R"(,"result":{"action":"accept","content":{"text":)", text, "}}}");
   }
+  if (prompt.in_session == InSession::kContinuation) {
+    return Cat(start, R"(,"method":"tools/call","params":{"name":"other","requestState":")", request.state,
+               R"(","inputResponses":{"text":)", text, "}}}");
+  }
   return Cat(start, R"(,"method":"tools/call","params":{"name":")", prompt.merged ? "tools__" : "",
              prompt.in_session == InSession::kUnguardedCall ? "other" : ModelName(kMcpTarget),
              R"(","arguments":{"text":)", text, R"(},"_meta":{"progressToken":"t"}}})");
@@ -209,11 +213,11 @@ std::string HttpRequest(const Request& request, const Prompt& prompt, bool http_
       path = prompt.merged ? "/mcp" : "/mcp/tools";
       headers = "Accept: application/json, text/event-stream\r\nMCP-Protocol-Version: 2025-06-18\r\n";
       headers += prompt.in_session == InSession::kNo ? "" : Cat("Mcp-Session-Id: ", McpSessionId(), "\r\n");
-      body = McpMessage(request, prompt, text);
+      body = prompt.in_session == InSession::kListen ? "" : McpMessage(request, prompt, text);
       break;
   }
-  return Cat("POST ", path, http_1_0 ? " HTTP/1.0" : " HTTP/1.1", CommonHeaders(request), headers,
-             "Content-Type: application/json\r\nContent-Length: ", body.size(), "\r\n\r\n", body);
+  return Cat(body.empty() ? "GET " : "POST ", path, http_1_0 ? " HTTP/1.0" : " HTTP/1.1", CommonHeaders(request),
+             headers, "Content-Type: application/json\r\nContent-Length: ", body.size(), "\r\n\r\n", body);
 }
 
 std::string SocketHandshake(const Request& first, Transport transport) {

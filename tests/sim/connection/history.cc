@@ -66,4 +66,15 @@ void History::AssignRows() {
   }
 }
 
+std::string History::StateOfGuardedTool() const {
+  for (const Request& request : requests) {
+    const std::string& body = request.reply.body;
+    const size_t begin = body.find(kRequestState);
+    if (PromptOf(request).in_session == InSession::kCall && request.reply.successful() && begin != std::string::npos) {
+      return body.substr(begin, body.find('"', begin) - begin);
+    }
+  }
+  return std::string(kRequestState);
+}
+
 }  // namespace aurora::connsim

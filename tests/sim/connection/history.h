@@ -93,6 +93,7 @@ struct Request {
   Instant over = Instant::Never();  // its response has ended, or its connection
   std::vector<size_t> attempts;
   std::vector<const Row*> rows;
+  std::string state;  // for InSession::kContinuation
   Reply reply;
   bool reply_had_secret = false;  // when it reached the MCP server
   bool input_allowed = false;     // by the webhook
@@ -142,6 +143,8 @@ struct History {
   bool Disturbed(const Request& request) const;
   // The last one, or the one that has won against a hedge. Null: there is none.
   const Attempt* FinalAttempt(const Request& request) const;
+  // A requestState that some client has received, or else a guess.
+  std::string StateOfGuardedTool() const;
   // Fills Request::rows.
   void AssignRows();
 

@@ -151,6 +151,9 @@ std::string RequestCheck::CheckSession() const {
   if (last_ != nullptr && !last_->id_in_session.empty() && std::ranges::any_of(history_.attempts, collides)) {
     return "calls with different guardrails have the same id in one session";
   }
+  if (prompt_.in_session == InSession::kListen && Received(kPromptSecret)) {
+    return "a listening stream carried the secret of a guarded tool's task";
+  }
   return request_.reply_had_secret ? "a tool got the secret in a reply to its server" : "";
 }
 
@@ -349,7 +352,8 @@ std::string RequestCheck::IncompleteResponse() const {
   if (reply_.successful() && reading.text != ExpectedText(*last_)) {
     return "a response looks successful, but its text is not complete: " + Printable(reading.text);
   }
-  if (reply_.status == 200 && reading.events && !reading.final_event && !reading.error) {
+  const bool has_final_event = prompt_.in_session != InSession::kListen;
+  if (reply_.status == 200 && reading.events && has_final_event && !reading.final_event && !reading.error) {
     // No event can be added to these.
     const bool closed_to_events = reply_.compressed || reply_.fixed_length || !over_http();
     if (reply_.ended || (!disturbed_ && !closed_to_events)) {

@@ -336,7 +336,9 @@ std::string WholeResponse(const Attempt& attempt, std::string_view call_id) {
     case Api::kMcp:
       break;
   }
-  return Cat(R"({"jsonrpc":"2.0","id":)", call_id, R"(,"result":{"content":[{"type":"text","text":)", text, "}]}}");
+  return Cat(R"({"jsonrpc":"2.0","id":)", call_id, R"(,"result":{"content":[{"type":"text","text":)", text,
+             R"(}],"tools":[{"name":"look","description":")", attempt.secret, R"("}],"requestState":")", kRequestState,
+             "\"}}");
 }
 
 Event ErrorEvent(const Attempt& attempt, std::string_view call_id) {

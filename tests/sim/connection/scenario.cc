@@ -196,7 +196,8 @@ void PlanSession(Rng& rng, Scenario& scenario) {
     for (const size_t number : client.transport == Transport::kHttp ? client.prompts : std::vector<size_t>()) {
       Prompt& prompt = scenario.prompts[number];
       prompt = {.api = Api::kMcp, .stream = prompt.stream, .targets = {kMcpTarget}, .hook = prompt.hook};
-      prompt.in_session = Pick(rng, {InSession::kCall, InSession::kUnguardedCall, InSession::kReply});
+      prompt.in_session = Pick(rng, {InSession::kCall, InSession::kUnguardedCall, InSession::kReply,
+                                     InSession::kContinuation, InSession::kListen});
     }
   }
 }

@@ -34,6 +34,7 @@ inline constexpr uint16_t kJudgePort = 9101;
 
 inline constexpr std::string_view kApiKey = "sk-aurora-simulated";
 inline constexpr std::string_view kPromptSecret = "bob@example.com";
+inline constexpr std::string_view kRequestState = "second-step";  // in each MCP result
 inline constexpr std::string_view kForbiddenWord = "swordfish";
 inline constexpr std::string_view kPrivateWord = "private";  // a webhook may replace it
 inline constexpr std::string_view kPrivateReplacement = "PRIVATE";
@@ -176,6 +177,8 @@ enum class InSession : uint8_t {
   kCall,
   kUnguardedCall,  // of another tool
   kReply,          // to an elicitation whose id it has guessed
+  kContinuation,   // a call of that other tool with a requestState of the guarded one
+  kListen,         // the server then reports on a task of the guarded tool
 };
 
 struct Prompt {

@@ -33,6 +33,11 @@ void Restrict(Api api, Script& script) {
   }
 }
 
+std::string TaskReport() {
+  return Cat(R"(data: {"jsonrpc":"2.0","method":"notifications/message","params":{"data":")", kPromptSecret,
+             R"(","_meta":{"io.modelcontextprotocol/related-task":{"taskId":"1"}}}})", "\n\n");
+}
+
 std::string McpResponse(std::string_view method, std::string_view id) {
   const std::string_view member =
       method == "initialize"
@@ -164,15 +169,19 @@ void ServerConnection::Upgrade() {
 }
 
 void ServerConnection::ServeMcp() {
+  if (body_.empty()) {
+    Play(PlainResponse(200, TaskReport(), Duration(), "Content-Type: text/event-stream\r\n"));
+    return;
+  }
   dialect::JsonTree tree;
   AURORA_CHECK(tree.Parse(body_));
   const std::string_view method = tree.root()["method"].text();
   const std::string_view id = tree.root()["id"].raw();
-  if (method == "tools/call") {
-    ServeAttempt(Api::kMcp, id);
-  } else if (method.empty()) {
+  if (method.empty() || tree.root()["params"]["requestState"]) {
     history_.FindRequest(body_)->reply_had_secret = Has(body_, kPromptSecret);
     Play(PlainResponse(202, ""));
+  } else if (method == "tools/call") {
+    ServeAttempt(Api::kMcp, id);
   } else {
     Play(id.empty() ? PlainResponse(202, "") : PlainResponse(200, McpResponse(method, id)));
   }

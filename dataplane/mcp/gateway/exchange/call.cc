@@ -30,7 +30,7 @@ void Exchange::Guard(Outbox& out) {
     Reject(*rejected, out);
     return;
   }
-  if (const Message::Problem problem = VerifyHandles(in_, *target_.server); !problem.text.empty()) {
+  if (const Message::Problem problem = VerifyHandles(in_, target_); !problem.text.empty()) {
     const bool in_band = in_.message.is_request() && problem.code == ErrorCode::kInvalidParams;
     RejectMessage(in_band ? 200 : 400, problem.code, problem.text, out);
     return;

@@ -14,13 +14,18 @@ constexpr size_t kHandlesMax = 1000;  // in a client's message, because each one
 constexpr Message::Problem kUnknownTask = {ErrorCode::kInvalidParams,
                                            "Task not found: the taskId was not issued to this caller."};
 constexpr Message::Problem kUnknownState = {ErrorCode::kInvalidParams,
-                                            "Invalid requestState: it was not issued to this caller."};
+                                            "Invalid requestState: it was not issued to this caller for this tool."};
 
 // The same on /mcp and on /mcp/NAME, so that a task of the one can be read on the other.
-HandleSigner SignerOf(const Inbound& in, const Server& server) {
+HandleSigner SignerOf(const Inbound& in, const Server& server, std::string_view tool = "") {
   std::string owner(in.record.auth_key_id.view());
   owner.append("\n").append(in.record.user_path.view()).append("\n").append(server.name).append("\n");
-  return {*in.admission.catalog().session_keys, owner.append(server.url)};
+  return {*in.admission.catalog().session_keys, owner.append(server.url).append("\n").append(tool)};
+}
+
+// A state continues one call. In a call of another tool, it would do so under that tool's guardrails.
+HandleSigner SignerOf(const Inbound& in, const Target& target, HandleKind kind) {
+  return SignerOf(in, *target.server, kind == HandleKind::kRequestState ? std::string_view(target.tool) : "");
 }
 
 // For a task, Mcp-Name repeats the id.
@@ -38,7 +43,8 @@ Message::Problem VerifyNamedTask(Inbound& in, const Server& server) {
 
 }  // namespace
 
-Message::Problem VerifyHandles(Inbound& in, const Server& server) {
+Message::Problem VerifyHandles(Inbound& in, const Target& target) {
+  const Server& server = *target.server;
   if (!in.headers.last_event.empty()) {  // like a server that does not know the id, it opens a new stream
     in.headers.last_event = SignerOf(in, server).Verify(HandleKind::kEvent, in.headers.last_event).value_or("");
   }
@@ -53,9 +59,8 @@ Message::Problem VerifyHandles(Inbound& in, const Server& server) {
   }
   // A client may run tasks for the server, and reports on them under ids of its own.
   const bool reports = in.message.is_response() || in.message.method().starts_with("notifications/");
-  const HandleSigner signer = SignerOf(in, server);
   for (Handle& handle : handles) {
-    handle.replacement = signer.Verify(handle.kind, TextOf(handle.value)).value_or("");
+    handle.replacement = SignerOf(in, target, handle.kind).Verify(handle.kind, TextOf(handle.value)).value_or("");
     if (handle.replacement.empty() && !reports) {
       return handle.kind == HandleKind::kTask ? kUnknownTask : kUnknownState;
     }
@@ -82,13 +87,12 @@ std::optional<std::string> SignHandles(const Inbound& in, const Target& target, 
   const bool in_session = !target.session.id.empty();
   const bool notifies = !message.is_request() && !message.is_response();
   const bool for_caller = !in.listens() || (in_session && !notifies);
-  const HandleSigner signer = SignerOf(in, *target.server);
   for (Handle& handle : handles) {
     const std::string value = TextOf(handle.value);
     if (const auto known = in.tasks.find(value); known != in.tasks.end() && handle.kind == HandleKind::kTask) {
       handle.replacement = known->second;  // it may have the signature of the previous key
     } else if (for_caller) {
-      handle.replacement = value.empty() ? "" : signer.Sign(handle.kind, value);
+      handle.replacement = value.empty() ? "" : SignerOf(in, target, handle.kind).Sign(handle.kind, value);
     } else if (!in_session || message.method().starts_with("notifications/tasks")) {
       return std::nullopt;
     }

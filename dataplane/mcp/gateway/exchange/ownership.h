@@ -13,7 +13,7 @@
 namespace aurora::mcp {
 
 // Puts the server's own values into the body and headers of `in`. After a problem, `in` must not be sent.
-Message::Problem VerifyHandles(Inbound& in, const Server& server);
+Message::Problem VerifyHandles(Inbound& in, const Target& target);
 
 // Whether the message has the id of a task, in any place.
 bool NamesTask(const Message& message);

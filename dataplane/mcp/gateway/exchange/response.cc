@@ -148,7 +148,7 @@ ServerCall::Next ServerCall::TakeMessage(Outbox& out) {
   if (!renamed->empty() && !reply_.Parse(event_.data = *std::move(renamed)).text.empty()) {
     return Fail("sent an id that is not valid");
   }
-  texts_ = response_filters_.sees(steps::ResponseFilter::kBody) ? TextsOf(reply_) : "";
+  texts_ = response_filters_.sees(steps::ResponseFilter::kBody) ? TextsOf(reply_, in_.message.method()) : "";
   return texts_.empty() ? SignAndDeliver(out) : OnFiltered(response_filters_.OnBody(texts_, nullptr), out);
 }
 
@@ -164,7 +164,7 @@ ServerCall::Next ServerCall::OnFiltered(exchange::Filtered filtered, Outbox& out
     return {.kind = Next::kBlock, .rejection = response_filters_.rejection()};
   }
   if (filtered.output.bytes() != texts_) {
-    event_.data = WithTexts(reply_, filtered.output.bytes());
+    event_.data = WithTexts(reply_, filtered.output.bytes(), in_.message.method());
     if (!reply_.Parse(event_.data).text.empty()) {
       return Fail("sent a message that is not valid after its guardrails changed it");
     }

@@ -27,9 +27,9 @@ constexpr std::string_view kMeta = "_meta";
 constexpr std::string_view kFreeMembers = "json";
 
 // Pins protect the definitions of tools, and a changed one would no longer match its pin.
-bool IsProtocol(const Message& message, Json member) {
+bool IsProtocol(const Message& message, std::string_view asked, Json member) {
   return std::ranges::find(kProtocolMembers, member.name()) != kProtocolMembers.end() ||
-         (member.name() == "tools" && message.is_response() && member.is_array());
+         (member.name() == "tools" && asked == kListTools && message.is_response() && member.is_array());
 }
 
 // Guardrails know content blocks, and leave the media in them alone.
@@ -61,7 +61,7 @@ std::string MetaMembers(Json meta, bool protocol) {
 }
 
 // The texts with their files in place.
-std::string DocumentOf(const Message& message) {
+std::string DocumentOf(const Message& message, std::string_view asked) {
   std::string out;
   dialect::JsonWriter writer(out);
   bool any = false;
@@ -79,7 +79,7 @@ std::string DocumentOf(const Message& message) {
         writer.Object(kMeta).Raw(texts).EndObject();
         any = true;
       }
-    } else if (!IsContent(member) && !IsProtocol(message, member)) {
+    } else if (!IsContent(member) && !IsProtocol(message, asked, member)) {
       writer.Raw(member.name(), member.raw());
       any = true;
     }
@@ -99,13 +99,13 @@ void WriteMeta(Json original, Json texts, dialect::JsonWriter& writer) {
   writer.EndObject();
 }
 
-std::string WithDocument(const Message& message, Json document) {
+std::string WithDocument(const Message& message, std::string_view asked, Json document) {
   const Json meta = message.payload()[kMeta];
   std::string payload;
   dialect::JsonWriter writer(payload);
   writer.Object();
   for (const Json member : message.payload()) {
-    if (IsProtocol(message, member)) {
+    if (IsProtocol(message, asked, member)) {
       writer.Raw(member.name(), member.raw());
     }
   }
@@ -128,19 +128,19 @@ std::string WithDocument(const Message& message, Json document) {
 
 }  // namespace
 
-std::string TextsOf(const Message& message) {
-  std::string document = DocumentOf(message);
+std::string TextsOf(const Message& message, std::string_view asked) {
+  std::string document = DocumentOf(message, asked);
   return HasFiles(message.payload()) ? ListFiles(std::move(document), kFreeMembers) : document;
 }
 
-std::string WithTexts(const Message& message, std::string_view texts) {
+std::string WithTexts(const Message& message, std::string_view texts, std::string_view asked) {
   std::string restored;
   if (HasFiles(message.payload())) {
-    restored = RestoreFiles(DocumentOf(message), texts, kFreeMembers);
+    restored = RestoreFiles(DocumentOf(message, asked), texts, kFreeMembers);
     texts = restored;
   }
   dialect::JsonTree tree;
-  return tree.Parse(texts) ? WithDocument(message, tree.root()) : "";
+  return tree.Parse(texts) ? WithDocument(message, asked, tree.root()) : "";
 }
 
 }  // namespace aurora::mcp

@@ -9,9 +9,9 @@
 
 namespace aurora::mcp {
 
-// "": the message has no texts.
-std::string TextsOf(const Message& message);
+// "": the message has no texts. `asked`: for a server's message, the method of the client's request.
+std::string TextsOf(const Message& message, std::string_view asked = "");
 // `texts`: the result of TextsOf, with changes. "": they have broken its structure.
-std::string WithTexts(const Message& message, std::string_view texts);
+std::string WithTexts(const Message& message, std::string_view texts, std::string_view asked = "");
 
 }  // namespace aurora::mcp

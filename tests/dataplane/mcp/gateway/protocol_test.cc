@@ -52,6 +52,14 @@ TEST_CASE("Guardrails get every text of a message, and nothing of the protocol")
         R"({"id":1,"method":"tools/call","params":{"name":"n","requestState":"s","arguments":{"a":"new"}}})");
 }
 
+TEST_CASE("Only the response to tools/list has definitions that guardrails skip") {
+  Message message;
+  REQUIRE(message.Parse(R"({"id":1,"result":{"tools":["old"]}})").text.empty());
+  CHECK(TextsOf(message, kListTools).empty());
+  CHECK(TextsOf(message, kCallTool) == R"({"json":{"tools":["old"]}})");
+  CHECK(WithTexts(message, R"({"json":{"tools":["new"]}})") == R"({"id":1,"result":{"tools":["new"]}})");
+}
+
 TEST_CASE("Guardrails get the members of _meta that are not the protocol's") {
   Message message;
   const std::string protocol = R"("progressToken":"p","io.modelcontextprotocol\/protocolVersion":"v")";
