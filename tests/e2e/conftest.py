@@ -5,6 +5,7 @@ from support.browser import Browser, balancer_of
 from support.cluster import Cluster
 from support.member import Member
 from support.node import Node, spawned
+from support.periods import DAY, stay_within
 
 # Started last, one of these would run on alone. Files that compute alternate with files that wait for timeouts.
 LONG_FILES = ["test_cluster_netns.py", "test_dashboard.py", "test_failover.py", "test_agents.py", "test_failover_voters.py",
@@ -16,6 +17,18 @@ LONG_FILES = ["test_cluster_netns.py", "test_dashboard.py", "test_failover.py", 
 def pytest_collection_modifyitems(items):
     place = {name: k for k, name in enumerate(LONG_FILES)}
     items.sort(key=lambda item: place.get(item.path.name, len(place)))
+
+
+@pytest.fixture(scope="module", autouse=True)
+def file_within_one_day():
+    """Daily limits and budgets reset at midnight UTC, and the tests of a file may share what they have spent."""
+    stay_within(DAY, 240)
+
+
+@pytest.fixture(autouse=True)
+def within_one_day(request):
+    """For the tests of a file that takes longer."""
+    stay_within(DAY, 600 if request.path.name.startswith("soak_") else 90)
 
 
 def pytest_sessionfinish():

@@ -23,6 +23,7 @@ from support import usage_rows
 from support.browser import Browser, why_none
 from support.cluster import NAMES, Cluster
 from support.node import until
+from support.periods import HOUR, stay_within
 from usage.test_spend import SINCE, apply, call
 
 from dashboard.test_dashboard import act, look, quiet, sign_in
@@ -144,7 +145,7 @@ def test_the_sums_of_teams_equal_the_rows_and_their_budgets_and_add_up_to_the_to
         assert {group["group"]: group["cost_nano_usd"] for group in report["groups"]} == company.spent
         assert (report["total"]["cost_nano_usd"], report["total"]["requests"]) == (company.spent.total(), ROWS)
 
-    until(lambda: time.time() % 3600 < 3540, "the budgets' hour lasts another minute", 70)
+    stay_within(HOUR, 60)
     hour = time.strftime("%Y-%m-%dT%H:00:00Z", time.gmtime())
     rng = random.Random(0)
     statuses: Counter[int] = Counter()
