@@ -112,7 +112,7 @@ void ClusterImpl::OnSecond() {
   commands_.relay().OnSecond(uv::Loop::Now());
   join_auth_.KeepMembersKey(seconds_);
   commands_.PromoteVoters();
-  commands_.RetryVoterChanges();
+  commands_.RetryCommands();
   commands_.AnswerOperators();
   if (seconds_ % kSeedEverySeconds == 0) {
     gossip_watch_.LookAtSeed();

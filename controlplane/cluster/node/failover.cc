@@ -15,6 +15,20 @@ constexpr Duration kTransferWait = Duration::Seconds(10);
 constexpr Duration kTransferWaitMax = Duration::Seconds(60);
 constexpr Duration kVotersKnownWithin = Duration::Seconds(2);
 constexpr Duration kPromotedWithin = Duration::Seconds(7);  // aurora-ctl waits 10 s
+constexpr Duration kSettledWithin = Duration::Seconds(3);
+
+// Whether a command was rejected, without any effect, in a state that follows a handover or an undrain for a moment.
+// The codes do not tell these from a command that timed out and may have run, and older nodes send nothing else.
+bool IsUnsettled(const absl::Status& status) {
+  const std::string message(status.message());
+  return message.starts_with("there is currently no leader") || message.ends_with("is not the leader") ||
+         message.ends_with("is not active yet") || message.ends_with("ready to serve");
+}
+
+// The leader rejects nodes that it does not reach as hubs yet.
+bool AwaitsPromotion(const absl::Status& status) {
+  return absl::IsFailedPrecondition(status) || IsUnsettled(status);
+}
 
 }  // namespace
 
@@ -93,6 +107,28 @@ absl::StatusOr<Uid> FailoverCommands::LeaderToAsk() const {
   return view.leader;
 }
 
+void FailoverCommands::Deliver(const Delivery& delivery) {
+  const absl::StatusOr<Uid> leader = LeaderToAsk();
+  const auto finish = [this, delivery, leader = leader.value_or("")](const absl::Status& status) {
+    if (node_.Leads() && delivery.may_pass(status) && uv::Loop::Now() < delivery.retry_until) {
+      retries_.push_back(delivery);
+    } else {
+      delivery.done(status, leader);
+    }
+  };
+  if (delivery.to.empty() && !leader.ok()) {
+    finish(leader.status());
+  } else {
+    Command(delivery.to.empty() ? *leader : delivery.to, delivery.command, finish);
+  }
+}
+
+void FailoverCommands::RetryCommands() {
+  for (const Delivery& delivery : std::exchange(retries_, {})) {
+    Deliver(delivery);
+  }
+}
+
 absl::StatusOr<Uid> FailoverCommands::UidOf(const std::string& node_id) const {
   if (node_id.empty() || node_id == node_.settings.node_id) {
     return node_.deps.node_uid;
@@ -107,30 +143,27 @@ absl::StatusOr<Uid> FailoverCommands::UidOf(const std::string& node_id) const {
 
 void FailoverCommands::BeginTransfer(const std::string& actor, const v1::TransferLeadershipRequest& request,
                                      const SharedReply<v1::TransferLeadershipResponse>& shared) {
-  const absl::StatusOr<Uid> leader = LeaderToAsk();
-  if (!leader.ok()) {
-    (*shared)(leader.status());
-    return;
-  }
   Switch asked;
-  asked.from = *leader;
   asked.target = request.node_id();
   asked.began = uv::Loop::Now();
   const Duration wait = request.timeout_ms() <= 0 ? kTransferWait : Duration::Millis(request.timeout_ms());
   asked.until = asked.began + std::min(wait, kTransferWaitMax);
-  asked.reply = shared;
+  asked.reply = [shared](absl::StatusOr<v1::TransferLeadershipResponse> result) { (*shared)(std::move(result)); };
   v1::FailoverCommand command;
   command.set_action(v1::FailoverCommand::ACTION_TRANSFER);
   command.set_node_id(request.node_id());
   command.set_actor(actor);
-  Command(*leader, std::move(command), [this, asked](const absl::Status& status) {
-    if (!status.ok()) {
-      (*asked.reply)(status);
-    } else {
-      switches_.push_back(asked);
-      LookAtSwitches();
+  const auto done = [this, asked, first = LeaderToAsk().value_or("")](const absl::Status& status, const Uid& leader) {
+    const bool elected_meanwhile = !leader.empty() && leader != first && node_.NodeIdOf(leader) == asked.target;
+    if (!status.ok() && !elected_meanwhile) {
+      asked.reply(status);
+      return;
     }
-  });
+    switches_.emplace_back(asked).from = status.ok() ? leader : first;
+    LookAtSwitches();
+  };
+  const Instant retry_until = std::min(asked.began + kSettledWithin, asked.until - Duration::Seconds(1));
+  Deliver({"", std::move(command), retry_until, IsUnsettled, done});
 }
 
 void FailoverCommands::AnswerOperators() {
@@ -153,11 +186,11 @@ void FailoverCommands::LookAtSwitches() {
       out.set_leader_id(leader);
       out.set_term(static_cast<int64_t>(view.term));
       out.set_took_ms((now - s.began).millis());
-      (*s.reply)(std::move(out));
+      s.reply(std::move(out));
       return true;
     }
     if (now >= s.until) {
-      (*s.reply)(FailedPrecondition(
+      s.reply(FailedPrecondition(
           "leadership was released, but " + (s.target.empty() ? std::string("no node") : s.target) +
           " did not become active in time (leader now: " + (leader.empty() ? "none" : leader) +
           "); see `failover explain` for details"));
@@ -184,15 +217,21 @@ void FailoverCommands::DrainOrNot(bool drain, const std::string& actor, const st
   v1::FailoverCommand command;
   command.set_action(drain ? v1::FailoverCommand::ACTION_DRAIN : v1::FailoverCommand::ACTION_UNDRAIN);
   command.set_actor(actor);
-  Command(*uid, std::move(command), [this, shared, uid = *uid](const absl::Status& status) {
-    if (!status.ok()) {
-      (*shared)(status);
-      return;
-    }
+  const auto done = [this, shared, drain, uid = *uid](const absl::Status& status, const Uid& leader) {
     Response out;
     out.set_node_id(node_.NodeIdOf(uid));
-    (*shared)(std::move(out));
-  });
+    if (!status.ok()) {
+      (*shared)(status);
+    } else if (drain && uid == leader) {
+      // The operator's next command needs the successor. The node is drained even if there is none in time.
+      const Instant now = uv::Loop::Now();
+      switches_.push_back({uid, "", now, now + kSettledWithin, [shared, out](const auto&) { (*shared)(out); }});
+      LookAtSwitches();
+    } else {
+      (*shared)(std::move(out));
+    }
+  };
+  Deliver({*uid, std::move(command), uv::Loop::Now() + kSettledWithin, IsUnsettled, done});
 }
 
 void FailoverCommands::BeginDrain(const std::string& actor, const std::string& node_id,
@@ -237,13 +276,13 @@ void FailoverCommands::ChangeVoters(bool add, const std::string& actor, const st
     return;
   }
   const bool promotes = add && std::ranges::count_if(pair, [this](auto& id) { return RequestPromotion(id); }) > 0;
-  const Instant retry_until = promotes ? uv::Loop::Now() + kPromotedWithin : Instant();
+  const Instant retry_until = uv::Loop::Now() + (promotes ? kPromotedWithin : kSettledWithin);
   v1::FailoverCommand command;
   command.set_action(add ? v1::FailoverCommand::ACTION_ADD_VOTERS : v1::FailoverCommand::ACTION_REMOVE_VOTERS);
   command.set_node_id(pair[0]);
   command.set_other_node_id(pair[1]);
   command.set_actor(actor);
-  SendVoterChange(command, retry_until, [this, shared, add, pair](const absl::Status& status) {
+  const auto done = [this, shared, add, pair](const absl::Status& status, const Uid&) {
     if (!status.ok()) {
       (*shared)(status);
       return;
@@ -254,7 +293,8 @@ void FailoverCommands::ChangeVoters(bool add, const std::string& actor, const st
                                 (*shared)(std::move(out));
                               }});
     LookAtVoterChanges();
-  });
+  };
+  Deliver({"", std::move(command), retry_until, promotes ? AwaitsPromotion : IsUnsettled, done});
 }
 
 void FailoverCommands::BeginAddVoters(const std::string& actor, const v1::AddVotersRequest& request,

@@ -42,7 +42,7 @@ class FailoverCommands {
                          const SharedReply<v1::RemoveVotersResponse>& shared);
   absl::StatusOr<v1::UnsafeRecoverResponse> Recover(const std::string& actor, const v1::UnsafeRecoverRequest& request);
   void PromoteVoters();
-  void RetryVoterChanges();
+  void RetryCommands();
   failover::CommandRelay& relay() { return relay_; }
 
  private:
@@ -52,7 +52,7 @@ class FailoverCommands {
     std::string target;  // a node id; empty: any other node
     Instant began;
     Instant until;
-    SharedReply<v1::TransferLeadershipResponse> reply;
+    std::function<void(absl::StatusOr<v1::TransferLeadershipResponse>)> reply;
   };
 
   // A change of the voters that the leader has made. This node answers once it knows of it too.
@@ -61,6 +61,15 @@ class FailoverCommands {
     std::vector<std::string> pair;
     Instant until;
     std::function<void()> answer;
+  };
+
+  // A command that is sent again each second while it is rejected for a reason that may pass.
+  struct Delivery {
+    election::Uid to;  // empty: the leader at the time of each attempt
+    v1::FailoverCommand command;
+    Instant retry_until;
+    bool (*may_pass)(const absl::Status&);
+    std::function<void(const absl::Status&, const election::Uid& leader)> done;  // the leader at the last attempt
   };
 
   absl::Status Execute(const v1::FailoverCommand& command);
@@ -77,8 +86,7 @@ class FailoverCommands {
   void ChangeVoters(bool add, const std::string& actor, const std::vector<std::string>& pair,
                     const SharedReply<Response>& shared);
   bool RequestPromotion(const std::string& node_id);
-  void SendVoterChange(const v1::FailoverCommand& command, Instant retry_until,
-                       const std::function<void(const absl::Status&)>& done);
+  void Deliver(const Delivery& delivery);
 
   NodeContext& node_;
   const HubRole& role_;
@@ -89,7 +97,7 @@ class FailoverCommands {
       [this](std::string_view uid, const v1::ControlFrame& frame) { return node_.links->Send(uid, frame); }};
   std::vector<Switch> switches_;
   std::vector<VoterChange> voter_changes_;
-  std::vector<std::function<void()>> voter_retries_;  // they wait for the promotion of leaves
+  std::vector<Delivery> retries_;
 };
 
 }  // namespace aurora::cluster

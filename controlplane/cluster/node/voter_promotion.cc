@@ -37,27 +37,4 @@ void FailoverCommands::PromoteVoters() {
   }
 }
 
-// The leader rejects nodes that it does not reach as hubs yet, so that error is retried each second.
-void FailoverCommands::SendVoterChange(const v1::FailoverCommand& command, Instant retry_until,
-                                       const std::function<void(const absl::Status&)>& done) {
-  const absl::StatusOr<election::Uid> leader = LeaderToAsk();
-  if (!leader.ok()) {
-    done(leader.status());
-    return;
-  }
-  Command(*leader, command, [this, command, retry_until, done](const absl::Status& status) {
-    if (absl::IsFailedPrecondition(status) && uv::Loop::Now() < retry_until) {
-      voter_retries_.emplace_back([this, command, retry_until, done] { SendVoterChange(command, retry_until, done); });
-    } else {
-      done(status);
-    }
-  });
-}
-
-void FailoverCommands::RetryVoterChanges() {
-  for (const std::function<void()>& retry : std::exchange(voter_retries_, {})) {
-    retry();
-  }
-}
-
 }  // namespace aurora::cluster

@@ -167,6 +167,15 @@ def test_a_drained_node_hands_over_and_does_not_lead_again_until_undrained(well)
     assert well.leader() is active
 
 
+def test_drains_and_switchovers_can_follow_each_other_without_a_pause(well):
+    active = well.leader()
+    for node in well.nodes:
+        node.ctl("nodes", "drain", well.id(active))
+        node.ctl("failover", "to")
+        node.ctl("nodes", "undrain", well.id(active))
+        assert json.loads(node.ctl("failover", "to", well.id(active)).stdout)["leader_id"] == well.id(active)
+
+
 def test_a_wrong_target_is_refused_in_words(well):
     active = well.leader()
     for target, words in ((well.id(active), "is already the leader"), ("n9", "is not a voter")):
