@@ -31,12 +31,41 @@ const model::Model* FindServed(const model::Catalog& catalog, std::string_view n
   return first == named->second.end() ? nullptr : &catalog.models[*first];
 }
 
-// The model by the name that a client would use. An alias means its first target.
-const model::Model* FindModel(const model::Catalog& catalog, std::string_view name) {
+struct JudgeModel {
+  const model::Provider* provider = nullptr;  // null: no provider serves it
+  std::string_view upstream_id = {};
+  const model::Model* listed = nullptr;
+};
+
+// As for a client, "provider/model" need not be listed, unless the provider is restricted to its `models`.
+JudgeModel FindTarget(const model::Catalog& catalog, std::string_view name) {
+  if (const model::Model* const listed = FindServed(catalog, name)) {
+    return {&catalog.providers[listed->provider_index], listed->upstream_id, listed};
+  }
+  const size_t slash = name.find('/');
+  const auto found = catalog.provider_by_name.find(name.substr(0, slash));
+  if (slash == std::string_view::npos || slash + 1 == name.size() || found == catalog.provider_by_name.end() ||
+      catalog.model_by_qualified_name.contains(name)) {
+    return {};
+  }
+  const model::Provider& provider = catalog.providers[found->second];
+  return provider.models.empty() && !provider.client_credential ? JudgeModel{&provider, name.substr(slash + 1)}
+                                                                : JudgeModel{};
+}
+
+// The model by the name that a client would use. An alias means the first of its targets that a provider serves.
+JudgeModel FindModel(const model::Catalog& catalog, std::string_view name) {
   const auto alias = catalog.aliases.find(name);
-  return FindServed(catalog, alias == catalog.aliases.end() || alias->second.targets.empty()
-                                 ? name
-                                 : std::string_view(alias->second.targets.front().model));
+  if (alias == catalog.aliases.end() || alias->second.targets.empty()) {
+    return FindTarget(catalog, name);
+  }
+  for (const model::AliasTarget& target : alias->second.targets) {
+    const JudgeModel found = FindTarget(catalog, target.model);
+    if (found.provider != nullptr && target.role == model::TargetRole::kRegular) {
+      return found;
+    }
+  }
+  return {};
 }
 
 // In small letters, without what stands around it: "**Yes.** It ..." begins with "yes".
@@ -71,20 +100,21 @@ std::string BodyOf(std::string_view model, std::string_view prompt, std::string_
 
 std::optional<steps::Question> Judge::Ask(const Guardrail& guardrail, std::string_view text,
                                           const model::Catalog& catalog) {
-  const model::Model* model = FindModel(catalog, guardrail.model);
-  if (model == nullptr) {
+  const JudgeModel model = FindModel(catalog, guardrail.model);
+  if (model.provider == nullptr) {
     return std::nullopt;
   }
-  const model::Provider& provider = catalog.providers[model->provider_index];
-  const std::string body = BodyOf(model->upstream_id, guardrail.text, text);
+  const model::Provider& provider = *model.provider;
+  const std::string body = BodyOf(model.upstream_id, guardrail.text, text);
   const translation::Task task{.route = &routes::kChatCompletions,
                                .query = {},
                                .body = body,
-                               .model = model->id,
-                               .model_there = model->upstream_id,
+                               .model = guardrail.model,
+                               .model_there = model.upstream_id,
                                .provider = &provider,
-                               .output_max = model->output_max,
-                               .capabilities = &model->capabilities};
+                               .output_max = model.listed == nullptr ? 0 : model.listed->output_max,
+                               .capabilities = model.listed == nullptr ? nullptr : &model.listed->capabilities,
+                               .catalog = catalog.facts.get()};
   translation_.reset();
   if (translation::Needed(task)) {
     translation_.emplace(workspace_, task);
@@ -94,7 +124,7 @@ std::optional<steps::Question> Judge::Ask(const Guardrail& guardrail, std::strin
   }
   const std::string_view sent = translation_.has_value() ? translation_->body() : std::string_view(body);
   return steps::Question{
-      .server = &provider, .request = RequestOf(provider, model->upstream_id, sent), .timeout = guardrail.timeout};
+      .server = &provider, .request = RequestOf(provider, model.upstream_id, sent), .timeout = guardrail.timeout};
 }
 
 std::string Judge::RequestOf(const model::Provider& provider, std::string_view model, std::string_view body) const {

@@ -6,6 +6,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/types/charge.h"
+#include "dataplane/base/types/unlisted.h"
 
 namespace aurora::explain {
 namespace {
@@ -59,7 +60,9 @@ std::string ServedModels(const model::Catalog& catalog, int64_t unix_s) {
   dialect::JsonWriter writer(out);
   writer.Object().Array("models");
   for (const model::Model& model : catalog.models) {
-    WriteServed(catalog, model, aliases, unix_s, writer);
+    if (!model::IsPlaceholder(model)) {
+      WriteServed(catalog, model, aliases, unix_s, writer);
+    }
   }
   writer.EndArray().EndObject();
   return out;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_format.h"
 #include "dataplane/base/types/charge.h"
+#include "dataplane/base/types/unlisted.h"
 #include "dataplane/routing/auth/access.h"
 #include "dataplane/routing/health/ids.h"
 #include "dataplane/routing/router/named.h"
@@ -31,7 +32,9 @@ std::string Compared(const model::Catalog& catalog, const routing::Question& que
   }
   const model::Provider& provider = catalog.providers[candidate.provider];
   if (alias->second.strategy == model::Strategy::kLatency) {
-    const model::Slot slot = routing::TargetOf(catalog, candidate).model;
+    const model::Slot slot = candidate.model == routing::kNoModel
+                                 ? model::UnlistedSlot(catalog, candidate.provider, name)
+                                 : catalog.models[candidate.model].slot;
     const int64_t mean_ms = health.latencies().Mean(slot, question.stream).millis();
     return mean_ms == 0 ? "; its latency is unknown" : "; its time to first byte is " + std::to_string(mean_ms) + " ms";
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/base/types/unlisted.h"
 #include "dataplane/http/payload/conversation.h"
 #include "dataplane/routing/health/ids.h"
 
@@ -16,6 +17,15 @@ uint64_t Targets::IdAt(uint32_t index) const {
   const model::AliasTarget* const named = route_.AliasTargetAt(index);
   return named == nullptr ? health::IdBelow(unlisted_, provider)
                           : health::TargetId(provider, std::string_view(named->model).substr(candidate.name_begin));
+}
+
+model::Slot Targets::LatencySlot() const {
+  const routing::Candidate& candidate = route_.candidates[current_];
+  if (candidate.model != routing::kNoModel || route_.alias == nullptr) {
+    return At(current_).model;
+  }
+  const std::string_view named = route_.AliasTargetAt(current_)->model;
+  return model::UnlistedSlot(*catalog_, candidate.provider, named.substr(candidate.name_begin));
 }
 
 health::Standing Targets::StandingAt(Loop loop, uint32_t index) const {

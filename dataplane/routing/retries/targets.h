@@ -68,6 +68,8 @@ class Targets {
   health::Target At(uint32_t index) const { return routing::TargetOf(*catalog_, route_.candidates[index]); }
   // health::TargetId.
   uint64_t IdAt(uint32_t index) const;
+  // What health::Latencies knows the current target by.
+  model::Slot LatencySlot() const;
   // An open breaker counts as kDown.
   health::Standing StandingAt(Loop loop, uint32_t index) const;
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/base/types/unlisted.h"
 #include "dataplane/routing/health/affinity.h"
 #include "dataplane/routing/health/ids.h"
 #include "dataplane/base/types/charge.h"
@@ -132,7 +133,9 @@ class Resolver {
   int64_t RankOf(const Candidate& candidate, std::string_view model) const {
     const model::Model* known = candidate.model == kNoModel ? nullptr : &catalog_.models[candidate.model];
     if (strategy_ == model::Strategy::kLatency) {
-      return health_.latencies().Rank(known == nullptr ? model::kNoSlot : known->slot, question_.stream, question_.now);
+      const model::Slot slot =
+          known == nullptr ? model::UnlistedSlot(catalog_, candidate.provider, model) : known->slot;
+      return health_.latencies().Rank(slot, question_.stream, question_.now);
     }
     const model::Provider& provider = catalog_.providers[candidate.provider];
     const model::Facts* facts = known == nullptr ? nullptr : known->facts.get();

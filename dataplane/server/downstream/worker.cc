@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <pthread.h>
 
+#include "dataplane/base/types/unlisted.h"
 #include "dataplane/limits/remote/client.h"
 #include "dataplane/routing/capacity/pacer.h"
 #include "shared/log/log.h"
@@ -431,7 +432,7 @@ void Worker::ReportProviders(const model::Catalog& catalog) {
   models_.assign(catalog.providers.size(), 0);
   failing_.assign(catalog.providers.size(), 0);
   for (const model::Model& m : catalog.models) {
-    if (m.provider_index < catalog.providers.size()) {
+    if (m.provider_index < catalog.providers.size() && !model::IsPlaceholder(m)) {
       const health::Target target{catalog.providers[m.provider_index], m.slot};
       ++models_[m.provider_index];
       failing_[m.provider_index] += state_.health.Breaker(target, now) == health::BreakerState::kClosed ? size_t{0} : 1;

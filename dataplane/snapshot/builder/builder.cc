@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dataplane/guardrails/config/convert.h"
+#include "dataplane/snapshot/builder/placeholders.h"
 #include "dataplane/snapshot/builder/regions.h"
 #include "dataplane/snapshot/builder/stored_objects.h"
 #include "shared/base/status.h"
@@ -240,6 +241,7 @@ std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
   AddCapacities(*catalog);
   AddModels(*catalog);
   AddAliases(*catalog);
+  AddPlaceholders(*catalog, slots_.models);
   AddMcpServers(*catalog);
   catalog->session_keys = session_keys_;
   for (const auto& [id, bytes] : rows_[schema::kModelOverride]) {

@@ -123,3 +123,40 @@ def test_a_leaf_hears_of_a_model_that_fails_at_another_leaf(provider: Provider) 
         for node in (hub, second):
             until(lambda node=node: has_hint(node), "it has heard of it", 30)
         assert asked(provider, second, made["value"], "both", 10) == {"bad": 1, "fast": 10}
+
+
+@pytest.fixture
+def unlisted(provider: Provider) -> Iterator[Node]:
+    """A node whose provider `up` lists no models."""
+    node = Node(toml(provider).replace('models = ["fast", "slow", "bad"]', ""), AURORA_SERVER_LOOPS="1")
+    try:
+        yield node.start()
+    finally:
+        node.stop()
+
+
+def test_the_latency_of_unlisted_models_is_measured(provider: Provider, unlisted: Node) -> None:
+    targets = [{"model": "up/fast", "weight": 1}, {"model": "up/slow", "weight": 100}]
+    write(unlisted, "PUT", "aliases/latency", {"targets": targets, "strategy": "latency"})
+    _, key = unlisted.create_key()
+    assert asked(provider, unlisted, key, "latency", 8) == {"slow": 1, "fast": 7}
+    with open(f"{unlisted.dir}/request.json", "w", encoding="utf-8") as file:
+        file.write('{"model":"latency","messages":[]}')
+    assert "its time to first byte is" in unlisted.ctl("explain", "--as", "e2e", "-f", file.name).stdout
+    assert b'"fast"' not in unlisted.models(key).body
+    assert [unlisted.chat(key, model).status for model in ("up/fast", "fast")] == [200, 404]
+
+
+def test_an_unlisted_model_can_be_a_judge_unless_it_is_disabled(provider: Provider, unlisted: Node) -> None:
+    provider.behaviours["judge"] = lambda to, _, body: (
+        to.answer(OK.replace("hi", "yes" if b"LOUD" in body else "no")) or True
+    )
+    write(unlisted, "PUT", "aliases/judges", {"targets": [{"model": "gone/judge"}, {"model": "up/judge", "order": 1}]})
+    _, key = unlisted.create_key()
+    for model in ("up/judge", "judges"):
+        judge = {"type": "llm_judge", "direction": "input", "config": {"model": model, "prompt": "{{text}}?"}}
+        write(unlisted, "PUT", "guardrails/quiet?wait=all", judge)
+        assert unlisted.chat(key, text="softly").status == 200
+        assert b"blocked this request" in unlisted.chat(key, text="LOUD").body
+    write(unlisted, "PUT", "models/up/judge?wait=all", {"enabled": False})
+    assert b"cannot check" in unlisted.chat(key, text="softly").body

@@ -55,7 +55,7 @@ void Attempts::Begin(Choice choice, bool stream) {
     context_.capacity->outliers().Sending(latest_.target_id, context_.now);
   }
   if (route().by_latency) {
-    context_.health->latencies().Asked(health_target().model, stream, context_.now);
+    context_.health->latencies().Asked(targets_.LatencySlot(), stream, context_.now);
   }
 }
 
@@ -145,7 +145,7 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
     ReportHealth(latest_.failure);
   }
   if (head.status < 400 && latest_.failure == AttemptFailure::kNone) {
-    health.latencies().Answered(health_target().model, stream_, context_.now - latest_.written);
+    health.latencies().Answered(targets_.LatencySlot(), stream_, context_.now - latest_.written);
     return false;
   }
   // A credential may lack only this permission, so it gets no cooldown.

@@ -1,0 +1,34 @@
+#include "dataplane/snapshot/builder/placeholders.h"
+
+#include <set>
+#include <string>
+#include <utility>
+
+namespace aurora::snapshot {
+
+void AddPlaceholders(model::Catalog& catalog, SlotTable& slots) {
+  std::set<std::pair<uint32_t, std::string>> unlisted;
+  for (const auto& [name, alias] : catalog.aliases) {
+    if (alias.strategy != model::Strategy::kLatency) {
+      continue;
+    }
+    for (const model::AliasTarget& target : alias.targets) {
+      const size_t slash = target.model.find('/');
+      const auto provider = catalog.provider_by_name.find(target.model.substr(0, slash));
+      if (slash != std::string::npos && provider != catalog.provider_by_name.end() &&
+          catalog.providers[provider->second].models.empty() &&
+          !catalog.model_by_qualified_name.contains(target.model)) {
+        unlisted.emplace(provider->second, target.model.substr(slash + 1));
+      }
+    }
+  }
+  for (const auto& [provider, id] : unlisted) {
+    model::Model& placeholder = catalog.models.emplace_back();
+    placeholder.id = id;
+    placeholder.slot = slots.Of(catalog.providers[provider].name + "/" + id);
+    placeholder.provider_index = provider;
+    placeholder.enabled = false;
+  }
+}
+
+}  // namespace aurora::snapshot
