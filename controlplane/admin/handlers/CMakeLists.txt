@@ -8,7 +8,7 @@ aurora_module(admin_handlers PCH messages
        handlers_catalog.cc handlers_cluster.cc handlers_entities.cc handlers_failover.cc handlers_guardrails.cc
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc
        policy/apply_set.cc policy/older_nodes.cc policy/path_spellings.cc policy/plan.cc policy/precondition.cc
-       policy/capacity_patterns.cc policy/known_policy.cc
+       policy/capacity_patterns.cc policy/known_policy.cc policy/model_spelling.cc
        policy/reference_finder.cc policy/references.cc policy/secret_texts.cc
        handlers_webhooks.cc
        listing.cc traffic/budgets.cc traffic/health.cc traffic/keys_and_limits.cc traffic/reports.cc

@@ -266,3 +266,24 @@ def test_every_node_enforces_a_file_and_any_of_them_prunes(trio: Cluster) -> Non
     assert pruned.returncode == 0 and "deleted" in pruned.stdout, pruned.stderr
     assert [ctl(node, "aliases", "get", "goes").returncode for node in trio.nodes] == [5, 5, 5]
     assert ctl(trio.nodes[2], "sync", "verify").returncode == 0
+
+
+def test_a_model_in_another_case_is_warned_of_even_if_a_provider_has_no_list(node: Node) -> None:
+    def denying(entry: str) -> str:
+        return node.ctl("keys", "create", "--name", "k", "--deny-models", entry).stderr
+
+    until(lambda: denying("absent"), "all providers have listed their models")
+    node.ctl("providers", "set", "down", "--type", "openai", "--base-url", f"http://{node.host}:9/v1")
+    documents = [
+        {"kind": "Model", "name": "down/own", "spec": {}},
+        {"kind": "Alias", "name": "quick", "spec": {"targets": [{"model": "demo/DEMO"}]}},
+        {"kind": "ModelOverride", "name": "Demo", "spec": {"enabled": False}},
+        {"kind": "Pricing", "name": "demo/Demo", "spec": {"input_per_mtok": 1}},
+        {"kind": "Workflow", "name": "demo/Demo", "spec": {}},
+    ]
+    said = ctl(node, "apply", "-f", "-", text=json.dumps(documents)).stderr
+    assert said.count("case-sensitive") == 4, said
+    for entry in ("DEMO", "demo/DEMO", "Demo/demo", "DEM*", "demo/DEM*", "DEMO/", "Quick", "OWN", "down/Own"):
+        assert f"case-sensitive; did you mean {entry.lower()}?" in denying(entry)
+        assert denying(entry.lower()) == ""
+    assert denying("Unknown,demo/Unknown,*") == ""

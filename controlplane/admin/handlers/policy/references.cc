@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "aurora/v1/policy.pb.h"
+#include "controlplane/admin/handlers/policy/model_spelling.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/resolve.h"
@@ -84,10 +85,21 @@ std::string WhyNotOf(const KnownPolicy& policy, std::string_view provider, std::
                                                              kinds::Quote(model) + Suggestion(model, known.models);
 }
 
+// This is worth a warning even while the models of some provider are not known.
+std::string WhyOtherCase(const KnownPolicy& policy, std::string_view pattern, bool aliases) {
+  const std::string meant = Respelled(policy, pattern, aliases);
+  return meant.empty() ? ""
+                       : kinds::Quote(pattern) +
+                             " matches no known model, because names are case-sensitive; did you mean " + meant + "?";
+}
+
 // Why `name`, "provider/model" or "model", leads to no model; "": it does, or nobody can know.
 std::string WhyNoModel(const KnownPolicy& policy, std::string_view name, Want want) {
   if (HasModel(policy, name, want)) {
     return "";
+  }
+  if (std::string why = WhyOtherCase(policy, name, false); !why.empty()) {
+    return why;
   }
   const size_t slash = name.find('/');
   if (slash != std::string_view::npos) {
@@ -233,6 +245,10 @@ class Collector {
 
   // `entry`: as in the lists of a key, see dataplane/routing/auth/access.h.
   void Pattern(const std::string& field, std::string_view entry) {
+    if (const std::string why = WhyOtherCase(policy_, entry, true); !why.empty()) {
+      Add(field, why);
+      return;
+    }
     const bool prefix = entry.ends_with('*');
     entry.remove_suffix(prefix ? 1 : 0);
     const size_t slash = entry.find('/');
@@ -334,6 +350,9 @@ class Collector {
     }
     if (!spec.provider().empty() && !spec.provider().starts_with("mcp:")) {
       Add("provider", WhyNoProvider(policy_, spec.provider()));
+      if (policy_.providers.contains(spec.provider())) {
+        Add("model", WhyOtherCase(policy_, spec.model(), true));
+      }
     }
     for (int i = 0; i < spec.guardrails_size(); ++i) {
       const std::string& ref = spec.guardrails(i).ref();
