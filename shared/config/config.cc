@@ -9,6 +9,7 @@
 #include "shared/config/encoding/text_file.h"
 #include "shared/config/loading.h"
 #include "shared/config/registry.h"
+#include "shared/config/storage_dirs.h"
 #include "shared/config/user_state.h"
 
 namespace aurora::config {
@@ -280,7 +281,25 @@ absl::StatusOr<Config> LoadText(std::string_view toml, std::string_view origin,
   return std::move(loading.config);
 }
 
-absl::StatusOr<Config> Load(const LoadOptions& options) {
+namespace {
+
+absl::StatusOr<Config> StorageDirsOfText(std::string_view toml, std::string_view origin, const LoadOptions& options) {
+  AURORA_ASSIGN_OR_RETURN(const std::vector<FileValue> file, ParseToml(toml, origin));
+  Loading loading{options, {}, {}, {}};
+  std::vector<FileValue> providers;
+  const FileMap known = SortFile(loading, file, providers);
+  for (const Setting& setting : Settings()) {
+    if (setting.key == "storage.state_dir" || setting.key == "storage.backup_dir") {
+      LoadSetting(loading, setting, known);
+    }
+  }
+  if (!loading.mistakes.empty()) {
+    return AsStatus(loading.mistakes);
+  }
+  return std::move(loading.config);
+}
+
+absl::StatusOr<Config> LoadFileWith(decltype(&LoadText) load, const LoadOptions& options) {
   std::string path = options.config_path;
   std::string source = "--config";
   if (const auto at = options.environment.find("AURORA_CONFIG");
@@ -290,7 +309,7 @@ absl::StatusOr<Config> Load(const LoadOptions& options) {
   }
   if (path.empty()) {
     if (::access(std::string(kDefaultPath).c_str(), F_OK) != 0) {
-      return LoadText("", "", options);
+      return load("", "", options);
     }
     path = std::string(kDefaultPath);
     source = "the default path";
@@ -301,7 +320,17 @@ absl::StatusOr<Config> Load(const LoadOptions& options) {
                            " cannot be read: " + std::string(Std(text.status().message())) +
                            ", want a readable TOML file (" + source + ")");
   }
-  return LoadText(*text, path, options);
+  return load(*text, path, options);
+}
+
+}  // namespace
+
+absl::StatusOr<Config> Load(const LoadOptions& options) {
+  return LoadFileWith(LoadText, options);
+}
+
+absl::StatusOr<Config> LoadStorageDirs(const LoadOptions& options) {
+  return LoadFileWith(StorageDirsOfText, options);
 }
 
 std::string PrintConfig(const Config& config) {

@@ -8,6 +8,7 @@
 #include "controlplane/admin/backup/restore.h"
 #include "controlplane/admin/handlers/audit/audited.h"
 #include "controlplane/admin/handlers/backup/cluster_nodes.h"
+#include "controlplane/admin/handlers/backup/key_check.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/usage/worker.h"
@@ -222,7 +223,10 @@ void BackupCalls::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Rep
   auto shared = std::make_shared<Reply<v1::RestoreBackupResponse>>(std::move(reply));
   backup::RestoreRequest request{backup::BackupPath(deps_.backup_dir, r.name()), r.new_cluster(),
                                 Audit(c, "restore", r.name(), r.new_cluster() ? "for a new cluster" : "")};
-  request.merge_records = [this](const backup::RecordReader& records) {
+  request.merge_records = [this, path = request.path](const auto& records) -> absl::StatusOr<backup::Added> {
+    const config::Storage& storage = deps_.config->storage;
+    const crypto::SealKeys keys(storage.encryption_key, storage.encryption_key_previous);
+    AURORA_RETURN_IF_ERROR(CheckBackupKey(path, keys, *deps_.store));  // the records are merged before the policy
     ClusterNodes nodes(deps_, own_);
     return backup::RestoreRecords(nodes, records);
   };

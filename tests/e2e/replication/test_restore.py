@@ -1,5 +1,6 @@
 """A backup brings back budgets, bills and the audit log after every state directory is deleted."""
 
+import base64
 import json
 import math
 import os
@@ -10,6 +11,7 @@ import subprocess
 from contextlib import closing, contextmanager
 from pathlib import Path
 
+from support.billed_cluster import admin
 from support.elastic import PLANES, admitted, elastic, eventually, kill, new_key, shut_down
 from support.node import BIN, Node, until
 
@@ -240,3 +242,71 @@ def test_a_scheduled_backup_fails_rather_than_take_the_space_of_usage_records(tm
         until(lambda: "stay free for usage records" in node.ctl("events", "tail").stdout, "the event", 30)
         assert metric(node, "failures_total") > 0 and metric(node, "age_seconds") == math.inf
         assert os.listdir(tmp_path) == []
+
+
+def test_a_restore_changes_nothing_unless_the_node_can_decrypt_the_secrets_that_it_brings(tmp_path):
+    with single(tmp_path) as node:
+        url = f"http://{node.host}:9400/v1"
+        provider = {"type": "openai", "base_url": url, "credentials": [{"api_key": "demo"}]}
+        documents = [
+            {"kind": "Provider", "name": "stored", "spec": provider},
+            {"kind": "Webhook", "name": "hook", "spec": {"url": url, "format": "slack", "enabled": False}},
+            {"kind": "McpServer", "name": "tools", "spec": {"url": url, "secret": "s3cret"}},
+        ]
+        admin(node, "POST", "apply", {"documents": documents})
+        _, secret = node.create_key()
+        assert admitted([node], secret, 1) == 1
+        node.ctl("backup", "create", "all")
+        old_key = node.env()["AURORA_ENCRYPTION_KEY"]
+        for key in ("", base64.b64encode(b"n" * 32).decode()):
+            node.extra_env["AURORA_ENCRYPTION_KEY"] = key
+            restart([node], wipe=True)
+            rejected = node.ctl("backup", "restore", "all", check=False)
+            assert rejected.returncode == 6 and "McpServer tools, Provider stored, Webhook hook;" in rejected.stderr
+            assert (node.models(secret).status, bill(node), key_changes(node)) == (401, {}, [])
+
+        admin(node, "POST", "apply", {"documents": documents})  # what remains to do if the key is lost
+        node.ctl("backup", "restore", "all")
+        eventually(lambda: node.chat(secret, "stored/demo").status, 200)
+
+        node.extra_env["AURORA_ENCRYPTION_KEY_PREVIOUS"] = old_key
+        restart([node], wipe=True)
+        node.ctl("backup", "restore", "all")
+        eventually(lambda: node.chat(secret, "stored/demo").status, 200)
+
+
+def run_import(name, data, env, *flags):
+    command = [f"{BIN}/aurora-ctl", *flags, "backup", "import", name, "-f", "-"]
+    return subprocess.run(command, input=data, env=env, capture_output=True, check=False)
+
+
+def test_an_import_rejects_a_truncated_file(tmp_path):
+    with single(tmp_path) as node:
+        node.ctl("backup", "create", "all")
+        whole = (tmp_path / "all.backup").read_bytes()
+        for size in (16, 100, 4096, 65536, len(whole) - 1):
+            rejected = run_import("cut", whole[:size], node.env())
+            assert rejected.returncode == 1 and f"is truncated: it has {size} bytes".encode() in rejected.stderr
+        assert os.listdir(tmp_path) == ["all.backup"]
+
+
+def test_an_import_finds_the_addressed_node_whatever_other_settings_its_shell_has(tmp_path):
+    state = tmp_path / "n1"
+    (state / "run").mkdir(parents=True)
+    node = Node()
+    node.state, node.runtime, node.socket = str(state), f"{state}/run", f"{state}/run/admin/control.sock"
+    try:
+        node.start().ctl("backup", "create", "all")
+        whole = (state / "backups/all.backup").read_bytes()
+        shell = {"CLUSTER_ENABLED": "true", "CLUSTER_BOOTSTRAP_EXPECT": "3", "AURORA_MASTER_KEY_FILE": f"{state}/none"}
+        (tmp_path / "n1.toml").write_text(f'[cluster]\nenabled = true\n[storage]\nstate_dir = "{state}"\n')
+        for name, env, *flags in (
+            ("variable", {"AURORA_CTL_ADDR": f"unix://{node.socket}"}),
+            ("flag", {}, "--addr", f"unix://{node.socket}"),
+            ("file", {"AURORA_CONFIG": f"{tmp_path}/n1.toml"}),
+        ):
+            done = run_import(name, whole, shell | env, *flags)
+            assert done.returncode == 0, done.stderr
+            node.ctl("backup", "verify", name)
+    finally:
+        node.stop()

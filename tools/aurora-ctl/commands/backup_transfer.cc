@@ -12,9 +12,10 @@
 #include <unistd.h>
 
 #include "shared/base/status.h"
-#include "shared/config/config.h"
+#include "shared/config/storage_dirs.h"
 #include "shared/config/user_state.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/connect.h"
 
 namespace aurora::ctl {
 namespace {
@@ -22,6 +23,7 @@ namespace {
 struct TransferFlags {
   std::string name;
   std::string file;
+  std::string addr;
 };
 
 absl::Status FileError(const std::string& path) {
@@ -110,17 +112,34 @@ int DownloadBackup(Session& session, const TransferFlags& flags) {
   return kOk;
 }
 
-// The backup folder of this machine's gateway, or else of the user's `aurora run`.
-absl::StatusOr<std::string> LocalBackupFolder(const Session& session) {
+// The state directory of the `aurora run` whose socket is at `addr`; "": it is another address.
+std::string StateDirOfAddress(const std::string& addr) {
+  constexpr std::string_view kScheme = "unix://";
+  const std::string socket = config::AdminSocket(config::UserRuntimeDir(""));
+  if (!addr.starts_with(kScheme) || !addr.ends_with(socket)) {
+    return "";
+  }
+  const std::string dir = addr.substr(kScheme.size(), addr.size() - kScheme.size() - socket.size());
+  return ::access((dir + "/aurora.db").c_str(), F_OK) == 0 ? dir : "";
+}
+
+// The backup folder that the settings name. Otherwise that of the `aurora run` which the other commands call, of this
+// machine's gateway, or of the user's `aurora run`.
+absl::StatusOr<std::string> LocalBackupFolder(const Session& session, const std::string& addr) {
+  const std::string addressed = StateDirOfAddress(addr.empty() ? Variable(session, "AURORA_CTL_ADDR") : addr);
   config::LoadOptions options;
   options.environment = session.environment;
-  options.process = config::Process::kControlPlane;
-  AURORA_ASSIGN_OR_RETURN(const config::Config config, config::Load(options));
+  if (!addressed.empty()) {
+    options.environment.emplace("AURORA_CONFIG", "/dev/null");  // `aurora run` does not read the system's file
+  }
+  AURORA_ASSIGN_OR_RETURN(const config::Config config, config::LoadStorageDirs(options));
   std::string state_dir = config.storage.state_dir;
   const bool is_default = std::any_of(config.values.begin(), config.values.end(), [](const auto& value) {
     return value.key == "storage.state_dir" && value.source == "default";
   });
-  if (is_default && ::access(state_dir.c_str(), F_OK) != 0) {
+  if (is_default && !addressed.empty()) {
+    state_dir = addressed;
+  } else if (is_default && ::access(state_dir.c_str(), F_OK) != 0) {
     state_dir = config::UserStateDir(session.environment);
   }
   struct stat database {};
@@ -138,19 +157,45 @@ absl::StatusOr<std::string> LocalBackupFolder(const Session& session) {
   return folder;
 }
 
-absl::Status CopyToBackupFolder(const Session& session, const std::string& name, std::istream& in) {
-  AURORA_ASSIGN_OR_RETURN(const std::string folder, LocalBackupFolder(session));
-  PendingFile file(folder + "/" + name + ".backup");
+// The size that an SQLite file states in its header, and at least that of the smallest one.
+uint64_t StatedFileSize(std::string_view start) {
+  constexpr uint64_t kPageMin = 512;
+  if (start.size() < kPageMin) {
+    return kPageMin;
+  }
+  const auto number = [start](size_t at, size_t bytes) {
+    uint64_t value = 0;
+    for (const char byte : start.substr(at, bytes)) {
+      value = value << 8 | static_cast<uint8_t>(byte);
+    }
+    return value;
+  };
+  const uint64_t page_bytes = number(16, 2) == 1 ? 65536 : number(16, 2);
+  const bool count_is_valid = number(24, 4) == number(92, 4);
+  return page_bytes * (count_is_valid ? number(28, 4) : 1);
+}
+
+absl::Status CopyToBackupFolder(const Session& session, const TransferFlags& flags, std::istream& in) {
+  AURORA_ASSIGN_OR_RETURN(const std::string folder, LocalBackupFolder(session, flags.addr));
+  PendingFile file(folder + "/" + flags.name + ".backup");
   AURORA_RETURN_IF_ERROR(file.Open());
   constexpr std::string_view kMagic = "SQLite format 3";
   std::array<char, 65536> buffer{};
+  uint64_t stated = 0;
+  uint64_t copied = 0;
   for (bool first = true; in.good(); first = false) {
     in.read(buffer.data(), buffer.size());
     const std::string_view data(buffer.data(), static_cast<size_t>(in.gcount()));
     if (first && !data.starts_with(kMagic)) {
       return InvalidArgument("--file: is not a backup, want a file from aurora-ctl backup download");
     }
+    stated = first ? StatedFileSize(data) : stated;
+    copied += data.size();
     AURORA_RETURN_IF_ERROR(file.Write(data));
+  }
+  if (in.eof() && copied < stated) {
+    return InvalidArgument("--file: is truncated: it has " + std::to_string(copied) + " bytes, want at least " +
+                           std::to_string(stated) + "; copy or download the backup again");
   }
   return in.eof() ? file.Commit() : InvalidArgument("--file: cannot be read");
 }
@@ -171,7 +216,7 @@ int ImportBackup(Session& session, const TransferFlags& flags) {
       return FailTransfer(session, FileError(flags.file));
     }
   }
-  if (const absl::Status copied = CopyToBackupFolder(session, flags.name, file.is_open() ? file : session.in);
+  if (const absl::Status copied = CopyToBackupFolder(session, flags, file.is_open() ? file : session.in);
       !copied.ok()) {
     return FailTransfer(session, copied);
   }
@@ -187,15 +232,14 @@ void AddBackupTransfer(CLI::App& backup, std::function<int(Session&)>& action, b
   download->add_option("NAME", flags->name)->required();
   download->add_option("-f,--file", flags->file, "Output file; - for stdout")->required();
   download->callback([&action, flags] { action = [flags](Session& s) { return DownloadBackup(s, *flags); }; });
-  CLI::App* import = backup.add_subcommand("import", "Copy a file into the backup folder of the node on this machine");
-  import->add_option("NAME", flags->name)->required();
-  import->add_option("-f,--file", flags->file, "Downloaded backup; - for stdin")->required();
-  import->callback([&action, &local, flags] {
-    action = [flags](Session& s) { return ImportBackup(s, *flags);
-};
-local = true;
-}  // namespace aurora::ctl
-);
+  CLI::App* copy = backup.add_subcommand("import", "Copy a file into the backup folder of the node on this machine");
+  copy->add_option("NAME", flags->name)->required();
+  copy->add_option("-f,--file", flags->file, "Downloaded backup; - for stdin")->required();
+  copy->callback([&backup, &action, &local, flags] {
+    flags->addr = backup.get_parent()->get_option("--addr")->as<std::string>();
+    action = [flags](Session& s) { return ImportBackup(s, *flags); };
+    local = true;
+  });
 }
 
 }  // namespace aurora::ctl
