@@ -18,7 +18,8 @@ target_link_libraries(aurora_proto PUBLIC protobuf::libprotobuf)
 set_target_properties(aurora_proto PROPERTIES UNITY_BUILD OFF)  # generated files share static names
 add_library(aurora::proto ALIAS aurora_proto)
 if(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)  # these are parsed once per row of a policy
-  set_source_files_properties(${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/row.pb.cc PROPERTIES COMPILE_OPTIONS -O2)
+  set_source_files_properties(${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/row.pb.cc
+                              PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
 endif()
 
 # aurora::otlp_proto  OpenTelemetry's messages (data plane)
@@ -37,6 +38,13 @@ target_include_directories(aurora_otlp_proto SYSTEM PUBLIC ${GEN})
 target_link_libraries(aurora_otlp_proto PUBLIC protobuf::libprotobuf)
 set_target_properties(aurora_otlp_proto PROPERTIES UNITY_BUILD OFF)
 add_library(aurora::otlp_proto ALIAS aurora_otlp_proto)
+
+if(AURORA_QUICK_BUILD)
+  foreach(target aurora_proto aurora_otlp_proto)
+    aurora_precompile(${target} protobuf FLAGS -pthread DEPS protobuf::libprotobuf
+                      HEADERS <google/protobuf/map_field_inl.h> <google/protobuf/wire_format.h>)
+  endforeach()
+endif()
 
 if(NOT AURORA_GRPC_FREE)
   foreach(name admin sync)

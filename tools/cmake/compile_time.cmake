@@ -25,6 +25,14 @@ elseif(AURORA_QUICK_BUILD)
   set(AURORA_OPTIMIZED_FLAGS -g0)  # line tables cost a tenth of the time; the presets dev and static have them
 endif()
 
+# No module throws, but each call that might throw gets code for unwinding, which is slow to compile. Only
+# these light modules need it, for the errors of CLI11 and yaml-cpp.
+set(AURORA_MODULES_THAT_CATCH ctl demo launcher policyfile process)
+if(AURORA_QUICK_BUILD)
+  list(APPEND AURORA_LIGHT_FLAGS -fno-exceptions)
+  list(APPEND AURORA_OPTIMIZED_FLAGS -fno-exceptions)
+endif()
+
 # For tools/cmake/hot_functions.txt, and so that position-independent code may inline the functions of its own unit.
 if(NOT AURORA_SANITIZE)
   set(AURORA_LAYOUT_FLAGS -ffunction-sections -fno-semantic-interposition)
@@ -73,7 +81,9 @@ function(aurora_tune_module name headers)
      (AURORA_SANITIZE AND AURORA_QUICK_BUILD AND NOT name IN_LIST AURORA_OPTIMIZED_WHEN_SANITIZED))
     set(optimized OFF)
   endif()
-  if(optimized)
+  if(AURORA_QUICK_BUILD AND name IN_LIST AURORA_MODULES_THAT_CATCH)
+    target_compile_options(aurora_${name} PRIVATE ${AURORA_LIGHT_FLAGS} -fexceptions)
+  elseif(optimized)
     # With a precompiled <string>, g++ 12 reports impossible lengths in the code that it inlines from there.
     aurora_precompile(aurora_${name} optimized FLAGS ${AURORA_OPTIMIZED_FLAGS} ${AURORA_LAYOUT_FLAGS}
                       "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
@@ -97,6 +107,10 @@ function(aurora_tune_test name)
     list(APPEND flags -fno-sanitize=fuzzer-no-link)
   elseif(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)
     list(APPEND flags -g0)
+  endif()
+  if(AURORA_QUICK_BUILD)  # no try block for each assertion, and no function for each std::move
+    list(APPEND flags -DCATCH_CONFIG_FAST_COMPILE
+         $<$<AND:$<CXX_COMPILER_ID:GNU>,$<VERSION_GREATER_EQUAL:$<CXX_COMPILER_VERSION>,12>>:-ffold-simple-inlines>)
   endif()
   set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
   aurora_precompile(${name} tests FLAGS ${flags} HEADERS <filesystem> <fstream> <catch2/catch.hpp>)
