@@ -56,6 +56,9 @@ std::string Explain(const grpc::Status& status, const std::string& address) {
     case kUnhealthy:
       return message + (Has(message, "; ") ? "" : "; try again in a moment");
     case kForbidden:
+      if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED) {  // the token is valid
+        return message;
+      }
       return message +
              "; give the admin token with --token-file or AURORA_CTL_TOKEN (AURORA_MASTER_KEY of "
              "the node), "
