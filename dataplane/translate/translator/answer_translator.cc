@@ -72,7 +72,7 @@ int AnswerTranslator::ReadWhole(Workspace& workspace, int status, std::string_vi
     provider_.response.read(workspace.tree.root(), sink);
   }
   if (answer_.failure.status == 0 && !answer_.begun) {
-    sink.Fail(502, "", "The provider's response could not be read.");
+    sink.Fail(502, "provider_error", "The provider's response could not be read.");
   }
   sink.End();
   if (answer_.failure.status != 0) {

@@ -80,7 +80,8 @@ int TranslateEmbeddingsAnswer(Workspace& workspace, Protocol client, EmbeddingPl
   if (status >= 300) {
     failure = TranslateError(workspace, plan.provider, client, status, body);
   } else if (!workspace.tree.Parse(body) || !workspace.tree.root().is_object()) {
-    failure = {.status = 502, .code = {}, .message = "The provider's response could not be read.", .param = {}};
+    failure = {
+        .status = 502, .code = "provider_error", .message = "The provider's response could not be read.", .param = {}};
   }
   if (failure.status != 0) {
     WriteError(client, failure, out);
