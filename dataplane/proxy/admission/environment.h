@@ -40,7 +40,7 @@ struct Environment {
   memory::Arena* arena = nullptr;       // scratch memory of one callback
   health::Health* health = nullptr;     // circuit breakers and credential cooldowns
   charges::Charges* charges = nullptr;  // null: limits and budgets are not counted here
-  steps::StepSource* steps = nullptr;   // null: the policy has no filters
+  steps::StepSource* steps = nullptr;   // null: no policy so far has had filters
   Calibration calibration;
 };
 

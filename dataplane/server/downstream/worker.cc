@@ -62,6 +62,8 @@ Worker::Worker(Options options)
   if (options_.responses != nullptr) {
     responses_ = std::make_unique<responses::Source>(*options_.responses, state_.context.now,
                                                      options_.clustered ? ledger_.get() : nullptr);
+    responses_->SetNext(&guards_);
+    state_.context.steps = responses_.get();
   }
   if (options_.failover.has_value()) {
     loop::FailoverOptions failover = *options_.failover;
@@ -139,13 +141,9 @@ void Worker::Adopt(std::shared_ptr<const model::Snapshot> snapshot) {
   if (state_.context.snapshot->catalog != nullptr) {
     pool_.Prepare(*state_.context.snapshot->catalog);
     handlers_.PolicyChanged();
-    steps::StepSource*& steps = state_.context.steps;  // null while there is nothing to obey: requests pay nothing then
-    if (steps == nullptr || steps == &guards_ || steps == responses_.get()) {  // a source that a test has set stays
-      steps = state_.context.snapshot->catalog->guards == nullptr ? nullptr : &guards_;
-      if (responses_ != nullptr) {
-        responses_->SetNext(steps);
-        steps = responses_.get();
-      }
+    // It is never reset, because running requests keep the guardrails of their own snapshot.
+    if (state_.context.steps == nullptr && state_.context.snapshot->catalog->guards != nullptr) {
+      state_.context.steps = &guards_;
     }
     if (!std::exchange(recalled_, true)) {
       RecallFailures(*state_.context.snapshot->catalog);
