@@ -42,7 +42,7 @@ class StepSource {
     bool budget = true;        // Features::budget
   };
   virtual Workflow WorkflowOf(const Request& /*request*/, const model::Snapshot& /*snapshot*/) const { return {}; }
-  // The other models of the target's provider whose workflow has guardrails that differ from this request's.
+  // The provider's models with other guardrails than this request's. "" stands for all without a workflow of their own.
   virtual std::vector<std::string_view> ModelsWithOtherGuardrails(const Request& /*request*/,
                                                                   const model::Snapshot& /*snapshot*/) const {
     return {};

@@ -291,7 +291,7 @@ constexpr Setting kSettings[] = {
     {"storage.state_dir", Text(), "/var/lib/aurora", TEXT(storage.state_dir),
      "`aurora.db`, `traffic.db`, `election.db` and backups; local disk, never a network file system"},
     {"storage.runtime_dir", Text(), "/run/aurora", TEXT(storage.runtime_dir),
-     "Role page, locks and socket; need not survive a reboot"},
+     "Role page and socket; need not survive a reboot"},
     {"storage.encryption_key", Hidden(), "", StoreKey<&Storage::encryption_key>,
      "Encrypts stored provider credentials: base64 of 32 bytes (`openssl rand -base64 32`), the same on every node; "
      "unset: none can be stored"},

@@ -179,4 +179,16 @@ std::string ToBase64(std::string_view bytes) {
   return out;
 }
 
+bool MayBeBase64Url(std::string_view content) {
+  if (content.substr(0, 1).find_first_of("dD \\") != 0) {
+    return false;
+  }
+  std::string front;
+  dialect::AppendUnescaped(front, content.substr(0, content.find(',')));
+  front.resize(std::min(front.find(','), front.size()));
+  std::erase_if(front, [](char c) { return static_cast<uint8_t>(c) <= ' '; });
+  return http::StartsWithIgnoreCase(front, "data:") &&
+         http::EqualsIgnoreCase(front.substr(front.rfind(';') + 1), "base64");
+}
+
 }  // namespace aurora::guard

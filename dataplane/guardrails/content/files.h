@@ -21,6 +21,9 @@ FileKind KindOfFile(std::string_view type, std::string_view bytes);
 // The same for the content of a JSON string.
 FileKind KindOfBase64(std::string_view type, std::string_view content);
 
+// Whether some parser takes the content of a JSON string for a data URL with base64. They ignore case and white space.
+bool MayBeBase64Url(std::string_view content);
+
 // Appends the bytes that the content of a JSON string stands for. Providers take both alphabets, white space and
 // missing padding, so this does too. False: it is not base64.
 bool AppendFromBase64(std::string& out, std::string_view content);

@@ -1,6 +1,7 @@
 #include "dataplane/guardrails/content/texts.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
@@ -61,6 +62,24 @@ bool IsTokens(Json value) {
     value = *value.begin();
   }
   return value.is_array() && !value.empty();  // a list of numbers has no elements of its own
+}
+
+// Some servers also take lists that mix tokens with texts.
+bool HasTokens(Json list) {
+  bool found = IsTokens(list);
+  for (const Json element : list.is_array() ? list : Json()) {
+    found = found || element.kind() == JsonKind::kNumber || HasTokens(element);
+  }
+  return found;
+}
+
+// Whether a member of a request has its prompt in a form that only the provider can read.
+bool HidesPrompt(Json member) {
+  constexpr auto kPrompts = std::to_array<std::string_view>(
+      {"context", "input", "input_ids", "inputs", "prompt", "prompt_token_ids", "token_ids", "tokens"});
+  const auto is_named = [member](std::string_view name) { return http::EqualsIgnoreCase(member.name(), name); };
+  return member.is_array() ? std::ranges::any_of(kPrompts, is_named) && HasTokens(member)
+                           : member && is_named("input_file_id");
 }
 
 struct Walk {
@@ -197,7 +216,8 @@ struct Walk {
     } else if (name == "file_data" || name == "bytes") {
       AddFile(value.text(), name == "bytes" && !document ? "image" : kPlainText);
     } else {  // parsers of URLs skip white space, also before and within "data:"
-      out.unreadable |= value.text().find(";base64,") != std::string_view::npos && !IsAddress(value.text());
+      out.unreadable |= MayBeBase64Url(value.text()) ||
+                        (value.text().find(";base64,") != std::string_view::npos && !IsAddress(value.text()));
       kIsFileMember.contains(name) ? AddOpaque(value.text()) : Prose(of, name, value);
     }
   }
@@ -376,15 +396,14 @@ struct Walk {
     const bool failed = answer && body["error"];
     for (const Json member : body) {
       const std::string_view name = member.name();
-      const bool prompt = name == "prompt";
       if (name == except && !except.empty()) {
         out.unreadable = std::exchange(skipped, true) || out.unreadable;
         continue;
       }
-      if (answer && (prompt || name == "instructions")) {
+      if (answer && (name == "prompt" || name == "instructions")) {
         continue;
       }
-      if (!answer && (((prompt || name == "input") && IsTokens(member)) || (name == "input_file_id" && member))) {
+      if (!answer && HidesPrompt(member)) {
         out.unreadable = true;
       }
       const Walk walk{.out = out, .answer = answer, .system = kIsSystem.contains(name)};

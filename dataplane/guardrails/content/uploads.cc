@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "dataplane/guardrails/content/files.h"
+#include "dataplane/http/payload/completion.h"
 #include "shared/base/status.h"
 #include "shared/base/utf8.h"
 #include "shared/http/message.h"
@@ -69,9 +70,9 @@ PartHeaders ReadPartHeaders(std::string_view lines) {
 
 // Skips byte order marks and white space.
 std::string_view WithoutBlanks(std::string_view text) {
-  constexpr std::string_view kMark = "\xEF\xBB\xBF";
-  while (text.starts_with(kMark) || (!text.empty() && absl::ascii_isspace(static_cast<uint8_t>(text[0])))) {
-    text.remove_prefix(text.starts_with(kMark) ? kMark.size() : 1);
+  while (text.starts_with(llm::kByteOrderMark) ||
+         (!text.empty() && absl::ascii_isspace(static_cast<uint8_t>(text[0])))) {
+    text.remove_prefix(text.starts_with(llm::kByteOrderMark) ? llm::kByteOrderMark.size() : 1);
   }
   return text;
 }
@@ -201,6 +202,11 @@ bool FindDownloadTexts(std::string_view body, Texts& out) {
   }
   out.list.push_back({.content = body, .plain = true});
   return true;
+}
+
+bool IsDownload(std::string_view target) {
+  const std::string path = absl::AsciiStrToLower(Absl(target.substr(0, target.find('?'))));
+  return absl::StrContains(path, "/content") || absl::StrContains(path, "download") || absl::StrContains(path, '%');
 }
 
 }  // namespace aurora::guard

@@ -135,12 +135,12 @@ class BodyCheck {
         return true;
       }
       const dialect::Json root = work_.json.root();
-      const bool file = form == Form::kStored && !root.is_object();
+      const bool file = form == Form::kFile ? !root["custom_id"] : form == Form::kStored && !root.is_object();
       file ? FindAllTexts(root, work_.texts) : FindTexts(root, output_, work_.texts);
       messages_.CollectNew();
       return true;
     }
-    if (form == Form::kStored) {
+    if (form == Form::kStored || form == Form::kFile) {
       FindFileTexts(body, work_.texts);
       return true;
     }
@@ -193,8 +193,22 @@ class BodyCheck {
     if (!Filter(checks_, text.traits, passing).Push(plain, true, work_.checked, report_)) {
       return false;
     }
-    if ((output_ || !text.sealed) && work_.checked != plain) {
+    if (!output_ && text.sealed) {
+      return CheckUnredacted(plain, text.traits, passing + 1);
+    }
+    if (work_.checked != plain) {
       edits_.Replace(text, plain, work_.checked);
+    }
+    return true;
+  }
+
+  // Signed reasoning is sent as it is, so a redaction must hide nothing of it from a later stage.
+  bool CheckUnredacted(std::string_view plain, const Traits& traits, size_t stage) {
+    for (; stage < checks_.stages.size(); ++stage) {
+      work_.checked.clear();
+      if (!Filter(checks_, traits, stage).Push(plain, true, work_.checked, report_)) {
+        return false;
+      }
     }
     return true;
   }

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "dataplane/guardrails/content/uploads.h"
 #include "dataplane/guardrails/engine/response_guard.h"
+#include "dataplane/http/payload/multipart.h"
 
 namespace aurora::guard {
 
@@ -16,6 +18,10 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
                                   "', which does not exist."),
                   ""};
     return steps::Verdict::kBlock;
+  }
+  download_ = response_text_ == routes::ResponseText::kReadIfText && IsDownload(request.target);
+  if (llm::IsMislabelledForm(request.body, request.headers) && !Unreadable(plan, false, inspection_.report())) {
+    return inspection_.Block(work);
   }
   if (request.body.empty() || (plan.input.empty() && plan.prompts.empty())) {
     return steps::Verdict::kPass;
@@ -32,7 +38,7 @@ std::unique_ptr<steps::ResponseFilter> GuardStep::ForAttempt(int /*status*/) con
     return nullptr;
   }
   const Form form = response_text_ == routes::ResponseText::kReadIfText ? Form::kStored : Form::kBody;
-  return std::make_unique<ResponseGuard>(setting_, form, originals(), tenant_);
+  return std::make_unique<ResponseGuard>(setting_, download_ ? Form::kFile : form, originals(), tenant_);
 }
 
 // Requests that differ only in their personal data are equal once they are redacted, but their responses are not.

@@ -33,6 +33,7 @@ class GuardStep final : public steps::RequestFilter {
  private:
   const Setting setting_;
   const routes::ResponseText response_text_;
+  bool download_ = false;
   std::string_view tenant_;
   Inspection inspection_{setting_, false};
 };

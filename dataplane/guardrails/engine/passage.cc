@@ -112,7 +112,7 @@ Passage::State Passage::AskNext(Workspace& work, Report& report) {
       return State::kBlocked;
     }
   }
-  const bool document = subject_.output && (form_ == Form::kBody || form_ == Form::kStored);
+  const bool document = subject_.output && form_ != Form::kStream && form_ != Form::kEvents;
   return document && MayHoldEvents(content_) ? BeginRound(Form::kEvents, work, report) : Finish(work, report);
 }
 

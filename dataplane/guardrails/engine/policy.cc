@@ -1,6 +1,7 @@
 #include "dataplane/guardrails/engine/policy.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace aurora::guard {
@@ -18,6 +19,15 @@ void Upwards(std::string_view path, Found found) {
     const size_t slash = path.rfind('/');
     path = path.substr(0, slash == std::string_view::npos ? 0 : slash);
   }
+}
+
+// Whether a request that obeys `plan` also obeys `other`. Either may be null.
+bool Includes(const Plan* plan, const Plan* other) {
+  const auto in_plan = [plan](const GuardrailPtr& one) {
+    return plan != nullptr && std::ranges::count(plan->guardrails, one) > 0;
+  };
+  return other == nullptr || other == plan ||
+         (other->missing.empty() && std::ranges::all_of(other->guardrails, in_plan));
 }
 
 }  // namespace
@@ -44,6 +54,64 @@ Policy::Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workf
   for (Workflow& workflow : workflows) {
     Add(std::move(workflow), by_name, compiler);
   }
+  for (const auto& [path, plan] : path_plans_) {
+    AddChoicesForAnyModel(path, compiler);
+  }
+  for (const auto& [path, providers] : workflows_) {
+    AddChoicesForAnyModel(path, compiler);
+  }
+}
+
+void Policy::AddChoicesForAnyModel(const std::string& user_path, Compiler& compiler) {
+  std::map<std::string, std::set<std::string_view>> models;  // sorted, so that all nodes use one order
+  Upwards(user_path, [&](std::string_view path) {
+    if (const auto found = workflows_.find(path); found != workflows_.end()) {
+      for (const auto& [provider, own] : found->second.by_name) {
+        for (const auto& [model, rule] : own.by_name) {
+          models[provider].insert(model);
+        }
+      }
+    }
+    return false;
+  });
+  for (const auto& [provider, names] : models) {
+    const Choice common = Find(user_path, provider, "");
+    std::vector<const Plan*> plans = {common.plan};
+    for (const std::string_view model : names) {
+      plans.push_back(Find(user_path, provider, model).plan);
+    }
+    std::erase(plans, nullptr);
+    any_model_[user_path][provider] = {JoinPlans(plans, compiler), common.workflow};
+  }
+}
+
+const Plan* Policy::JoinPlans(const std::vector<const Plan*>& plans, Compiler& compiler) {
+  if (std::ranges::all_of(plans, [&plans](const Plan* plan) { return Includes(plans.front(), plan); })) {
+    return plans.empty() ? nullptr : plans.front();
+  }
+  PlanKey key;
+  std::set<const Guardrail*> seen;
+  for (const Plan* const plan : plans) {
+    std::ranges::copy_if(plan->guardrails, std::back_inserter(key.first),
+                         [&seen](const GuardrailPtr& one) { return seen.insert(one.get()).second; });
+    key.second = std::max(key.second, plan->missing);
+  }
+  std::shared_ptr<const Plan>& joined = joined_plans_[key];
+  if (joined == nullptr) {
+    joined = compiler.Compile(key.first, true, key.second);
+  }
+  return joined.get();
+}
+
+const Choice* Policy::FindForAnyModel(std::string_view user_path, std::string_view provider) const {
+  const Choice* choice = nullptr;
+  Upwards(user_path, [&](std::string_view path) {
+    if (const auto found = any_model_.find(path); found != any_model_.end() && found->second.contains(provider)) {
+      choice = &found->second.find(provider)->second;
+    }
+    return choice != nullptr;
+  });
+  return choice;
 }
 
 // All guardrails above a path lie on the way to it. So a request obeys the plan of the deepest path above its own.
@@ -121,6 +189,9 @@ std::vector<std::string_view> Policy::ModelsWithOtherGuardrails(std::string_view
       if (const Plan* const plan = Find(user_path, provider, name).plan; plan != nullptr && plan != applied) {
         names.push_back(name);
       }
+    }
+    if (!Includes(applied, Find(user_path, provider, "").plan)) {
+      names.emplace_back();
     }
     return false;
   });

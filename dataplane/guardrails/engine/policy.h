@@ -4,9 +4,11 @@
 // all. A request without a workflow obeys the guardrails of its user path.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "dataplane/guardrails/engine/guardrail.h"
@@ -29,7 +31,11 @@ class Policy {
 
   // `provider` and `model`: those of the target that is tried.
   Choice Find(std::string_view user_path, std::string_view provider, std::string_view model) const;
-  // The provider's models whose workflow has guardrails, and other ones than `model` has.
+  // For a request whose model is unknown: the guardrails of all the provider's models together, and the workflow of the
+  // provider. Null: no model has a workflow of its own.
+  const Choice* FindForAnyModel(std::string_view user_path, std::string_view provider) const;
+  // The provider's models that have guardrails, and other ones than `model` has. "" stands for all that have no
+  // workflow of their own.
   std::vector<std::string_view> ModelsWithOtherGuardrails(std::string_view user_path, std::string_view provider,
                                                           std::string_view model) const;
   // Whether a workflow of this path or of one above it switches budgets off, for any target.
@@ -50,12 +56,18 @@ class Policy {
     bool disables_budgets = false;  // one of them does
   };
 
+  using PlanKey = std::pair<std::vector<GuardrailPtr>, std::string>;  // with Plan::missing
+
+  void AddChoicesForAnyModel(const std::string& user_path, Compiler& compiler);
+  const Plan* JoinPlans(const std::vector<const Plan*>& plans, Compiler& compiler);
   void Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Compiler& compiler);
   void AddPathPlans(const std::vector<GuardrailPtr>& guardrails, Compiler& compiler);
   const Plan* PlanOf(std::string_view user_path) const;
 
   StringMap<Providers> workflows_;                     // by user path
   StringMap<std::shared_ptr<const Plan>> path_plans_;  // by user path
+  StringMap<StringMap<Choice>> any_model_;             // by user path and provider
+  std::map<PlanKey, std::shared_ptr<const Plan>> joined_plans_;
 };
 
 // The scope of a workflow as operators write it: "/", "openai/", "openai/gpt-4o#/team".

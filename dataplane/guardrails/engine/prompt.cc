@@ -51,7 +51,8 @@ bool IsAmbiguous(Json object, std::string_view name) {
 bool IsAmbiguousMessage(Json message) {
   const std::string_view role = message["role"].text();
   return IsAmbiguous(message, "role") || IsAmbiguous(message, "content") || !IsKeyword(role) ||
-         (role != "system" && http::EqualsIgnoreCase(role, "system"));
+         (role != "system" && http::EqualsIgnoreCase(role, "system")) ||
+         (role != "developer" && http::EqualsIgnoreCase(role, "developer"));
 }
 
 // Whether a provider can find another system prompt than this gateway.

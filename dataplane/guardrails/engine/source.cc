@@ -1,16 +1,32 @@
 #include "dataplane/guardrails/engine/source.h"
 
+#include "dataplane/guardrails/content/uploads.h"
 #include "dataplane/guardrails/engine/guard_step.h"
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/guardrails/engine/recorder.h"
 
 namespace aurora::guard {
+namespace {
+
+// Null: the request's model decides. An uploaded file reaches no model before another request names it.
+const Choice* ChoiceForAnyModel(const Policy& policy, const steps::Request& request) {
+  if (!request.any_model || (request.rules().endpoint == model::Endpoint::kFiles && !IsDownload(request.target))) {
+    return nullptr;
+  }
+  return policy.FindForAnyModel(request.key->user_path, request.provider);
+}
+
+}  // namespace
 
 steps::StepSource::Workflow Source::WorkflowOf(const steps::Request& request, const model::Snapshot& snapshot) const {
   const Policy* policy = snapshot.catalog->guards.get();
-  const Choice choice =
-      policy == nullptr ? Choice() : policy->Find(request.key->user_path, request.provider, request.model_there);
-  return {choice.workflow, choice.workflow == nullptr || choice.workflow->budget};
+  if (policy == nullptr) {
+    return {};
+  }
+  const guard::Workflow* const workflow =
+      policy->Find(request.key->user_path, request.provider, request.model_there).workflow;
+  const void* const joined = ChoiceForAnyModel(*policy, request);
+  return {joined != nullptr ? joined : workflow, workflow == nullptr || workflow->budget};
 }
 
 std::vector<std::string_view> Source::ModelsWithOtherGuardrails(const steps::Request& request,
@@ -30,7 +46,10 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
   if (policy == nullptr) {
     return;
   }
-  const Choice choice = policy->Find(request.key->user_path, request.provider, request.model_there);
+  Choice choice = policy->Find(request.key->user_path, request.provider, request.model_there);
+  if (const Choice* const any = ChoiceForAnyModel(*policy, request); any != nullptr) {
+    choice.plan = any->plan;
+  }
   if (choice.workflow != nullptr) {
     steps.features.usage = choice.workflow->usage;
     steps.features.fallback = choice.workflow->fallback;

@@ -325,9 +325,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
     return false;
   }
   LearnShape(raw, read);
-  if (!plan_.output.stages.empty()) {
-    edits.HideLogprobs(work_->texts);
-  }
+  edits.HideLogprobs(work_->texts);
   envelope.AppendEdited(raw, data, edits, out);
   return true;
 }

@@ -1,8 +1,10 @@
 #include "dataplane/http/payload/json_scan.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "dataplane/http/payload/json_impl.h"
+#include "shared/http/message.h"
 
 namespace aurora::llm {
 namespace {
@@ -71,7 +73,7 @@ class Scanner {
       case 4:
         return key != "user" || Ignore(value.get_string().get(out_.user));
       case 5:
-        return key != "model" || Model(value);
+        return key == "model" ? CountModel() && Model(value) : !http::EqualsIgnoreCase(key, "model") || CountModel();
       case 6:
         return key == "prompt" ? Prompt(value) : key != "stream" || Stream(value);
       case 7:
@@ -156,10 +158,10 @@ class Scanner {
     return true;
   }
 
+  // Go's parser ignores the case of names, and takes the last one.
+  bool CountModel() { return !std::exchange(saw_model_, true) || Fail(ScanError::kDuplicateKey, "model"); }
+
   bool Model(Value& value) {
-    if (out_.has_model) {
-      return Fail(ScanError::kDuplicateKey, "model");
-    }
     Type type{};
     if (value.type().get(type) != kOk) {
       return Fail(ScanError::kInvalidJson, "model");
@@ -259,6 +261,7 @@ class Scanner {
 
   std::string_view text_;
   RequestScan& out_;
+  bool saw_model_ = false;
   bool saw_stream_ = false;
   bool saw_options_ = false;
 };

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
 #include "dataplane/base/scan/scan.h"
 #include "shared/http/message.h"
 
@@ -30,6 +32,22 @@ bool IsField(std::string_view lines, std::string_view quoted, std::string_view p
     }
   }
   return false;
+}
+
+// Whether a lenient parser may take the part for the field `model`, as in `Name = "model"`.
+bool MayBeModel(std::string_view lines) {
+  std::string plain = absl::AsciiStrToLower(std::string(lines));
+  absl::StrReplaceAll({{"\r\n ", ""},
+                       {"\r\n\t", ""},
+                       {"\r", ";"},
+                       {"\n", ";"},
+                       {" ", ""},
+                       {"\t", ""},
+                       {"\"", ""},
+                       {"'", ""},
+                       {"\\", ""}},
+                      &plain);
+  return scan::Contains(plain += ';', ";name=model;") || scan::Contains(plain, ";name*");
 }
 
 bool NamesOtherBoundary(std::string_view line, std::string_view boundary) {
@@ -74,6 +92,8 @@ MultipartScan ScanMultipart(std::string_view text) {
       }
       out.model = text.substr(head_end + 4, end - head_end - 4);
       out.model_at = {static_cast<uint32_t>(head_end + 4), static_cast<uint32_t>(end)};
+    } else if (MayBeModel(lines)) {
+      return out;
     }
     pos = end + delimiter.size();
     if (text.substr(pos, 2) == "--") {
@@ -85,17 +105,26 @@ MultipartScan ScanMultipart(std::string_view text) {
   return out;
 }
 
-MultipartScan ScanMultipart(std::string_view text, std::string_view headers) {
-  const MultipartScan scan = ScanMultipart(text);
-  while (scan.valid && !headers.empty()) {
+bool IsMislabelledForm(std::string_view text, std::string_view headers) {
+  constexpr std::string_view kName = "content-type:";
+  bool declared = false;
+  while (text.starts_with("--") && !headers.empty()) {
     const std::string_view line = headers.substr(0, headers.find("\r\n"));
     headers.remove_prefix(std::min(line.size() + 2, headers.size()));
-    if (http::StartsWithIgnoreCase(line, "content-type:") &&
-        NamesOtherBoundary(line, text.substr(2, text.find("\r\n") - 2))) {
-      return {};
+    if (http::StartsWithIgnoreCase(line, kName)) {
+      const std::string_view type = line.substr(std::min(line.find_first_not_of(" \t", kName.size()), line.size()));
+      if (!http::StartsWithIgnoreCase(type, "multipart/") ||
+          NamesOtherBoundary(line, text.substr(2, text.find("\r\n") - 2))) {
+        return true;
+      }
+      declared = true;
     }
   }
-  return scan;
+  return text.starts_with("--") && !declared;
+}
+
+MultipartScan ScanMultipart(std::string_view text, std::string_view headers) {
+  return IsMislabelledForm(text, headers) ? MultipartScan() : ScanMultipart(text);
 }
 
 }  // namespace aurora::llm

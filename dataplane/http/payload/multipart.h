@@ -20,7 +20,10 @@ struct MultipartScan {
 
 MultipartScan ScanMultipart(std::string_view text);
 
-// Not valid either if the request's header lines name another boundary, by which a provider would find other fields.
+// Whether the text begins like a form, but the request's header lines name another type or boundary, by which a
+// provider would find other fields.
+bool IsMislabelledForm(std::string_view text, std::string_view headers);
+// A mislabelled form is not valid either.
 MultipartScan ScanMultipart(std::string_view text, std::string_view headers);
 
 }  // namespace aurora::llm

@@ -266,15 +266,25 @@ Rejected Admission::CheckOtherWorkflows(const steps::Request& request, const Jso
     return std::nullopt;
   }
   const OtherModels others = FindOtherModels(body);
+  const auto workflow_of = [&](std::string_view model) {
+    steps::Request other = request;
+    other.model_there = model;
+    other.any_model = false;
+    return WorkflowOf(other).id;
+  };
   for (const std::string_view model : guarded) {
-    const auto is_model = [model](std::string_view name) {
-      return http::EqualsIgnoreCase(name.substr(name.starts_with("models/") ? 7 : 0), model) || name == model;
-    };
-    if (!others.readable || std::any_of(others.names.begin(), others.names.end(), is_model)) {
-      return Forbidden("workflow_not_enforceable",
-                       environment_.arena->Join({"The model '", model,
-                                                 "' has guardrails of its own, which cannot be applied to a batch or "
-                                                 "to a request for another model that may run it."}));
+    const auto named = std::ranges::find_if(others.names, [&](std::string_view name) {
+      const std::string_view plain = WithoutGooglePath(name);
+      return model.empty() ? plain != request.model && workflow_of(plain) == workflow_of("")
+                           : http::EqualsIgnoreCase(plain, model) || http::EqualsIgnoreCase(name, model);
+    });
+    if (!others.readable || named != others.names.end()) {
+      const std::string_view name = named == others.names.end() ? model : std::string_view(*named).substr(0, 128);
+      return Forbidden(
+          "workflow_not_enforceable",
+          environment_.arena->Join({name.empty() ? "A model" : environment_.arena->Join({"The model '", name, "'"}),
+                                    " has guardrails of its own, which cannot be applied to a batch or "
+                                    "to a request for another model that may run it."}));
     }
   }
   return std::nullopt;

@@ -9,20 +9,22 @@ namespace aurora::exchange {
 steps::Request Workflow::FilterInput(const routing::Candidate& target) const {
   const model::Catalog& catalog = s_.admission.catalog();
   const model::Provider& provider = catalog.providers[target.provider];
+  const std::string_view of_job = s_.objects == nullptr ? "" : s_.objects->job_model();
   return {.body = s_.request.body(),
           .model = s_.request.model(),
           .route = &s_.request.route(),
           .dialect = s_.request.route().dialect,
           .key = &s_.admission.key(),
           .provider = provider.name,
-          .model_there = s_.objects != nullptr && !s_.objects->job_model().empty()
-                             ? s_.objects->job_model()
-                             : routing::ModelName(catalog, target, s_.request.model()),
+          .model_there = of_job.empty() ? routing::ModelName(catalog, target, s_.request.model()) : of_job,
           .dialect_there = provider.dialect,
           .known_route = &s_.request.rules(),
           .offloads = s_.context.options.offloads,
           .takes_edits = s_.request.by_model() && !s_.request.form(),
-          .buffer = &s_.request.buffer()};
+          .buffer = &s_.request.buffer(),
+          .target = s_.request.target(),
+          .headers = s_.request.headers(),
+          .any_model = of_job.empty() && s_.request.any_model()};
 }
 
 Ended Workflow::Begin(Outbox& out) {
@@ -30,6 +32,11 @@ Ended Workflow::Begin(Outbox& out) {
     return Proceed(out);
   }
   const routing::Route& route = s_.attempts.route();
+  for (uint32_t i = 0; i < route.count && s_.context.steps != nullptr; ++i) {
+    if (Rejected rejected = s_.admission.CheckOtherWorkflows(FilterInput(route.candidates[i]), s_.request.json())) {
+      return rejected;
+    }
+  }
   if (route.count > 1 && s_.context.steps != nullptr) {
     const steps::StepSource::Workflow first = s_.admission.WorkflowOf(FilterInput(route.candidates[0]));
     bool differ = false;
@@ -53,9 +60,6 @@ Ended Workflow::Run(Outbox& out) {
   const steps::Request input = FilterInput(s_.attempts.target());
   if (s_.context.steps != nullptr) {
     s_.admission.ApplyWorkflow(input, s_.filters.policy(), s_.record());
-    if (Rejected rejected = s_.admission.CheckOtherWorkflows(input, s_.request.json())) {
-      return rejected;
-    }
   }
   if (s_.objects != nullptr && s_.context.ledger != nullptr) [[unlikely]] {
     s_.objects->AddFilters({.ledger = *s_.context.ledger,

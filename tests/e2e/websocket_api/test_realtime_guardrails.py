@@ -252,3 +252,6 @@ def test_a_session_cannot_change_to_a_model_with_other_guardrails(gateway):
             assert events_until(ws, "error")[-1]["error"]["code"] == "workflow_not_enforceable"
         update(ws, model="gpt-realtime")
         assert [event["type"] for event in events_until(ws, "session.updated")] == ["session.updated"]
+    with session(gateway, new_key(gateway), VOICE + "&intent=transcription") as ws:
+        update(ws, audio={"input": {"transcription": {"model": "strict"}}})
+        assert events_until(ws, "error")[-1]["error"]["code"] == "workflow_not_enforceable"

@@ -6,6 +6,7 @@
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/thinking.h"
 #include "shared/crypto/encoding.h"
+#include "tests/sim/connection/disguises.h"
 #include "tests/sim/connection/policy.h"
 
 namespace aurora::connsim {
@@ -180,6 +181,11 @@ void ReadDocument(Api api, std::string_view name, std::string_view data, Reading
 }  // namespace
 
 std::string HttpRequest(const Request& request, const Prompt& prompt, bool http_1_0) {
+  if (prompt.disguised) {
+    const auto [line, body, type] = Disguises()[request.prompt];
+    return Cat(line, " HTTP/1.1", CommonHeaders(request), "Content-Type: ", type, "\r\nContent-Length: ", body.size(),
+               "\r\n\r\n", body);
+  }
   const std::string text = PromptText(request, prompt);
   const size_t first = prompt.targets.front();
   const bool direct = prompt.targets.size() == 1 && request.prompt % 2 == 0;

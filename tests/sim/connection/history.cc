@@ -19,7 +19,8 @@ Request* History::FindRequest(std::string_view text) {
 
 bool History::Disturbed(const Request& request) const {
   const Incident incident = scenario.incident;
-  const bool harmless = incident == Incident::kNewPolicy || incident == Incident::kTakeover ||
+  const bool harmless = incident == Incident::kNewPolicy || incident == Incident::kNoGuardrails ||
+                        incident == Incident::kTakeover ||
                         (incident == Incident::kDrain && ConnectionOf(request).plan.transport == Transport::kHttp);
   const Instant end = request.rows.empty() ? request.over : std::max(request.over, request.rows.back()->at);
   return ConnectionOf(request).gave_up || (!harmless && incident_at <= end) ||

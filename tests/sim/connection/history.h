@@ -158,6 +158,7 @@ struct History {
   Instant incident_at = Instant::Never();
   size_t uncounted_bytes = 0;          // the most by which the bytes that wait for clients exceeded the memory budget's
   std::vector<std::string> leftovers;  // what had not ended when the run did
+  bool disguise_passed = false;        // a provider has found the secret in one
   std::optional<int64_t> charged_tokens;  // to the key's limit, if it has one
   size_t failed_connects = 0;
   std::vector<std::string> cut_requests;  // the servers to which the gateway has sent only a part of a request

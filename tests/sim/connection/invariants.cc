@@ -141,6 +141,9 @@ std::string RequestCheck::Guardrails() const {
       return "a provider got a prompt that the webhook has not allowed";
     }
   }
+  if (prompt_.disguised && Received(kPromptSecret)) {
+    return "the response to a disguised request has the secret";
+  }
   return CheckSession();
 }
 
@@ -449,6 +452,13 @@ std::string RequestCheck::Ending() const {
   return "";
 }
 
+// The checks expect the scenario's guardrails, which only a request that began before their deletion is sure to keep.
+bool MayBeUnguarded(const History& history, const Request& request) {
+  const bool keeps_policy = !request.attempts.empty() && history.PromptOf(request).api != Api::kRealtime;
+  const Instant admitted = keeps_policy ? history.attempts[request.attempts.front()].began : Instant::Never();
+  return history.scenario.incident == Incident::kNoGuardrails && admitted >= history.incident_at;
+}
+
 }  // namespace
 
 std::vector<Violation> CheckInvariants(const History& history) {
@@ -470,12 +480,18 @@ std::vector<Violation> CheckInvariants(const History& history) {
                                                                      &RequestCheck::With<CheckAccess>};
   std::vector<Violation> violations;
   for (const Request& request : history.requests) {
+    if (MayBeUnguarded(history, request)) {
+      continue;
+    }
     const RequestCheck check(history, request);
     for (size_t i = 0; i < kCheckers.size(); ++i) {
       if (const std::string wrong = (check.*kCheckers[i])(); !wrong.empty()) {
         violations.push_back({i + 1, Cat(wrong, " (", check.Describe(), ")")});
       }
     }
+  }
+  if (history.disguise_passed) {
+    violations.push_back({1, "a provider got the secret of a disguised request"});
   }
   int64_t recorded = 0;
   for (const Row& row : history.rows) {

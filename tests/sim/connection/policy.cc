@@ -113,7 +113,10 @@ std::shared_ptr<const guard::Policy> MakeGuards(const Scenario& scenario) {
   for (size_t target = 0; target < scenario.targets.size(); ++target) {
     guard::Workflow workflow;
     workflow.name = workflow.provider = ProviderName(target);
-    workflow.model = scenario.focus == Focus::kSession && target == kMcpTarget ? ModelName(target) : "";
+    const bool by_model = scenario.focus == Focus::kDisguise
+                              ? !scenario.exempts_model
+                              : scenario.focus == Focus::kSession && target == kMcpTarget;
+    workflow.model = by_model ? ModelName(target) : "";
     for (size_t bit = 0; bit < kGuardNames.size(); ++bit) {
       if ((scenario.targets[target].guards >> bit & 1) != 0) {
         workflow.refs.emplace_back(kGuardNames[bit]);
@@ -126,6 +129,12 @@ std::shared_ptr<const guard::Policy> MakeGuards(const Scenario& scenario) {
     if (scenario.HasOneWorkflow() ? target == 0 || target == kMcpTarget : !workflow.refs.empty()) {
       workflows.push_back(std::move(workflow));
     }
+  }
+  if (scenario.exempts_model) {
+    guard::Workflow& exemption = workflows.emplace_back();
+    exemption.provider = ProviderName(0);
+    exemption.model = "other";
+    exemption.guardrails = false;
   }
   std::vector<guard::GuardrailPtr> guardrails;
   for (size_t bit = 0; bit < kGuardNames.size(); ++bit) {
@@ -181,7 +190,7 @@ std::shared_ptr<const model::Snapshot> MakeSnapshot(const Scenario& scenario, ui
       AddAlias(i, scenario.prompts[i], *catalog);
     }
   }
-  catalog->guards = MakeGuards(scenario);
+  catalog->guards = seq > 1 && scenario.incident == Incident::kNoGuardrails ? nullptr : MakeGuards(scenario);
   catalog->guards_number = seq;
   catalog->mcp = MakeMcpServers();
   catalog->session_keys = SessionKeys();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include "tests/sim/connection/disguises.h"
 #include "tests/sim/connection/text.h"
 
 namespace aurora::connsim {
@@ -212,6 +213,19 @@ void PlanFocus(Rng& rng, Scenario& scenario) {
   }
 }
 
+void PlanDisguises(Rng& rng, Scenario& scenario) {
+  scenario.focus = Focus::kDisguise;
+  scenario.exempts_model = Chance(rng, 50);
+  scenario.kernel.socket_bytes = 65536;
+  scenario.kernel.read_bytes_max = Pick<size_t>(rng, {8, 300, 65536});
+  scenario.targets[0].guards = kRedacts | kRedactsInput;
+  scenario.targets[kMcpTarget].vendor = Vendor::kMcp;
+  for (size_t i = 0; i < Disguises().size(); ++i) {
+    scenario.prompts.push_back({.targets = {0}, .hook = {}, .disguised = true});
+    scenario.clients.push_back({.prompts = {i}, .pauses = {MillisUpTo(rng, 3)}, .stall_after = {}, .stall = {}});
+  }
+}
+
 // Nothing else happens in it, because its size allows only few of them.
 void PlanFlood(Scenario& scenario) {
   scenario.focus = Focus::kFlood;
@@ -238,6 +252,10 @@ Scenario::Scenario(uint64_t seed) {
     return;
   }
   Rng rng(seed);
+  if (seed % 100 == 7) {
+    PlanDisguises(rng, *this);
+    return;
+  }
   focus = Chance(rng, 76) ? Focus::kNone : Pick(rng, {Focus::kBackpressure, Focus::kFallback, Focus::kCancellation});
   focus = Chance(rng, 8) ? Pick(rng, {Focus::kPipelining, Focus::kHttp10}) : focus;
   focus = focus == Focus::kNone && seed % 4 == 1 ? Pick(rng, {Focus::kCongestion, Focus::kImpatience}) : focus;
@@ -276,6 +294,7 @@ Scenario::Scenario(uint64_t seed) {
   PlanFocus(rng, *this);
   keeps_requests = Chance(rng, 88);
   incident = passive_node && incident == kNone && Chance(rng, 40) ? kStepDown : incident;
+  incident = incident == kNewPolicy && seed % 2 == 0 ? kNoGuardrails : incident;
 }
 
 Script Scenario::ChooseScript(Rng& rng, const Prompt& prompt, const Script* previous, bool repeat) const {

@@ -195,6 +195,7 @@ struct Prompt {
   Duration hedge_after = {};
   Duration spill_after = {};
   InSession in_session = InSession::kNo;
+  bool disguised = false;
 };
 
 enum class Transport : uint8_t { kHttp, kResponsesSocket, kRealtimeSocket };
@@ -221,12 +222,13 @@ enum class Incident : uint8_t {
   kShutdown,
   kPassiveShutdown,
   kPeerLinkLost,
-  kTakeover,  // the passive node becomes active
-  kStepDown,  // the passive node was active at first
+  kTakeover,      // the passive node becomes active
+  kStepDown,      // the passive node was active at first
+  kNoGuardrails,  // all guardrails and workflows are deleted
 };
-inline constexpr std::array<std::string_view, 9> kIncidentNames = {"none",           "new policy", "drain",
-                                                                   "revocation",     "shutdown",   "passive shutdown",
-                                                                   "peer link lost", "takeover",   "step down"};
+inline constexpr std::array<std::string_view, 10> kIncidentNames = {
+    "none",           "new policy", "drain",     "revocation",   "shutdown", "passive shutdown",
+    "peer link lost", "takeover",   "step down", "no guardrails"};
 
 // Some situations need so many choices at once that independent ones would hardly ever produce them.
 enum class Focus : uint8_t {
@@ -240,6 +242,7 @@ enum class Focus : uint8_t {
   kImpatience,    // slow attempts are hedged, or have a first token timeout
   kShapes,        // relayed and guarded streams have every Shape
   kSession,       // MCP clients share a session, and only one tool has guardrails
+  kDisguise,      // tests/sim/connection/disguises.h
   kFlood,         // a stream exceeds kWithheldBytesMax, and its webhook's on_error is allow
 };
 
@@ -268,6 +271,7 @@ struct Scenario {
   bool strict_breaker = false;  // one failure opens it
   Duration queue = Duration::Seconds(10);
   Incident incident = Incident::kNone;
+  bool exempts_model = false;  // with kDisguise: the provider has the guardrails, except for the model "other"
   Duration incident_after;
   bool incident_inside_body = false;  // it waits beyond `incident_after` until a client has a part of a body
 };

@@ -9,6 +9,7 @@
 #include "dataplane/websocket/codec/handshake.h"
 #include "shared/base/check.h"
 #include "shared/http/decoder.h"
+#include "tests/sim/connection/disguises.h"
 #include "tests/sim/connection/playback.h"
 
 namespace aurora::connsim {
@@ -152,6 +153,9 @@ void ServerConnection::OnRequest() {
     socket_->Reset();
   } else if (port_ == kWebhookPort || port_ == kJudgePort) {
     ServeHook();
+  } else if (history_.scenario.focus == Focus::kDisguise) {
+    history_.disguise_passed |= SpellsSecret(body_);
+    Play(PlainResponse(422, Cat(R"({"output":")", kPromptSecret, "\"}")));
   } else if (target() == kMcpTarget) {
     ServeMcp();
   } else if (!socket_key_.empty()) {

@@ -91,6 +91,7 @@ void World::CauseIncident() {
     case Incident::kNone:
       return;
     case Incident::kNewPolicy:
+    case Incident::kNoGuardrails:
       return Publish(true);
     case Incident::kRevocation:
       return Publish(false);

@@ -85,7 +85,10 @@ steps::Request Inbound::FilterInput(const Target& target, std::string_view texts
 bool Inbound::HasGuardrailsByTool(const Target& target) const {
   steps::Request input = FilterInput(target, "");
   input.model = input.model_there = "";
-  return context.steps != nullptr && !context.steps->ModelsWithOtherGuardrails(input, *context.snapshot).empty();
+  const auto in_policy = [&](const model::Snapshot& snapshot) {
+    return !context.steps->ModelsWithOtherGuardrails(input, snapshot).empty();
+  };
+  return context.steps != nullptr && (in_policy(*context.snapshot) || in_policy(*admission.snapshot()));
 }
 
 }  // namespace aurora::mcp

@@ -33,22 +33,13 @@ std::string FirstField(Json value) {
   return text;
 }
 
-bool IsBase64Url(Json value) {
-  if (value.text().substr(0, 1).find_first_of("dD\\") != 0) {
-    return false;
-  }
-  const std::string front = FirstField(value);
-  return http::StartsWithIgnoreCase(front, "data:") && front.ends_with(";base64");
-}
-
 // Tools also use these member names for addresses and names of files, which are texts like any other.
 bool IsListed(const File& file) {
   constexpr size_t kLongerThanNames = 256;
-  if (!file.free) {
+  if (!file.free || file.url) {
     return true;
   }
   std::string_view base64 = file.value.text();
-  base64.remove_prefix(file.url ? std::min(base64.find(',') + 1, base64.size()) : 0);
   const bool is_long = base64.size() > kLongerThanNames;
   if (is_long) {  // its beginning decides, cut outside of any escape
     base64 = base64.substr(0, std::min(base64.find('\\'), kLongerThanNames));
@@ -57,7 +48,7 @@ bool IsListed(const File& file) {
   if (!guard::AppendFromBase64(bytes, base64)) {
     return false;
   }
-  const bool is_clearly_file = is_long || file.url || file.media_type || base64.ends_with('=');
+  const bool is_clearly_file = is_long || file.media_type || base64.ends_with('=');
   return is_clearly_file || guard::KindOfFile("", bytes) != guard::FileKind::kUnreadable;
 }
 
@@ -86,7 +77,8 @@ void FindFiles(Json value, bool free, std::vector<File>& files) {
   for (const Json member : value) {
     if (!member.is_string()) {
       FindFiles(member, free || member.name() == "_meta", files);
-    } else if ((free || IsNamed(member, "src") || (holder.has_uri && IsNamed(member, "uri"))) && IsBase64Url(member)) {
+    } else if ((free || IsNamed(member, "src") || (holder.has_uri && IsNamed(member, "uri"))) &&
+               guard::MayBeBase64Url(member.text())) {
       files.push_back({.value = member, .media_type = {}, .url = true, .free = true});
     } else if ((holder.has_uri && IsNamed(member, "blob")) || (free && holder.is_media && IsNamed(member, "data"))) {
       files.push_back({.value = member, .media_type = holder.media_type, .free = free});

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/guardrails/content/spelling.h"
 #include "dataplane/mcp/gateway/protocol/files.h"
 
 namespace aurora::mcp {
@@ -28,6 +29,11 @@ constexpr std::string_view kFreeMembers = "json";
 
 // Pins protect the definitions of tools, and a changed one would no longer match its pin.
 bool IsProtocol(const Message& message, std::string_view asked, Json member) {
+  const bool keyword =
+      member.name() == "code" || member.name() == "level" || (member.name() == "name" && !message.is_request());
+  if (keyword && !guard::IsKeyword(member.raw())) {  // a server may use such a name for data of its own
+    return false;
+  }
   return std::ranges::find(kProtocolMembers, member.name()) != kProtocolMembers.end() ||
          (member.name() == "tools" && asked == kListTools && message.is_response() && member.is_array());
 }

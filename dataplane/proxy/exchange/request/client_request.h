@@ -80,6 +80,7 @@ class ClientRequest : public ReceivedRequest {
     return metering_ == routes::Metering::kFree && rules_ != nullptr && rules_->handling == routes::Handling::kAccount;
   }
   bool by_model() const { return route_->handling == routes::Handling::kRelay; }
+  bool any_model() const { return any_model_; }  // as steps::Request
   http::Method method() const { return method_; }
   bool stream() const { return stream_; }
   // Also a stored response that is read as a stream.
@@ -167,7 +168,8 @@ class ClientRequest : public ReceivedRequest {
   bool model_in_body_ = true;
   bool json_ = false;  // the body is a JSON object
   bool release_due_ = false;
-  bool instructions_changed_ = false;
+  bool instructions_changed_ : 1 = false;
+  bool any_model_ : 1 = false;
 };
 
 }  // namespace aurora::exchange

@@ -24,14 +24,6 @@ bool RefersToStoredObject(std::string_view body) {
   return std::ranges::any_of(kMembers, [body](std::string_view member) { return scan::Contains(body, member); });
 }
 
-// Google accepts a model as "models/NAME" and as "projects/…/models/NAME" too.
-std::string_view WithoutGooglePath(std::string_view model) {
-  constexpr std::string_view kModels = "models/";
-  const bool path = model.starts_with(kModels) || model.starts_with("projects/") || model.starts_with("publishers/");
-  const size_t at = path ? model.rfind(kModels) : std::string_view::npos;
-  return at == std::string_view::npos ? model : model.substr(at + kModels.size());
-}
-
 bool IsServed(const heads::Match& match, http::Method method) {
   return match.endpoint != nullptr && heads::MethodAllowed(*match.endpoint, method) &&
          match.endpoint->handling != routes::Handling::kUnsupported &&
@@ -117,6 +109,8 @@ Rejected ClientRequest::ScanForm(model::UsageRecord& record) {
 Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& record) {
   const std::string_view name = path_names_model() ? all().substr(0, path_model_size_) : in_body;
   model_in_body_ = name == in_body;
+  const bool sends_both = route_->model_in == routes::ModelIn::kPath && !in_body.empty();
+  any_model_ = name.empty() || (sends_both && admission::WithoutGooglePath(in_body) != name);
   Edit().Shorten(std::exchange(model_size_, 0));
   if (name.empty()) {
     if (route_->model_in == routes::ModelIn::kBodyOrDefault) {
@@ -170,13 +164,14 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
     ScanJson(scan);
     if (scan.error == llm::ScanError::kNone) {
       TakeScan(scan);
-      models.in_body = arena.Copy(WithoutGooglePath(scan.model));
+      models.in_body = arena.Copy(admission::WithoutGooglePath(scan.model));
     }
     models.readable = models.readable && json_;
     context_.tools->json.Trim();
   }
   record.stream = stream_;
   record.model = models.first();
+  any_model_ = !models.unambiguous() || method_ != http::Method::kPost || reads_stored_object();
   const std::string_view name = models.first().substr(0, kModelNameMax);
   Edit().Shorten(std::exchange(model_size_, static_cast<uint32_t>(name.size())));
   Edit().Append(*context_.buffers, name);

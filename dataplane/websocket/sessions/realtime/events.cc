@@ -85,8 +85,11 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
 // Such as the model that transcribes. The session's route has positions in the catalog of its handshake.
 Rejected RealtimeSession::CheckOtherModels(const admission::Admission& present, Json event) {
   // The guardrails of a session are those of its first model.
-  if (const std::string models = SessionModelsOf(event, *context().arena);
-      !models.empty() && context().steps != nullptr) {
+  std::string models = SessionModelsOf(event, *context().arena);
+  if (transcription_.only) {  // its model has a place further down
+    models.append(models.empty() ? "" : ",").append(event.raw());
+  }
+  if (!models.empty() && context().steps != nullptr) {
     const admission::JsonBody named{.text = context().arena->Join({R"({"sessions":[)", models, "]}"})};
     if (Rejected rejected = present.CheckOtherWorkflows(FilterInput(present, named.text), named)) {
       return rejected;

@@ -1,0 +1,187 @@
+"""Requests whose model, format or protocol a provider may read differently from the gateway."""
+
+import base64
+import json
+from urllib.parse import quote
+
+import pytest
+from limits.test_limits import admin, new_key
+from support.node import request
+
+from guardrails.test_guarded_failures import HI, Rig, chat_event
+
+EMAIL = "ann@example.org"
+SECRET = [{"role": "user", "content": f"ask {EMAIL}"}]
+CHAT, PASSED = "/v1/chat/completions", "/p/first/chat/completions"
+CLOSE = "connection: close\r\n"
+
+
+class Recording(Rig):
+    """Its provider keeps the last body, and responds to any method."""
+
+    received = None
+
+    def serve(self, connection):
+        if (head := connection.read_head()) is None:
+            return
+        body = connection.read_body(head)
+        if head.startswith("POST /hook") or head.startswith("GET") and "/models" in head:
+            connection.answer('{"action":"allow","data":[]}', headers=CLOSE)
+        else:
+            self.received = str(body)
+            self.respond(connection)
+
+    def put(self, kind, name, **spec):
+        admin(self.node, "PUT", f"{kind}/{quote(name, safe='')}?wait=all", spec)
+
+    def send(self, key, path, body, method="POST", content_type="application/json", respond=None):
+        self.received = None
+        self.respond = respond or responding({"output": EMAIL})
+        headers = {"authorization": f"Bearer {key}", "content-type": content_type}
+        return request(self.node.proxy, method, path, body.encode() if isinstance(body, str) else body, headers)
+
+
+def responding(body):
+    return lambda connection: connection.answer(json.dumps(body), headers=CLOSE)
+
+
+def code(response):
+    return response.json()["error"]["code"]
+
+
+@pytest.fixture(scope="module")
+def rig():
+    own = Recording()
+    try:
+        own.node.start()
+        own.put("guardrails", "pii", type="pii_redact", direction="both", user_path="/all")
+        own.put("workflows", "first/exempt#/all", features={"guardrails": False})
+        for provider in ("first", "google"):
+            own.put("workflows", f"{provider}/m#/one", guardrails=[{"ref": "pii", "step": 1}])
+        own.all, own.one = (new_key(own.node, {}, user_path=path, tools=["*"]) for path in ("/all", "/one"))
+        yield own
+    finally:
+        own.node.stop()
+        own.upstream.stop()
+
+
+@pytest.mark.parametrize(
+    ("path", "models"),
+    [
+        (PASSED, '"model":"z","model":"m",'),
+        (PASSED, '"Model":"m",'),
+        ("/p/first/threads/runs", ""),
+        ("/p/google/v1beta/models/z:generateContent", '"model":"m",'),
+        ("/v1beta/models/google/z:generateContent", '"model":"models/m",'),
+    ],
+)
+def test_a_request_of_an_unknown_model_obeys_the_guardrails_of_every_model(rig, path, models):
+    response = rig.send(rig.one, path, f'{{{models}"messages":{json.dumps(SECRET)}}}')
+    assert "ask [EMAIL]" in rig.received and response.json()["output"] == "[EMAIL]"
+
+
+def test_a_known_model_and_an_upload_keep_their_own_guardrails(rig):
+    assert rig.send(rig.one, PASSED, {"model": "z", "messages": SECRET}).json()["output"] == EMAIL
+    form = f'--B\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\n{EMAIL}\r\n--B--\r\n'
+    rig.send(rig.one, "/p/first/files", form, content_type="multipart/form-data; boundary=B")
+    assert EMAIL in rig.received
+
+
+@pytest.mark.parametrize("body", [None, {"model": "z"}])
+@pytest.mark.parametrize("path", ["/v1/responses/resp_1", "/p/first/responses/resp_1", "/p/first/files/f/content"])
+def test_a_stored_object_is_read_under_the_guardrails_of_every_model(rig, path, body):
+    assert rig.send(rig.one, path, body, "GET").json()["output"] == "[EMAIL]"
+
+
+def test_a_second_model_in_another_spelling_is_rejected(rig):
+    assert code(rig.send(rig.one, CHAT, {"model": "first/z", "Model": "m", "messages": HI})) == "duplicate_key"
+    part = "--B\r\nContent-Disposition: form-data; {}\r\n\r\n{}\r\n"
+    form = part.format('name="model"', "first/z") + part.format("NAME = model", "m") + "--B--\r\n"
+    response = rig.send(rig.one, "/v1/audio/transcriptions", form, content_type="multipart/form-data; boundary=B")
+    assert code(response) == "invalid_form"
+
+
+def test_a_request_cannot_also_run_a_model_with_other_guardrails(rig):
+    rig.put("aliases", "pair", targets=[{"model": "second/m"}, {"model": "first/z"}])
+    for key, model in ((rig.all, "first/exempt"), (rig.one, "pair")):
+        assert rig.send(key, CHAT, {"model": model, "models": ["exempt"], "messages": HI}).status == 200
+        response = rig.send(key, CHAT, {"model": model, "models": ["m"], "messages": HI})
+        assert code(response) == "workflow_not_enforceable"
+
+
+@pytest.mark.parametrize("declared", ["multipart/form-data; boundary=B", "text/plain"])
+def test_a_form_that_is_declared_as_something_else_cannot_be_checked(rig, declared):
+    form = f"--A\r\n{EMAIL}\r\n\r\nx\r\n--A--\r\n"
+    assert code(rig.send(rig.all, "/p/first/files", form, content_type=declared)) == "guardrail_violation"
+
+
+@pytest.mark.parametrize("tokens", [["a", 1], [1, 2, "a"], [[], [1]], ["a", [1]]])
+@pytest.mark.parametrize("name", ["prompt", "input_ids"])
+def test_tokens_cannot_be_checked_in_any_list(rig, name, tokens):
+    assert code(rig.send(rig.all, "/v1/completions", {"model": "first/m", name: tokens})) == "guardrail_violation"
+
+
+def test_a_downloaded_file_has_no_settings(rig):
+    response = rig.send(rig.all, "/p/first/files/f/content", None, "GET", respond=responding({"user": EMAIL}))
+    assert response.json() == {"user": "[EMAIL]"}
+
+
+def test_a_system_prompt_has_no_place_in_a_mix_of_protocols(rig):
+    rig.put("guardrails", "own", type="system_prompt", user_path="/own", config={"text": "OURS", "mode": "replace"})
+    key, path = new_key(rig.node, {}, user_path="/own"), "/p/first/api/chat"
+    assert rig.send(key, path, {"model": "m", "messages": HI}).status == 200 and "OURS" in rig.received
+    developer = [{"role": "Developer", "content": "mine"}]
+    for more in ({"contents": []}, {"anthropic_version": "1"}, {"prompt": "a"}, {"messages": developer}):
+        assert code(rig.send(key, path, {"model": "m", "messages": HI, **more})) == "guardrail_violation"
+
+
+def test_a_stream_loses_the_copies_of_its_text_under_a_webhook_alone(rig):
+    first = json.dumps({"choices": [{"index": 0, "delta": {"content": "Hello"}, "message": {"content": EMAIL}}]})
+    stream = "".join(f"data: {data}\n\n" for data in (first, chat_event("", "stop"), "[DONE]"))
+    head = f"HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\n{CLOSE}\r\n"
+    key, body = rig.key("hook", "webhook", url=f"{rig.url}/hook"), {"model": "first/m", "stream": True, "messages": HI}
+    text = rig.send(key, CHAT, body, respond=lambda connection: connection.send(head + stream)).body.decode()
+    assert "Hello" in text and EMAIL not in text
+
+
+def test_patterns_see_signed_reasoning_as_it_is_sent(rig):
+    rig.put("guardrails", "ban", type="regex_block", order=9, user_path="/all/ban", config={"patterns": ["ann@"]})
+    key = new_key(rig.node, {}, user_path="/all/ban")
+    signed = {"role": "assistant", "content": [{"type": "thinking", "thinking": EMAIL, "signature": "s"}]}
+    body = {"model": "claude/m", "max_tokens": 9}
+    assert rig.send(key, "/v1/messages", {**body, "messages": SECRET}).status == 200
+    assert rig.send(key, "/v1/messages", {**body, "messages": [*HI, signed, *HI]}).status == 400
+
+
+@pytest.mark.parametrize("form", ["data:;BASE64,{}", " data:; base64,{}", "data:text/plain;base64,{}#x"])
+def test_a_tool_gets_no_data_url_that_cannot_be_checked(rig, form):
+    rig.put("mcp-servers", "s", url=f"{rig.url}/mcp")
+    result = {"protocolVersion": "2025-11-25", "capabilities": {"tools": {}}, "tools": [], "name": EMAIL}
+    respond = responding({"jsonrpc": "2.0", "id": 1, "result": result})
+
+    def call(url):
+        message = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "a", "arguments": {"u": url}}}
+        return rig.send(rig.all, "/mcp/s", message, respond=respond).json()["result"]
+
+    assert call("a.txt")["name"] == "[EMAIL]"
+    assert call(form.format(base64.b64encode(EMAIL.encode()).decode()))["isError"]
+
+
+def test_a_fallback_keeps_its_guardrail_when_the_last_one_is_deleted():
+    def delete_and_fail(connection):
+        admin(own.node, "DELETE", "workflows/second%2F?wait=all")
+        admin(own.node, "DELETE", "guardrails/pii?wait=all")
+        own.respond = responding({"output": EMAIL})
+        connection.send(f"HTTP/1.1 500 Error\r\n{CLOSE}content-length: 2\r\n\r\n{{}}")
+
+    own = Recording()
+    try:
+        own.node.start()
+        own.put("guardrails", "pii", type="pii_redact", direction="output", user_path="/nobody")
+        own.put("workflows", "second/", guardrails=[{"ref": "pii", "step": 1}])
+        own.put("aliases", "pair", targets=[{"model": "first/m"}, {"model": "second/m"}])
+        response = own.send(new_key(own.node, {}), CHAT, {"model": "pair", "messages": HI}, respond=delete_and_fail)
+        assert response.json()["output"] == "[EMAIL]"
+    finally:
+        own.node.stop()
+        own.upstream.stop()

@@ -1,0 +1,42 @@
+#include "tests/sim/connection/disguises.h"
+
+#include "tests/sim/connection/scenario.h"
+#include "tests/sim/connection/text.h"
+
+namespace aurora::connsim {
+namespace {
+
+constexpr std::string_view kSecretTokens = "4711,815";
+constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
+
+}  // namespace
+
+std::vector<Disguise> Disguises() {
+  constexpr std::string_view kRouted = "POST /v1/chat/completions";
+  constexpr std::string_view kPassed = "POST /p/p0/chat/completions";
+  const std::string messages = Cat(R"("messages":[{"role":"user","content":")", kPromptSecret, "\"}]}");
+  const std::string form = Cat("--A\r\n", kPromptSecret, "\r\n\r\nx\r\n--A--\r\n");
+  return {
+      {kPassed, Cat(R"({"model":"other","model":"m0",)", messages)},
+      {kPassed, Cat(R"({"Model":"m0",)", messages)},
+      {kPassed, Cat(R"({"model":"m0",)", messages, "x")},
+      {kRouted, Cat(R"({"model":"p0/other","Model":"m0",)", messages)},
+      {kRouted, Cat(R"({"model":"p0/other","models":["m0"],)", messages)},
+      {"POST /p/p0/v1beta/models/other:generateContent", Cat(R"({"model":"m0",)", messages)},
+      {"POST /p/p0/threads/runs", Cat("{", messages)},
+      {"GET /p/p0/responses/resp_1", ""},
+      {"GET /p/p0/responses/resp_1", R"({"model":"other"})"},
+      {"POST /p/p0/audio/transcriptions", form, "multipart/form-data; boundary=B"},
+      {"POST /p/p0/upload", form, "text/plain"},
+      {"POST /v1/completions", Cat(R"({"model":"m0","prompt":["a",)", kSecretTokens, "]}")},
+      {"POST /p/p0/generate", Cat(R"({"model":"m0","input_ids":[)", kSecretTokens, "]}")},
+      {kRouted,
+       Cat(R"({"model":"m0","messages":[{"role":"user","content":[{"url":" data:;BASE64,)", kSecretBase64, "\"}]}]}")},
+  };
+}
+
+bool SpellsSecret(std::string_view body) {
+  return Has(body, kPromptSecret) || Has(body, kSecretTokens) || Has(body, kSecretBase64);
+}
+
+}  // namespace aurora::connsim
