@@ -104,7 +104,9 @@ class Release:
         return found
 
     def pods(self) -> list[Doc]:
-        return self.api.list("Pod", self.namespace, f"app.kubernetes.io/instance={self.name}")
+        """Those of the StatefulSet. Leaves belong to a Deployment."""
+        selector = f"app.kubernetes.io/instance={self.name},statefulset.kubernetes.io/pod-name"
+        return self.api.list("Pod", self.namespace, selector)
 
     def is_settled(self) -> bool:
         state = self.state()

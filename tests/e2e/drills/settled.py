@@ -35,9 +35,9 @@ def check(cluster: Cluster, node: Node) -> tuple[int, int, int, int]:
     served = Counter(arrival["request_id"] for arrival in node.demo_json("/arrivals")["arrivals"])
     stats = node.demo_json("/stats")
     named: Counter[str] = Counter()
-    tokens = 0
+    tokens, node_id = 0, f"n{cluster.nodes.index(node) + 1}"
     for entry in log_of(cluster, node):
-        if entry["outcome"] == "success":
+        if entry["outcome"] == "success" and entry["node_id"] == node_id:  # the log is that of the whole cluster
             named[entry["request_id"]] += 1
             tokens += entry["input_tokens"] + entry["output_tokens"]
     wrong = sum(count != 1 or served[request] == 0 for request, count in named.items())
