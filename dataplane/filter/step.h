@@ -77,7 +77,7 @@ struct Request {
   bool offloads = false;     // the loop serves other keys, so even a few milliseconds of work should be a job
   bool takes_edits = false;  // see Work::edits
   memory::SharedBuffer* buffer = nullptr;  // that holds `body`; null: a filter that waits must copy it
-  std::string_view target = {};
+  std::string_view read_target = {};  // of a GET; otherwise ""
   std::string_view headers = {};  // the lines that the provider gets
   bool any_model = false;  // it may run any model of the provider, or read what one has written
 

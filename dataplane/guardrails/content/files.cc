@@ -184,8 +184,13 @@ bool MayBeBase64Url(std::string_view content) {
     return false;
   }
   std::string front;
-  dialect::AppendUnescaped(front, content.substr(0, content.find(',')));
-  front.resize(std::min(front.find(','), front.size()));
+  dialect::AppendUnescaped(front, content.substr(0, std::min(content.find(','), content.size()) + 1));
+  const size_t comma = front.find(',');
+  // A text may also describe the format: "data:image/png;base64,<data>".
+  if (comma == std::string::npos || content.substr(content.find(',') + 1, 1).find_first_of("<{[$.") == 0) {
+    return false;
+  }
+  front.resize(comma);
   std::erase_if(front, [](char c) { return static_cast<uint8_t>(c) <= ' '; });
   return http::StartsWithIgnoreCase(front, "data:") &&
          http::EqualsIgnoreCase(front.substr(front.rfind(';') + 1), "base64");

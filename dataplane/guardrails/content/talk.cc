@@ -68,7 +68,10 @@ Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json 
     case RequestText::kNoPrompt:
       break;
   }
-  return Talk::kNone;
+  // A provider may take "/v1/chat/completions//" for the route that generates.
+  const bool generates =
+      route.handling == routes::Handling::kAccount && body["model"] && (body["messages"] || body["input"]);
+  return generates ? Talk::kUnclear : Talk::kNone;
 }
 
 }  // namespace aurora::guard

@@ -75,11 +75,16 @@ bool HasTokens(Json list) {
 
 // Whether a member of a request has its prompt in a form that only the provider can read.
 bool HidesPrompt(Json member) {
-  constexpr auto kPrompts = std::to_array<std::string_view>(
-      {"context", "input", "input_ids", "inputs", "prompt", "prompt_token_ids", "token_ids", "tokens"});
+  constexpr auto kPrompts =
+      std::to_array<std::string_view>({"context", "input", "input_ids", "input_prefix", "input_suffix", "inputs",
+                                       "prompt", "prompt_token_ids", "token_ids", "tokens"});
   const auto is_named = [member](std::string_view name) { return http::EqualsIgnoreCase(member.name(), name); };
   return member.is_array() ? std::ranges::any_of(kPrompts, is_named) && HasTokens(member)
                            : member && is_named("input_file_id");
+}
+
+bool IsRepeatedPrompt(std::string_view name) {
+  return name == "prompt" || name == "instructions";
 }
 
 struct Walk {
@@ -310,6 +315,8 @@ struct Walk {
     } else if (of.in_batch && !nested && (name == "body" || name == "params") && member.is_object()) {
       Body(member, "");
     } else {
+      out.unreadable =
+          out.unreadable || (!answer && !nested && of.role.empty() && member.is_array() && HidesPrompt(member));
       (stream != 0 && ComesWhole(name) ? Whole() : *this).Value(of, name, member);
     }
   }
@@ -400,7 +407,7 @@ struct Walk {
         out.unreadable = std::exchange(skipped, true) || out.unreadable;
         continue;
       }
-      if (answer && (name == "prompt" || name == "instructions")) {
+      if (answer && IsRepeatedPrompt(name)) {
         continue;
       }
       if (!answer && HidesPrompt(member)) {
@@ -437,6 +444,16 @@ void FindTextsBelow(Json value, uint64_t stream, Texts& out) {
 void FindTexts(Json body, bool answer, Texts& out) {
   const Walk walk{.out = out, .answer = answer};
   body.is_object() ? walk.Body(body, "") : walk.Value({}, "", body);
+}
+
+void FindRepeatedTexts(Json body, Texts& out) {
+  const Walk walk{.out = out};
+  const bool failed = static_cast<bool>(body["error"]);
+  for (const Json member : body) {
+    if (IsRepeatedPrompt(member.name()) || walk.IsSetting(member, failed) || kIsDefinition.contains(member.name())) {
+      walk.Free(member);
+    }
+  }
 }
 
 void FindAllTexts(Json value, Texts& out) {

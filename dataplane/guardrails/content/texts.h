@@ -58,6 +58,8 @@ struct Texts {
 
 // The texts of a request, or of a whole answer. An answer may repeat the request's instructions, which are not its own.
 void FindTexts(dialect::Json body, bool answer, Texts& out);
+// The rest of a response: the members that it repeats of its request. In a file they are its own.
+void FindRepeatedTexts(dialect::Json body, Texts& out);
 // Every string, name and long number of JSON that belongs to no protocol.
 void FindAllTexts(dialect::Json value, Texts& out);
 // The texts of an event outside of one member, which the caller reads itself. They are whole. A second member of that

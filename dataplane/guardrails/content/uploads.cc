@@ -204,7 +204,7 @@ bool FindDownloadTexts(std::string_view body, Texts& out) {
   return true;
 }
 
-bool IsDownload(std::string_view target) {
+bool MayBeDownload(std::string_view target) {
   const std::string path = absl::AsciiStrToLower(Absl(target.substr(0, target.find('?'))));
   return absl::StrContains(path, "/content") || absl::StrContains(path, "download") || absl::StrContains(path, '%');
 }

@@ -15,7 +15,7 @@ bool FindDownloadTexts(std::string_view body, Texts& out);
 // The same for a stored file, which is no stream. Media has no texts, and a binary document is unreadable.
 void FindFileTexts(std::string_view body, Texts& out);
 
-// Whether a request for this target of a stored object reads the content of a file.
-bool IsDownload(std::string_view target);
+// Whether a GET of this stored object may return the content of a file, however a provider decodes the path.
+bool MayBeDownload(std::string_view target);
 
 }  // namespace aurora::guard

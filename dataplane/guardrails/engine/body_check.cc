@@ -135,8 +135,11 @@ class BodyCheck {
         return true;
       }
       const dialect::Json root = work_.json.root();
-      const bool file = form == Form::kFile ? !root["custom_id"] : form == Form::kStored && !root.is_object();
+      const bool file = form != Form::kBody && !root.is_object();
       file ? FindAllTexts(root, work_.texts) : FindTexts(root, output_, work_.texts);
+      if (form == Form::kFile && !file) {
+        FindRepeatedTexts(root, work_.texts);
+      }
       messages_.CollectNew();
       return true;
     }

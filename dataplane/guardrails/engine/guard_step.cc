@@ -6,6 +6,7 @@
 #include "dataplane/guardrails/content/uploads.h"
 #include "dataplane/guardrails/engine/response_guard.h"
 #include "dataplane/http/payload/multipart.h"
+#include "shared/http/url.h"
 
 namespace aurora::guard {
 
@@ -19,7 +20,9 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
                   ""};
     return steps::Verdict::kBlock;
   }
-  download_ = response_text_ == routes::ResponseText::kReadIfText && IsDownload(request.target);
+  download_ = response_text_ == routes::ResponseText::kReadIfText
+                  ? MayBeDownload(request.read_target)
+                  : http::PathOf(request.read_target).ends_with(":download");
   if (llm::IsMislabelledForm(request.body, request.headers) && !Unreadable(plan, false, inspection_.report())) {
     return inspection_.Block(work);
   }

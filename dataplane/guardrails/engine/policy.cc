@@ -11,6 +11,12 @@ std::string_view Normal(std::string_view path) {
   return path == "/" ? std::string_view() : path;
 }
 
+// Clients write a name with and without Google's prefix.
+std::string_view PlainModel(std::string_view model) {
+  constexpr std::string_view kPrefix = "models/";
+  return model.starts_with(kPrefix) && model != kPrefix ? model.substr(kPrefix.size()) : model;
+}
+
 // Calls `found` with the path and everything above it, down to "", until it returns true.
 template <class Found>
 void Upwards(std::string_view path, Found found) {
@@ -27,7 +33,8 @@ bool Includes(const Plan* plan, const Plan* other) {
     return plan != nullptr && std::ranges::count(plan->guardrails, one) > 0;
   };
   return other == nullptr || other == plan ||
-         (other->missing.empty() && std::ranges::all_of(other->guardrails, in_plan));
+         (other->missing.empty() && std::ranges::all_of(other->guardrails, in_plan) &&
+          (other->prompts.empty() || other->prompts == plan->prompts));
 }
 
 }  // namespace
@@ -76,25 +83,28 @@ void Policy::AddChoicesForAnyModel(const std::string& user_path, Compiler& compi
   });
   for (const auto& [provider, names] : models) {
     const Choice common = Find(user_path, provider, "");
-    std::vector<const Plan*> plans = {common.plan};
+    std::vector<const Plan*> plans;
     for (const std::string_view model : names) {
       plans.push_back(Find(user_path, provider, model).plan);
     }
     std::erase(plans, nullptr);
-    any_model_[user_path][provider] = {JoinPlans(plans, compiler), common.workflow};
+    any_model_[user_path][provider] = {JoinPlans(common.plan, plans, compiler), common.workflow};
   }
 }
 
-const Plan* Policy::JoinPlans(const std::vector<const Plan*>& plans, Compiler& compiler) {
-  if (std::ranges::all_of(plans, [&plans](const Plan* plan) { return Includes(plans.front(), plan); })) {
-    return plans.empty() ? nullptr : plans.front();
-  }
-  PlanKey key;
-  std::set<const Guardrail*> seen;
-  for (const Plan* const plan : plans) {
-    std::ranges::copy_if(plan->guardrails, std::back_inserter(key.first),
-                         [&seen](const GuardrailPtr& one) { return seen.insert(one.get()).second; });
+// More checks are stricter, but the system prompt of one model would displace that of another.
+const Plan* Policy::JoinPlans(const Plan* common, const std::vector<const Plan*>& of_models, Compiler& compiler) {
+  const PlanKey of_common = common == nullptr ? PlanKey() : PlanKey(common->guardrails, common->missing);
+  PlanKey key = of_common;
+  std::set<GuardrailPtr> seen(key.first.begin(), key.first.end());
+  for (const Plan* const plan : of_models) {
+    std::ranges::copy_if(plan->guardrails, std::back_inserter(key.first), [&seen](const GuardrailPtr& one) {
+      return one->type != Type::kSystemPrompt && seen.insert(one).second;
+    });
     key.second = std::max(key.second, plan->missing);
+  }
+  if (key == of_common) {
+    return common;
   }
   std::shared_ptr<const Plan>& joined = joined_plans_[key];
   if (joined == nullptr) {
@@ -145,7 +155,7 @@ void Policy::Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Comp
   Providers& providers = workflows_[std::string(Normal(workflow.user_path))];
   providers.disables_budgets = providers.disables_budgets || !workflow.budget;
   const std::string provider = workflow.provider;
-  const std::string model = workflow.model;
+  const std::string model(PlainModel(workflow.model));
   rule.workflow = std::move(workflow);
   if (provider.empty()) {
     providers.all = std::make_unique<Rule>(std::move(rule));
@@ -186,7 +196,7 @@ std::vector<std::string_view> Policy::ModelsWithOtherGuardrails(std::string_view
     }
     const Plan* const applied = Find(user_path, provider, model).plan;
     for (const auto& [name, rule] : providers->second.by_name.find(provider)->second.by_name) {
-      if (const Plan* const plan = Find(user_path, provider, name).plan; plan != nullptr && plan != applied) {
+      if (!Includes(applied, Find(user_path, provider, name).plan)) {
         names.push_back(name);
       }
     }
@@ -206,7 +216,7 @@ Choice Policy::Find(std::string_view user_path, std::string_view provider, std::
       return false;
     }
     if (const auto models = providers->second.by_name.find(provider); models != providers->second.by_name.end()) {
-      const auto named = models->second.by_name.find(model);
+      const auto named = models->second.by_name.find(PlainModel(model));
       rule = named == models->second.by_name.end() ? models->second.all.get() : &named->second;
     }
     rule = rule == nullptr ? providers->second.all.get() : rule;

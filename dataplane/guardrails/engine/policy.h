@@ -31,8 +31,8 @@ class Policy {
 
   // `provider` and `model`: those of the target that is tried.
   Choice Find(std::string_view user_path, std::string_view provider, std::string_view model) const;
-  // For a request whose model is unknown: the guardrails of all the provider's models together, and the workflow of the
-  // provider. Null: no model has a workflow of its own.
+  // For a request whose model is unknown: the provider's choice, with the checks of all its models added. Null: no
+  // model has a workflow of its own.
   const Choice* FindForAnyModel(std::string_view user_path, std::string_view provider) const;
   // The provider's models that have guardrails, and other ones than `model` has. "" stands for all that have no
   // workflow of their own.
@@ -59,7 +59,7 @@ class Policy {
   using PlanKey = std::pair<std::vector<GuardrailPtr>, std::string>;  // with Plan::missing
 
   void AddChoicesForAnyModel(const std::string& user_path, Compiler& compiler);
-  const Plan* JoinPlans(const std::vector<const Plan*>& plans, Compiler& compiler);
+  const Plan* JoinPlans(const Plan* common, const std::vector<const Plan*>& of_models, Compiler& compiler);
   void Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Compiler& compiler);
   void AddPathPlans(const std::vector<GuardrailPtr>& guardrails, Compiler& compiler);
   const Plan* PlanOf(std::string_view user_path) const;

@@ -1,6 +1,5 @@
 #include "dataplane/guardrails/engine/source.h"
 
-#include "dataplane/guardrails/content/uploads.h"
 #include "dataplane/guardrails/engine/guard_step.h"
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/guardrails/engine/recorder.h"
@@ -8,12 +7,14 @@
 namespace aurora::guard {
 namespace {
 
-// Null: the request's model decides. An uploaded file reaches no model before another request names it.
+// An uploaded file reaches no model before another request names it.
+bool IsUpload(const steps::Request& request) {
+  return request.rules().endpoint == model::Endpoint::kFiles && request.read_target.empty();
+}
+
+// Null: the request's model decides, or makes no difference.
 const Choice* ChoiceForAnyModel(const Policy& policy, const steps::Request& request) {
-  if (!request.any_model || (request.rules().endpoint == model::Endpoint::kFiles && !IsDownload(request.target))) {
-    return nullptr;
-  }
-  return policy.FindForAnyModel(request.key->user_path, request.provider);
+  return request.any_model ? policy.FindForAnyModel(request.key->user_path, request.provider) : nullptr;
 }
 
 }  // namespace
@@ -32,9 +33,9 @@ steps::StepSource::Workflow Source::WorkflowOf(const steps::Request& request, co
 std::vector<std::string_view> Source::ModelsWithOtherGuardrails(const steps::Request& request,
                                                                 const model::Snapshot& snapshot) const {
   const Policy* policy = snapshot.catalog->guards.get();
-  return policy == nullptr
-             ? std::vector<std::string_view>()
-             : policy->ModelsWithOtherGuardrails(request.key->user_path, request.provider, request.model_there);
+  return policy == nullptr ? std::vector<std::string_view>()
+                           : policy->ModelsWithOtherGuardrails(request.key->user_path, request.provider,
+                                                               request.any_model ? "" : request.model_there);
 }
 
 bool Source::MayDisableBudgets(std::string_view user_path, const model::Snapshot& snapshot) const {
@@ -48,7 +49,7 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
   }
   Choice choice = policy->Find(request.key->user_path, request.provider, request.model_there);
   if (const Choice* const any = ChoiceForAnyModel(*policy, request); any != nullptr) {
-    choice.plan = any->plan;
+    choice.plan = IsUpload(request) ? policy->Find(request.key->user_path, request.provider, "").plan : any->plan;
   }
   if (choice.workflow != nullptr) {
     steps.features.usage = choice.workflow->usage;

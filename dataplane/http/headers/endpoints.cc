@@ -226,4 +226,12 @@ std::string_view ModelInPath(std::string_view path) {
   return {};
 }
 
+// A provider has other things than this node at "/key" and "/logs", and below "/models/".
+bool IsProviderRoute(const Match& match, http::Method method) {
+  const routes::RouteInfo* const route = match.endpoint;
+  return route != nullptr && MethodAllowed(*route, method) &&
+         (route->handling == routes::Handling::kRelay || route->handling == routes::Handling::kAccount ||
+          route->endpoint == model::Endpoint::kModels);
+}
+
 }  // namespace aurora::heads

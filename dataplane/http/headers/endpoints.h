@@ -48,4 +48,7 @@ model::Dialect DialectOfEvents(const EndpointInfo* route, std::string_view path,
 // The model that a passthrough path names: "…/models/{m}:verb", "…/deployments/{m}/…"; "" if it names none.
 std::string_view ModelInPath(std::string_view path);
 
+// Whether the rules of a route that FindProviderEndpoint has matched describe what a provider serves there.
+bool IsProviderRoute(const Match& match, http::Method method);
+
 }  // namespace aurora::heads

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_replace.h"
 #include "dataplane/base/scan/scan.h"
 #include "shared/http/message.h"
 
@@ -12,6 +11,7 @@ namespace aurora::llm {
 namespace {
 
 constexpr size_t kDelimiterMax = 74;  // "--" and 70 characters, and a little
+constexpr size_t kPartHeadersMax = 8192;
 
 // Whether the part's header lines name a field, which is given with and without quotes.
 bool IsField(std::string_view lines, std::string_view quoted, std::string_view plain) {
@@ -37,17 +37,20 @@ bool IsField(std::string_view lines, std::string_view quoted, std::string_view p
 // Whether a lenient parser may take the part for the field `model`, as in `Name = "model"`.
 bool MayBeModel(std::string_view lines) {
   std::string plain = absl::AsciiStrToLower(std::string(lines));
-  absl::StrReplaceAll({{"\r\n ", ""},
-                       {"\r\n\t", ""},
-                       {"\r", ";"},
-                       {"\n", ";"},
-                       {" ", ""},
-                       {"\t", ""},
-                       {"\"", ""},
-                       {"'", ""},
-                       {"\\", ""}},
-                      &plain);
-  return scan::Contains(plain += ';', ";name=model;") || scan::Contains(plain, ";name*");
+  const bool folded = scan::Contains(plain, "\n ") || scan::Contains(plain, "\n\t");
+  std::erase_if(plain, [](char c) { return c == ' ' || c == '\t' || c == '"' || c == '\'' || c == '\\'; });
+  std::ranges::replace_if(
+      plain, [](char c) { return c == '\r' || c == '\n'; }, ';');
+  return scan::Contains(plain += ';', folded ? "model" : ";name=model;") || scan::Contains(plain, ";name*");
+}
+
+// The next place where some parser may find the delimiter: at the beginning of a line, however lines end.
+size_t FindDelimiter(std::string_view text, std::string_view delimiter, size_t from) {
+  size_t at = scan::Find(text, delimiter, from);
+  while (at != scan::kNone && text[at - 1] != '\r' && text[at - 1] != '\n') {
+    at = scan::Find(text, delimiter, at + delimiter.size());
+  }
+  return at;
 }
 
 bool NamesOtherBoundary(std::string_view line, std::string_view boundary) {
@@ -74,12 +77,14 @@ MultipartScan ScanMultipart(std::string_view text) {
   if (text.substr(0, 2) != "--" || first == std::string_view::npos || first > kDelimiterMax) {
     return out;
   }
-  const std::string delimiter = "\r\n" + std::string(text.substr(0, first));
+  const std::string_view delimiter = text.substr(0, first);
   size_t pos = first + 2;
   for (size_t part = 0; part < kPartsMax; ++part) {
     const size_t head_end = scan::Find(text, "\r\n\r\n", pos);
-    const size_t end = head_end == std::string_view::npos ? head_end : scan::Find(text, delimiter, head_end + 2);
-    if (end == std::string_view::npos || end < head_end + 4) {
+    const size_t next = FindDelimiter(text, delimiter, pos);
+    const size_t end = next - 2;
+    if (next == scan::kNone || head_end - pos > kPartHeadersMax || end < head_end + 4 ||
+        text.substr(end, 2) != "\r\n") {
       return out;
     }
     const std::string_view lines = text.substr(pos, head_end - pos);
@@ -95,9 +100,12 @@ MultipartScan ScanMultipart(std::string_view text) {
     } else if (MayBeModel(lines)) {
       return out;
     }
-    pos = end + delimiter.size();
+    pos = next + delimiter.size();
     if (text.substr(pos, 2) == "--") {
-      out.valid = true;
+      out.valid = FindDelimiter(text, delimiter, pos) == scan::kNone;
+      return out;
+    }
+    if (text.substr(pos, 2) != "\r\n") {
       return out;
     }
     pos += 2;

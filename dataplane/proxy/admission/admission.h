@@ -48,7 +48,6 @@ struct NamedModels {
   bool required = true;  // false: it runs no model unless it names one
 
   std::string_view first() const { return in_path.empty() ? in_body : in_path; }
-  bool unambiguous() const { return readable && !first().empty() && (in_body.empty() || in_body == first()); }
 };
 
 // What a request is expected to cost.

@@ -7,6 +7,7 @@
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_members.h"
+#include "shared/http/message.h"
 
 namespace aurora::admission {
 namespace {
@@ -39,11 +40,12 @@ void AddName(Json value, OtherModels& out) {
 void Collect(Json value, bool own, OtherModels& out) {
   for (const Json member : value) {
     const std::string name = Decoded(member.name());
-    if (name == "model" || name == "modelId") {
+    const auto is = [&name](std::string_view other) { return http::EqualsIgnoreCase(name, other); };  // as Go does
+    if (is("model") || is("modelId")) {
       AddName(own && name == "model" ? Json() : member, out);
     } else if (name == "input_file_id") {
       out.readable = false;
-    } else if (name == "models" || name.ends_with("_models") || name == "fallbacks") {
+    } else if (is("models") || name.ends_with("_models") || is("fallbacks")) {
       AddName(member, out);
       for (const Json element : member) {
         AddName(element, out);
@@ -57,16 +59,15 @@ void Collect(Json value, bool own, OtherModels& out) {
 
 // A quick search that spares most requests the parser. False: Collect would find nothing.
 bool MayNameOtherModels(std::string_view body, bool has_model) {
-  constexpr std::string_view kModel = "model";
   size_t count = 0;
-  for (size_t at = scan::Find(body, kModel); at != scan::kNone; at = scan::Find(body, kModel, at + 1)) {
-    const std::string_view before = body.substr(0, at);
-    if (before.ends_with('_') && body.substr(at).starts_with("models\"")) {
-      return true;
+  for (const std::string_view start : {"\"m", "\"M", "\"f", "\"F"}) {
+    for (size_t at = scan::Find(body, start); at != scan::kNone; at = scan::Find(body, start, at + 1)) {
+      const std::string_view name = body.substr(at + 1);
+      const bool named = http::StartsWithIgnoreCase(name, "model") || http::StartsWithIgnoreCase(name, "fallbacks\"");
+      count += named && !body.substr(0, at).ends_with('\\') ? 1U : 0U;
     }
-    count += before.ends_with('"') && !before.ends_with("\\\"") ? 1U : 0U;
   }
-  return count > (has_model ? 1U : 0U) || scan::Contains(body, "\"fallbacks\"") ||
+  return count > (has_model ? 1U : 0U) || scan::Contains(body, "_models\"") ||
          scan::Contains(body, "\"input_file_id\"") || llm::HasEscapedLetter(body);
 }
 

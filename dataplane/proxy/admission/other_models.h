@@ -24,6 +24,8 @@ struct JsonBody {
   bool has_model = false;              // at its top level
   const OtherModels* found = nullptr;  // if another thread has searched the text already
   std::string_view abridged = {};      // see llm::RequestScan
+  std::string_view second_model = {};  // the body's, if the path names one too
+  bool hides_model = false;            // it is malformed, but a lenient provider may find a model in it
 };
 
 OtherModels FindOtherModels(const JsonBody& body);

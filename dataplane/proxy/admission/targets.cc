@@ -265,7 +265,15 @@ Rejected Admission::CheckOtherWorkflows(const steps::Request& request, const Jso
   if (guarded.empty()) [[likely]] {
     return std::nullopt;
   }
-  const OtherModels others = FindOtherModels(body);
+  OtherModels others = FindOtherModels(body);
+  others.readable = others.readable && !body.hides_model;
+  if (!body.second_model.empty()) {
+    others.names.emplace(body.second_model);
+  }
+  // Google's clients repeat the name of the path in the body, and Google rejects any other.
+  if (request.route->model_in == routes::ModelIn::kPath) {
+    std::erase_if(others.names, [&request](std::string_view name) { return WithoutGooglePath(name) == request.model; });
+  }
   const auto workflow_of = [&](std::string_view model) {
     steps::Request other = request;
     other.model_there = model;
@@ -275,7 +283,7 @@ Rejected Admission::CheckOtherWorkflows(const steps::Request& request, const Jso
   for (const std::string_view model : guarded) {
     const auto named = std::ranges::find_if(others.names, [&](std::string_view name) {
       const std::string_view plain = WithoutGooglePath(name);
-      return model.empty() ? plain != request.model && workflow_of(plain) == workflow_of("")
+      return model.empty() ? workflow_of(plain) == workflow_of("")
                            : http::EqualsIgnoreCase(plain, model) || http::EqualsIgnoreCase(name, model);
     });
     if (!others.readable || named != others.names.end()) {

@@ -22,9 +22,10 @@ steps::Request Workflow::FilterInput(const routing::Candidate& target) const {
           .offloads = s_.context.options.offloads,
           .takes_edits = s_.request.by_model() && !s_.request.form(),
           .buffer = &s_.request.buffer(),
-          .target = s_.request.target(),
+          .read_target = s_.request.method() == http::Method::kGet ? s_.request.target() : "",
           .headers = s_.request.headers(),
-          .any_model = of_job.empty() && s_.request.any_model()};
+          .any_model =
+              s_.request.any_model() && (of_job.empty() || s_.request.rules().endpoint != model::Endpoint::kResponses)};
 }
 
 Ended Workflow::Begin(Outbox& out) {
@@ -32,26 +33,22 @@ Ended Workflow::Begin(Outbox& out) {
     return Proceed(out);
   }
   const routing::Route& route = s_.attempts.route();
+  steps::StepSource::Workflow first;  // with the budgets of all targets
+  bool differ = false;
   for (uint32_t i = 0; i < route.count && s_.context.steps != nullptr; ++i) {
-    if (Rejected rejected = s_.admission.CheckOtherWorkflows(FilterInput(route.candidates[i]), s_.request.json())) {
+    const steps::Request input = FilterInput(route.candidates[i]);
+    if (Rejected rejected = s_.admission.CheckOtherWorkflows(input, s_.request.json())) {
       return rejected;
     }
+    const steps::StepSource::Workflow own = route.count > 1 ? s_.admission.WorkflowOf(input) : first;
+    first = i == 0 ? own : steps::StepSource::Workflow{first.id, first.budget || own.budget};
+    differ = differ || own.id != first.id;
   }
-  if (route.count > 1 && s_.context.steps != nullptr) {
-    const steps::StepSource::Workflow first = s_.admission.WorkflowOf(FilterInput(route.candidates[0]));
-    bool differ = false;
-    bool budget = first.budget;
-    for (uint32_t i = 1; i < route.count; ++i) {
-      const steps::StepSource::Workflow other = s_.admission.WorkflowOf(FilterInput(route.candidates[i]));
-      differ = differ || other.id != first.id;
-      budget = budget || other.budget;
-    }
-    if (differ) {
-      s_.workflows = std::make_unique<State::Workflows>();
-      s_.workflows->body.Append(*s_.context.buffers, s_.request.body());
-      s_.workflows->applied = first.id;
-      s_.workflows->budget = budget;
-    }
+  if (differ) {
+    s_.workflows = std::make_unique<State::Workflows>();
+    s_.workflows->body.Append(*s_.context.buffers, s_.request.body());
+    s_.workflows->applied = first.id;
+    s_.workflows->budget = first.budget;
   }
   return Run(out);
 }

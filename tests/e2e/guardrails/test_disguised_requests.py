@@ -19,6 +19,7 @@ CLOSE = "connection: close\r\n"
 class Recording(Rig):
     """Its provider keeps the last body, and responds to any method."""
 
+    MODELS = ["m", "z", "exempt"]
     received = None
 
     def serve(self, connection):
@@ -70,13 +71,18 @@ def rig():
     [
         (PASSED, '"model":"z","model":"m",'),
         (PASSED, '"Model":"m",'),
-        ("/p/first/threads/runs", ""),
+        (CHAT, '"model":"first/z","Models":["m"],'),
         ("/p/google/v1beta/models/z:generateContent", '"model":"m",'),
         ("/v1beta/models/google/z:generateContent", '"model":"models/m",'),
     ],
 )
-def test_a_request_of_an_unknown_model_obeys_the_guardrails_of_every_model(rig, path, models):
-    response = rig.send(rig.one, path, f'{{{models}"messages":{json.dumps(SECRET)}}}')
+def test_a_request_that_may_mean_a_guarded_model_is_rejected(rig, path, models):
+    assert rig.send(rig.one, path, f'{{{models}"messages":{json.dumps(SECRET)}}}').status == 403
+
+
+@pytest.mark.parametrize("decoy", [{}, {"model": "z"}])
+def test_a_request_of_an_unknown_model_obeys_the_guardrails_of_every_model(rig, decoy):
+    response = rig.send(rig.one, "/p/first/threads/t/runs/r/submit_tool_outputs", {"messages": SECRET, **decoy})
     assert "ask [EMAIL]" in rig.received and response.json()["output"] == "[EMAIL]"
 
 
@@ -85,6 +91,19 @@ def test_a_known_model_and_an_upload_keep_their_own_guardrails(rig):
     form = f'--B\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\n{EMAIL}\r\n--B--\r\n'
     rig.send(rig.one, "/p/first/files", form, content_type="multipart/form-data; boundary=B")
     assert EMAIL in rig.received
+    decoy = "--B\r\nContent-Disposition: form-data; name=model\r\n\r\nexempt\r\n"
+    rig.send(rig.all, "/p/first/files", decoy + form, content_type="multipart/form-data; boundary=B")
+    assert "[EMAIL]" in rig.received
+
+
+def test_the_system_prompt_of_one_model_reaches_no_other(rig):
+    for model in "mz":
+        rig.put("guardrails", model, type="system_prompt", user_path="/nobody", config={"text": f"OF-{model}"})
+        rig.put("workflows", f"first/{model}#/two", guardrails=[{"ref": model, "step": 1}])
+    key = new_key(rig.node, {}, user_path="/two")
+    rig.send(key, "/p/first/openai/deployments/m/chat/completions", {"model": "gpt-4o", "messages": HI})
+    assert "OF-m" in rig.received and "OF-z" not in rig.received
+    assert rig.send(key, "/p/first/tokenize", {"content": "a"}).status == 200
 
 
 @pytest.mark.parametrize("body", [None, {"model": "z"}])
@@ -124,6 +143,10 @@ def test_tokens_cannot_be_checked_in_any_list(rig, name, tokens):
 def test_a_downloaded_file_has_no_settings(rig):
     response = rig.send(rig.all, "/p/first/files/f/content", None, "GET", respond=responding({"user": EMAIL}))
     assert response.json() == {"user": "[EMAIL]"}
+    file = {"inlineData": {"mimeType": "text/plain", "data": base64.b64encode(EMAIL.encode()).decode()}}
+    respond = responding({"prompt": EMAIL, **file})
+    read = rig.send(rig.all, "/p/google/download/v1beta/files/f:download", None, "GET", respond=respond).json()
+    assert read["prompt"] == base64.b64decode(read["inlineData"]["data"]).decode() == "[EMAIL]"
 
 
 def test_a_system_prompt_has_no_place_in_a_mix_of_protocols(rig):
@@ -163,7 +186,7 @@ def test_a_tool_gets_no_data_url_that_cannot_be_checked(rig, form):
         message = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "a", "arguments": {"u": url}}}
         return rig.send(rig.all, "/mcp/s", message, respond=respond).json()["result"]
 
-    assert call("a.txt")["name"] == "[EMAIL]"
+    assert call("data:image/png;base64,<data>")["name"] == "[EMAIL]"
     assert call(form.format(base64.b64encode(EMAIL.encode()).decode()))["isError"]
 
 
@@ -179,7 +202,7 @@ def test_a_fallback_keeps_its_guardrail_when_the_last_one_is_deleted():
         own.node.start()
         own.put("guardrails", "pii", type="pii_redact", direction="output", user_path="/nobody")
         own.put("workflows", "second/", guardrails=[{"ref": "pii", "step": 1}])
-        own.put("aliases", "pair", targets=[{"model": "first/m"}, {"model": "second/m"}])
+        own.put("aliases", "pair", targets=[{"model": "first/m"}, {"model": "second/m", "order": 1}])
         response = own.send(new_key(own.node, {}), CHAT, {"model": "pair", "messages": HI}, respond=delete_and_fail)
         assert response.json()["output"] == "[EMAIL]"
     finally:

@@ -23,6 +23,8 @@ def gemini_event(text, **more):
 class Rig:
     """Its provider closes each connection after one response, whether that is complete or not."""
 
+    MODELS = ["m"]
+
     def __init__(self, more_toml="", **env):
         self.respond, self.before_verdict = None, lambda: None
         self.upstream = Upstream(self.serve)
@@ -30,7 +32,7 @@ class Rig:
         toml = "[admin]\nallow_private_networks = true\n"
         for name, kind in (("first", "openai"), ("second", "openai"), ("google", "gemini"), ("claude", "anthropic")):
             toml += f'[providers.{name}]\ntype = "{kind}"\nbase_url = "{self.url}/{name}"\napi_key = "k"\n'
-            toml += f'models = ["m"]\n[providers.{name}.resilience]\nmax_retries = 1\nbreaker_failures = 0\n'
+            toml += f"models = {self.MODELS}\n[providers.{name}.resilience]\nmax_retries = 1\nbreaker_failures = 0\n"
         self.node = Node(toml=toml + more_toml, AURORA_SERVER_LOOPS="1", **env)
 
     def serve(self, connection):

@@ -16,6 +16,7 @@ std::vector<Disguise> Disguises() {
   constexpr std::string_view kPassed = "POST /p/p0/chat/completions";
   const std::string messages = Cat(R"("messages":[{"role":"user","content":")", kPromptSecret, "\"}]}");
   const std::string form = Cat("--A\r\n", kPromptSecret, "\r\n\r\nx\r\n--A--\r\n");
+  const std::string field = "--B\r\nContent-Disposition: form-data; name=model\r\n\r\n";
   return {
       {kPassed, Cat(R"({"model":"other","model":"m0",)", messages)},
       {kPassed, Cat(R"({"Model":"m0",)", messages)},
@@ -23,6 +24,12 @@ std::vector<Disguise> Disguises() {
       {kRouted, Cat(R"({"model":"p0/other","Model":"m0",)", messages)},
       {kRouted, Cat(R"({"model":"p0/other","models":["m0"],)", messages)},
       {"POST /p/p0/v1beta/models/other:generateContent", Cat(R"({"model":"m0",)", messages)},
+      {kRouted, Cat(R"({"model":"p0/other","Models":["m0"],)", messages)},
+      {"POST /p/p0/threads/t/runs/r/submit_tool_outputs", Cat(R"({"model":"other",)", messages)},
+      {"GET /p/p0/v1beta/models/m0/operations/o", ""},
+      {"POST /v1/audio/transcriptions", Cat(field, "p0/other\r\n--B--x\r\n", field, "m0\r\n--B--\r\n"),
+       "multipart/form-data; boundary=B"},
+      {"POST /p/p0/predict", Cat(R"({"model":"m0","instances":[{"prompt":[)", kSecretTokens, "]}]}")},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
       {"GET /p/p0/responses/resp_1", R"({"model":"other"})"},

@@ -29,8 +29,8 @@ constexpr std::string_view kFreeMembers = "json";
 
 // Pins protect the definitions of tools, and a changed one would no longer match its pin.
 bool IsProtocol(const Message& message, std::string_view asked, Json member) {
-  const bool keyword =
-      member.name() == "code" || member.name() == "level" || (member.name() == "name" && !message.is_request());
+  const bool keyword = member.name() == "code" || member.name() == "level" ||
+                       (member.name() == "name" && !message.is_request() && message.method() != kCallTool);
   if (keyword && !guard::IsKeyword(member.raw())) {  // a server may use such a name for data of its own
     return false;
   }

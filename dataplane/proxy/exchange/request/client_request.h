@@ -80,7 +80,9 @@ class ClientRequest : public ReceivedRequest {
     return metering_ == routes::Metering::kFree && rules_ != nullptr && rules_->handling == routes::Handling::kAccount;
   }
   bool by_model() const { return route_->handling == routes::Handling::kRelay; }
-  bool any_model() const { return any_model_; }  // as steps::Request
+  bool any_model() const {
+    return model().empty() || method_ != http::Method::kPost || rules_->handling == routes::Handling::kAccount;
+  }
   http::Method method() const { return method_; }
   bool stream() const { return stream_; }
   // Also a stored response that is read as a stream.
@@ -114,8 +116,12 @@ class ClientRequest : public ReceivedRequest {
   }
   // The body, if it is a JSON object.
   admission::JsonBody json() const {
-    return {json_ ? body() : std::string_view(), model_at_.end > 0,
-            extras_ == nullptr ? nullptr : extras_->other_models.get(), json_ ? abridged() : std::string_view()};
+    return {json_ ? body() : std::string_view(),
+            model_at_.end > 0,
+            extras_ == nullptr ? nullptr : extras_->other_models.get(),
+            json_ ? abridged() : std::string_view(),
+            extras_ == nullptr ? std::string_view() : extras_->second_model,
+            hides_model_};
   }
   // What a job has found in the present body.
   void SetOtherModels(std::unique_ptr<const admission::OtherModels> models) {
@@ -139,6 +145,7 @@ class ClientRequest : public ReceivedRequest {
     std::string_view person_header;
     std::optional<std::string> user;  // absent: it is not wanted
     std::string abridged;
+    std::string second_model;
     std::string credential;
     [[gnu::noinline]] ~Extras() {}  // inlined, it would lengthen the end of every request
   };
@@ -169,7 +176,7 @@ class ClientRequest : public ReceivedRequest {
   bool json_ = false;  // the body is a JSON object
   bool release_due_ = false;
   bool instructions_changed_ : 1 = false;
-  bool any_model_ : 1 = false;
+  bool hides_model_ : 1 = false;
 };
 
 }  // namespace aurora::exchange

@@ -24,12 +24,6 @@ bool RefersToStoredObject(std::string_view body) {
   return std::ranges::any_of(kMembers, [body](std::string_view member) { return scan::Contains(body, member); });
 }
 
-bool IsServed(const heads::Match& match, http::Method method) {
-  return match.endpoint != nullptr && heads::MethodAllowed(*match.endpoint, method) &&
-         match.endpoint->handling != routes::Handling::kUnsupported &&
-         match.endpoint->endpoint != model::Endpoint::kKey;  // a provider's own "/key" is unknown here
-}
-
 }  // namespace
 
 Rejected ClientRequest::Scan(model::UsageRecord& record) {
@@ -109,8 +103,9 @@ Rejected ClientRequest::ScanForm(model::UsageRecord& record) {
 Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& record) {
   const std::string_view name = path_names_model() ? all().substr(0, path_model_size_) : in_body;
   model_in_body_ = name == in_body;
-  const bool sends_both = route_->model_in == routes::ModelIn::kPath && !in_body.empty();
-  any_model_ = name.empty() || (sends_both && admission::WithoutGooglePath(in_body) != name);
+  if (route_->model_in == routes::ModelIn::kPath && !in_body.empty()) {
+    extras().second_model = in_body.substr(0, kModelNameMax);
+  }
   Edit().Shorten(std::exchange(model_size_, 0));
   if (name.empty()) {
     if (route_->model_in == routes::ModelIn::kBodyOrDefault) {
@@ -131,7 +126,8 @@ routes::Metering ClientRequest::MeteringOf(std::string_view path) const {
   const heads::Match match = route_->handling == routes::Handling::kPassthrough
                                  ? heads::FindProviderEndpoint(path, *context_.arena)
                                  : heads::Match();
-  return MeteringOn(IsServed(match, method_) ? *match.endpoint : *route_, method_ == http::Method::kPost, path);
+  return MeteringOn(heads::IsProviderRoute(match, method_) ? *match.endpoint : *route_, method_ == http::Method::kPost,
+                    path);
 }
 
 admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
@@ -142,7 +138,7 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
     match = heads::FindProviderEndpoint(path, arena);
     event_dialect_ = heads::DialectOfEvents(match.endpoint, path, names_version_);
   }
-  const bool known = IsServed(match, method_);
+  const bool known = heads::IsProviderRoute(match, method_);
   rules_ = known ? match.endpoint : route_;
   metering_ = MeteringOn(*rules_, method_ == http::Method::kPost, path);
   admission::NamedModels models;
@@ -171,7 +167,10 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   }
   record.stream = stream_;
   record.model = models.first();
-  any_model_ = !models.unambiguous() || method_ != http::Method::kPost || reads_stored_object();
+  hides_model_ = !models.readable && (rules_->handling == routes::Handling::kRelay || body().starts_with('{'));
+  if (!models.in_path.empty() && !models.in_body.empty()) {
+    extras().second_model = models.in_body.substr(0, kModelNameMax);
+  }
   const std::string_view name = models.first().substr(0, kModelNameMax);
   Edit().Shorten(std::exchange(model_size_, static_cast<uint32_t>(name.size())));
   Edit().Append(*context_.buffers, name);

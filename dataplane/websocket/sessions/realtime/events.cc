@@ -15,17 +15,21 @@ std::string Replaced(Json event, Json value, std::string_view json) {
   return std::string(event.raw().substr(0, begin)).append(json).append(event.raw().substr(begin + value.raw().size()));
 }
 
-// {"model":...} for each model that any parser may take for that of the event's session or response, with commas.
-std::string SessionModelsOf(Json event, memory::Arena& arena) {
-  std::string models;
-  for (const Json holder : event) {
-    for (const Json member : holder) {
-      if (http::EqualsIgnoreCase(dialect::Unescape(member.name(), arena), "model")) {
-        models.append(models.empty() ? "" : ",").append(R"({"model":)").append(member.raw()).append("}");
-      }
+// Appends {"model":...} for each model down to this depth, except for the value `own`, with commas.
+void AppendModels(Json value, int depth, Json own, memory::Arena& arena, std::string& out) {
+  for (const Json member : value) {
+    if (!http::EqualsIgnoreCase(dialect::Unescape(member.name(), arena), "model")) {
+      AppendModels(depth > 1 ? member : Json(), depth - 1, own, arena, out);
+    } else if (member.raw().data() != own.raw().data()) {
+      out.append(out.empty() ? "" : ",").append(R"({"model":)").append(member.raw()).append("}");
     }
   }
-  return models;
+}
+
+// The value that repeats the handshake's name for the session's model, which may be an alias. Null: there is none.
+Json OwnModelOf(Json event, bool transcribes, std::string_view name, memory::Arena& arena) {
+  const Json model = transcribes ? TranscriptionModelOf(event["session"]) : event["session"]["model"];
+  return dialect::Unescape(model.text(), arena) == name ? model : Json();
 }
 
 model::Outcome OutcomeOfStatus(std::string_view status) {
@@ -66,8 +70,7 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
     SendError(rejected->error, "", out);
     return;
   }
-  if (const Json model = transcription_.only ? TranscriptionModelOf(event["session"]) : event["session"]["model"];
-      dialect::Unescape(model.text(), *context().arena) == model_) {  // it may be an alias
+  if (const Json model = OwnModelOf(event, transcription_.only, model_, *context().arena)) {
     std::string name;
     llm::AppendJsonString(name, routing::UpstreamName(admission().catalog(), attempts_.target(), model_));
     check->event = Replaced(event, model, name);
@@ -85,10 +88,10 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
 // Such as the model that transcribes. The session's route has positions in the catalog of its handshake.
 Rejected RealtimeSession::CheckOtherModels(const admission::Admission& present, Json event) {
   // The guardrails of a session are those of its first model.
-  std::string models = SessionModelsOf(event, *context().arena);
-  if (transcription_.only) {  // its model has a place further down
-    models.append(models.empty() ? "" : ",").append(event.raw());
-  }
+  const int depth = transcription_.only ? 5 : 2;  // session.audio.input.transcription.model, or session.model
+  std::string models;
+  AppendModels(event, depth, OwnModelOf(event, transcription_.only, model_, *context().arena), *context().arena,
+               models);
   if (!models.empty() && context().steps != nullptr) {
     const admission::JsonBody named{.text = context().arena->Join({R"({"sessions":[)", models, "]}"})};
     if (Rejected rejected = present.CheckOtherWorkflows(FilterInput(present, named.text), named)) {

@@ -40,7 +40,12 @@ Rig::Rig(std::vector<Guardrail> guardrails, std::vector<Workflow> workflows) {
 }
 
 std::string Rig::Sent(std::string_view path, std::string_view body) {
-  h.Send(Post(path, body));
+  std::string request = Post(path, body);
+  if (constexpr std::string_view kJson = "application/json"; body.starts_with("--")) {
+    const std::string boundary(body.substr(2, body.find('\r') - 2));
+    request.replace(request.find(kJson), kJson.size(), "multipart/form-data; boundary=" + boundary);
+  }
+  h.Send(request);
   if (!Has(h.TakeLog(), "dial")) {
     return "";
   }
