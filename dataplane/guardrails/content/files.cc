@@ -91,6 +91,16 @@ bool HasMediaMark(std::string_view bytes) {
           std::ranges::any_of(kMarks, [header](std::string_view mark) { return header.starts_with(mark); }));
 }
 
+// As in "data:image/png;base64,<data>". Lenient decoders skip the brackets, but real base64 has letters of both cases.
+bool IsPlaceholder(std::string_view payload) {
+  constexpr size_t kBytesMax = 40;
+  const auto lacks = [payload](std::string_view bytes) {
+    return payload.find_first_of(bytes) == std::string_view::npos;
+  };
+  return payload.size() <= kBytesMax && payload.find_first_of("<{[$.") == 0 && lacks("\\%") &&
+         (lacks(kBase64Digits.substr(0, 26)) || lacks(kBase64Digits.substr(26, 26)));
+}
+
 }  // namespace
 
 bool IsMediaType(std::string_view type) {
@@ -186,8 +196,7 @@ bool MayBeBase64Url(std::string_view content) {
   std::string front;
   dialect::AppendUnescaped(front, content.substr(0, std::min(content.find(','), content.size()) + 1));
   const size_t comma = front.find(',');
-  // A text may also describe the format: "data:image/png;base64,<data>".
-  if (comma == std::string::npos || content.substr(content.find(',') + 1, 1).find_first_of("<{[$.") == 0) {
+  if (comma == std::string::npos || IsPlaceholder(content.substr(content.find(',') + 1))) {
     return false;
   }
   front.resize(comma);

@@ -52,6 +52,12 @@ Talk TalkOfPassthrough(model::Dialect there, dialect::Json body, Protocol& proto
   return Talk::kYes;
 }
 
+// On a route of stored objects. Mistral generates on some, and a provider may ignore the end of "/v1/responses/".
+bool MayGenerate(const routes::RouteInfo& route, dialect::Json body) {
+  return body["inputs"] || (body["messages"] && route.path != "/v1/threads") ||
+         (body["input"] && (body["model"] || route.dialect == Protocol::kResponses));
+}
+
 }  // namespace
 
 Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json body, Protocol& protocol) {
@@ -68,10 +74,7 @@ Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json 
     case RequestText::kNoPrompt:
       break;
   }
-  // A provider may take "/v1/chat/completions//" for the route that generates.
-  const bool generates =
-      route.handling == routes::Handling::kAccount && body["model"] && (body["messages"] || body["input"]);
-  return generates ? Talk::kUnclear : Talk::kNone;
+  return route.handling == routes::Handling::kAccount && MayGenerate(route, body) ? Talk::kUnclear : Talk::kNone;
 }
 
 }  // namespace aurora::guard

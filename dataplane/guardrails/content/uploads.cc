@@ -37,6 +37,13 @@ bool NamesFile(std::string_view line) {
   return false;
 }
 
+// At any other line, a lenient parser begins the part's content.
+bool IsHeaderLine(std::string_view line) {
+  const std::string_view name = line.substr(0, line.find(':'));
+  return !name.empty() && name != line && line.find_first_of("\r\n") == std::string_view::npos &&
+         std::ranges::all_of(name, [](char c) { return c == '-' || absl::ascii_isalnum(static_cast<uint8_t>(c)); });
+}
+
 struct PartHeaders {
   bool file = false;
   bool purpose = false;
@@ -52,7 +59,7 @@ PartHeaders ReadPartHeaders(std::string_view lines) {
   while (!lines.empty()) {
     const std::string_view line = lines.substr(0, lines.find("\r\n"));
     lines.remove_prefix(std::min(line.size() + 2, lines.size()));
-    out.ambiguous = out.ambiguous || line.find('\n') != std::string_view::npos;
+    out.ambiguous = out.ambiguous || !(line.empty() || IsHeaderLine(line));
     if (http::StartsWithIgnoreCase(line, kDisposition)) {
       out.ambiguous = std::exchange(disposed, true) || out.ambiguous;
       out.file = NamesFile(line);
@@ -86,6 +93,11 @@ bool HasNestedValues(dialect::Json line) {
   return nested;
 }
 
+bool IsBatchResult(dialect::Json line) {
+  return (line["custom_id"].is_string() || line["key"].is_string()) &&
+         (line["response"].is_object() || line["result"].is_object());
+}
+
 // Each line of a batch is a request or its result.
 void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
   dialect::JsonTree json;
@@ -94,10 +106,9 @@ void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
     lines.remove_prefix(line.size());
     if (json.Parse(line) && json.root().is_object()) {
       const dialect::Json root = json.root();
-      const bool known = answer ? root["custom_id"].is_string()
-                                : root["body"].is_object() || root["params"].is_object() || root["request"].is_object();
+      const bool known = root["body"].is_object() || root["params"].is_object() || root["request"].is_object();
       out.unreadable = out.unreadable || NeedsRespelling(root) || (!known && !answer && HasNestedValues(root));
-      known ? FindTexts(root, answer, out) : FindAllTexts(root, out);
+      answer ? FindJsonFileTexts(root, out) : known ? FindTexts(root, false, out) : FindAllTexts(root, out);
     } else {  // a more lenient parser may find a request with files in it
       out.unreadable = out.unreadable || (!answer && line.find('{') != std::string_view::npos);
       out.list.push_back({.content = line, .plain = true});
@@ -109,7 +120,7 @@ void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
 bool FindResultTexts(std::string_view lines, Texts& out) {
   dialect::JsonTree json;
   lines = WithoutBlanks(lines);
-  if (!json.Parse(lines.substr(0, lines.find('\n'))) || !json.root()["custom_id"]) {
+  if (!json.Parse(lines.substr(0, lines.find('\n'))) || !(json.root()["custom_id"] || IsBatchResult(json.root()))) {
     return false;
   }
   FindBatchTexts(lines, true, out);
@@ -118,9 +129,11 @@ bool FindResultTexts(std::string_view lines, Texts& out) {
 
 // The provider takes the boundary from a header, so it may find parts where this reader finds a picture.
 bool HoldsPart(std::string_view content) {
-  for (size_t at = content.find('\n'); at != std::string_view::npos; at = content.find('\n', at + 1)) {
-    if (http::StartsWithIgnoreCase(content.substr(at + 1), kDisposition)) {
-      return true;
+  for (const char end : {'\r', '\n'}) {
+    for (size_t at = content.find(end); at != std::string_view::npos; at = content.find(end, at + 1)) {
+      if (http::StartsWithIgnoreCase(content.substr(at + 1), kDisposition)) {
+        return true;
+      }
     }
   }
   return false;
@@ -174,6 +187,15 @@ bool FindFormTexts(std::string_view body, Texts& out) {
          });
 }
 
+void FindJsonFileTexts(dialect::Json root, Texts& out) {
+  if (IsBatchResult(root)) {
+    FindTexts(root, true, out);
+    FindRepeatedTexts(root, out);
+  } else {
+    FindAllTexts(root, out);
+  }
+}
+
 void FindFileTexts(std::string_view body, Texts& out) {
   if (FindResultTexts(body, out)) {
     return;
@@ -202,11 +224,6 @@ bool FindDownloadTexts(std::string_view body, Texts& out) {
   }
   out.list.push_back({.content = body, .plain = true});
   return true;
-}
-
-bool MayBeDownload(std::string_view target) {
-  const std::string path = absl::AsciiStrToLower(Absl(target.substr(0, target.find('?'))));
-  return absl::StrContains(path, "/content") || absl::StrContains(path, "download") || absl::StrContains(path, '%');
 }
 
 }  // namespace aurora::guard

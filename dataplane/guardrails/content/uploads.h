@@ -14,8 +14,7 @@ bool FindFormTexts(std::string_view body, Texts& out);
 bool FindDownloadTexts(std::string_view body, Texts& out);
 // The same for a stored file, which is no stream. Media has no texts, and a binary document is unreadable.
 void FindFileTexts(std::string_view body, Texts& out);
-
-// Whether a GET of this stored object may return the content of a file, however a provider decodes the path.
-bool MayBeDownload(std::string_view target);
+// A file that is one JSON value, or a line of one. Only the result of a batch is read as a response.
+void FindJsonFileTexts(dialect::Json root, Texts& out);
 
 }  // namespace aurora::guard

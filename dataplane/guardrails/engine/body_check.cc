@@ -135,11 +135,8 @@ class BodyCheck {
         return true;
       }
       const dialect::Json root = work_.json.root();
-      const bool file = form != Form::kBody && !root.is_object();
-      file ? FindAllTexts(root, work_.texts) : FindTexts(root, output_, work_.texts);
-      if (form == Form::kFile && !file) {
-        FindRepeatedTexts(root, work_.texts);
-      }
+      const bool file = form == Form::kFile || (form == Form::kStored && !root.is_object());
+      file ? FindJsonFileTexts(root, work_.texts) : FindTexts(root, output_, work_.texts);
       messages_.CollectNew();
       return true;
     }

@@ -13,7 +13,7 @@ namespace aurora::guard {
 enum class Form : uint8_t {
   kBody,    // JSON, a form or a file
   kStored,  // the same for a stored object or a download, which may be any text, or media
-  kFile,    // the same, but what a response would only repeat is checked too
+  kFile,    // the content of a file, whose JSON belongs to no protocol
   kStream,  // all events of an answer
   kEvents,  // the events inside a text that has been checked in another form
 };

@@ -3,12 +3,30 @@
 #include <algorithm>
 #include <vector>
 
-#include "dataplane/guardrails/content/uploads.h"
 #include "dataplane/guardrails/engine/response_guard.h"
+#include "dataplane/http/headers/endpoints.h"
 #include "dataplane/http/payload/multipart.h"
 #include "shared/http/url.h"
 
 namespace aurora::guard {
+namespace {
+
+bool IsDownload(std::string_view target, memory::Arena& arena) {
+  std::string_view path = heads::NormalizedPath(http::PathOf(target), arena);
+  path = path.substr(0, path.find_last_not_of('/') + 1);
+  const std::string_view last = path.substr(path.find_last_of("/:") + 1);
+  return http::EqualsIgnoreCase(last, "content") || http::EqualsIgnoreCase(last, "download");
+}
+
+// `curl -d` labels JSON as a form, which is harmless where providers take only JSON.
+bool IsMislabelled(const steps::Request& request) {
+  const bool only_json =
+      request.rules().action != routes::Action::kNone && request.rules().action != routes::Action::kUntranslatable;
+  return llm::IsMislabelledForm(request.body, request.headers) ||
+         (!only_json && llm::HasUrlEncodedFields(request.body, request.headers));
+}
+
+}  // namespace
 
 steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
   const Plan& plan = setting_.plan;
@@ -20,10 +38,8 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
                   ""};
     return steps::Verdict::kBlock;
   }
-  download_ = response_text_ == routes::ResponseText::kReadIfText
-                  ? MayBeDownload(request.read_target)
-                  : http::PathOf(request.read_target).ends_with(":download");
-  if (llm::IsMislabelledForm(request.body, request.headers) && !Unreadable(plan, false, inspection_.report())) {
+  download_ = !request.read_target.empty() && IsDownload(request.read_target, work.arena);
+  if (IsMislabelled(request) && !Unreadable(plan, false, inspection_.report())) {
     return inspection_.Block(work);
   }
   if (request.body.empty() || (plan.input.empty() && plan.prompts.empty())) {

@@ -4,17 +4,13 @@
 #include <set>
 #include <utility>
 
+#include "dataplane/base/types/model_path.h"
+
 namespace aurora::guard {
 namespace {
 
 std::string_view Normal(std::string_view path) {
   return path == "/" ? std::string_view() : path;
-}
-
-// Clients write a name with and without Google's prefix.
-std::string_view PlainModel(std::string_view model) {
-  constexpr std::string_view kPrefix = "models/";
-  return model.starts_with(kPrefix) && model != kPrefix ? model.substr(kPrefix.size()) : model;
 }
 
 // Calls `found` with the path and everything above it, down to "", until it returns true.
@@ -155,13 +151,16 @@ void Policy::Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Comp
   Providers& providers = workflows_[std::string(Normal(workflow.user_path))];
   providers.disables_budgets = providers.disables_budgets || !workflow.budget;
   const std::string provider = workflow.provider;
-  const std::string model(PlainModel(workflow.model));
+  const std::string model = workflow.model;
   rule.workflow = std::move(workflow);
   if (provider.empty()) {
     providers.all = std::make_unique<Rule>(std::move(rule));
   } else if (model.empty()) {
     providers.by_name[provider].all = std::make_unique<Rule>(std::move(rule));
   } else {
+    if (const std::string plain(model::WithoutGooglePath(model)); !plain.empty()) {  // clients write both
+      providers.by_name[provider].by_name.try_emplace(plain, rule);
+    }
     providers.by_name[provider].by_name.insert_or_assign(model, std::move(rule));
   }
 }
@@ -216,8 +215,9 @@ Choice Policy::Find(std::string_view user_path, std::string_view provider, std::
       return false;
     }
     if (const auto models = providers->second.by_name.find(provider); models != providers->second.by_name.end()) {
-      const auto named = models->second.by_name.find(PlainModel(model));
-      rule = named == models->second.by_name.end() ? models->second.all.get() : &named->second;
+      const StringMap<Rule>& rules = models->second.by_name;
+      const auto named = rules.find(rules.contains(model) ? model : model::WithoutGooglePath(model));
+      rule = named == rules.end() ? models->second.all.get() : &named->second;
     }
     rule = rule == nullptr ? providers->second.all.get() : rule;
     return rule != nullptr;

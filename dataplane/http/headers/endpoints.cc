@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/strings/str_replace.h"
 #include "shared/http/url.h"
 
 namespace aurora::heads {
@@ -232,6 +233,16 @@ bool IsProviderRoute(const Match& match, http::Method method) {
   return route != nullptr && MethodAllowed(*route, method) &&
          (route->handling == routes::Handling::kRelay || route->handling == routes::Handling::kAccount ||
           route->endpoint == model::Endpoint::kModels);
+}
+
+std::string_view ModelInProviderPath(std::string_view path, memory::Arena& arena) {
+  if (path == "/models/chat/completions" || path == "/models/embeddings") {  // of Azure AI Foundry
+    return "";
+  }
+  const std::string_view written = ModelInPath(path);
+  std::string model(written.empty() ? ModelInPath(NormalizedPath(path, arena)) : written);
+  absl::StrReplaceAll({{"%3A", ":"}, {"%3a", ":"}}, &model);  // Amazon's SDKs encode the colon of a version
+  return arena.Copy(model);
 }
 
 }  // namespace aurora::heads

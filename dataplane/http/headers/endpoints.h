@@ -51,4 +51,7 @@ std::string_view ModelInPath(std::string_view path);
 // Whether the rules of a route that FindProviderEndpoint has matched describe what a provider serves there.
 bool IsProviderRoute(const Match& match, http::Method method);
 
+// ModelInPath for any spelling of the path, as a copy in the arena.
+std::string_view ModelInProviderPath(std::string_view path, memory::Arena& arena);
+
 }  // namespace aurora::heads

@@ -113,6 +113,11 @@ MultipartScan ScanMultipart(std::string_view text) {
   return out;
 }
 
+bool HasUrlEncodedFields(std::string_view text, std::string_view headers) {
+  return scan::Contains(absl::AsciiStrToLower(std::string(headers)), "x-www-form-urlencoded") &&
+         text.find('=', text.find_first_of("&;")) != std::string_view::npos;
+}
+
 bool IsMislabelledForm(std::string_view text, std::string_view headers) {
   constexpr std::string_view kName = "content-type:";
   bool declared = false;

@@ -23,6 +23,8 @@ MultipartScan ScanMultipart(std::string_view text);
 // Whether the text begins like a form, but the request's header lines name another type or boundary, by which a
 // provider would find other fields.
 bool IsMislabelledForm(std::string_view text, std::string_view headers);
+// Whether the header lines declare a URL-encoded form, and the text would have several fields as one.
+bool HasUrlEncodedFields(std::string_view text, std::string_view headers);
 // A mislabelled form is not valid either.
 MultipartScan ScanMultipart(std::string_view text, std::string_view headers);
 

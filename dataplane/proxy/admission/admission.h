@@ -44,8 +44,9 @@ struct ModelCall {
 struct NamedModels {
   std::string_view in_path;
   std::string_view in_body;
-  bool readable = true;  // false: the request may name another one
-  bool required = true;  // false: it runs no model unless it names one
+  bool readable = true;              // false: the request may name another one
+  bool required = true;              // false: it runs no model unless it names one
+  std::string_view as_written = {};  // `in_body` with Google's path, which may be a part of the name
 
   std::string_view first() const { return in_path.empty() ? in_body : in_path; }
 };

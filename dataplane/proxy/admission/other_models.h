@@ -30,7 +30,4 @@ struct JsonBody {
 
 OtherModels FindOtherModels(const JsonBody& body);
 
-// Google accepts a model as "models/NAME" and as "projects/…/models/NAME" too.
-std::string_view WithoutGooglePath(std::string_view model);
-
 }  // namespace aurora::admission

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/base/types/model_path.h"
 #include "dataplane/http/payload/conversation.h"
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/admission/client_providers.h"
@@ -229,6 +230,9 @@ Rejected Admission::CheckModels(const routing::Route& route, const NamedModels& 
   if (policy::RulesNeedModel(key(), catalog()) && (!models.readable || asked.empty())) {
     return Forbidden("model_not_readable", kModelNotReadable);
   }
+  if (models.as_written != models.in_body && policy::ModelDenied(key(), {provider.name, models.as_written, ""})) {
+    return CheckModel(provider, models.as_written);
+  }
   // If body and path name different models, the key must allow both, because the provider decides which one it uses.
   for (const std::string_view model : {models.in_path, models.in_body}) {
     if (Rejected rejected = !model.empty() || asked.empty() ? CheckModel(provider, model) : std::nullopt) {
@@ -265,14 +269,17 @@ Rejected Admission::CheckOtherWorkflows(const steps::Request& request, const Jso
   if (guarded.empty()) [[likely]] {
     return std::nullopt;
   }
+  const bool runs_named_model =
+      request.rules().handling == routes::Handling::kRelay || request.rules().endpoint == model::Endpoint::kBatches;
   OtherModels others = FindOtherModels(body);
-  others.readable = others.readable && !body.hides_model;
+  others.readable = others.readable && !(body.hides_model && runs_named_model);
   if (!body.second_model.empty()) {
     others.names.emplace(body.second_model);
   }
   // Google's clients repeat the name of the path in the body, and Google rejects any other.
-  if (request.route->model_in == routes::ModelIn::kPath) {
-    std::erase_if(others.names, [&request](std::string_view name) { return WithoutGooglePath(name) == request.model; });
+  if (request.route->dialect == model::Dialect::kGemini) {
+    std::erase_if(others.names,
+                  [&request](std::string_view name) { return model::WithoutGooglePath(name) == request.model; });
   }
   const auto workflow_of = [&](std::string_view model) {
     steps::Request other = request;
@@ -282,7 +289,7 @@ Rejected Admission::CheckOtherWorkflows(const steps::Request& request, const Jso
   };
   for (const std::string_view model : guarded) {
     const auto named = std::ranges::find_if(others.names, [&](std::string_view name) {
-      const std::string_view plain = WithoutGooglePath(name);
+      const std::string_view plain = model::WithoutGooglePath(name);
       return model.empty() ? workflow_of(plain) == workflow_of("")
                            : http::EqualsIgnoreCase(plain, model) || http::EqualsIgnoreCase(name, model);
     });

@@ -206,8 +206,9 @@ Rejected Intake::RouteByModel() {
 // "/p/{provider}/rest", and the routes of stored objects.
 Rejected Intake::RouteByPath() {
   const std::string_view path = http::PathOf(s_.request.target());
-  if (!http::IsSafePath(path)) {
-    return admission::ClientError(400, "invalid_path", "The path must not contain dot segments or encoded slashes.");
+  if (!http::IsSafePath(path) || path.find(';') != std::string_view::npos) {  // some servers end a segment there
+    return admission::ClientError(400, "invalid_path",
+                                  "The path must not contain dot segments, ';' or encoded slashes.");
   }
   const bool by_account = s_.request.route().handling == routes::Handling::kAccount;
   routing::Route& route = s_.attempts.Plan(s_.admission.catalog(), by_account);

@@ -19,7 +19,7 @@ CLOSE = "connection: close\r\n"
 class Recording(Rig):
     """Its provider keeps the last body, and responds to any method."""
 
-    MODELS = ["m", "z", "exempt"]
+    MODELS = ["m", "z", "exempt", "c-v1:0", "models/g", "publishers/google/models/h", "phi"]
     received = None
 
     def serve(self, connection):
@@ -38,7 +38,7 @@ class Recording(Rig):
     def send(self, key, path, body, method="POST", content_type="application/json", respond=None):
         self.received = None
         self.respond = respond or responding({"output": EMAIL})
-        headers = {"authorization": f"Bearer {key}", "content-type": content_type}
+        headers = {"authorization": f"Bearer {key}", "content-type": content_type, "x-aurora-provider": "first"}
         return request(self.node.proxy, method, path, body.encode() if isinstance(body, str) else body, headers)
 
 
@@ -71,6 +71,7 @@ def rig():
     [
         (PASSED, '"model":"z","model":"m",'),
         (PASSED, '"Model":"m",'),
+        ("/v1/responses/", '"model":"m",'),
         (CHAT, '"model":"first/z","Models":["m"],'),
         ("/p/google/v1beta/models/z:generateContent", '"model":"m",'),
         ("/v1beta/models/google/z:generateContent", '"model":"models/m",'),
@@ -144,9 +145,39 @@ def test_a_downloaded_file_has_no_settings(rig):
     response = rig.send(rig.all, "/p/first/files/f/content", None, "GET", respond=responding({"user": EMAIL}))
     assert response.json() == {"user": "[EMAIL]"}
     file = {"inlineData": {"mimeType": "text/plain", "data": base64.b64encode(EMAIL.encode()).decode()}}
-    respond = responding({"prompt": EMAIL, **file})
+    respond = responding({"key": "1", "prompt": EMAIL, "response": file})
     read = rig.send(rig.all, "/p/google/download/v1beta/files/f:download", None, "GET", respond=respond).json()
-    assert read["prompt"] == base64.b64decode(read["inlineData"]["data"]).decode() == "[EMAIL]"
+    assert read["prompt"] == base64.b64decode(read["response"]["inlineData"]["data"]).decode() == "[EMAIL]"
+
+
+@pytest.mark.parametrize("lines", [1, 2])
+def test_every_value_of_a_downloaded_file_is_checked_and_no_other_is_changed(rig, lines):
+    line = json.dumps({"custom_id": "a", "id": "123-45-6789", "user": EMAIL, "tokens": [1, 2], "url": "data:,a"}) + "\n"
+    path = "/p/first/files/f/%63ontent"
+    read = rig.send(rig.all, path, None, "GET", respond=lambda server: server.answer(line * lines, headers=CLOSE))
+    assert read.body.decode() == line.replace(EMAIL, "[EMAIL]").replace("123-45-6789", "[US_SSN]") * lines
+
+
+@pytest.mark.parametrize(
+    ("name", "path", "model"),
+    [
+        ("c-v1:0", "/p/first/model/c-v1%3A0/invoke", None),
+        ("models/g", PASSED, "models/g"),
+        ("publishers/google/models/h", PASSED, "publishers/google/models/h"),
+        ("phi", "/p/first/models/chat/completions", "phi"),
+    ],
+)
+def test_rules_find_a_model_as_sdks_write_it(rig, name, path, model):
+    rig.put("workflows", f"first/{name}#/named", guardrails=[{"ref": "pii", "step": 1}])
+    body = {"model": model, "messages": SECRET}
+    assert rig.send(new_key(rig.node, {}, user_path="/named"), path, body).json()["output"] == "[EMAIL]"
+    assert rig.send(rig.one, path, body).json()["output"] == EMAIL
+    assert code(rig.send(new_key(rig.node, {}, denied_models=[f"first/{name}"]), path, body)) == "model_not_allowed"
+
+
+def test_json_that_is_labelled_as_a_form_passes_only_where_providers_take_none(rig):
+    body, label = {"model": "first/m", "user": "&prompt=a", "messages": HI}, "application/x-www-form-urlencoded"
+    assert [rig.send(rig.all, path, body, content_type=label).status for path in (CHAT, "/v1/images/edits")] == [200, 400]
 
 
 def test_a_system_prompt_has_no_place_in_a_mix_of_protocols(rig):
@@ -176,7 +207,7 @@ def test_patterns_see_signed_reasoning_as_it_is_sent(rig):
     assert rig.send(key, "/v1/messages", {**body, "messages": [*HI, signed, *HI]}).status == 400
 
 
-@pytest.mark.parametrize("form", ["data:;BASE64,{}", " data:; base64,{}", "data:text/plain;base64,{}#x"])
+@pytest.mark.parametrize("form", ["data:;BASE64,{}", " data:; base64,{}", "data:;base64,{}#x", "data:;base64,.{}"])
 def test_a_tool_gets_no_data_url_that_cannot_be_checked(rig, form):
     rig.put("mcp-servers", "s", url=f"{rig.url}/mcp")
     result = {"protocolVersion": "2025-11-25", "capabilities": {"tools": {}}, "tools": [], "name": EMAIL}

@@ -81,7 +81,8 @@ class ClientRequest : public ReceivedRequest {
   }
   bool by_model() const { return route_->handling == routes::Handling::kRelay; }
   bool any_model() const {
-    return model().empty() || method_ != http::Method::kPost || rules_->handling == routes::Handling::kAccount;
+    return model().empty() || hides_model_ || method_ != http::Method::kPost ||
+           rules_->handling == routes::Handling::kAccount;
   }
   http::Method method() const { return method_; }
   bool stream() const { return stream_; }

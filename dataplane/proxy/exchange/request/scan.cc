@@ -5,6 +5,7 @@
 #include <array>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/base/types/model_path.h"
 #include "dataplane/base/types/person.h"
 #include "dataplane/http/payload/json_outline.h"
 #include "dataplane/http/payload/multipart.h"
@@ -108,10 +109,8 @@ Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& 
   }
   Edit().Shorten(std::exchange(model_size_, 0));
   if (name.empty()) {
-    if (route_->model_in == routes::ModelIn::kBodyOrDefault) {
-      return std::nullopt;
-    }
-    return admission::ClientError(400, "missing_model", "The body must name a model.", "model");
+    const bool optional = route_->model_in == routes::ModelIn::kBodyOrDefault;
+    return optional ? Rejected() : admission::ClientError(400, "missing_model", "The body must name a model.", "model");
   }
   record.model = name;
   if (name.size() > kModelNameMax) {
@@ -142,8 +141,7 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   rules_ = known ? match.endpoint : route_;
   metering_ = MeteringOn(*rules_, method_ == http::Method::kPost, path);
   admission::NamedModels models;
-  const std::string_view written = known && !match.model.empty() ? match.model : heads::ModelInPath(path);
-  models.in_path = arena.Copy(written.empty() ? heads::ModelInPath(heads::NormalizedPath(path, arena)) : written);
+  models.in_path = known && !match.model.empty() ? arena.Copy(match.model) : heads::ModelInProviderPath(path, arena);
   models.readable = models.in_path.find('%') == std::string_view::npos;
   models.required = rules_->handling != routes::Handling::kAccount ||
                     (rules_->model_in != routes::ModelIn::kOptional && metering_ != routes::Metering::kFree &&
@@ -160,15 +158,15 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
     ScanJson(scan);
     if (scan.error == llm::ScanError::kNone) {
       TakeScan(scan);
-      models.in_body = arena.Copy(admission::WithoutGooglePath(scan.model));
+      models.in_body = model::WithoutGooglePath(models.as_written = arena.Copy(scan.model));
     }
     models.readable = models.readable && json_;
     context_.tools->json.Trim();
   }
   record.stream = stream_;
   record.model = models.first();
-  hides_model_ = !models.readable && (rules_->handling == routes::Handling::kRelay || body().starts_with('{'));
-  if (!models.in_path.empty() && !models.in_body.empty()) {
+  hides_model_ = !models.readable;
+  if (!models.in_body.empty() && (!models.in_path.empty() || path.ends_with('/'))) {  // as "/v1/responses/"
     extras().second_model = models.in_body.substr(0, kModelNameMax);
   }
   const std::string_view name = models.first().substr(0, kModelNameMax);
