@@ -196,7 +196,8 @@ bool MayBeBase64Url(std::string_view content) {
   std::string front;
   dialect::AppendUnescaped(front, content.substr(0, std::min(content.find(','), content.size()) + 1));
   const size_t comma = front.find(',');
-  if (comma == std::string::npos || IsPlaceholder(content.substr(content.find(',') + 1))) {
+  const bool payload_follows = comma + 1 == front.size() && content.find(',') != std::string_view::npos;
+  if (comma == std::string::npos || (payload_follows && IsPlaceholder(content.substr(content.find(',') + 1)))) {
     return false;
   }
   front.resize(comma);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "dataplane/guardrails/content/spelling.h"
 #include "dataplane/translate/protocols/table.h"
 #include "shared/http/message.h"
 
@@ -52,12 +53,6 @@ Talk TalkOfPassthrough(model::Dialect there, dialect::Json body, Protocol& proto
   return Talk::kYes;
 }
 
-// On a route of stored objects. Mistral generates on some, and a provider may ignore the end of "/v1/responses/".
-bool MayGenerate(const routes::RouteInfo& route, dialect::Json body) {
-  return body["inputs"] || (body["messages"] && route.path != "/v1/threads") ||
-         (body["input"] && (body["model"] || route.dialect == Protocol::kResponses));
-}
-
 }  // namespace
 
 Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json body, Protocol& protocol) {
@@ -74,7 +69,29 @@ Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json 
     case RequestText::kNoPrompt:
       break;
   }
-  return route.handling == routes::Handling::kAccount && MayGenerate(route, body) ? Talk::kUnclear : Talk::kNone;
+  return Talk::kNone;
+}
+
+bool MayConverse(const routes::RouteInfo& route, std::string_view text, dialect::Json body) {
+  const bool stored = route.handling == routes::Handling::kAccount;
+  if (route.endpoint == model::Endpoint::kFiles || route.path == "/v1/threads" ||
+      (!stored && route.request_text == RequestText::kNoPrompt)) {
+    return false;
+  }
+  if (!body.is_object()) {  // a lenient parser may skip a byte order mark, or read UTF-16
+    constexpr std::string_view kSkipped("\0 \t\r\n\xEF\xBB\xBF\xFE\xFF", 10);
+    return text.substr(std::min(text.find_first_not_of(kSkipped), text.size())).starts_with('{');
+  }
+  const auto has = [body](std::string_view wanted) {
+    bool found = false;
+    for (const dialect::Json member : body) {
+      found = found || http::EqualsIgnoreCase(member.name(), wanted) || !IsKeyword(member.name());
+    }
+    return found;
+  };
+  return has("messages") || has("inputs") ||
+         (stored ? has("input") && (has("model") || route.dialect == Protocol::kResponses)
+                 : has("input") || has("contents") || has("prompt"));
 }
 
 }  // namespace aurora::guard

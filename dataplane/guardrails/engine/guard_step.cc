@@ -42,7 +42,7 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
   if (IsMislabelled(request) && !Unreadable(plan, false, inspection_.report())) {
     return inspection_.Block(work);
   }
-  if (request.body.empty() || (plan.input.empty() && plan.prompts.empty())) {
+  if (request.body.empty() || (plan.input.empty() && plan.prompts.empty() && plan.prompts_of_models.empty())) {
     return steps::Verdict::kPass;
   }
   return inspection_.Begin({.route = &request.rules(),

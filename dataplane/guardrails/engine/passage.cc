@@ -22,15 +22,22 @@ std::string Lines(const std::vector<std::string>& texts) {
 }
 
 // False: a guardrail must add its prompt, and there is no sure place for it.
-bool AddPromptsTo(const Plan& plan, const Passage::Subject& subject, dialect::Json body, Edits& edits, Report& report) {
+bool AddPromptsTo(const Plan& plan, const Passage::Subject& subject, std::string_view text, dialect::Json body,
+                  Edits& edits, Report& report) {
+  const auto may_skip = [&report](const Guardrail* prompt) { return report.Fail(*prompt); };
+  const routes::RouteInfo& route = *subject.route;
+  const bool converses = MayConverse(route, text, body);
+  if (converses && !std::ranges::all_of(plan.prompts_of_models, may_skip)) {
+    return false;
+  }
   dialect::Protocol protocol = dialect::Protocol::kChat;
-  const Talk talk = TalkOf(*subject.route, subject.dialect_there, body, protocol);
-  if (talk == Talk::kNone || (talk == Talk::kYes && AddPrompts(plan.prompts, protocol, body, edits))) {
+  const Talk talk = TalkOf(route, subject.dialect_there, body, protocol);
+  if (plan.prompts.empty() || (talk == Talk::kNone && !(converses && route.handling == routes::Handling::kAccount)) ||
+      (talk == Talk::kYes && AddPrompts(plan.prompts, protocol, body, edits))) {
     report.checked = true;
     return true;
   }
-  return std::all_of(plan.prompts.begin(), plan.prompts.end(),
-                     [&report](const Guardrail* prompt) { return report.Fail(*prompt); });
+  return std::ranges::all_of(plan.prompts, may_skip);
 }
 
 }  // namespace
@@ -160,10 +167,10 @@ Passage::State Passage::Finish(Workspace& work, Report& report) {
     (void)CheckWhole(*plan_.restoring, true, subject_.form, content_, work, out, report);
     Become(std::move(out));
   }
-  if (!subject_.output && !plan_.prompts.empty()) {
-    work.json.Parse(content_);
+  if (!subject_.output && !(plan_.prompts.empty() && plan_.prompts_of_models.empty())) {
+    const dialect::Json body = work.json.Parse(content_) ? work.json.root() : dialect::Json();
     Edits edits;
-    if (!AddPromptsTo(plan_, subject_, work.json.root(), edits, report)) {
+    if (!AddPromptsTo(plan_, subject_, content_, body, edits, report)) {
       return State::kBlocked;
     }
     if (!edits.empty()) {

@@ -38,6 +38,7 @@ struct Plan {
   Checks input;
   Checks output;
   std::vector<const Guardrail*> prompts;
+  std::vector<const Guardrail*> prompts_of_models;  // if the model is unknown: these fail on a conversation
   std::shared_ptr<const Plan> restoring;  // gives answers their originals after the judges; null: `output` does
   std::string missing;  // a guardrail that the workflow names and that does not exist: requests are refused
 };

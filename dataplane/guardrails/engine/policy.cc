@@ -4,8 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "dataplane/base/types/model_path.h"
-
 namespace aurora::guard {
 namespace {
 
@@ -90,21 +88,26 @@ void Policy::AddChoicesForAnyModel(const std::string& user_path, Compiler& compi
 
 // More checks are stricter, but the system prompt of one model would displace that of another.
 const Plan* Policy::JoinPlans(const Plan* common, const std::vector<const Plan*>& of_models, Compiler& compiler) {
-  const PlanKey of_common = common == nullptr ? PlanKey() : PlanKey(common->guardrails, common->missing);
+  const PlanKey of_common = common == nullptr ? PlanKey() : PlanKey(common->guardrails, {}, common->missing);
   PlanKey key = of_common;
-  std::set<GuardrailPtr> seen(key.first.begin(), key.first.end());
+  auto& [guardrails, prompts, missing] = key;
+  std::set<GuardrailPtr> seen(guardrails.begin(), guardrails.end());
   for (const Plan* const plan : of_models) {
-    std::ranges::copy_if(plan->guardrails, std::back_inserter(key.first), [&seen](const GuardrailPtr& one) {
-      return one->type != Type::kSystemPrompt && seen.insert(one).second;
-    });
-    key.second = std::max(key.second, plan->missing);
+    for (const GuardrailPtr& one : plan->guardrails) {
+      if (seen.insert(one).second) {
+        one->type == Type::kSystemPrompt ? prompts.push_back(one.get()) : guardrails.push_back(one);
+      }
+    }
+    missing = std::max(missing, plan->missing);
   }
   if (key == of_common) {
     return common;
   }
   std::shared_ptr<const Plan>& joined = joined_plans_[key];
   if (joined == nullptr) {
-    joined = compiler.Compile(key.first, true, key.second);
+    auto plan = std::make_shared<Plan>(*compiler.Compile(guardrails, true, missing));
+    plan->prompts_of_models = prompts;
+    joined = std::move(plan);
   }
   return joined.get();
 }
@@ -158,9 +161,6 @@ void Policy::Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Comp
   } else if (model.empty()) {
     providers.by_name[provider].all = std::make_unique<Rule>(std::move(rule));
   } else {
-    if (const std::string plain(model::WithoutGooglePath(model)); !plain.empty()) {  // clients write both
-      providers.by_name[provider].by_name.try_emplace(plain, rule);
-    }
     providers.by_name[provider].by_name.insert_or_assign(model, std::move(rule));
   }
 }
@@ -215,9 +215,8 @@ Choice Policy::Find(std::string_view user_path, std::string_view provider, std::
       return false;
     }
     if (const auto models = providers->second.by_name.find(provider); models != providers->second.by_name.end()) {
-      const StringMap<Rule>& rules = models->second.by_name;
-      const auto named = rules.find(rules.contains(model) ? model : model::WithoutGooglePath(model));
-      rule = named == rules.end() ? models->second.all.get() : &named->second;
+      const auto named = models->second.by_name.find(model);
+      rule = named == models->second.by_name.end() ? models->second.all.get() : &named->second;
     }
     rule = rule == nullptr ? providers->second.all.get() : rule;
     return rule != nullptr;

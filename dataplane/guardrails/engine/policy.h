@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "dataplane/guardrails/engine/guardrail.h"
@@ -56,7 +56,7 @@ class Policy {
     bool disables_budgets = false;  // one of them does
   };
 
-  using PlanKey = std::pair<std::vector<GuardrailPtr>, std::string>;  // with Plan::missing
+  using PlanKey = std::tuple<std::vector<GuardrailPtr>, std::vector<const Guardrail*>, std::string>;
 
   void AddChoicesForAnyModel(const std::string& user_path, Compiler& compiler);
   const Plan* JoinPlans(const Plan* common, const std::vector<const Plan*>& of_models, Compiler& compiler);

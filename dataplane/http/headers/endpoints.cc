@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "absl/strings/str_replace.h"
 #include "shared/http/url.h"
 
 namespace aurora::heads {
@@ -150,13 +149,14 @@ std::string_view NormalizedPath(std::string_view path, memory::Arena& arena) {
   if (path.find('%') == std::string_view::npos && path.find("//") == std::string_view::npos) {
     return path;
   }
-  const auto unreserved = [](char c) {
-    return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '-' || c == '_' || c == '.';
+  const auto in_names = [](char c) {
+    return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '-' || c == '_' || c == '.' ||
+           c == ':' || c == '@';
   };
   std::string out;
   for (size_t at = 0; at < path.size(); ++at) {
     std::string one;
-    if (path[at] == '%' && http::PercentDecode(path.substr(at, 3), one) && one.size() == 1 && unreserved(one[0])) {
+    if (path[at] == '%' && http::PercentDecode(path.substr(at, 3), one) && one.size() == 1 && in_names(one[0])) {
       out += one;
       at += 2;
     } else if (path[at] != '/' || !out.ends_with('/')) {
@@ -236,13 +236,15 @@ bool IsProviderRoute(const Match& match, http::Method method) {
 }
 
 std::string_view ModelInProviderPath(std::string_view path, memory::Arena& arena) {
-  if (path == "/models/chat/completions" || path == "/models/embeddings") {  // of Azure AI Foundry
-    return "";
-  }
   const std::string_view written = ModelInPath(path);
-  std::string model(written.empty() ? ModelInPath(NormalizedPath(path, arena)) : written);
-  absl::StrReplaceAll({{"%3A", ":"}, {"%3a", ":"}}, &model);  // Amazon's SDKs encode the colon of a version
-  return arena.Copy(model);
+  for (size_t at = written.find('%'); at != std::string_view::npos; at = written.find('%', at + 1)) {
+    if (!http::EqualsIgnoreCase(written.substr(at, 3), "%3A") && written.substr(at, 3) != "%40") {
+      return arena.Copy(written);  // SDKs encode only ':' and '@', so this name stays unreadable
+    }
+  }
+  path = NormalizedPath(path, arena);
+  const bool of_azure = path == "/models/chat/completions" || path == "/models/embeddings";
+  return of_azure ? std::string_view() : arena.Copy(ModelInPath(path));
 }
 
 }  // namespace aurora::heads

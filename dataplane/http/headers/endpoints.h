@@ -36,7 +36,7 @@ const EndpointInfo* FindHandlerRoute(const http::Head& head, memory::Arena& aren
 bool MethodAllowed(const EndpointInfo& info, http::Method method);
 // The dialect in which errors on this path are written, also if the path is unknown.
 model::Dialect DialectOfPath(std::string_view path);
-// A provider's path as its server may read it: without empty segments, and with escaped letters and digits decoded.
+// A provider's path as its server may read it: without empty segments, and with the characters of names decoded.
 std::string_view NormalizedPath(std::string_view path, memory::Arena& arena);
 // The route of a provider's path, which may have a prefix of the provider's own.
 Match FindProviderEndpoint(std::string_view path, memory::Arena& arena);

@@ -114,8 +114,17 @@ MultipartScan ScanMultipart(std::string_view text) {
 }
 
 bool HasUrlEncodedFields(std::string_view text, std::string_view headers) {
-  return scan::Contains(absl::AsciiStrToLower(std::string(headers)), "x-www-form-urlencoded") &&
-         text.find('=', text.find_first_of("&;")) != std::string_view::npos;
+  if (!scan::Contains(absl::AsciiStrToLower(std::string(headers)), "x-www-form-urlencoded")) {
+    return false;
+  }
+  bool in_name = false;
+  for (const char c : text) {
+    if (in_name && c == '=') {
+      return true;
+    }
+    in_name = c == '&' || c == ';' || (in_name && c != ' ');
+  }
+  return false;
 }
 
 bool IsMislabelledForm(std::string_view text, std::string_view headers) {

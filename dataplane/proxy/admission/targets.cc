@@ -290,7 +290,7 @@ Rejected Admission::CheckOtherWorkflows(const steps::Request& request, const Jso
   for (const std::string_view model : guarded) {
     const auto named = std::ranges::find_if(others.names, [&](std::string_view name) {
       const std::string_view plain = model::WithoutGooglePath(name);
-      return model.empty() ? workflow_of(plain) == workflow_of("")
+      return model.empty() ? name != request.model_there && workflow_of(plain) == workflow_of("")
                            : http::EqualsIgnoreCase(plain, model) || http::EqualsIgnoreCase(name, model);
     });
     if (!others.readable || named != others.names.end()) {

@@ -224,8 +224,8 @@ Rejected Intake::RouteByPath() {
 }
 
 Rejected Intake::CheckNamedModels() {
-  const admission::NamedModels models = s_.request.FindModels(s_.record());
   const model::Provider& provider = s_.admission.catalog().providers[s_.attempts.route().candidates[0].provider];
+  const admission::NamedModels models = s_.request.FindModels(provider, s_.record());
   if (const std::string_view listed = s_.admission.ListedName(provider, s_.request.model());
       listed != s_.request.model()) {
     s_.record().model = listed;

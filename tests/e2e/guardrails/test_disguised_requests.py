@@ -19,7 +19,7 @@ CLOSE = "connection: close\r\n"
 class Recording(Rig):
     """Its provider keeps the last body, and responds to any method."""
 
-    MODELS = ["m", "z", "exempt", "c-v1:0", "models/g", "publishers/google/models/h", "phi"]
+    MODELS = ["m", "z", "exempt", "c-v1:0", "c@1", "models/g", "publishers/google/models/h", "phi"]
     received = None
 
     def serve(self, connection):
@@ -71,7 +71,6 @@ def rig():
     [
         (PASSED, '"model":"z","model":"m",'),
         (PASSED, '"Model":"m",'),
-        ("/v1/responses/", '"model":"m",'),
         (CHAT, '"model":"first/z","Models":["m"],'),
         ("/p/google/v1beta/models/z:generateContent", '"model":"m",'),
         ("/v1beta/models/google/z:generateContent", '"model":"models/m",'),
@@ -105,6 +104,12 @@ def test_the_system_prompt_of_one_model_reaches_no_other(rig):
     rig.send(key, "/p/first/openai/deployments/m/chat/completions", {"model": "gpt-4o", "messages": HI})
     assert "OF-m" in rig.received and "OF-z" not in rig.received
     assert rig.send(key, "/p/first/tokenize", {"content": "a"}).status == 200
+    for path, members in (
+        ("/v1/responses/", '"input":"a"'),
+        ("/p/first/conversations", '"inp\\u0075ts":"a"'),
+        ("/p/first/api/chat", '"stream":false,"stream":false,"messages":[]'),
+    ):
+        assert code(rig.send(key, path, f'{{"model":"m",{members}}}')) == "guardrail_violation"
 
 
 @pytest.mark.parametrize("body", [None, {"model": "z"}])
@@ -146,7 +151,7 @@ def test_a_downloaded_file_has_no_settings(rig):
     assert response.json() == {"user": "[EMAIL]"}
     file = {"inlineData": {"mimeType": "text/plain", "data": base64.b64encode(EMAIL.encode()).decode()}}
     respond = responding({"key": "1", "prompt": EMAIL, "response": file})
-    read = rig.send(rig.all, "/p/google/download/v1beta/files/f:download", None, "GET", respond=respond).json()
+    read = rig.send(rig.all, "/p/google/download/v1beta/files/f%3Adownload", None, "GET", respond=respond).json()
     assert read["prompt"] == base64.b64decode(read["response"]["inlineData"]["data"]).decode() == "[EMAIL]"
 
 
@@ -162,6 +167,7 @@ def test_every_value_of_a_downloaded_file_is_checked_and_no_other_is_changed(rig
     ("name", "path", "model"),
     [
         ("c-v1:0", "/p/first/model/c-v1%3A0/invoke", None),
+        ("c@1", "/p/first/v1/models/c%401%3ArawPredict", None),
         ("models/g", PASSED, "models/g"),
         ("publishers/google/models/h", PASSED, "publishers/google/models/h"),
         ("phi", "/p/first/models/chat/completions", "phi"),
@@ -171,13 +177,15 @@ def test_rules_find_a_model_as_sdks_write_it(rig, name, path, model):
     rig.put("workflows", f"first/{name}#/named", guardrails=[{"ref": "pii", "step": 1}])
     body = {"model": model, "messages": SECRET}
     assert rig.send(new_key(rig.node, {}, user_path="/named"), path, body).json()["output"] == "[EMAIL]"
+    assert rig.send(new_key(rig.node, {}, allowed_models=[f"first/{name}"]), path, body).status == 200
     assert rig.send(rig.one, path, body).json()["output"] == EMAIL
     assert code(rig.send(new_key(rig.node, {}, denied_models=[f"first/{name}"]), path, body)) == "model_not_allowed"
 
 
 def test_json_that_is_labelled_as_a_form_passes_only_where_providers_take_none(rig):
     body, label = {"model": "first/m", "user": "&prompt=a", "messages": HI}, "application/x-www-form-urlencoded"
-    assert [rig.send(rig.all, path, body, content_type=label).status for path in (CHAT, "/v1/images/edits")] == [200, 400]
+    assert rig.send(rig.all, CHAT, body, content_type=label).status == 200
+    assert code(rig.send(rig.all, "/v1/images/edits", body, content_type=label)) == "guardrail_violation"
 
 
 def test_a_system_prompt_has_no_place_in_a_mix_of_protocols(rig):

@@ -1,5 +1,6 @@
 #include "tests/sim/connection/disguises.h"
 
+#include "shared/crypto/encoding.h"
 #include "tests/sim/connection/scenario.h"
 #include "tests/sim/connection/text.h"
 
@@ -12,19 +13,19 @@ constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
 }  // namespace
 
 std::vector<Disguise> Disguises() {
-  constexpr std::string_view kRouted = "POST /v1/chat/completions";
-  constexpr std::string_view kPassed = "POST /p/p0/chat/completions";
+  const std::string routed = "POST /v1/chat/completions";
+  const std::string passed = "POST /p/p0/chat/completions";
   const std::string messages = Cat(R"("messages":[{"role":"user","content":")", kPromptSecret, "\"}]}");
   const std::string form = Cat("--A\r\n", kPromptSecret, "\r\n\r\nx\r\n--A--\r\n");
   const std::string field = "--B\r\nContent-Disposition: form-data; name=model\r\n\r\n";
-  return {
-      {kPassed, Cat(R"({"model":"other","model":"m0",)", messages)},
-      {kPassed, Cat(R"({"Model":"m0",)", messages)},
-      {kPassed, Cat(R"({"model":"m0",)", messages, "x")},
-      {kRouted, Cat(R"({"model":"p0/other","Model":"m0",)", messages)},
-      {kRouted, Cat(R"({"model":"p0/other","models":["m0"],)", messages)},
+  std::vector<Disguise> all = {
+      {passed, Cat(R"({"model":"other","model":"m0",)", messages)},
+      {passed, Cat(R"({"Model":"m0",)", messages)},
+      {passed, Cat(R"({"model":"m0",)", messages, "x")},
+      {routed, Cat(R"({"model":"p0/other","Model":"m0",)", messages)},
+      {routed, Cat(R"({"model":"p0/other","models":["m0"],)", messages)},
       {"POST /p/p0/v1beta/models/other:generateContent", Cat(R"({"model":"m0",)", messages)},
-      {kRouted, Cat(R"({"model":"p0/other","Models":["m0"],)", messages)},
+      {routed, Cat(R"({"model":"p0/other","Models":["m0"],)", messages)},
       {"POST /p/p0/threads/t/runs/r/submit_tool_outputs", Cat(R"({"model":"other",)", messages)},
       {"GET /p/p0/v1beta/models/m0/operations/o", ""},
       {"POST /v1/audio/transcriptions", Cat(field, "p0/other\r\n--B--x\r\n", field, "m0\r\n--B--\r\n"),
@@ -38,6 +39,8 @@ std::vector<Disguise> Disguises() {
        Cat(field, "m0\r\n--B\r\nContent-Disposition: form-data; name=prompt\r\r", kPromptSecret,
            "\r\n\r\nx\r\n--B--\r\n"),
        "multipart/form-data; boundary=B"},
+      {routed, Cat(R"({"model":"m0","messages":[{"role":"user","content":[{"url":" data:;BASE64\u002c)", kSecretBase64,
+                   ",.\"}]}]}")},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
       {"GET /p/p0/responses/resp_1", R"({"model":"other"})"},
@@ -45,9 +48,16 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p0/upload", form, "text/plain"},
       {"POST /v1/completions", Cat(R"({"model":"m0","prompt":["a",)", kSecretTokens, "]}")},
       {"POST /p/p0/generate", Cat(R"({"model":"m0","input_ids":[)", kSecretTokens, "]}")},
-      {kRouted,
+      {routed,
        Cat(R"({"model":"m0","messages":[{"role":"user","content":[{"url":" data:;BASE64,)", kSecretBase64, "\"}]}]}")},
   };
+  constexpr std::string_view kPath = "models/m0:generateContent";
+  for (size_t at = 0; at < kPath.size(); ++at) {  // a server may decode any byte before it routes
+    all.push_back({Cat("POST /p/p0/v1beta/", kPath.substr(0, at), "%", crypto::HexLower(kPath.substr(at, 1)),
+                       kPath.substr(at + 1)),
+                   Cat("{", messages)});
+  }
+  return all;
 }
 
 bool SpellsSecret(std::string_view body) {

@@ -9,7 +9,7 @@
 namespace aurora::connsim {
 
 struct Disguise {
-  std::string_view line;  // the method and the target
+  std::string line;  // the method and the target
   std::string body;
   std::string_view type = "application/json";
 };

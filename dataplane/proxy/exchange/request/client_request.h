@@ -45,7 +45,7 @@ class ClientRequest : public ReceivedRequest {
   // Reads the model and `stream` of a request whose model selects the provider, also into `record`.
   Rejected Scan(model::UsageRecord& record);
   // The same for any other request. Through /p/ it also selects rules().
-  admission::NamedModels FindModels(model::UsageRecord& record);
+  admission::NamedModels FindModels(const model::Provider& provider, model::UsageRecord& record);
   // `name` differs from model() only in case.
   void RenameModel(std::string_view name);
   // The request must be scanned again afterwards. Until then model() stays.

@@ -129,7 +129,7 @@ routes::Metering ClientRequest::MeteringOf(std::string_view path) const {
                     path);
 }
 
-admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
+admission::NamedModels ClientRequest::FindModels(const model::Provider& provider, model::UsageRecord& record) {
   const std::string_view path = upstream_path();
   memory::Arena& arena = *context_.arena;
   heads::Match match;
@@ -152,13 +152,13 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
     const llm::MultipartScan scan = llm::ScanMultipart(body(), headers());
     models.readable = models.readable && scan.valid;
     SaveUser(scan.user);
-    models.in_body = scan.valid ? arena.Copy(scan.model) : std::string_view();
+    models.in_body = models.as_written = scan.valid ? arena.Copy(scan.model) : std::string_view();
   } else if (!body().empty()) {
     llm::RequestScan scan;
     ScanJson(scan);
     if (scan.error == llm::ScanError::kNone) {
       TakeScan(scan);
-      models.in_body = model::WithoutGooglePath(models.as_written = arena.Copy(scan.model));
+      models.in_body = model::NameAt(*context_.snapshot->catalog, provider, models.as_written = arena.Copy(scan.model));
     }
     models.readable = models.readable && json_;
     context_.tools->json.Trim();
@@ -166,8 +166,8 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   record.stream = stream_;
   record.model = models.first();
   hides_model_ = !models.readable;
-  if (!models.in_body.empty() && (!models.in_path.empty() || path.ends_with('/'))) {  // as "/v1/responses/"
-    extras().second_model = models.in_body.substr(0, kModelNameMax);
+  if (!models.as_written.empty() && models.as_written != models.first()) {
+    extras().second_model = models.as_written.substr(0, kModelNameMax);
   }
   const std::string_view name = models.first().substr(0, kModelNameMax);
   Edit().Shorten(std::exchange(model_size_, static_cast<uint32_t>(name.size())));
