@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include <malloc.h>
+
 #include "aurora/v1/budgets.pb.h"
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/limits/driver/budget_messages.h"
@@ -19,6 +21,15 @@ constexpr std::chrono::seconds kCountsDeliveredWithin{1};
 constexpr std::chrono::seconds kHubsConfirmWithin{3};
 constexpr std::chrono::milliseconds kPollCountsEvery{5};
 constexpr int kBudgetWarningsMax = 10'000;
+
+// The report of many people becomes small objects, whose pages glibc would keep for this thread.
+void ReturnMemoryOf([[maybe_unused]] const std::string& report) {
+#ifdef __GLIBC__
+  if (constexpr size_t kLargeBytes = 256 * 1024; report.size() > kLargeBytes) {
+    malloc_trim(0);
+  }
+#endif
+}
 
 // While counts may follow, only a new budget is raised, and only once: no hub has counted its earlier requests.
 bool NeedsCorrection(quota::Keeper& keeper, const quota::Moment& now, BudgetStatement& budget, bool counts_may_follow) {
@@ -159,7 +170,10 @@ bool BudgetCorrector::Pause(Clock::duration time) {
 
 void BudgetCorrector::Reconcile(std::shared_ptr<const model::Snapshot> snapshot, std::string usage,
                                 const std::function<void(absl::StatusOr<std::string>)>& done) {
-  auto task = [this, snapshot = std::move(snapshot), usage = std::move(usage), done] { done(Apply(*snapshot, usage)); };
+  auto task = [this, snapshot = std::move(snapshot), usage = std::move(usage), done] {
+    done(Apply(*snapshot, usage));
+    ReturnMemoryOf(usage);
+  };
   if (!Post(std::move(task))) {
     done(Unavailable("budgets cannot be corrected now"));
   }
