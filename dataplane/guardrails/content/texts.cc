@@ -315,7 +315,8 @@ struct Walk {
     } else if (of.in_batch && !nested && (name == "body" || name == "params") && member.is_object()) {
       Body(member, "");
     } else {
-      out.unreadable = out.unreadable || (!answer && !nested && member.is_array() && HidesPrompt(member));
+      out.unreadable =
+          out.unreadable || (!answer && !nested && member.is_array() && name != "context" && HidesPrompt(member));
       (stream != 0 && ComesWhole(name) ? Whole() : *this).Value(of, name, member);
     }
   }

@@ -88,14 +88,15 @@ void Policy::AddChoicesForAnyModel(const std::string& user_path, Compiler& compi
 
 // More checks are stricter, but the system prompt of one model would displace that of another.
 const Plan* Policy::JoinPlans(const Plan* common, const std::vector<const Plan*>& of_models, Compiler& compiler) {
-  const PlanKey of_common = common == nullptr ? PlanKey() : PlanKey(common->guardrails, {}, common->missing);
+  const PlanKey of_common =
+      common == nullptr ? PlanKey() : PlanKey(common->guardrails, common->prompts, common->missing);
   PlanKey key = of_common;
   auto& [guardrails, prompts, missing] = key;
   std::set<GuardrailPtr> seen(guardrails.begin(), guardrails.end());
   for (const Plan* const plan : of_models) {
     for (const GuardrailPtr& one : plan->guardrails) {
       if (seen.insert(one).second) {
-        one->type == Type::kSystemPrompt ? prompts.push_back(one.get()) : guardrails.push_back(one);
+        guardrails.push_back(one);
       }
     }
     missing = std::max(missing, plan->missing);
@@ -106,7 +107,8 @@ const Plan* Policy::JoinPlans(const Plan* common, const std::vector<const Plan*>
   std::shared_ptr<const Plan>& joined = joined_plans_[key];
   if (joined == nullptr) {
     auto plan = std::make_shared<Plan>(*compiler.Compile(guardrails, true, missing));
-    plan->prompts_of_models = prompts;
+    plan->prompts_of_models.assign(plan->prompts.begin() + std::ssize(prompts), plan->prompts.end());
+    plan->prompts = prompts;  // those of `common`, which come first
     joined = std::move(plan);
   }
   return joined.get();

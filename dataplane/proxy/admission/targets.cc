@@ -38,6 +38,16 @@ Rejection Unreadable(const OtherModels& others) {
                                              : kModelNotReadable);
 }
 
+// False for stored objects and for binary bodies, such as audio. Those pass the checks of all models instead.
+bool RunsNamedModel(const steps::Request& request) {
+  const routes::RouteInfo& rules = request.rules();
+  if (rules.handling == routes::Handling::kPassthrough) {
+    const size_t object = request.body.find('{');
+    return object != std::string_view::npos && request.body.substr(0, object).find('\0') == std::string_view::npos;
+  }
+  return rules.handling == routes::Handling::kRelay || rules.endpoint == model::Endpoint::kBatches;
+}
+
 }  // namespace
 
 Rejected Admission::PinProvider(std::string_view name) {
@@ -269,10 +279,8 @@ Rejected Admission::CheckOtherWorkflows(const steps::Request& request, const Jso
   if (guarded.empty()) [[likely]] {
     return std::nullopt;
   }
-  const bool runs_named_model =
-      request.rules().handling == routes::Handling::kRelay || request.rules().endpoint == model::Endpoint::kBatches;
   OtherModels others = FindOtherModels(body);
-  others.readable = others.readable && !(body.hides_model && runs_named_model);
+  others.readable = others.readable && !(body.hides_model && RunsNamedModel(request));
   if (!body.second_model.empty()) {
     others.names.emplace(body.second_model);
   }

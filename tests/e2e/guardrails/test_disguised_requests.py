@@ -71,6 +71,8 @@ def rig():
     [
         (PASSED, '"model":"z","model":"m",'),
         (PASSED, '"Model":"m",'),
+        ("/p/first/api/chat", '"model":"m","stream":false,"stream":false,'),
+        ("/p/first/model/%6d/invoke", ""),
         (CHAT, '"model":"first/z","Models":["m"],'),
         ("/p/google/v1beta/models/z:generateContent", '"model":"m",'),
         ("/v1beta/models/google/z:generateContent", '"model":"models/m",'),
@@ -107,7 +109,7 @@ def test_the_system_prompt_of_one_model_reaches_no_other(rig):
     for path, members in (
         ("/v1/responses/", '"input":"a"'),
         ("/p/first/conversations", '"inp\\u0075ts":"a"'),
-        ("/p/first/api/chat", '"stream":false,"stream":false,"messages":[]'),
+        ("/p/first/agents/completions", '"messages":[]'),
     ):
         assert code(rig.send(key, path, f'{{"model":"m",{members}}}')) == "guardrail_violation"
 

@@ -41,6 +41,10 @@ std::vector<Disguise> Disguises() {
        "multipart/form-data; boundary=B"},
       {routed, Cat(R"({"model":"m0","messages":[{"role":"user","content":[{"url":" data:;BASE64\u002c)", kSecretBase64,
                    ",.\"}]}]}")},
+      {"POST /p/p1/threads/t/messages", Cat(R"({"content":")", std::string(10'000, 'a'), "\"}")},  // needs a job
+      {"POST /p/p1/model/%6d1/invoke", Cat(R"({"preamble":")", kPromptSecret, "\"}")},
+      {"POST /p/p1/conversations", Cat(R"({"model":"m1","inp\u0075ts":"a","instructions":")", kPromptSecret, "\"}")},
+      {"POST /p/p1/api/chat", Cat(R"({"model":"m1","contents":[],)", Replaced(messages, "user", "system"))},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
       {"GET /p/p0/responses/resp_1", R"({"model":"other"})"},

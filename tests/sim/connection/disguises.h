@@ -1,5 +1,6 @@
-// Requests that hide their model or their text from a careless reader (Focus::kDisguise). Only the first target's model
-// has guardrails, and its provider reads every one of them as a request for that model. Thread: pure.
+// Requests that hide their model or their text from a careless reader (Focus::kDisguise). The first target's model
+// redacts, and the second one's replaces system prompts. Their providers read each as a request for that model. Thread:
+// pure.
 #pragma once
 
 #include <string>

@@ -107,6 +107,27 @@ guard::GuardrailPtr MakeGuardrail(const Scenario& scenario, size_t bit) {
   return guardrail;
 }
 
+void AddRulesOfModels(const Scenario& scenario, std::vector<guard::GuardrailPtr>& guardrails,
+                      std::vector<guard::Workflow>& workflows) {
+  auto prompt = std::make_shared<guard::Guardrail>();
+  prompt->name = prompt->text = prompt->lasting_name = "rules";
+  prompt->type = guard::Type::kSystemPrompt;
+  prompt->mode = guard::PromptMode::kReplace;
+  prompt->input = true;
+  prompt->user_path = "/nobody";
+  guardrails.push_back(prompt);
+  guard::Workflow& prompted = workflows.emplace_back();
+  prompted.provider = ProviderName(1);
+  prompted.model = ModelName(1);
+  prompted.refs = {prompt->name};
+  if (scenario.exempts_model) {
+    guard::Workflow& exemption = workflows.emplace_back();
+    exemption.provider = ProviderName(0);
+    exemption.model = "other";
+    exemption.guardrails = false;
+  }
+}
+
 std::shared_ptr<const guard::Policy> MakeGuards(const Scenario& scenario) {
   std::vector<guard::Workflow> workflows;
   unsigned used = 0;
@@ -130,13 +151,10 @@ std::shared_ptr<const guard::Policy> MakeGuards(const Scenario& scenario) {
       workflows.push_back(std::move(workflow));
     }
   }
-  if (scenario.exempts_model) {
-    guard::Workflow& exemption = workflows.emplace_back();
-    exemption.provider = ProviderName(0);
-    exemption.model = "other";
-    exemption.guardrails = false;
-  }
   std::vector<guard::GuardrailPtr> guardrails;
+  if (scenario.focus == Focus::kDisguise) {
+    AddRulesOfModels(scenario, guardrails, workflows);
+  }
   for (size_t bit = 0; bit < kGuardNames.size(); ++bit) {
     if ((used >> bit & 1) != 0) {
       guardrails.push_back(MakeGuardrail(scenario, bit));

@@ -216,6 +216,7 @@ void PlanFocus(Rng& rng, Scenario& scenario) {
 void PlanDisguises(Rng& rng, Scenario& scenario) {
   scenario.focus = Focus::kDisguise;
   scenario.exempts_model = Chance(rng, 50);
+  scenario.kernel.job_delay_max = Duration::Seconds(Pick<int64_t>(rng, {1, 200}));
   scenario.kernel.socket_bytes = 65536;
   scenario.kernel.read_bytes_max = Pick<size_t>(rng, {8, 300, 65536});
   scenario.targets[0].guards = kRedacts | kRedactsInput;

@@ -155,7 +155,7 @@ void ServerConnection::OnRequest() {
     ServeHook();
   } else if (history_.scenario.focus == Focus::kDisguise) {
     history_.disguise_passed |= SpellsSecret(body_);
-    Play(PlainResponse(422, Cat(R"({"output":")", kPromptSecret, "\"}")));
+    Play(PlainResponse(422, Cat(R"({"output":")", target() == 0 ? kPromptSecret : "", "\"}")));
   } else if (target() == kMcpTarget) {
     ServeMcp();
   } else if (!socket_key_.empty()) {
