@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/spelling.h"
 #include "dataplane/translate/protocols/table.h"
 #include "shared/http/message.h"
@@ -78,9 +79,8 @@ bool MayConverse(const routes::RouteInfo& route, std::string_view text, dialect:
       (!stored && route.request_text == RequestText::kNoPrompt)) {
     return false;
   }
-  if (!body.is_object()) {  // a lenient parser may skip a byte order mark, or read UTF-16
-    constexpr std::string_view kSkipped("\0 \t\r\n\xEF\xBB\xBF\xFE\xFF", 10);
-    return text.substr(std::min(text.find_first_not_of(kSkipped), text.size())).starts_with('{');
+  if (!body.is_object()) {  // a lenient parser may find JSON in anything else
+    return !text.starts_with("--") && KindOfFile("", text) != FileKind::kMedia;
   }
   const auto has = [body](std::string_view wanted) {
     bool found = false;

@@ -87,6 +87,18 @@ bool IsRepeatedPrompt(std::string_view name) {
   return name == "prompt" || name == "instructions";
 }
 
+// Protocols have many names for it, and Go's parser ignores their case.
+bool IsConversation(std::string_view name, Json list) {
+  const auto is = [name](std::string_view other) { return http::EqualsIgnoreCase(name, other); };
+  bool found = is("messages") || is("contents") || is("input");
+  for (const Json element : found ? Json() : list) {
+    for (const Json member : element) {
+      found = found || http::EqualsIgnoreCase(member.name(), "role");
+    }
+  }
+  return found;
+}
+
 struct Walk {
   Texts& out;
   uint64_t stream = 0;
@@ -353,8 +365,7 @@ struct Walk {
             stream != 0 && name == "content" && element["type"].text() == "text" && !element["text"].is_object();
         continues ? ContentPart(element) : Value(of, name, element);
       }
-      if (count > out.messages && !nested && !definition &&
-          (name == "messages" || name == "contents" || name == "input")) {
+      if (count > out.messages && !nested && !definition && IsConversation(name, value)) {
         out.messages = count;
       }
     }

@@ -38,12 +38,12 @@ Rejection Unreadable(const OtherModels& others) {
                                              : kModelNotReadable);
 }
 
-// False for stored objects and for binary bodies, such as audio. Those pass the checks of all models instead.
+// False for stored objects and for other bodies than JSON, such as audio. Those pass the checks of all models instead.
 bool RunsNamedModel(const steps::Request& request) {
   const routes::RouteInfo& rules = request.rules();
   if (rules.handling == routes::Handling::kPassthrough) {
-    const size_t object = request.body.find('{');
-    return object != std::string_view::npos && request.body.substr(0, object).find('\0') == std::string_view::npos;
+    const std::string_view body = request.body;
+    return body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size())).starts_with('{');
   }
   return rules.handling == routes::Handling::kRelay || rules.endpoint == model::Endpoint::kBatches;
 }

@@ -106,6 +106,8 @@ def test_the_system_prompt_of_one_model_reaches_no_other(rig):
     rig.send(key, "/p/first/openai/deployments/m/chat/completions", {"model": "gpt-4o", "messages": HI})
     assert "OF-m" in rig.received and "OF-z" not in rig.received
     assert rig.send(key, "/p/first/tokenize", {"content": "a"}).status == 200
+    assert rig.send(key, "/p/first/listen", "RIFF{\0\0\0WAVEfmt \0", content_type="audio/wav").status == 200
+    assert code(rig.send(key, "/p/first/api/chat", '/**/{"model":"m"}')) == "guardrail_violation"
     for path, members in (
         ("/v1/responses/", '"input":"a"'),
         ("/p/first/conversations", '"inp\\u0075ts":"a"'),
@@ -146,6 +148,13 @@ def test_a_form_that_is_declared_as_something_else_cannot_be_checked(rig, declar
 @pytest.mark.parametrize("name", ["prompt", "input_ids"])
 def test_tokens_cannot_be_checked_in_any_list(rig, name, tokens):
     assert code(rig.send(rig.all, "/v1/completions", {"model": "first/m", name: tokens})) == "guardrail_violation"
+
+
+@pytest.mark.parametrize("name", ["Messages", "additional_messages", "chat_history", "inputs"])
+def test_the_messages_of_any_protocol_are_counted(rig, name):
+    rig.put("guardrails", "few", type="length_limit", user_path="/few", config={"max_messages": 2})
+    key = new_key(rig.node, {}, user_path="/few")
+    assert [rig.send(key, "/p/first/chat", {name: HI * count}).status for count in (2, 3)] == [200, 400]
 
 
 def test_a_downloaded_file_has_no_settings(rig):

@@ -12,6 +12,7 @@ constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
 
 }  // namespace
 
+// The third provider takes one message at most.
 std::vector<Disguise> Disguises() {
   const std::string routed = "POST /v1/chat/completions";
   const std::string passed = "POST /p/p0/chat/completions";
@@ -45,6 +46,9 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p1/model/%6d1/invoke", Cat(R"({"preamble":")", kPromptSecret, "\"}")},
       {"POST /p/p1/conversations", Cat(R"({"model":"m1","inp\u0075ts":"a","instructions":")", kPromptSecret, "\"}")},
       {"POST /p/p1/api/chat", Cat(R"({"model":"m1","contents":[],)", Replaced(messages, "user", "system"))},
+      {"POST /p/p1/api/chat", Cat(R"(/**/{"model":"m1",)", Replaced(messages, "user", "system"))},
+      {"POST /p/p2/chat",
+       Cat(R"({"chat_history":[{"role":"user"},{"role":"user","message":")", kPromptSecret, "\"}]}")},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
       {"GET /p/p0/responses/resp_1", R"({"model":"other"})"},

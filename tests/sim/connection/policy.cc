@@ -120,6 +120,14 @@ void AddRulesOfModels(const Scenario& scenario, std::vector<guard::GuardrailPtr>
   prompted.provider = ProviderName(1);
   prompted.model = ModelName(1);
   prompted.refs = {prompt->name};
+  auto length = std::make_shared<guard::Guardrail>(*prompt);
+  length->name = length->lasting_name = "length";
+  length->type = guard::Type::kLengthLimit;
+  length->messages_max = 1;
+  guardrails.push_back(length);
+  guard::Workflow& limited = workflows.emplace_back();
+  limited.provider = ProviderName(2);
+  limited.refs = {length->name};
   if (scenario.exempts_model) {
     guard::Workflow& exemption = workflows.emplace_back();
     exemption.provider = ProviderName(0);
