@@ -5,6 +5,8 @@
 
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/spelling.h"
+#include "dataplane/http/payload/body_format.h"
+#include "dataplane/http/payload/multipart.h"
 #include "dataplane/translate/protocols/table.h"
 #include "shared/http/message.h"
 
@@ -54,6 +56,13 @@ Talk TalkOfPassthrough(model::Dialect there, dialect::Json body, Protocol& proto
   return Talk::kYes;
 }
 
+// Raw audio has no marks, so any binary body counts in which no parser finds a request.
+bool IsFormOrBinary(std::string_view text) {
+  return llm::ScanMultipart(text.substr(text.starts_with("\r\n") ? 2 : 0)).valid ||
+         (KindOfFile("", text) != FileKind::kText && !llm::BeginsLikeJsonObject(text) &&
+          text.find("\"model\"") == std::string_view::npos);
+}
+
 }  // namespace
 
 Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json body, Protocol& protocol) {
@@ -79,8 +88,8 @@ bool MayConverse(const routes::RouteInfo& route, std::string_view text, dialect:
       (!stored && route.request_text == RequestText::kNoPrompt)) {
     return false;
   }
-  if (!body.is_object()) {  // a lenient parser may find JSON in anything else
-    return !text.starts_with("--") && KindOfFile("", text) != FileKind::kMedia;
+  if (!body.is_object()) {
+    return !IsFormOrBinary(text) && text.find_first_of("{[=") != std::string_view::npos;
   }
   const auto has = [body](std::string_view wanted) {
     bool found = false;

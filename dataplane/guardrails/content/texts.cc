@@ -327,8 +327,8 @@ struct Walk {
     } else if (of.in_batch && !nested && (name == "body" || name == "params") && member.is_object()) {
       Body(member, "");
     } else {
-      out.unreadable =
-          out.unreadable || (!answer && !nested && member.is_array() && name != "context" && HidesPrompt(member));
+      out.unreadable = out.unreadable || (!answer && !nested && member.is_array() && name != "content" &&
+                                          name != "context" && HidesPrompt(member));
       (stream != 0 && ComesWhole(name) ? Whole() : *this).Value(of, name, member);
     }
   }
@@ -365,7 +365,7 @@ struct Walk {
             stream != 0 && name == "content" && element["type"].text() == "text" && !element["text"].is_object();
         continues ? ContentPart(element) : Value(of, name, element);
       }
-      if (count > out.messages && !nested && !definition && IsConversation(name, value)) {
+      if (count > out.messages && !nested && !definition && name != "content" && IsConversation(name, value)) {
         out.messages = count;
       }
     }

@@ -5,6 +5,7 @@
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/model_path.h"
+#include "dataplane/http/payload/body_format.h"
 #include "dataplane/http/payload/conversation.h"
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/admission/client_providers.h"
@@ -42,8 +43,7 @@ Rejection Unreadable(const OtherModels& others) {
 bool RunsNamedModel(const steps::Request& request) {
   const routes::RouteInfo& rules = request.rules();
   if (rules.handling == routes::Handling::kPassthrough) {
-    const std::string_view body = request.body;
-    return body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size())).starts_with('{');
+    return llm::BeginsLikeJsonObject(request.body);
   }
   return rules.handling == routes::Handling::kRelay || rules.endpoint == model::Endpoint::kBatches;
 }

@@ -106,8 +106,10 @@ def test_the_system_prompt_of_one_model_reaches_no_other(rig):
     rig.send(key, "/p/first/openai/deployments/m/chat/completions", {"model": "gpt-4o", "messages": HI})
     assert "OF-m" in rig.received and "OF-z" not in rig.received
     assert rig.send(key, "/p/first/tokenize", {"content": "a"}).status == 200
-    assert rig.send(key, "/p/first/listen", "RIFF{\0\0\0WAVEfmt \0", content_type="audio/wav").status == 200
-    assert code(rig.send(key, "/p/first/api/chat", '/**/{"model":"m"}')) == "guardrail_violation"
+    for harmless in (b"RIFF{\0\0\0WAVEfmt \0", b"{\x01\x90\0=\xff", b"null"):
+        assert rig.send(key, "/p/first/listen", harmless, content_type="audio/l16").status == 200
+    for front in ("/**/", "/*\0*/", "--"):
+        assert code(rig.send(key, "/p/first/api/chat", front + '{"model":"m"}')) == "guardrail_violation"
     for path, members in (
         ("/v1/responses/", '"input":"a"'),
         ("/p/first/conversations", '"inp\\u0075ts":"a"'),

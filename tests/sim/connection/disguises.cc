@@ -49,6 +49,7 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p1/api/chat", Cat(R"(/**/{"model":"m1",)", Replaced(messages, "user", "system"))},
       {"POST /p/p2/chat",
        Cat(R"({"chat_history":[{"role":"user"},{"role":"user","message":")", kPromptSecret, "\"}]}")},
+      {"POST /p/p1/api/chat", Cat(R"(--{"model":"m1",)", Replaced(messages, "user", "system"))},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
       {"GET /p/p0/responses/resp_1", R"({"model":"other"})"},
