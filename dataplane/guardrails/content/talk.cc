@@ -58,8 +58,9 @@ Talk TalkOfPassthrough(model::Dialect there, dialect::Json body, Protocol& proto
 
 // Raw audio has no marks, so any binary body counts in which no parser finds a request.
 bool IsFormOrBinary(std::string_view text) {
-  return llm::ScanMultipart(text.substr(text.starts_with("\r\n") ? 2 : 0)).valid ||
-         (KindOfFile("", text) != FileKind::kText && !llm::BeginsLikeJsonObject(text) &&
+  const FileKind kind = KindOfFile("", text);
+  return llm::ScanMultipart(text.substr(text.starts_with("\r\n") ? 2 : 0)).valid || kind == FileKind::kMedia ||
+         (kind != FileKind::kText && !llm::BeginsLikeJsonObject(text) &&
           text.find("\"model\"") == std::string_view::npos);
 }
 

@@ -327,8 +327,9 @@ struct Walk {
     } else if (of.in_batch && !nested && (name == "body" || name == "params") && member.is_object()) {
       Body(member, "");
     } else {
-      out.unreadable = out.unreadable || (!answer && !nested && member.is_array() && name != "content" &&
-                                          name != "context" && HidesPrompt(member));
+      if (!answer && !nested && member.is_array() && name != "content") {  // every message has that one
+        out.unreadable = out.unreadable || (name != "context" && HidesPrompt(member));
+      }
       (stream != 0 && ComesWhole(name) ? Whole() : *this).Value(of, name, member);
     }
   }

@@ -127,14 +127,15 @@ void Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
   std::map<std::string, std::string, std::less<>> changes;
   for (size_t i = 0; i < texts.size(); ++i) {
     if (texts[i] != texts_[i]) {
-      changes.emplace(texts_[i], texts[i]);
+      changes.emplace(texts_[i], std::move(texts[i]));
     }
   }
   if (changes.empty()) {
     return;
   }
   Become(ReplaceTexts(subject_.output, form_, content_, changes, work));
-  texts_ = std::move(texts);
+  // The next judge reads what will be sent, and signed reasoning has not changed.
+  texts_ = TextsOf(subject_.output, form_, content_, kJudgedMax, work, all_texts_);
 }
 
 Passage::State Passage::OnReply(int status, std::string_view body, Workspace& work, Report& report) {

@@ -109,7 +109,8 @@ bool StreamCheck::CheckPart(OpenTexts::Event& event, const EventTexts::Part& par
   const bool complete = ends && text->bytes == plain.size();
   if (!work_->texts.list.empty() && !plain.empty() && !complete) {
     const bool withheld = !work_->checked.ends_with(plain) || (!part.last && text->released != text->bytes);
-    repeats_.Add(plain, part.last ? plain.size() : text->bytes, withheld && !plan_.output.stages.empty());
+    repeats_.Add(plain, part.last ? plain.size() : text->bytes,
+                 (withheld && !plan_.output.stages.empty()) || !plan_.output.judges.empty());
   }
   if (ends) {
     texts_.Close(*text, !whole);

@@ -32,10 +32,11 @@ class EachText final : public Stage {
 };
 
 std::optional<std::string> GoThrough(bool output, Form form, std::string_view content, EachText::Change change,
-                                     Workspace& work) {
+                                     bool replaces, Workspace& work) {
   Plan plan;
   (output ? plan.output : plan.input).stages.push_back(std::make_shared<EachText>(std::move(change)));
   Report report;
+  report.hid_text = replaces;  // a citation may precede the end of the text that it quotes
   std::optional<std::string> out;
   (void)CheckWhole(plan, output, form, content, work, out, report);  // a plan without guardrails blocks nothing
   return out;
@@ -58,7 +59,7 @@ std::vector<std::string> TextsOf(bool output, Form form, std::string_view conten
     }
     return text;
   };
-  GoThrough(output, form, content, take, work);
+  GoThrough(output, form, content, take, false, work);
   all = bytes <= bytes_max;
   return texts;
 }
@@ -70,7 +71,7 @@ std::optional<std::string> ReplaceTexts(bool output, Form form, std::string_view
     const auto found = changes.find(text);
     return found == changes.end() ? text : std::string_view(found->second);
   };
-  return GoThrough(output, form, content, change, work);
+  return GoThrough(output, form, content, change, true, work);
 }
 
 std::optional<std::string> TakeOutOriginals(std::string_view request, Workspace& work, Report& report) {

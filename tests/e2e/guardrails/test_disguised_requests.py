@@ -26,7 +26,11 @@ class Recording(Rig):
         if (head := connection.read_head()) is None:
             return
         body = connection.read_body(head)
-        if head.startswith("POST /hook") or head.startswith("GET") and "/models" in head:
+        if head.startswith(("POST /hook/replace", "POST /hook/block")) and EMAIL in str(body):
+            texts = [text.replace(EMAIL, "X") for text in json.loads(body)["texts"]]
+            action = head.split()[1].removeprefix("/hook/")
+            connection.answer(json.dumps({"action": action, "texts": texts}), headers=CLOSE)
+        elif head.startswith("POST /hook") or head.startswith("GET") and "/models" in head:
             connection.answer('{"action":"allow","data":[]}', headers=CLOSE)
         else:
             self.received = str(body)
@@ -44,6 +48,11 @@ class Recording(Rig):
 
 def responding(body):
     return lambda connection: connection.answer(json.dumps(body), headers=CLOSE)
+
+
+def streaming(*events):
+    head = f"HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\n{CLOSE}\r\n"
+    return lambda connection: connection.send(head + "".join(f"data: {data}\n\n" for data in events))
 
 
 def code(response):
@@ -212,16 +221,31 @@ def test_a_system_prompt_has_no_place_in_a_mix_of_protocols(rig):
 
 def test_a_stream_loses_the_copies_of_its_text_under_a_webhook_alone(rig):
     first = json.dumps({"choices": [{"index": 0, "delta": {"content": "Hello"}, "message": {"content": EMAIL}}]})
-    stream = "".join(f"data: {data}\n\n" for data in (first, chat_event("", "stop"), "[DONE]"))
-    head = f"HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\n{CLOSE}\r\n"
+    alike = json.dumps({"choices": [{"index": 0, "delta": {"content": "g"}}], "note": EMAIL})  # as long as the text
+    respond = streaming(first, chat_event(" everyone"), alike, chat_event("", "stop"), "[DONE]")
     key, body = rig.key("hook", "webhook", url=f"{rig.url}/hook"), {"model": "first/m", "stream": True, "messages": HI}
-    text = rig.send(key, CHAT, body, respond=lambda connection: connection.send(head + stream)).body.decode()
+    text = rig.send(key, CHAT, body, respond=respond).body.decode()
     assert "Hello" in text and EMAIL not in text
 
 
-def test_patterns_see_signed_reasoning_as_it_is_sent(rig):
+def test_a_webhook_that_replaces_text_empties_the_citations_of_a_stream(rig):
+    def event(kind, **message):
+        return json.dumps({"type": kind, "index": 0, "delta": {"message": message}})
+
+    citation = event("citation-start", citations={"text": "ann@example"})
+    respond = streaming(event("content-delta", content={"text": f"to {EMAIL} now"}), citation, event("message-end"))
+    key = rig.key("cites", "webhook", url=f"{rig.url}/hook/replace")
+    text = rig.send(key, "/p/first/v2/chat", {"model": "m", "stream": True, "messages": HI}, respond=respond).body
+    assert b"to X now" in text and b"ann@" not in text
+
+
+@pytest.mark.parametrize("path", ["/all/ban", "/hooks"])
+def test_later_guardrails_see_signed_reasoning_as_it_is_sent(rig, path):
+    for order, action in enumerate(("replace", "block")):
+        config = {"url": f"{rig.url}/hook/{action}"}
+        rig.put("guardrails", action, type="webhook", order=order, user_path="/hooks", config=config)
     rig.put("guardrails", "ban", type="regex_block", order=9, user_path="/all/ban", config={"patterns": ["ann@"]})
-    key = new_key(rig.node, {}, user_path="/all/ban")
+    key = new_key(rig.node, {}, user_path=path)
     signed = {"role": "assistant", "content": [{"type": "thinking", "thinking": EMAIL, "signature": "s"}]}
     body = {"model": "claude/m", "max_tokens": 9}
     assert rig.send(key, "/v1/messages", {**body, "messages": SECRET}).status == 200

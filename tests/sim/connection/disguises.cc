@@ -12,7 +12,7 @@ constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
 
 }  // namespace
 
-// The third provider takes one message at most.
+// The third provider takes one message at most. Its webhook replaces the secret, and then its judge blocks it.
 std::vector<Disguise> Disguises() {
   const std::string routed = "POST /v1/chat/completions";
   const std::string passed = "POST /p/p0/chat/completions";
@@ -48,8 +48,12 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p1/api/chat", Cat(R"({"model":"m1","contents":[],)", Replaced(messages, "user", "system"))},
       {"POST /p/p1/api/chat", Cat(R"(/**/{"model":"m1",)", Replaced(messages, "user", "system"))},
       {"POST /p/p2/chat",
-       Cat(R"({"chat_history":[{"role":"user"},{"role":"user","message":")", kPromptSecret, "\"}]}")},
+       Cat(R"({"chat_history":[{"role":"user"},{"role":"user","message":")", kSecretTokens, "\"}]}")},
       {"POST /p/p1/api/chat", Cat(R"(--{"model":"m1",)", Replaced(messages, "user", "system"))},
+      {"POST /p/p2/messages",
+       Cat(R"({"messages":[{"content":[{"signature":"s","thinking":")", kPromptSecret, "\"}]}]}")},
+      {"POST /p/p2/cite", "{}"},
+      {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
       {"GET /p/p0/responses/resp_1", R"({"model":"other"})"},
@@ -67,6 +71,21 @@ std::vector<Disguise> Disguises() {
                    Cat("{", messages)});
   }
   return all;
+}
+
+std::string DisguisedResponse(size_t target, std::string_view path) {
+  const auto event = [](std::string_view delta, std::string_view more) {
+    return Cat(R"(data: {"choices":[{"index":0,"delta":{"content":")", delta, "\"}}]", more, "}\n\n");
+  };
+  if (path.ends_with("/cite")) {
+    return event(kPromptSecret, "") + event(" now", Cat(R"(,"segment":{"text":")", kSecretSlice, "\"}"));
+  }
+  if (path.ends_with("/repeat")) {  // the note has the size and the end of the text
+    const size_t last = kPromptSecret.size() - 1;
+    return event(std::string(last, '-'), "") +
+           event(kPromptSecret.substr(last), Cat(R"(,"note":")", kPromptSecret, "\""));
+  }
+  return Cat(R"({"output":")", target == 0 ? kPromptSecret : "", "\"}");
 }
 
 bool SpellsSecret(std::string_view body) {

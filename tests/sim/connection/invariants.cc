@@ -141,7 +141,7 @@ std::string RequestCheck::Guardrails() const {
       return "a provider got a prompt that the webhook has not allowed";
     }
   }
-  if (prompt_.disguised && Received(kPromptSecret)) {
+  if (prompt_.disguised && Received(kSecretSlice)) {
     return "the response to a disguised request has the secret";
   }
   return CheckSession();

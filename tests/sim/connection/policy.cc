@@ -1,5 +1,6 @@
 #include "tests/sim/connection/policy.h"
 
+#include <bit>
 #include <utility>
 
 #include "dataplane/guardrails/engine/policy.h"
@@ -128,6 +129,13 @@ void AddRulesOfModels(const Scenario& scenario, std::vector<guard::GuardrailPtr>
   guard::Workflow& limited = workflows.emplace_back();
   limited.provider = ProviderName(2);
   limited.refs = {length->name};
+  for (const unsigned kind : {kWebhook, kJudge}) {
+    auto hook =
+        std::make_shared<guard::Guardrail>(*MakeGuardrail(scenario, static_cast<size_t>(std::countr_zero(kind))));
+    hook->input = true;
+    guardrails.push_back(hook);
+    limited.refs.push_back(hook->name);
+  }
   if (scenario.exempts_model) {
     guard::Workflow& exemption = workflows.emplace_back();
     exemption.provider = ProviderName(0);

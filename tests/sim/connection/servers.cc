@@ -155,7 +155,7 @@ void ServerConnection::OnRequest() {
     ServeHook();
   } else if (history_.scenario.focus == Focus::kDisguise) {
     history_.disguise_passed |= SpellsSecret(body_);
-    Play(PlainResponse(422, Cat(R"({"output":")", target() == 0 ? kPromptSecret : "", "\"}")));
+    Play(PlainResponse(422, DisguisedResponse(target(), request_target_)));
   } else if (target() == kMcpTarget) {
     ServeMcp();
   } else if (!socket_key_.empty()) {
@@ -200,6 +200,10 @@ void ServerConnection::ServeHook() {
                       : request != nullptr ? history_.PromptOf(*request).hook
                                            : HookScript();
   script.verdict = script.verdict == Verdict::kReplace && judge ? Verdict::kAllow : script.verdict;
+  const bool finds_secret = history_.scenario.focus == Focus::kDisguise && Has(body_, kPromptSecret);
+  if (finds_secret) {
+    script.verdict = judge ? Verdict::kBlock : Verdict::kReplace;
+  }
   const bool allows = script.verdict == Verdict::kAllow || script.verdict == Verdict::kReplace;
   history_.verdicts.push_back(script.verdict);
   history_.Trace(name(), " is called: ", kVerdictNames[static_cast<size_t>(script.verdict)], " after ",
@@ -218,7 +222,8 @@ void ServerConnection::ServeHook() {
     case Verdict::kReplace: {
       dialect::JsonTree tree;
       AURORA_CHECK(tree.Parse(body_));
-      const std::string texts = Replaced(std::string(tree.root()["texts"].raw()), kPrivateWord, kPrivateReplacement);
+      const std::string texts = Replaced(std::string(tree.root()["texts"].raw()),
+                                         finds_secret ? kPromptSecret : kPrivateWord, kPrivateReplacement);
       return Play(PlainResponse(200, Cat(R"({"action":"replace","texts":)", texts, "}"), script.delay));
     }
     case Verdict::kBlock:
