@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "dataplane/guardrails/content/talk.h"
@@ -149,10 +150,21 @@ Passage::State Passage::OnReply(int status, std::string_view body, Workspace& wo
       report.blocked = &guardrail;
       report.reason = from_webhook ? webhook_.message : "";
       return State::kBlocked;
-    case Opinion::kReplace:
+    case Opinion::kReplace: {
       report.checked = report.redacted = true;
+      std::set<std::string> seen(texts_.begin(), texts_.end());
+      seen.insert(webhook_.texts.begin(), webhook_.texts.end());
+      work.texts.Clear();
       TakeTexts(std::move(webhook_.texts), work);
+      // A replaced name can turn a plain string into a file, or numbers into tokens.
+      const bool unchecked = work.texts.unreadable || !std::ranges::all_of(texts_, [&seen](const std::string& text) {
+                               return seen.contains(text);
+                             });
+      if (!subject_.output && unchecked && !Unreadable(plan_, false, report)) {
+        return State::kBlocked;
+      }
       break;
+    }
     case Opinion::kNone:
       if (!report.Fail(guardrail)) {
         return State::kBlocked;

@@ -156,6 +156,9 @@ Rejected Admission::Resume(const Admission& session) {
 
 void Admission::ApplyWorkflow(const steps::Request& request, steps::StepList& filters,
                               model::UsageRecord& record) const {
+  if (environment_.steps == nullptr) {
+    return;
+  }
   environment_.steps->StepsFor(request, *snapshot_, filters);
   record.metered = filters.features.usage;
 }

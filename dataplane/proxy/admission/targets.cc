@@ -275,6 +275,9 @@ Rejected Admission::CheckOtherModels(const routing::Route& route, const JsonBody
 }
 
 Rejected Admission::CheckOtherWorkflows(const steps::Request& request, const JsonBody& body) const {
+  if (environment_.steps == nullptr) {
+    return std::nullopt;
+  }
   const std::vector<std::string_view> guarded = environment_.steps->ModelsWithOtherGuardrails(request, *snapshot_);
   if (guarded.empty()) [[likely]] {
     return std::nullopt;

@@ -55,9 +55,7 @@ Ended Workflow::Begin(Outbox& out) {
 
 Ended Workflow::Run(Outbox& out) {
   const steps::Request input = FilterInput(s_.attempts.target());
-  if (s_.context.steps != nullptr) {
-    s_.admission.ApplyWorkflow(input, s_.filters.policy(), s_.record());
-  }
+  s_.admission.ApplyWorkflow(input, s_.filters.policy(), s_.record());
   if (s_.objects != nullptr && s_.context.ledger != nullptr) [[unlikely]] {
     s_.objects->AddFilters({.ledger = *s_.context.ledger,
                             .latest = s_.context.snapshot,
@@ -82,7 +80,10 @@ Ended Workflow::Run(Outbox& out) {
 }
 
 Ended Workflow::Continue(Outbox& out) {
-  return OnFiltered(s_.filters.Continue(FilterInput(s_.attempts.target()), *s_.context.arena), out);
+  const steps::Request input = FilterInput(s_.attempts.target());  // a filter may have spelled another model in it
+  Rejected rejected = s_.admission.CheckOtherModels(s_.attempts.route(), s_.request.json(), s_.request.model());
+  rejected = rejected ? rejected : s_.admission.CheckOtherWorkflows(input, s_.request.json());
+  return rejected ? Ended(rejected) : OnFiltered(s_.filters.Continue(input, *s_.context.arena), out);
 }
 
 bool Workflow::IsOutdated() const {
@@ -120,10 +121,9 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
   }
   if (result.verdict == steps::Verdict::kAsk) {
     const auto then = [&s = s_](int status, std::string_view reply, Outbox& later) {
-      Workflow workflow(s);
       s.phase = Phase::kReadBody;
-      return workflow.OnFiltered(
-          s.filters.OnReply(status, reply, workflow.FilterInput(s.attempts.target()), *s.context.arena), later);
+      const steps::Request input = Workflow(s).FilterInput(s.attempts.target());
+      return Workflow(s).OnFiltered(s.filters.OnReply(status, reply, input, *s.context.arena), later);
     };
     s_.KeepAlive();
     return s_.Await(Phase::kAsk, std::move(*result.question), then, out);

@@ -27,7 +27,7 @@ class Recording(Rig):
             return
         body = connection.read_body(head)
         if head.startswith(("POST /hook/replace", "POST /hook/block")) and EMAIL in str(body):
-            texts = [text.replace(EMAIL, "X") for text in json.loads(body)["texts"]]
+            texts = [text.replace(f"<{EMAIL}>", "").replace(EMAIL, "X") for text in json.loads(body)["texts"]]
             action = head.split()[1].removeprefix("/hook/")
             connection.answer(json.dumps({"action": action, "texts": texts}), headers=CLOSE)
         elif head.startswith("POST /hook") or head.startswith("GET") and "/models" in head:
@@ -237,6 +237,18 @@ def test_a_webhook_that_replaces_text_empties_the_citations_of_a_stream(rig):
     key = rig.key("cites", "webhook", url=f"{rig.url}/hook/replace")
     text = rig.send(key, "/p/first/v2/chat", {"model": "m", "stream": True, "messages": HI}, respond=respond).body
     assert b"to X now" in text and b"ann@" not in text
+
+
+def test_a_replacement_makes_no_file_tokens_or_model_that_nothing_checks(rig):
+    rig.put("guardrails", "cut", type="webhook", user_path="/one/cut", config={"url": f"{rig.url}/hook/replace"})
+    key, cut = new_key(rig.node, {}, user_path="/one/cut", denied_models=["first/phi"]), f"<{EMAIL}>"
+    for member, expected in (
+        ({f"file_{cut}data": base64.b64encode(b"unseen").decode()}, "guardrail_violation"),
+        ({f"pro{cut}mpt": [1, 2]}, "guardrail_violation"),
+        ({f"mo{cut}dels": ["m"]}, "workflow_not_enforceable"),
+        ({"models": [f"phi{cut}"]}, "model_not_allowed"),
+    ):
+        assert code(rig.send(key, CHAT, {"model": "first/z", "messages": HI, **member})) == expected
 
 
 @pytest.mark.parametrize("path", ["/all/ban", "/hooks"])

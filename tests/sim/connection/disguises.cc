@@ -12,7 +12,7 @@ constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
 
 }  // namespace
 
-// The third provider takes one message at most. Its webhook replaces the secret, and then its judge blocks it.
+// The third provider takes one message at most. Its webhook deletes the secret, and then its judge blocks it.
 std::vector<Disguise> Disguises() {
   const std::string routed = "POST /v1/chat/completions";
   const std::string passed = "POST /p/p0/chat/completions";
@@ -52,6 +52,7 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p1/api/chat", Cat(R"(--{"model":"m1",)", Replaced(messages, "user", "system"))},
       {"POST /p/p2/messages",
        Cat(R"({"messages":[{"content":[{"signature":"s","thinking":")", kPromptSecret, "\"}]}]}")},
+      {"POST /p/p2/generate", Cat(R"({"pro)", kPromptSecret, R"(mpt":[)", kSecretTokens, "]}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},

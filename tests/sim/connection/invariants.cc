@@ -161,6 +161,9 @@ std::string RequestCheck::CheckSession() const {
 }
 
 std::string RequestCheck::OneSource() const {
+  if (prompt_.disguised) {
+    return "";  // its response is fixed, and has no tag of an attempt
+  }
   if (Has(reply_.body, R"("provider":"")")) {
     return "a guardrail has emptied a member that is no part of the text";
   }

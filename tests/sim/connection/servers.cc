@@ -222,8 +222,9 @@ void ServerConnection::ServeHook() {
     case Verdict::kReplace: {
       dialect::JsonTree tree;
       AURORA_CHECK(tree.Parse(body_));
-      const std::string texts = Replaced(std::string(tree.root()["texts"].raw()),
-                                         finds_secret ? kPromptSecret : kPrivateWord, kPrivateReplacement);
+      const std::string texts =
+          Replaced(std::string(tree.root()["texts"].raw()), finds_secret ? kPromptSecret : kPrivateWord,
+                   finds_secret ? "" : kPrivateReplacement);
       return Play(PlainResponse(200, Cat(R"({"action":"replace","texts":)", texts, "}"), script.delay));
     }
     case Verdict::kBlock:
