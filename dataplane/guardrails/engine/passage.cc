@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "dataplane/guardrails/content/talk.h"
@@ -20,6 +19,22 @@ std::string Lines(const std::vector<std::string>& texts) {
     out += text.ends_with('\n') ? "" : "\n";
   }
   return out;
+}
+
+// What a replacement must leave as it is. A replaced name can turn a string into a file, or numbers into tokens.
+struct Structure {
+  ptrdiff_t encoded_texts = 0;
+  size_t messages = 0;
+  bool unreadable = false;
+
+  bool operator==(const Structure&) const = default;
+};
+
+Structure StructureOf(std::string_view request, Workspace& work) {
+  bool all = false;
+  TextsOf(false, Form::kBody, request, 0, work, all);
+  const auto encoded = [](const Text& text) { return text.base64 || text.wrapped; };
+  return {std::ranges::count_if(work.texts.list, encoded), work.texts.messages, work.texts.unreadable};
 }
 
 // False: a guardrail must add its prompt, and there is no sure place for it.
@@ -152,15 +167,9 @@ Passage::State Passage::OnReply(int status, std::string_view body, Workspace& wo
       return State::kBlocked;
     case Opinion::kReplace: {
       report.checked = report.redacted = true;
-      std::set<std::string> seen(texts_.begin(), texts_.end());
-      seen.insert(webhook_.texts.begin(), webhook_.texts.end());
-      work.texts.Clear();
+      const Structure before = subject_.output ? Structure() : StructureOf(content_, work);
       TakeTexts(std::move(webhook_.texts), work);
-      // A replaced name can turn a plain string into a file, or numbers into tokens.
-      const bool unchecked = work.texts.unreadable || !std::ranges::all_of(texts_, [&seen](const std::string& text) {
-                               return seen.contains(text);
-                             });
-      if (!subject_.output && unchecked && !Unreadable(plan_, false, report)) {
+      if (!subject_.output && StructureOf(content_, work) != before && !Unreadable(plan_, false, report)) {
         return State::kBlocked;
       }
       break;

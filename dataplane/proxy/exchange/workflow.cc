@@ -35,12 +35,8 @@ Ended Workflow::Begin(Outbox& out) {
   const routing::Route& route = s_.attempts.route();
   steps::StepSource::Workflow first;  // with the budgets of all targets
   bool differ = false;
-  for (uint32_t i = 0; i < route.count && s_.context.steps != nullptr; ++i) {
-    const steps::Request input = FilterInput(route.candidates[i]);
-    if (Rejected rejected = s_.admission.CheckOtherWorkflows(input, s_.request.json())) {
-      return rejected;
-    }
-    const steps::StepSource::Workflow own = route.count > 1 ? s_.admission.WorkflowOf(input) : first;
+  for (uint32_t i = 0; route.count > 1 && i < route.count && s_.context.steps != nullptr; ++i) {
+    const steps::StepSource::Workflow own = s_.admission.WorkflowOf(FilterInput(route.candidates[i]));
     first = i == 0 ? own : steps::StepSource::Workflow{first.id, first.budget || own.budget};
     differ = differ || own.id != first.id;
   }
@@ -54,8 +50,7 @@ Ended Workflow::Begin(Outbox& out) {
 }
 
 Ended Workflow::Run(Outbox& out) {
-  const steps::Request input = FilterInput(s_.attempts.target());
-  s_.admission.ApplyWorkflow(input, s_.filters.policy(), s_.record());
+  s_.admission.ApplyWorkflow(FilterInput(s_.attempts.target()), s_.filters.policy(), s_.record());
   if (s_.objects != nullptr && s_.context.ledger != nullptr) [[unlikely]] {
     s_.objects->AddFilters({.ledger = *s_.context.ledger,
                             .latest = s_.context.snapshot,
@@ -76,14 +71,18 @@ Ended Workflow::Run(Outbox& out) {
       return rejected;
     }
   }
-  return OnFiltered(s_.filters.Continue(input, *s_.context.arena), out);
+  return Continue(out);
 }
 
+// Before the first filter, and after each one that has made a new body, which may name other models.
 Ended Workflow::Continue(Outbox& out) {
-  const steps::Request input = FilterInput(s_.attempts.target());  // a filter may have spelled another model in it
-  Rejected rejected = s_.admission.CheckOtherModels(s_.attempts.route(), s_.request.json(), s_.request.model());
-  rejected = rejected ? rejected : s_.admission.CheckOtherWorkflows(input, s_.request.json());
-  return rejected ? Ended(rejected) : OnFiltered(s_.filters.Continue(input, *s_.context.arena), out);
+  const routing::Route& route = s_.attempts.route();
+  Rejected rejected = s_.admission.CheckOtherModels(route, s_.request.json(), s_.request.model());
+  for (uint32_t i = 0; i < route.count && !rejected; ++i) {
+    rejected = s_.admission.CheckOtherWorkflows(FilterInput(route.candidates[i]), s_.request.json());
+  }
+  return rejected ? Ended(rejected)
+                  : OnFiltered(s_.filters.Continue(FilterInput(s_.attempts.target()), *s_.context.arena), out);
 }
 
 bool Workflow::IsOutdated() const {
@@ -131,7 +130,8 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
   if (!replaces && !s_.filters.features().fallback && s_.request.by_model()) {
     s_.attempts.DisableFallback();
   }
-  return replaces ? Continue(out) : Proceed(out);
+  return replaces ? OnFiltered(s_.filters.Continue(FilterInput(s_.attempts.target()), *s_.context.arena), out)
+                  : Proceed(out);
 }
 
 // The filters have let the request pass.

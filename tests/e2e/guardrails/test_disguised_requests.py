@@ -243,12 +243,18 @@ def test_a_replacement_makes_no_file_tokens_or_model_that_nothing_checks(rig):
     rig.put("guardrails", "cut", type="webhook", user_path="/one/cut", config={"url": f"{rig.url}/hook/replace"})
     key, cut = new_key(rig.node, {}, user_path="/one/cut", denied_models=["first/phi"]), f"<{EMAIL}>"
     for member, expected in (
-        ({f"file_{cut}data": base64.b64encode(b"unseen").decode()}, "guardrail_violation"),
+        ({f"file_{cut}data": base64.b64encode(EMAIL.encode()).decode(), "decoy": EMAIL}, "guardrail_violation"),
+        ({f"con{cut}tents": [{}, {}]}, "guardrail_violation"),
         ({f"pro{cut}mpt": [1, 2]}, "guardrail_violation"),
         ({f"mo{cut}dels": ["m"]}, "workflow_not_enforceable"),
         ({"models": [f"phi{cut}"]}, "model_not_allowed"),
     ):
         assert code(rig.send(key, CHAT, {"model": "first/z", "messages": HI, **member})) == expected
+    rig.put("aliases", "two", targets=[{"model": "second/m"}, {"model": "first/z", "order": 1}])
+    assert rig.send(key, CHAT, {"model": "two", "messages": HI, "models": [f"m{cut}"]}).status == 403
+    form = f"--B\r\nContent-Disposition: form-data; name=model\r\n\r\nm{cut}\r\n--B--\r\n"
+    rig.send(key, "/p/first/audio/transcriptions", form, content_type="multipart/form-data; boundary=B")
+    assert cut in rig.received
 
 
 @pytest.mark.parametrize("path", ["/all/ban", "/hooks"])
