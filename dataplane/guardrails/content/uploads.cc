@@ -9,7 +9,6 @@
 #include "absl/strings/match.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/http/payload/completion.h"
-#include "dataplane/http/payload/multipart.h"
 #include "shared/base/status.h"
 #include "shared/base/utf8.h"
 #include "shared/http/message.h"
@@ -177,7 +176,6 @@ bool ForEachPart(std::string_view body, absl::FunctionRef<void(const PartHeaders
 
 // A model reads all of a file with another purpose, also what would be a setting in a batch.
 bool FindFormTexts(std::string_view body, Texts& out) {
-  const std::string_view model = llm::ScanMultipart(body).model;  // it has chosen the guardrails, so it must stay
   bool batch = false;
   bool other = false;
   const auto read_purpose = [&](const PartHeaders& headers, std::string_view content) {
@@ -185,8 +183,7 @@ bool FindFormTexts(std::string_view body, Texts& out) {
   };
   return ForEachPart(body, read_purpose) &&
          ForEachPart(body, [&](const PartHeaders& headers, std::string_view content) {
-           const bool is_model = content.data() == model.data() && !headers.file;
-           FindPartTexts(headers, is_model ? "" : content, batch && !other, out);
+           FindPartTexts(headers, content, batch && !other, out);
          });
 }
 

@@ -8,6 +8,7 @@
 #include "dataplane/guardrails/engine/prompt.h"
 #include "dataplane/guardrails/engine/readings.h"
 #include "dataplane/guardrails/engine/text_pass.h"
+#include "dataplane/http/payload/multipart.h"
 
 namespace aurora::guard {
 namespace {
@@ -21,11 +22,27 @@ std::string Lines(const std::vector<std::string>& texts) {
   return out;
 }
 
+// Of a form. A placeholder can spell a boundary that the client has chosen, and so begin a part that nothing has read.
+size_t CountDelimiters(std::string_view body) {
+  constexpr size_t kDelimiterMax = 72;
+  if (!body.starts_with("--")) {
+    return 0;
+  }
+  const std::string_view delimiter = body.substr(0, std::min(body.find("\r\n"), kDelimiterMax));
+  size_t count = 0;
+  for (size_t at = 0; at != std::string_view::npos; at = body.find(delimiter, at + delimiter.size())) {
+    ++count;
+  }
+  return count;
+}
+
 // What a replacement must leave as it is. A replaced name can turn a string into a file, or numbers into tokens.
 struct Structure {
   ptrdiff_t encoded_texts = 0;
+  size_t delimiters = 0;
   size_t messages = 0;
   bool unreadable = false;
+  std::string model_of_form;  // it has chosen the guardrails
 
   bool operator==(const Structure&) const = default;
 };
@@ -34,7 +51,8 @@ Structure StructureOf(std::string_view request, Workspace& work) {
   bool all = false;
   TextsOf(false, Form::kBody, request, 0, work, all);
   const auto encoded = [](const Text& text) { return text.base64 || text.wrapped; };
-  return {std::ranges::count_if(work.texts.list, encoded), work.texts.messages, work.texts.unreadable};
+  return {std::ranges::count_if(work.texts.list, encoded), CountDelimiters(request), work.texts.messages,
+          work.texts.unreadable, std::string(llm::ScanMultipart(request).model)};
 }
 
 // False: a guardrail must add its prompt, and there is no sure place for it.
@@ -84,6 +102,7 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
                                             : CheckWhole(plan_, subject_.output, form_, content_, work, out, report))) {
     return false;
   }
+  const size_t delimiters = subject_.output ? 0 : CountDelimiters(content_);
   if (!subject_.output && report.originals.bytes() > 0) {
     // An earlier response has put these values where the model chose, and there they may not be detected.
     if (!replacements_.empty()) {
@@ -97,7 +116,7 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
     edits_.push_back({{begin, static_cast<uint32_t>(begin + edit.old.size())}, edit.text});
   }
   Become(std::move(out));
-  return true;
+  return delimiters == 0 || CountDelimiters(content_) == delimiters || Unreadable(plan_, false, report);
 }
 
 Passage::State Passage::Run(Workspace& work, Report& report) {

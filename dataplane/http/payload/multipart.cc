@@ -23,8 +23,8 @@ bool IsField(std::string_view lines, std::string_view quoted, std::string_view p
     if (http::StartsWithIgnoreCase(line, kName)) {
       for (const std::string_view name : {quoted, plain}) {
         const size_t at = scan::Find(line, name);
-        // "filename=" ends in "name=" too.
-        if (at != std::string_view::npos && (line[at - 1] == ' ' || line[at - 1] == ';') &&
+        // "filename=" ends in "name=" too, and after another parameter it may be a part of that one's value.
+        if (at != std::string_view::npos && line.find('=') > at && (line[at - 1] == ' ' || line[at - 1] == ';') &&
             (at + name.size() == line.size() || line[at + name.size()] == ';')) {
           return true;
         }

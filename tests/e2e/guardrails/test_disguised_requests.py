@@ -155,6 +155,17 @@ def test_a_form_that_is_declared_as_something_else_cannot_be_checked(rig, declar
     assert code(rig.send(rig.all, "/p/first/files", form, content_type=declared)) == "guardrail_violation"
 
 
+def test_no_part_of_a_form_poses_as_its_model_or_begins_at_a_placeholder(rig):
+    def send(path, parameters, value):
+        form = f"--a:[EMAIL]\r\nContent-Disposition: form-data; {parameters}\r\n\r\n{value}\r\n--a:[EMAIL]--\r\n"
+        return rig.send(rig.all, path, form, content_type='multipart/form-data; boundary="a:[EMAIL]"')
+
+    posing = 'name="prompt"; x="; name=model;"'
+    assert code(send("/v1/images/edits", posing, "first/m")) == "invalid_form"
+    assert send("/p/first/files", posing, EMAIL).status == 200 and EMAIL not in rig.received
+    assert code(send("/p/first/files", "name=a", f"a\r\n--a:{EMAIL}\r\n")) == "guardrail_violation"
+
+
 @pytest.mark.parametrize("tokens", [["a", 1], [1, 2, "a"], [[], [1]], ["a", [1]]])
 @pytest.mark.parametrize("name", ["prompt", "input_ids"])
 def test_tokens_cannot_be_checked_in_any_list(rig, name, tokens):
@@ -254,7 +265,7 @@ def test_a_replacement_makes_no_file_tokens_or_model_that_nothing_checks(rig):
     assert rig.send(key, CHAT, {"model": "two", "messages": HI, "models": [f"m{cut}"]}).status == 403
     form = f"--B\r\nContent-Disposition: form-data; name=model\r\n\r\nm{cut}\r\n--B--\r\n"
     rig.send(key, "/p/first/audio/transcriptions", form, content_type="multipart/form-data; boundary=B")
-    assert cut in rig.received
+    assert rig.received is None
 
 
 @pytest.mark.parametrize("path", ["/all/ban", "/hooks"])
