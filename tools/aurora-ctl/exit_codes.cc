@@ -57,7 +57,7 @@ std::string Explain(const grpc::Status& status, const std::string& address) {
       return message + (Has(message, "; ") ? "" : "; try again in a moment");
     case kForbidden:
       if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED) {  // the token is valid
-        return message;
+        return message + "; use a token whose role allows it";
       }
       return message +
              "; give the admin token with --token-file or AURORA_CTL_TOKEN (AURORA_MASTER_KEY of "
