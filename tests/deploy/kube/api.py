@@ -22,6 +22,7 @@ PLACES = {
     "Service": "api/v1/services",
     "ServiceAccount": "api/v1/serviceaccounts",
     "Namespace": "api/v1/namespaces",
+    "Deployment": "apis/apps/v1/deployments",
     "StatefulSet": "apis/apps/v1/statefulsets",
     "HorizontalPodAutoscaler": "apis/autoscaling/v2/horizontalpodautoscalers",
     "EndpointSlice": "apis/discovery.k8s.io/v1/endpointslices",

@@ -164,7 +164,8 @@ class Release:
         return ports, len({e["addresses"][0] for s in v4 for e in s.get("endpoints") or []})
 
     def services_lead_to_every_pod(self) -> None:
-        pods = self.state()["spec"]["replicas"]
+        leaves = self.api.list("Deployment", self.namespace, f"app.kubernetes.io/instance={self.name}")
+        pods = sum(workload["spec"]["replicas"] for workload in (self.state(), *leaves))
         services = self.api.list("Service", self.namespace, f"app.kubernetes.io/instance={self.name}")
         wanted = {s["metadata"]["name"]: ({p["name"] for p in s["spec"]["ports"]}, pods) for s in services}
 

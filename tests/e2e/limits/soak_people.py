@@ -3,6 +3,7 @@
 import json
 import os
 import signal
+import time
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection
 from pathlib import Path
@@ -32,6 +33,13 @@ def send_for_each(nodes, key, prefix, expected):
         list(pool.map(send, range(6)))
 
 
+def resting_mb(node):
+    """The least of ten seconds, because a hub takes more while it compares its budgets with the usage."""
+    samples, end = [], time.monotonic() + 10
+    until(lambda: samples.append(memory_mb(node)) or time.monotonic() > end, "the samples", 20)
+    return min(samples)
+
+
 def test_100_000_people_are_counted_and_idle_ones_take_no_memory():
     with elastic() as cluster:
         nodes = cluster.nodes
@@ -39,11 +47,11 @@ def test_100_000_people_are_counted_and_idle_ones_take_no_memory():
         rejected = team(nodes[0], "/idle", 0.25, person_from_body=True)
         served = team(nodes[0], "/busy", 0.75, person_from_body=True, person_header="x-person")
         send_for_each(nodes, rejected, "warm-up", 429)  # fills the buffers of the request log
-        before = memory_mb(nodes[0])
+        before = resting_mb(nodes[0])
         send_for_each(nodes, rejected, "p", 429)
-        idle = memory_mb(nodes[0])
+        idle = resting_mb(nodes[0])
         send_for_each(nodes, served, "p", 200)
-        busy = memory_mb(nodes[0])
+        busy = resting_mb(nodes[0])
         print(f"\n{PEOPLE} people: {idle - before:.1f} MB with nothing spent, "
               f"{busy - idle:.1f} MB with spend this month")
         assert idle - before < 2 and busy - idle < 50
