@@ -22,7 +22,7 @@ from dataclasses import dataclass
 
 OLDER = "tools/lint-older.txt"
 TIDY_SECONDS = 90  # for all files together; those that had no turn are named
-NOT_FOR_TIDY = re.compile(r" (-Xclang \S+|-include \S+cmake_pch\S+|--param=\S+|-W\S+)")
+NOT_FOR_TIDY = re.compile(r" (-Xclang \S+|-include \S+cmake_pch\S+|--param=\S+|-W\S+|-ffold-\S+|-fno-exceptions)")
 
 
 def listed(root: str) -> list[str]:

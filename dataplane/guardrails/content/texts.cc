@@ -311,6 +311,11 @@ struct Walk {
     }
   }
 
+  // Below the top level, `context` means other things. `content` is tested first only because it is so common.
+  bool HoldsTokens(std::string_view name, Json member) const {
+    return !answer && !nested && member.is_array() && name != "content" && name != "context" && HidesPrompt(member);
+  }
+
   void ProtocolMember(const Parent& of, std::string_view name, Json member) const {
     if (!answer && IsStoredInput(of.name, name)) {
       out.unreadable = true;
@@ -327,9 +332,7 @@ struct Walk {
     } else if (of.in_batch && !nested && (name == "body" || name == "params") && member.is_object()) {
       Body(member, "");
     } else {
-      if (!answer && !nested && member.is_array() && name != "content") {  // every message has that one
-        out.unreadable = out.unreadable || (name != "context" && HidesPrompt(member));
-      }
+      out.unreadable |= HoldsTokens(name, member);
       (stream != 0 && ComesWhole(name) ? Whole() : *this).Value(of, name, member);
     }
   }

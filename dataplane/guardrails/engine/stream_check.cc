@@ -34,6 +34,11 @@ bool IsDone(std::string_view data) {
   return data.starts_with(kDone) && data.find_first_not_of(" \t\r\n", kDone.size()) == std::string_view::npos;
 }
 
+// `withheld`: by the stages. Judges withhold all of a text.
+bool HidesRepeats(const Checks& checks, bool withheld) {
+  return (withheld && !checks.stages.empty()) || !checks.judges.empty();
+}
+
 }  // namespace
 
 std::string_view PlainOf(const Text& text, std::string& memory) {
@@ -109,8 +114,7 @@ bool StreamCheck::CheckPart(OpenTexts::Event& event, const EventTexts::Part& par
   const bool complete = ends && text->bytes == plain.size();
   if (!work_->texts.list.empty() && !plain.empty() && !complete) {
     const bool withheld = !work_->checked.ends_with(plain) || (!part.last && text->released != text->bytes);
-    repeats_.Add(plain, part.last ? plain.size() : text->bytes,
-                 (withheld && !plan_.output.stages.empty()) || !plan_.output.judges.empty());
+    repeats_.Add(plain, part.last ? plain.size() : text->bytes, HidesRepeats(plan_.output, withheld));
   }
   if (ends) {
     texts_.Close(*text, !whole);

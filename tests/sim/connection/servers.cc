@@ -11,6 +11,7 @@
 #include "shared/http/decoder.h"
 #include "tests/sim/connection/disguises.h"
 #include "tests/sim/connection/playback.h"
+#include "tests/sim/connection/provider_formats.h"
 
 namespace aurora::connsim {
 namespace {
