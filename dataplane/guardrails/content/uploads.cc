@@ -2,14 +2,11 @@
 
 #include <algorithm>
 #include <iterator>
-#include <string>
-#include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/http/payload/completion.h"
-#include "shared/base/status.h"
+#include "dataplane/http/payload/form_parts.h"
 #include "shared/base/utf8.h"
 #include "shared/http/message.h"
 
@@ -17,63 +14,6 @@ namespace aurora::guard {
 namespace {
 
 constexpr std::string_view kDisposition = "content-disposition";
-
-// Whether a line of a form's part says that the part is a file: its Content-Disposition has the parameter "filename" or
-// "filename*". The same word in quotes or in another line says nothing.
-bool NamesFile(std::string_view line) {
-  bool quoted = false;
-  for (size_t at = 0; at < line.size(); ++at) {
-    if (line[at] == '\\') {
-      ++at;
-    } else if (line[at] == '"') {
-      quoted = !quoted;
-    } else if (line[at] == ';' && !quoted) {
-      const std::string_view parameter = line.substr(std::min(line.find_first_not_of(' ', at + 1), line.size()));
-      if (http::StartsWithIgnoreCase(parameter, "filename=") || http::StartsWithIgnoreCase(parameter, "filename*=")) {
-        return !parameter.substr(parameter.find('=')).starts_with("=\"\"") && !parameter.ends_with('=');
-      }
-    }
-  }
-  return false;
-}
-
-// At any other line, a lenient parser begins the part's content.
-bool IsHeaderLine(std::string_view line) {
-  const std::string_view name = line.substr(0, line.find(':'));
-  return !name.empty() && name != line && line.find_first_of("\r\n") == std::string_view::npos &&
-         std::ranges::all_of(name, [](char c) { return c == '-' || absl::ascii_isalnum(static_cast<uint8_t>(c)); });
-}
-
-struct PartHeaders {
-  bool file = false;
-  bool purpose = false;
-  bool ambiguous = false;  // parsers read other fields or other bytes
-  std::string_view type;
-};
-
-// `lines`: those of a form's part before its content.
-PartHeaders ReadPartHeaders(std::string_view lines) {
-  constexpr std::string_view kType = "content-type:";
-  PartHeaders out;
-  bool disposed = false;
-  while (!lines.empty()) {
-    const std::string_view line = lines.substr(0, lines.find("\r\n"));
-    lines.remove_prefix(std::min(line.size() + 2, lines.size()));
-    out.ambiguous = out.ambiguous || !(line.empty() || IsHeaderLine(line));
-    if (http::StartsWithIgnoreCase(line, kDisposition)) {
-      out.ambiguous = std::exchange(disposed, true) || out.ambiguous;
-      out.file = NamesFile(line);
-      out.purpose = line.find("purpose") != std::string_view::npos && !out.file;
-    } else if (http::StartsWithIgnoreCase(line, "content-transfer-encoding")) {
-      out.ambiguous = out.ambiguous ||
-                      !(absl::EndsWithIgnoreCase(Absl(line), "binary") || absl::EndsWithIgnoreCase(Absl(line), "bit"));
-    }
-    if (http::StartsWithIgnoreCase(line, kType)) {
-      out.type = line.substr(std::min(line.find_first_not_of(" \t", kType.size()), line.size()));
-    }
-  }
-  return out;
-}
 
 // Skips byte order marks and white space.
 std::string_view WithoutBlanks(std::string_view text) {
@@ -139,37 +79,24 @@ bool HoldsPart(std::string_view content) {
   return false;
 }
 
-void FindPartTexts(const PartHeaders& headers, std::string_view content, bool batch, Texts& out) {
-  const FileKind kind = headers.file ? KindOfFile(headers.type, content) : FileKind::kText;
-  out.unreadable = out.unreadable || headers.ambiguous || kind == FileKind::kUnreadable ||
-                   (kind == FileKind::kMedia ? HoldsPart(content) : content.find('\0') != std::string_view::npos);
-  if (kind == FileKind::kText && batch && headers.file) {
-    FindBatchTexts(content, false, out);
-  } else if (kind == FileKind::kText && !content.empty()) {
-    out.list.push_back({.content = content, .plain = true});
+// Servers differ in which parts they take for files. So a field must not be a PDF, and a prompt not media.
+FileKind KindOfPart(const llm::FormPart& part) {
+  if (part.file && !part.name.ends_with("prompt")) {
+    return KindOfFile(part.type, part.content);
   }
+  return part.content.find("%PDF-") == std::string_view::npos ? FileKind::kText : KindOfFile("text", part.content);
 }
 
-// False: the body is no form, or has more than its parts.
-bool ForEachPart(std::string_view body, absl::FunctionRef<void(const PartHeaders&, std::string_view content)> take) {
-  constexpr std::string_view kHeadEnd = "\r\n\r\n";
-  const std::string_view delimiter = body.substr(0, body.find("\r\n"));
-  if (!delimiter.starts_with("--") || delimiter.size() == body.size()) {
-    return false;
+void FindPartTexts(const llm::FormPart& part, bool batch, Texts& out) {
+  const std::string_view content = part.content;
+  const FileKind kind = KindOfPart(part);
+  out.unreadable = out.unreadable || part.ambiguous || kind == FileKind::kUnreadable ||
+                   (kind == FileKind::kMedia ? HoldsPart(content) : content.find('\0') != std::string_view::npos);
+  if (kind == FileKind::kText && batch && part.file) {
+    FindBatchTexts(content, false, out);
+  } else if (kind == FileKind::kText && !content.empty() && out.HasRoom()) {
+    out.list.push_back({.content = content, .plain = true});
   }
-  const std::string next = "\r\n" + std::string(delimiter);
-  size_t at = delimiter.size();
-  while (body.substr(at, 2) == "\r\n") {
-    const size_t head_end = body.find(kHeadEnd, at);
-    const size_t end = head_end == std::string_view::npos ? head_end : body.find(next, head_end + 2);
-    if (end == std::string_view::npos) {
-      return false;
-    }
-    const size_t begin = std::min(head_end + kHeadEnd.size(), end);
-    take(ReadPartHeaders(body.substr(at, head_end - at)), body.substr(begin, end - begin));
-    at = end + next.size();
-  }
-  return body.find_first_not_of("- \t\r\n", at) == std::string_view::npos;
 }
 
 }  // namespace
@@ -178,13 +105,15 @@ bool ForEachPart(std::string_view body, absl::FunctionRef<void(const PartHeaders
 bool FindFormTexts(std::string_view body, Texts& out) {
   bool batch = false;
   bool other = false;
-  const auto read_purpose = [&](const PartHeaders& headers, std::string_view content) {
-    (content.starts_with("batch") ? batch : other) |= headers.purpose;
+  const auto read_purpose = [&](const llm::FormPart& part) {
+    const bool plainly_batch = part.name == "purpose" && !part.file && part.content.starts_with("batch");
+    (plainly_batch ? batch : other) |= http::EqualsIgnoreCase(part.name, "purpose");
   };
-  return ForEachPart(body, read_purpose) &&
-         ForEachPart(body, [&](const PartHeaders& headers, std::string_view content) {
-           FindPartTexts(headers, content, batch && !other, out);
-         });
+  if (llm::ForEachFormPart(body, read_purpose) != llm::FormEnd::kClean) {
+    return false;
+  }
+  llm::ForEachFormPart(body, [&](const llm::FormPart& part) { FindPartTexts(part, batch && !other, out); });
+  return true;
 }
 
 void FindJsonFileTexts(dialect::Json root, Texts& out) {
