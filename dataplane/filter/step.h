@@ -147,6 +147,8 @@ class RequestFilter {
   virtual Verdict OnReply(int /*status*/, std::string_view /*body*/, Work& /*work*/) { return Verdict::kPass; }
   // The request that the filter has returned with kReplace has been copied, so the filter may free it.
   virtual void OnRequestReplaced() {}
+  // Whether it has put text of another server into the request.
+  virtual bool took_foreign_text() const { return false; }
 
   // A provider has responded with this status. Null: its response needs no filter.
   virtual std::unique_ptr<ResponseFilter> ForAttempt(int /*status*/) const { return nullptr; }

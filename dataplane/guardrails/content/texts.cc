@@ -256,6 +256,7 @@ struct Walk {
       if (!IsKeyword(value.text()) ||
           (name == "name" && (!of.role.empty() || of.name == "document" || of.type == "resource_link"))) {
         AddWhole(value.text());
+        out.list.back().structural = name == "role" || name.ends_with("ype");
       }
     } else if (schema) {
       Add(value, name);
@@ -295,6 +296,7 @@ struct Walk {
                                name == "id" || name == "name" || name == "tool_use_id" || name == "description");
     if (!common && !IsIdentifier(name)) {
       AddWhole(name);
+      out.list.back().structural = !schema;
     }
     if (common && of.name != "variables" && of.name.substr(0, 5) != "input") {  // no rule below concerns these
       String(of, name, member);

@@ -27,11 +27,12 @@ struct Text {
   std::string_view content;  // of a JSON string or name, with its escapes; of a number, its bytes
   bool escaped = false;
   bool number = false;
-  bool plain = false;    // not in JSON, so without escapes
-  bool base64 = false;   // a text file
-  bool wrapped = false;  // reasoning inside a signature (dataplane/guardrails/content/reasoning.h)
-  bool sealed = false;   // thinking that its provider has signed: a changed text would be refused
-  bool quote = false;    // a citation's slice of the response, which may begin or end inside a match
+  bool plain = false;       // not in JSON, so without escapes
+  bool base64 = false;      // a text file
+  bool wrapped = false;     // reasoning inside a signature (dataplane/guardrails/content/reasoning.h)
+  bool sealed = false;      // thinking that its provider has signed: a changed text would be refused
+  bool quote = false;       // a citation's slice of the response, which may begin or end inside a match
+  bool structural = false;  // it stands where the protocol has a name, a type or a role
   Traits traits = {};
   uint64_t stream = 0;  // in an event: the text that this is the next part of; 0 = a whole text
 };

@@ -22,6 +22,7 @@ class GuardStep final : public steps::RequestFilter {
     return inspection_.OnReply(status, body, work);
   }
   void OnRequestReplaced() override { inspection_.Release(); }
+  bool took_foreign_text() const override { return inspection_.report().rewritten; }
   std::unique_ptr<steps::ResponseFilter> ForAttempt(int status) const override;
   void AppendCacheKey(std::string& key) const override;
   size_t held_bytes() const override { return originals().bytes() + inspection_.held_bytes(); }

@@ -7,8 +7,8 @@
 #include "dataplane/guardrails/content/talk.h"
 #include "dataplane/guardrails/engine/prompt.h"
 #include "dataplane/guardrails/engine/readings.h"
+#include "dataplane/guardrails/engine/structure.h"
 #include "dataplane/guardrails/engine/text_pass.h"
-#include "dataplane/http/payload/multipart.h"
 
 namespace aurora::guard {
 namespace {
@@ -20,39 +20,6 @@ std::string Lines(const std::vector<std::string>& texts) {
     out += text.ends_with('\n') ? "" : "\n";
   }
   return out;
-}
-
-// Of a form. A placeholder can spell a boundary that the client has chosen, and so begin a part that nothing has read.
-size_t CountDelimiters(std::string_view body) {
-  constexpr size_t kDelimiterMax = 72;
-  if (!body.starts_with("--")) {
-    return 0;
-  }
-  const std::string_view delimiter = body.substr(0, std::min(body.find("\r\n"), kDelimiterMax));
-  size_t count = 0;
-  for (size_t at = 0; at != std::string_view::npos; at = body.find(delimiter, at + delimiter.size())) {
-    ++count;
-  }
-  return count;
-}
-
-// What a replacement must leave as it is. A replaced name can turn a string into a file, or numbers into tokens.
-struct Structure {
-  ptrdiff_t encoded_texts = 0;
-  size_t delimiters = 0;
-  size_t messages = 0;
-  bool unreadable = false;
-  std::string model_of_form;  // it has chosen the guardrails
-
-  bool operator==(const Structure&) const = default;
-};
-
-Structure StructureOf(std::string_view request, Workspace& work) {
-  bool all = false;
-  TextsOf(false, Form::kBody, request, 0, work, all);
-  const auto encoded = [](const Text& text) { return text.base64 || text.wrapped; };
-  return {std::ranges::count_if(work.texts.list, encoded), CountDelimiters(request), work.texts.messages,
-          work.texts.unreadable, std::string(llm::ScanMultipart(request).model)};
 }
 
 // False: a guardrail must add its prompt, and there is no sure place for it.
@@ -102,7 +69,7 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
                                             : CheckWhole(plan_, subject_.output, form_, content_, work, out, report))) {
     return false;
   }
-  const size_t delimiters = subject_.output ? 0 : CountDelimiters(content_);
+  const std::string_view request = subject_.output ? "" : content_;  // the caller's, which Become does not free
   if (!subject_.output && report.originals.bytes() > 0) {
     // An earlier response has put these values where the model chose, and there they may not be detected.
     if (!replacements_.empty()) {
@@ -116,7 +83,7 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
     edits_.push_back({{begin, static_cast<uint32_t>(begin + edit.old.size())}, edit.text});
   }
   Become(std::move(out));
-  return delimiters == 0 || CountDelimiters(content_) == delimiters || Unreadable(plan_, false, report);
+  return subject_.output || !changed_ || KeepsForm(request, content_) || Unreadable(plan_, false, report);
 }
 
 Passage::State Passage::Run(Workspace& work, Report& report) {
@@ -158,7 +125,8 @@ Passage::State Passage::AskNext(Workspace& work, Report& report) {
   return document && MayHoldEvents(content_) ? BeginRound(Form::kEvents, work, report) : Finish(work, report);
 }
 
-void Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
+// False: the request has another structure now.
+bool Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
   std::map<std::string, std::string, std::less<>> changes;
   for (size_t i = 0; i < texts.size(); ++i) {
     if (texts[i] != texts_[i]) {
@@ -166,11 +134,14 @@ void Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
     }
   }
   if (changes.empty()) {
-    return;
+    return true;
   }
-  Become(ReplaceTexts(subject_.output, form_, content_, changes, work));
+  std::optional<std::string> replaced = ReplaceTexts(subject_.output, form_, content_, changes, work);
+  const bool kept = subject_.output || !replaced.has_value() || KeepsStructure(content_, *replaced, changes, work);
+  Become(std::move(replaced));
   // The next judge reads what will be sent, and signed reasoning has not changed.
   texts_ = TextsOf(subject_.output, form_, content_, kJudgedMax, work, all_texts_);
+  return kept;
 }
 
 Passage::State Passage::OnReply(int status, std::string_view body, Workspace& work, Report& report) {
@@ -184,15 +155,12 @@ Passage::State Passage::OnReply(int status, std::string_view body, Workspace& wo
       report.blocked = &guardrail;
       report.reason = from_webhook ? webhook_.message : "";
       return State::kBlocked;
-    case Opinion::kReplace: {
-      report.checked = report.redacted = true;
-      const Structure before = subject_.output ? Structure() : StructureOf(content_, work);
-      TakeTexts(std::move(webhook_.texts), work);
-      if (!subject_.output && StructureOf(content_, work) != before && !Unreadable(plan_, false, report)) {
+    case Opinion::kReplace:
+      report.checked = report.redacted = report.rewritten = true;
+      if (!TakeTexts(std::move(webhook_.texts), work) && !Unreadable(plan_, false, report)) {
         return State::kBlocked;
       }
       break;
-    }
     case Opinion::kNone:
       if (!report.Fail(guardrail)) {
         return State::kBlocked;

@@ -64,7 +64,7 @@ class Passage {
   bool CheckTexts(Workspace& work, Report& report);
   State AskNext(Workspace& work, Report& report);
   State Finish(Workspace& work, Report& report);
-  void TakeTexts(std::vector<std::string> texts, Workspace& work);
+  bool TakeTexts(std::vector<std::string> texts, Workspace& work);
 
   const std::shared_ptr<const model::Catalog> catalog_;
   const Plan& plan_;

@@ -68,6 +68,7 @@ class Compiler {
 struct Report {
   bool checked = false;
   bool redacted = false;
+  bool rewritten = false;              // by a webhook
   bool hid_text = false;               // a stage has, which restoring does not
   const Guardrail* skipped = nullptr;  // could not check, and lets such texts pass
   const Guardrail* blocked = nullptr;

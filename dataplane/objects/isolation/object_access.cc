@@ -94,8 +94,7 @@ Rejected Narrow(const References& named, const model::Catalog& catalog, routing:
     }
   }
   if (kept == 0 || route.RoleAt(0) != model::TargetRole::kRegular) {
-    const std::string_view message = arena.Join({"There is no stored object '", forbidden.substr(0, 128), "'."});
-    return llm::ApiError{404, "object_not_found", message, ""};
+    return NoSuchObject(forbidden, arena);
   }
   route.count = kept;
   return std::nullopt;
@@ -176,8 +175,10 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
   if (Rejected rejected = Narrow(named, catalog, route, arena)) {
     return rejected;
   }
+  checked_.route = route;
+  checked_.form = call.form;
   for (const auto& [id, sealed] : named.sealed()) {
-    known_ids_.emplace(id, sealed.text);
+    checked_.known_ids.emplace(id, sealed.text);
     if (sealed.text == record_.location.id) {
       record_.location.id = id;
       seal_for_ = sealed.owner;
@@ -241,9 +242,14 @@ void ObjectAccess::PlanGeneration(const Registry& registry, const Call& call, bo
 }
 
 void ObjectAccess::AddFilters(const Scope& scope, steps::StepList& filters) {
+  if (isolates_ && !IsRootPath(scope.key.user_path) && filters.features.rules != nullptr) {
+    filters.Add<RecheckFilter>(scope, checked_, filters);
+  }
   // A response passes them from the last to the first.
   if (seal_for_.has_value()) {
-    filters.Add<ObjectStep>([this, scope](int) { return std::make_unique<SealFilter>(scope, *seal_for_, known_ids_); })
+    filters
+        .Add<ObjectStep>(
+            [this, scope](int) { return std::make_unique<SealFilter>(scope, *seal_for_, checked_.known_ids); })
         .cache_key.append("owner ")
         .append(*seal_for_)
         .push_back('\0');

@@ -10,6 +10,7 @@
 
 #include "dataplane/filter/step_list.h"
 #include "dataplane/objects/isolation/collections.h"
+#include "dataplane/objects/isolation/recheck_filter.h"
 #include "dataplane/objects/isolation/record_filter.h"
 #include "dataplane/objects/registry/ledger.h"
 #include "dataplane/routing/router/route.h"
@@ -56,7 +57,7 @@ class ObjectAccess {
 
   RecordFilter::Task record_;
   std::optional<std::string> seal_for_;  // the owner of the ids in the response
-  StringMap<std::string> known_ids_;
+  RecheckFilter::Checked checked_;
   ObjectPtr results_of_;  // the unbilled batch whose results the response holds
   std::string sent_;
   std::string job_model_;

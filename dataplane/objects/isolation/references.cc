@@ -162,7 +162,7 @@ std::optional<std::string> References::Note(std::string_view text, Place place, 
   }
   if (!registry_.Find(id).empty()) {
     recorded_.emplace(id);
-  } else if (place != Place::kAny && !id.starts_with(dialect::kOwnResponse) && id != "auto") {
+  } else if (place != Place::kAny && !id.starts_with(dialect::kOwnResponse) && id != "auto" && !allowed_.contains(id)) {
     (place == Place::kItem ? unowned_item_ : unowned_) = id;
   }
   return std::nullopt;

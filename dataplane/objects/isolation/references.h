@@ -8,17 +8,29 @@
 #include <string>
 #include <string_view>
 
+#include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/types.h"
+#include "dataplane/http/payload/errors.h"
 #include "dataplane/objects/registry/registry.h"
 #include "shared/base/string_map.h"
 
 namespace aurora::objects {
 
 inline constexpr size_t kSealedIdsMax = 20'000;
+// A larger body is checked on another thread. This one takes about a millisecond at worst.
+inline constexpr size_t kInlineCheckBytesMax = size_t{128} << 10;
+
+// For an id that References::Forbidden has returned.
+inline llm::ApiError NoSuchObject(std::string_view id, memory::Arena& arena) {
+  return {404, "object_not_found", arena.Join({"There is no stored object '", id.substr(0, 128), "'."}), ""};
+}
 
 class References {
  public:
   References(const Registry& registry, std::string_view user_path) : registry_(registry), user_path_(user_path) {}
+
+  // A provider's id that an earlier check has taken out of one of the key's sealed ids.
+  void Allow(std::string_view id) { allowed_.emplace(id); }
 
   // These two return the text with the provider's ids in place of sealed ones, or nothing if it has none.
   // `object_id`: the segment of the path that is known to be an id, or "".
@@ -53,6 +65,7 @@ class References {
   const Registry& registry_;
   const std::string_view user_path_;
   StringMap<Sealed> sealed_;
+  StringSet allowed_;
   StringSet recorded_;  // ids that the registry has
   StringSet containers_;
   std::string foreign_;       // a sealed id of another owner

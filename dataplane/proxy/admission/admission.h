@@ -67,6 +67,9 @@ struct Demand {
 // Checks a key that was valid earlier against a snapshot, which may be null.
 Rejected CheckKey(const model::Snapshot* snapshot, const model::SecretHash& hash, int64_t unix_us);
 
+// What happens to a target without a price. Once a workflow has begun, the targets must keep their positions.
+enum class Unpriced : uint8_t { kRemove, kReject };
+
 class Admission {
  public:
   explicit Admission(const Environment& environment) : environment_(environment) {}
@@ -121,7 +124,7 @@ class Admission {
   // For a request that can cost. Under a budget with reject_unpriced, it removes the targets at which the model, or
   // another one that the body names, has no price, and rejects the request if none is left.
   Rejected CheckPrices(routing::Route& route, const JsonBody& body, std::string_view asked,
-                       const model::UsageRecord& record) const;
+                       const model::UsageRecord& record, Unpriced action = Unpriced::kRemove) const;
 
   // Whether CheckModelBudgets can reject any request.
   bool has_model_budgets() const {

@@ -45,7 +45,7 @@ Rejection NotPriced(const model::CountedLimit& budget, std::string_view provider
 }  // namespace
 
 Rejected Admission::CheckPrices(routing::Route& route, const JsonBody& body, std::string_view asked,
-                                const model::UsageRecord& record) const {
+                                const model::UsageRecord& record, Unpriced action) const {
   const std::string_view person = PersonOf(record).path;
   const model::CountedLimit* const budget =
       model::FindBudget(*snapshot_, key().id, person.empty() ? key().user_path : person, true);
@@ -67,6 +67,8 @@ Rejected Admission::CheckPrices(routing::Route& route, const JsonBody& body, std
         FindUnpriced(catalog(), provider, target.model_there, others, environment_.unix_us / 1'000'000);
     if (!unpriced || (environment_.steps != nullptr && !WorkflowOf(target).budget)) {
       route.candidates[kept++] = route.candidates[i];
+    } else if (action == Unpriced::kReject) {
+      return NotPriced(*budget, provider.name, *unpriced, *environment_.arena);
     } else if (!first) {
       first = NotPriced(*budget, provider.name, *unpriced, *environment_.arena);
     }

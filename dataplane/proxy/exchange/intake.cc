@@ -133,7 +133,8 @@ Ended Intake::RouteAndFilter(Outbox& out) {
 
 Ended Intake::Rescan(Ended (Workflow::*then)(Outbox&), Outbox& out) {
   const auto reroute = [&s = s_, then](Outbox& later) {
-    const Rejected rejected = Intake(s).Reroute();
+    Rejected rejected = Intake(s).Reroute();
+    rejected = rejected ? rejected : Intake(s).CheckModelRules(admission::Unpriced::kReject);
     if (!rejected && s.workflows != nullptr && s.workflows->switched) {
       Dispatch(s).RecordTarget();  // if its workflow rejects the request, the log names this target
     }
@@ -169,22 +170,19 @@ Rejected Intake::Route() {
       return rejected;
     }
   }
-  if (unrouted) {
-    return unrouted;
-  }
+  return unrouted ? unrouted : CheckModelRules(admission::Unpriced::kRemove);
+}
+
+Rejected Intake::CheckModelRules(admission::Unpriced unpriced) {
+  routing::Route& route = s_.attempts.mutable_route();
+  Rejected rejected;
   if (s_.admission.needs_prices() && s_.request.metering() != routes::Metering::kFree) [[unlikely]] {
-    if (Rejected rejected =
-            s_.admission.CheckPrices(s_.attempts.mutable_route(), s_.request.json(), s_.request.model(), s_.record())) {
-      return rejected;
-    }
+    rejected = s_.admission.CheckPrices(route, s_.request.json(), s_.request.model(), s_.record(), unpriced);
   }
-  if (s_.admission.has_model_budgets() && s_.request.metering() != routes::Metering::kFree) [[unlikely]] {
-    if (Rejected rejected =
-            s_.admission.CheckModelBudgets(s_.attempts.route(), s_.request.json(), s_.request.model(), s_.record())) {
-      return rejected;
-    }
+  if (s_.admission.has_model_budgets() && !rejected && s_.request.metering() != routes::Metering::kFree) [[unlikely]] {
+    rejected = s_.admission.CheckModelBudgets(route, s_.request.json(), s_.request.model(), s_.record());
   }
-  return s_.admission.CheckOtherModels(s_.attempts.route(), s_.request.json(), s_.request.model());
+  return rejected ? rejected : s_.admission.CheckOtherModels(route, s_.request.json(), s_.request.model());
 }
 
 Rejected Intake::RouteByModel() {

@@ -2,13 +2,11 @@
 #include <utility>
 
 #include "dataplane/objects/isolation/object_check.h"
+#include "dataplane/objects/isolation/references.h"
 #include "dataplane/proxy/exchange/stages.h"
 
 namespace aurora::exchange {
 namespace {
-
-// A larger body is checked on another thread. This one takes about a millisecond at worst.
-constexpr size_t kObjectCheckBytesMax = size_t{128} << 10;
 
 Ended OnObjectsChecked(State& s, objects::ObjectCheck& check, Outbox& out) {
   if (check.error.has_value()) {
@@ -48,7 +46,7 @@ Ended Intake::CheckObjects(Outbox& out) {
   }
   const auto check =
       std::make_shared<objects::ObjectCheck>(registry, s_.admission.catalog(), call, s_.attempts.route());
-  if (s_.context.options.offloads && call.body.size() > kObjectCheckBytesMax) {
+  if (s_.context.options.offloads && call.body.size() > objects::kInlineCheckBytesMax) {
     return s_.Offload(
         check, [&s = s_, check](Outbox& later) { return OnObjectsChecked(s, *check, later); }, out);
   }

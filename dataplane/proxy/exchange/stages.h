@@ -34,6 +34,7 @@ class Intake {
   Rejected RouteByModel();
   Rejected RouteByPath();
   Rejected CheckNamedModels();
+  Rejected CheckModelRules(admission::Unpriced unpriced);
   Rejected Reroute();
   // dataplane/proxy/exchange/intake_body.cc
   Ended AwaitMemory(Outbox& out);

@@ -76,8 +76,11 @@ Ended Workflow::Run(Outbox& out) {
 
 // Before the first filter, and after each one that has made a new body, which may name other models.
 Ended Workflow::Continue(Outbox& out) {
+  if (!s_.filters.features().fallback && s_.request.by_model()) {
+    s_.attempts.DisableFallback();
+  }
   const routing::Route& route = s_.attempts.route();
-  Rejected rejected = s_.admission.CheckOtherModels(route, s_.request.json(), s_.request.model());
+  Rejected rejected;
   for (uint32_t i = 0; i < route.count && !rejected; ++i) {
     rejected = s_.admission.CheckOtherWorkflows(FilterInput(route.candidates[i]), s_.request.json());
   }
@@ -126,9 +129,6 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
     };
     s_.KeepAlive();
     return s_.Await(Phase::kAsk, std::move(*result.question), then, out);
-  }
-  if (!replaces && !s_.filters.features().fallback && s_.request.by_model()) {
-    s_.attempts.DisableFallback();
   }
   return replaces ? OnFiltered(s_.filters.Continue(FilterInput(s_.attempts.target()), *s_.context.arena), out)
                   : Proceed(out);

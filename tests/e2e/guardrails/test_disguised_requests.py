@@ -149,6 +149,13 @@ def test_a_request_cannot_also_run_a_model_with_other_guardrails(rig):
         assert code(response) == "workflow_not_enforceable"
 
 
+def test_a_fallback_that_is_switched_off_rejects_no_request(rig):
+    rig.put("aliases", "ordered", targets=[{"model": "second/m"}, {"model": "first/z", "order": 1}])
+    rig.put("workflows", "second/#/one/alone", features={"fallback": False})
+    key = new_key(rig.node, {}, user_path="/one/alone")
+    assert rig.send(key, CHAT, {"model": "ordered", "models": ["m"], "messages": HI}).status == 200
+
+
 @pytest.mark.parametrize("declared", ["multipart/form-data; boundary=B", "text/plain"])
 def test_a_form_that_is_declared_as_something_else_cannot_be_checked(rig, declared):
     form = f"--A\r\n{EMAIL}\r\n\r\nx\r\n--A--\r\n"
@@ -162,7 +169,8 @@ def test_no_part_of_a_form_poses_as_its_model_or_begins_at_a_placeholder(rig):
 
     posing = 'name="prompt"; x="; name=model;"'
     assert code(send("/v1/images/edits", posing, "first/m")) == "invalid_form"
-    assert send("/p/first/files", posing, EMAIL).status == 200 and EMAIL not in rig.received
+    assert code(send("/p/first/files", posing, EMAIL)) == "guardrail_violation"
+    assert send("/p/first/files", "name=a", EMAIL).status == 200 and EMAIL not in rig.received
     assert code(send("/p/first/files", "name=a", f"a\r\n--a:{EMAIL}\r\n")) == "guardrail_violation"
 
 
@@ -257,7 +265,8 @@ def test_a_replacement_makes_no_file_tokens_or_model_that_nothing_checks(rig):
         ({f"file_{cut}data": base64.b64encode(EMAIL.encode()).decode(), "decoy": EMAIL}, "guardrail_violation"),
         ({f"con{cut}tents": [{}, {}]}, "guardrail_violation"),
         ({f"pro{cut}mpt": [1, 2]}, "guardrail_violation"),
-        ({f"mo{cut}dels": ["m"]}, "workflow_not_enforceable"),
+        ({f"mo{cut}dels": ["m"]}, "guardrail_violation"),
+        ({"models": [f"m{cut}"]}, "workflow_not_enforceable"),
         ({"models": [f"phi{cut}"]}, "model_not_allowed"),
     ):
         assert code(rig.send(key, CHAT, {"model": "first/z", "messages": HI, **member})) == expected

@@ -126,15 +126,17 @@ def test_a_transcription_is_checked(gateway, voice):
 
 @contextlib.contextmanager
 def webhook(node, name, **config):
-    """Checks both directions. It blocks the text "no", and responds about output only while `go_on` is set."""
+    """Checks both directions. It blocks "no", deletes "<cut>", and responds about output only while `go_on` is set."""
 
     def serve(connection):
         while head := connection.read_head():
             hook.calls.append(call := json.loads(connection.read_body(head)))
             if call["direction"] == "output":
                 hook.go_on.wait(30)
+            texts = [text.replace("<cut>", "") for text in call["texts"]]
+            action = "block" if "no" in texts else "allow" if texts == call["texts"] else "replace"
             with contextlib.suppress(OSError):
-                connection.answer(json.dumps({"action": "block" if "no" in call["texts"] else "allow"}))
+                connection.answer(json.dumps({"action": action, "texts": texts}))
 
     hook = Upstream(serve)
     hook.calls, hook.go_on = [], threading.Event()
@@ -158,6 +160,15 @@ def test_a_webhook_reads_a_whole_response_while_the_client_goes_on_typing(gatewa
         assert (text_of(events, "a"), text_of(events, "b")) == ("", "yes")
         assert [call["texts"] for call in hook.calls if call["direction"] == "output"] == [["no"], ["yes"]]
         assert [row["guardrails"] for row in rows(gateway, hook.key, 2)] == ["blocked by hook", "passed"]
+
+
+def test_an_event_is_admitted_as_a_webhook_has_left_it(gateway):
+    with webhook(gateway, "cut"):
+        key = new_key(gateway, user_path="/cut", denied_models=["*whisper-1"])
+        with session(gateway, key, VOICE) as ws:
+            read_until(ws, "session.created")
+            update(ws, input_audio_transcription={"model": "whis<cut>per-1"})
+            assert json.loads(ws.recv(30))["error"]["code"] == "model_not_allowed"
 
 
 def test_a_webhook_that_does_not_respond_blocks_the_turn(gateway, voice):

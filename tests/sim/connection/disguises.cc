@@ -10,6 +10,24 @@ namespace {
 constexpr std::string_view kSecretTokens = "4711,815";
 constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
 
+// Forms for the first model, in which some parser finds a prompt that a careless reader does not.
+void AddForms(std::vector<Disguise>& all) {
+  const std::string part = "\r\nContent-Disposition: form-data; ";
+  const std::string encoded = Cat(part, "name=prompt\r\nContent-Transfer-Encoding: base64\r\n\r\n", kSecretBase64);
+  for (const std::string& rest : {
+           Cat("name=a\r\n\r\n\r\n--a:", kPromptSecret, encoded),  // its placeholder completes the boundary
+           Cat("name=a\r\n\r\nx--a:[EMAIL]", encoded),
+           Cat("name=prompt; x=\"; name=model;\"\r\n\r\n", kPromptSecret),
+           Cat("name=prompt; filename=a\r\nContent-Type: image/png\r\n\r\n\x01", kPromptSecret),
+           Cat("name=a;\tfilename=a\r\n\r\n%PDF-1.7\n", kSecretBase64),
+           Cat("name=a\r\nContent-Transfer-Encoding: base64; 8bit\r\n\r\n", kSecretBase64),
+       }) {
+    all.push_back({"POST /p/p0/audio/transcriptions",
+                   Cat("--a:[EMAIL]", part, "name=model\r\n\r\nm0\r\n--a:[EMAIL]", part, rest, "\r\n--a:[EMAIL]--"),
+                   "multipart/form-data; boundary=\"a:[EMAIL]\""});
+  }
+}
+
 }  // namespace
 
 // The third provider takes one message at most. Its webhook deletes the secret, and then its judge blocks it.
@@ -53,6 +71,7 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p2/messages",
        Cat(R"({"messages":[{"content":[{"signature":"s","thinking":")", kPromptSecret, "\"}]}]}")},
       {"POST /p/p2/generate", Cat(R"({"pro)", kPromptSecret, R"(mpt":[)", kSecretTokens, "]}")},
+      {"POST /p/p2/generate", Cat(R"({"file_)", kPromptSecret, R"(data":")", kSecretBase64, "\"}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
@@ -65,6 +84,7 @@ std::vector<Disguise> Disguises() {
       {routed,
        Cat(R"({"model":"m0","messages":[{"role":"user","content":[{"url":" data:;BASE64,)", kSecretBase64, "\"}]}]}")},
   };
+  AddForms(all);
   constexpr std::string_view kPath = "models/m0:generateContent";
   for (size_t at = 0; at < kPath.size(); ++at) {  // a server may decode any byte before it routes
     all.push_back({Cat("POST /p/p0/v1beta/", kPath.substr(0, at), "%", crypto::HexLower(kPath.substr(at, 1)),

@@ -61,28 +61,32 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
     return;
   }
   auto check = std::make_unique<Check>(context());
-  Rejected rejected = check->admission.Resume(admission());
-  if (rejected = rejected ? rejected : CheckModalities(type, event); rejected) {
+  if (const Rejected rejected = check->admission.Resume(admission())) {
     Reject(*rejected, out);
     return;
   }
-  if (rejected = CheckOtherModels(check->admission, event); rejected) {
-    SendError(rejected->error, "", out);
+  if (!AdmitEvent(check->admission, event, out)) {
     return;
   }
-  if (const Json model = OwnModelOf(event, transcription_.only, model_, *context().arena)) {
-    std::string name;
-    llm::AppendJsonString(name, routing::UpstreamName(admission().catalog(), attempts_.target(), model_));
-    check->event = Replaced(event, model, name);
-  } else {
-    check->event = event.raw();
-  }
+  check->event = event.raw();
+  check->names_model = static_cast<bool>(OwnModelOf(event, transcription_.only, model_, *context().arena));
   check_ = std::move(check);
   if (context().steps != nullptr) {
     model::UsageRecord unused;
     check_->admission.ApplyWorkflow(FilterInput(check_->admission, check_->event), check_->filters.policy(), unused);
   }
   OnChecked(check_->filters.Continue(FilterInput(check_->admission, check_->event), *context().arena), out);
+}
+
+// False: the event is not sent, and the client has got the reason.
+bool RealtimeSession::AdmitEvent(const admission::Admission& present, Json event, Outbox& out) {
+  Rejected rejected = CheckModalities(event["type"].text(), event);
+  if (rejected) {
+    Reject(*rejected, out);
+  } else if (rejected = CheckOtherModels(present, event); rejected) {
+    SendError(rejected->error, "", out);
+  }
+  return !rejected;
 }
 
 // Such as the model that transcribes. The session's route has positions in the catalog of its handshake.
@@ -123,6 +127,7 @@ steps::Request RealtimeSession::FilterInput(const admission::Admission& present,
 void RealtimeSession::OnChecked(exchange::RequestFilters::Result filtered, Outbox& out) {
   while (filtered.verdict == steps::Verdict::kReplace) {
     check_->event = std::string(filtered.text);
+    check_->replaced = true;
     filtered = check_->filters.Continue(FilterInput(check_->admission, check_->event), *context().arena);
   }
   if (filtered.verdict == steps::Verdict::kAsk) {
@@ -138,6 +143,15 @@ void RealtimeSession::OnChecked(exchange::RequestFilters::Result filtered, Outbo
   if (filtered.verdict == steps::Verdict::kBlock) {
     SendError(filtered.rejection.error, "", out);
     return;
+  }
+  const Json event = check->replaced || check->names_model ? ParseEvent(check->event) : Json();
+  if (check->replaced && !AdmitEvent(check->admission, event, out)) {
+    return;
+  }
+  if (const Json model = OwnModelOf(event, transcription_.only, model_, *context().arena)) {
+    std::string name;
+    llm::AppendJsonString(name, routing::UpstreamName(admission().catalog(), attempts_.target(), model_));
+    check->event = Replaced(event, model, name);
   }
   asked_ = asked_ || llm::FindMember(check->event, "type") == R"("response.create")";
   input_.text_bytes += std::min<size_t>(check->event.size(), size_t{64} << 10);  // more is an image or audio

@@ -60,6 +60,8 @@ class RealtimeSession final : public Session {
     admission::Admission admission;
     exchange::RequestFilters filters;
     std::string event;
+    bool replaced = false;     // by a guardrail, so it may ask for other models or for audio now
+    bool names_model = false;  // of the session, which the provider may know by another name
     steps::PendingCall call;
   };
 
@@ -93,6 +95,7 @@ class RealtimeSession final : public Session {
   // events.cc
   void OnEvent(std::string_view type, Json event, Outbox& out) override;
   bool TakesEvents() const override { return check_ == nullptr && !provider_blocked_ && !output_waits(); }
+  bool AdmitEvent(const admission::Admission& present, Json event, Outbox& out);
   Rejected CheckOtherModels(const admission::Admission& present, Json event);
   steps::Request FilterInput(const admission::Admission& present, std::string_view event) const;
   void OnChecked(exchange::RequestFilters::Result filtered, Outbox& out);

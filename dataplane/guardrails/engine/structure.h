@@ -1,0 +1,22 @@
+// What a guardrail must leave as it is when it replaces the texts of a request. A client can choose a text so that its
+// replacement spells a boundary, the name of a member or a file, which no guardrail has read as such.
+// Source: docs/guardrails.md#webhook. Thread: one at a time.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "dataplane/guardrails/engine/body_check.h"
+
+namespace aurora::guard {
+
+// Whether a form still has the same parts and the same model. True for any other body.
+bool KeepsForm(std::string_view before, std::string_view after);
+
+// Whether the request that a webhook's `changes` have made is read in the same way as the one that it has seen.
+bool KeepsStructure(std::string_view before, std::string_view after,
+                    const std::map<std::string, std::string, std::less<>>& changes, Workspace& work);
+
+}  // namespace aurora::guard
