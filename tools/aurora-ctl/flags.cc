@@ -11,7 +11,7 @@ namespace aurora::ctl {
 void AddWriteFlags(CLI::App* command, WriteFlags& write) {
   command->add_option("--wait", write.wait, "Wait for this node or for all members")
       ->transform(CLI::IsMember({"local", "all"}, CLI::ignore_case));
-  command->add_option("--wait-timeout-ms", write.timeout_ms, "Time to wait for members")
+  command->add_option("--wait-timeout-ms", write.timeout_ms, "Time to wait for members; a node accepts up to 60000")
       ->check(CLI::Range(int64_t{0}, int64_t{600000}));
   command->add_flag("--strict", write.strict, "Wait for all, and also fail if a node that is gone may still serve");
 }

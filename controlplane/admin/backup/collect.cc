@@ -97,13 +97,13 @@ absl::StatusOr<Contents> CollectRecords(Nodes& nodes, RecordWriter& out) {
   std::stable_partition(members.begin(), members.end(), [](const Member& member) { return member.hub; });
   Contents contents;
   if (std::ranges::none_of(members, &Member::hub)) {
-    contents.lacks.emplace_back("the usage sums and audit logs that hubs keep: no hub has responded");
+    contents.lacks.emplace_back("the usage totals and audit logs that hubs keep: no hub has responded");
   }
   CollectTotals(nodes, members, out, contents);
   UsageCollector usage(nodes, out);
   AuditCollector audit(nodes, out);
   for (const Member& member : members) {
-    gaps.Note("usage sums", member.node_id, usage.Fetch(member.node_id));
+    gaps.Note("usage totals", member.node_id, usage.Fetch(member.node_id));
     gaps.Note("audit entries", member.node_id, audit.FetchOwn(member.node_id));
   }
   for (const Member& member : members) {

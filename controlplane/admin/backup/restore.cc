@@ -179,7 +179,7 @@ absl::StatusOr<Added> RestoreRecords(Nodes& nodes, const RecordReader& records) 
     return totals.Flush();  // a request has room for one page
   }));
 
-  Delivery usage(nodes, "the usage sums");
+  Delivery usage(nodes, "the usage totals");
   AURORA_RETURN_IF_ERROR(ForEachParsed<v1::UsageBlockOffer>(records, RecordKind::kUsage, [&](const auto& block) {
     return DeliverBlock(block, outline.RunOf(block.header()), usage);
   }));

@@ -88,7 +88,7 @@ absl::Status UsageCollector::Fetch(const std::string& node_id) {
     cursor.set_partial_seq(partial_.seq());
     cursor.set_partial_bytes(std::ssize(partial_.data()));
   }
-  return ResourceExhausted("it does not finish sending its usage sums");
+  return ResourceExhausted("it does not finish sending its usage totals");
 }
 
 }  // namespace aurora::backup

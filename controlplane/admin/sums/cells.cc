@@ -136,7 +136,7 @@ bool IsModel(std::string_view name, std::string_view provider, std::string_view 
 }
 
 absl::Status Malformed() {
-  return DataLoss("usage sums are malformed");
+  return DataLoss("usage totals are malformed");
 }
 
 }  // namespace

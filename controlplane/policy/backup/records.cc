@@ -113,7 +113,8 @@ absl::StatusOr<Contents> ReadContents(sqlite::Database& db) {
   AURORA_ASSIGN_OR_RETURN(Description description, ReadDescription(db));
   Contents contents;
   if (!HasRecords(description)) {
-    contents.lacks = {"the spent totals of limits and budgets, usage sums and the audit log: an older version made it"};
+    contents.lacks = {
+        "the spent totals of limits and budgets, usage totals and the audit log: an older version made it"};
     return contents;
   }
   if (!absl::SimpleAtoi(description["limit_totals"], &contents.limit_totals) ||
@@ -134,7 +135,8 @@ absl::Status VerifyRecords(sqlite::Database& db) {
   AURORA_ASSIGN_OR_RETURN(const std::string digest, DigestOfRecords(db));
   return digest == description[kRecordsDigest]
              ? absl::OkStatus()
-             : DataLoss(db.path() + ": its totals, usage sums or audit entries are not those that were backed up");
+             : DataLoss(db.path() +
+                        ": its spent totals, usage totals or audit entries are not those that were backed up");
 }
 
 absl::Status ForEachRecord(sqlite::Database& db, RecordKind kind, const VisitRecord& visit) {

@@ -33,7 +33,7 @@ class Inspection::Aside final : public steps::Job {
 
 Verdict Inspection::Block(steps::Work& work) const {
   const Guardrail& by = *report_.blocked;
-  const std::string what = output_ ? "answer" : "request";
+  const std::string what = output_ ? "response" : "request";
   std::string message = report_.reason.empty() ? by.message : report_.reason;
   if (report_.failed) {
     message = "Guardrail '" + by.name + "' cannot check this " + what + ", and its on_error is block.";

@@ -211,7 +211,7 @@ def test_a_backup_in_the_earlier_format_restores_its_policy_and_says_what_it_lac
             db.execute("DELETE FROM backup WHERE key NOT IN ('created_ms', 'rows', 'sha256')")
         restart([node], wipe=True)
         warning = node.ctl("backup", "restore", "old").stderr
-        assert "lacks the spent totals of limits and budgets, usage sums and the audit log" in warning
+        assert "lacks the spent totals of limits and budgets, usage totals and the audit log" in warning
         eventually(lambda: node.models(secret).status, 200)
 
 

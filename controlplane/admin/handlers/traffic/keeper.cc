@@ -80,7 +80,7 @@ struct UsageKeeper::State {
   }
   void Warn(const absl::Status& status) {
     if (std::exchange(warned, status.ToString()) != status.ToString() && !status.ok()) {
-      log::Warn("usage sums cannot be updated", {{"error", status}});
+      log::Warn("usage totals cannot be updated", {{"error", status}});
     }
   }
 };
@@ -129,7 +129,7 @@ absl::StatusOr<UsageKeeper::Files*> UsageKeeper::Opened() {
   }
   if (files == nullptr) {
     if (deps().sums_path.empty()) {
-      return Unavailable("usage sums are not stored here");
+      return Unavailable("usage totals are not stored here");
     }
     const std::string& node_id = deps().config->cluster.node_id;
     AURORA_ASSIGN_OR_RETURN(traffic::Blocks blocks, traffic::Blocks::Open(deps().sums_path));

@@ -169,7 +169,7 @@ TEST_CASE_METHOD(Machines, "a node that fails during a backup is named, and the 
   b.responses_left = 1;
   Backup backup({&b, &a});
   CHECK(backup.contents.missing_nodes == std::vector<std::string>{"b"});
-  CHECK(backup.contents.lacks.back() == "usage sums of b: its stream closed");
+  CHECK(backup.contents.lacks.back() == "usage totals of b: its stream closed");
   REQUIRE(backup.RestoreOn({&c}).ok());
   CHECK(c.usage.Cost(kNow) == 7);
   CHECK(c.restored_totals == 3);

@@ -48,7 +48,7 @@ TEST_CASE_METHOD(BackedUp, "a backup returns its records in order and names the 
 TEST_CASE_METHOD(BackedUp, "a backup with only policy is valid and says what it lacks") {
   REQUIRE(Make({}).ok());
   CHECK(Usage().empty());
-  CHECK(VerifyBackup(path)->contents.lacks.at(0).find("usage sums and the audit log") != std::string::npos);
+  CHECK(VerifyBackup(path)->contents.lacks.at(0).find("usage totals and the audit log") != std::string::npos);
 }
 
 TEST_CASE_METHOD(BackedUp, "any change of the records or their description is damage") {

@@ -184,7 +184,7 @@ TEST_CASE("another thread checks what is large, with the same result") {
   CHECK(Has(rig.h.upstream, "x [EMAIL]"));
   rig.h.Respond(Reply(200, WithText(client.answers, filler + " secret plan 5")));
   REQUIRE(rig.RunJob());
-  CHECK(Has(rig.h.client, "Guardrail 'no-secrets' blocked this answer."));
+  CHECK(Has(rig.h.client, "Guardrail 'no-secrets' blocked this response."));
   CHECK_FALSE(Has(rig.h.client, "xxx"));
 
   Asking gone({NoSecrets()});
@@ -277,7 +277,7 @@ TEST_CASE("a stream waits for its webhook only up to a bound, beyond which on_er
   }
   CHECK_FALSE(Has(rig.h.client, "xxx"));
   rig.h.Respond(event + event + event + event);
-  CHECK(Has(rig.h.client, "cannot check this answer") == hook.block_on_error);
+  CHECK(Has(rig.h.client, "cannot check this response") == hook.block_on_error);
   CHECK((rig.h.client.size() > kJudgedStreamMax) == !hook.block_on_error);
   if (!hook.block_on_error) {
     rig.h.TakeClient();

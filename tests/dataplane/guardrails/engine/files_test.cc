@@ -198,7 +198,7 @@ TEST_CASE("the results of a batch and plain text are checked, and other lines of
   CHECK(ReceivedRedacted(results("a@b.org", R"({"content":[]})")) == results("[EMAIL]", "null"));
   CHECK(ReceivedRedacted("Write to a@b.org\n") == "Write to [EMAIL]\n");
   for (const char* body : {"{\"t\":\"a@b\"}\n{\"t\":\".org\"}\n", "data: a@b\n\ndata: .org\n\n", "%PDF-1.7"}) {
-    CHECK(Has(ReceivedRedacted(body), "cannot check this answer"));
+    CHECK(Has(ReceivedRedacted(body), "cannot check this response"));
   }
 }
 

@@ -64,7 +64,7 @@ TEST_CASE("in every protocol whole requests and answers are blocked, redacted, o
     CHECK(blocked.Sent(client.whole_path, plain) == plain);
     blocked.h.Respond(Reply(200, WithText(client.answers, "well, secret plan 9")));
     CHECK(Has(blocked.h.client, "HTTP/1.1 400 "));
-    CHECK(Has(blocked.h.client, "Guardrail 'no-secrets' blocked this answer."));
+    CHECK(Has(blocked.h.client, "Guardrail 'no-secrets' blocked this response."));
     CHECK_FALSE(Has(blocked.h.client, "well"));
 
     Rig redacted({NoSecrets(), Rail("pii", Type::kPiiRedact)});
@@ -84,7 +84,7 @@ TEST_CASE("in every protocol a pattern is caught wherever it is cut, and its cli
       INFO(protocol.name << " cut at " << cut);
       const Got got = Stream(protocol, {NoSecrets()}, {protocol.events({text.substr(0, cut), text.substr(cut)})});
       CHECK(got.guarded == Guarded::kBlocked);
-      CHECK(Has(got.body, "Guardrail 'no-secrets' blocked this answer."));
+      CHECK(Has(got.body, "Guardrail 'no-secrets' blocked this response."));
       CHECK_FALSE(Has(got.body, "ecret plan 4"));
       const std::string read = TextOf(protocol, got.body);
       CHECK(read.size() <= match);
@@ -330,7 +330,7 @@ TEST_CASE("a translated answer is checked in the client's protocol") {
       const std::string body = BodyOf(rig.h.client + "0\r\n\r\n");
       INFO(client.name << ": " << body);
       CHECK(TextOf(client, body) == "It is the ");
-      CHECK(Has(body, "Guardrail 'no-secrets' blocked this answer."));
+      CHECK(Has(body, "Guardrail 'no-secrets' blocked this response."));
       CHECK_FALSE(Has(body, "ret plan"));
     }
   }
@@ -420,7 +420,7 @@ TEST_CASE("no part of a stream goes out before its judge has read it all") {
       rig.h.Drain();
       CHECK(rig.h.exchange->finished());
       CHECK(Has(rig.h.client, "Some") == !blocks);
-      CHECK(Has(rig.h.client, "Guardrail 'judge' blocked this answer.") == blocks);
+      CHECK(Has(rig.h.client, "Guardrail 'judge' blocked this response.") == blocks);
       if (!blocks) {
         CHECK(BodyOf(rig.h.client) == events);
       }
@@ -455,7 +455,7 @@ TEST_CASE("a frame that is damaged or holds another protocol's answer counts as 
   llm::EndFrame(begin, packed);
   for (const std::string& stream : {damaged, packed}) {
     const Got refused = Stream(converse, {NoSecrets()}, {stream});
-    CHECK(Has(refused.body, "Guardrail 'no-secrets' cannot check this answer"));
+    CHECK(Has(refused.body, "Guardrail 'no-secrets' cannot check this response"));
     CHECK_FALSE(Has(refused.body, "secret Plan"));
     CHECK_FALSE(Has(refused.body, "c2Vj"));
     const Got skipped = Stream(converse, {lax}, {stream});
