@@ -157,6 +157,7 @@ struct Walk {
     while (base64.starts_with(' ') || base64.starts_with("\\n") || base64.starts_with("\\r")) {
       base64.remove_prefix(base64[0] == ' ' ? 1 : 2);
     }
+    ++out.files;
     const FileKind kind = KindOfBase64(type, base64);
     if (kind == FileKind::kText) {
       out.list.push_back({.content = base64, .base64 = true, .traits = {.system = system}});
@@ -243,6 +244,7 @@ struct Walk {
     const bool arguments = name == "input" && of.name == "toolUse";
     const bool thinking = name == "thinking" || of.name == "reasoningText" || of.name == "reasoningContent";
     Add(value, arguments ? "arguments" : name, thinking, thinking && of.has_signature);
+    out.list.back().structural = http::EqualsIgnoreCase(name, "role") || http::EqualsIgnoreCase(name, "type");
     out.list.back().quote = answer && name == "text" && (of.name == "segment" || of.name == "citations");
   }
 
@@ -261,12 +263,16 @@ struct Walk {
     } else if (schema) {
       Add(value, name);
     } else if (kind == MemberKind::kFile) {
+      const size_t first = out.list.size();
       FileMember(of, name, value);
+      out.MarkAsFiles(first);
     } else if (kind == MemberKind::kText ||
                (name == "encrypted_content" && of.type == name && !value.text().starts_with("gAAAA"))) {  // from Codex
       Prose(of, name, value);
     } else {
+      const size_t first = out.list.size();
       http::StartsWithIgnoreCase(value.text(), "data:") ? AddDataUrl(value.text()) : AddOpaque(value.text());
+      out.MarkAsFiles(first);
     }
   }
 

@@ -27,12 +27,13 @@ struct Text {
   std::string_view content;  // of a JSON string or name, with its escapes; of a number, its bytes
   bool escaped = false;
   bool number = false;
-  bool plain = false;       // not in JSON, so without escapes
-  bool base64 = false;      // a text file
-  bool wrapped = false;     // reasoning inside a signature (dataplane/guardrails/content/reasoning.h)
-  bool sealed = false;      // thinking that its provider has signed: a changed text would be refused
-  bool quote = false;       // a citation's slice of the response, which may begin or end inside a match
-  bool structural = false;  // it stands where the protocol has a name, a type or a role
+  bool plain = false;        // not in JSON, so without escapes
+  bool base64 = false;       // a text file
+  bool wrapped = false;      // reasoning inside a signature (dataplane/guardrails/content/reasoning.h)
+  bool sealed = false;       // thinking that its provider has signed: a changed text would be refused
+  bool quote = false;        // a citation's slice of the response, which may begin or end inside a match
+  bool structural = false;   // it stands where the protocol has a name, a type or a role
+  bool may_be_file = false;  // it stands where the protocol has a file or its address
   Traits traits = {};
   uint64_t stream = 0;  // in an event: the text that this is the next part of; 0 = a whole text
 };
@@ -41,6 +42,7 @@ struct Texts {
   std::vector<Text> list;
   std::vector<std::string_view> logprobs;  // JSON values that repeat a text token by token
   size_t messages = 0;                     // in the longest conversation; a batch has many
+  size_t files = 0;                        // in base64, also media
   bool unreadable = false;                 // a text is given as tokens, as a stored batch or as a binary document
 
   // For what the bounds of a JSON document do not limit. Without room the rest is unreadable.
@@ -49,10 +51,15 @@ struct Texts {
     unreadable = unreadable || !room;
     return room;
   }
+  void MarkAsFiles(size_t first) {
+    for (; first < list.size(); ++first) {
+      list[first].may_be_file = true;
+    }
+  }
   void Clear() {
     list.clear();
     logprobs.clear();
-    messages = 0;
+    messages = files = 0;
     unreadable = false;
   }
 };

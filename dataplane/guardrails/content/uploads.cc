@@ -81,7 +81,7 @@ bool HoldsPart(std::string_view content) {
 
 // Servers differ in which parts they take for files. So a field must not be a PDF, and a prompt not media.
 FileKind KindOfPart(const llm::FormPart& part) {
-  if (part.file && !part.name.ends_with("prompt")) {
+  if (part.file && part.name != "prompt") {
     return KindOfFile(part.type, part.content);
   }
   return part.content.find("%PDF-") == std::string_view::npos ? FileKind::kText : KindOfFile("text", part.content);
@@ -92,7 +92,7 @@ void FindPartTexts(const llm::FormPart& part, bool batch, Texts& out) {
   const FileKind kind = KindOfPart(part);
   out.unreadable = out.unreadable || part.ambiguous || kind == FileKind::kUnreadable ||
                    (kind == FileKind::kMedia ? HoldsPart(content) : content.find('\0') != std::string_view::npos);
-  if (kind == FileKind::kText && batch && part.file) {
+  if (kind == FileKind::kText && batch && part.file && part.name == "file") {
     FindBatchTexts(content, false, out);
   } else if (kind == FileKind::kText && !content.empty() && out.HasRoom()) {
     out.list.push_back({.content = content, .plain = true});

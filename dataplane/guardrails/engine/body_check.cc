@@ -198,6 +198,7 @@ class BodyCheck {
     }
     if (work_.checked != plain) {
       edits_.Replace(text, plain, work_.checked);
+      report_.may_be_reshaped |= text.plain || text.structural || text.may_be_file;
     }
     return true;
   }

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <vector>
 
+#include "dataplane/base/scan/scan.h"
 #include "dataplane/guardrails/engine/response_guard.h"
 #include "dataplane/http/headers/endpoints.h"
+#include "dataplane/http/payload/json_members.h"
 #include "dataplane/http/payload/multipart.h"
 #include "shared/http/url.h"
 
@@ -26,6 +28,17 @@ bool IsMislabelled(const steps::Request& request) {
          (!only_json && llm::HasUrlEncodedFields(request.body, request.headers));
 }
 
+// A list of prompts gets a choice for each.
+bool AsksForOneChoice(const steps::Request& request) {
+  const model::Endpoint endpoint = request.rules().endpoint;
+  if (endpoint != model::Endpoint::kChatCompletions &&
+      (endpoint != model::Endpoint::kCompletions || !llm::FindMember(request.body, "prompt").starts_with('"'))) {
+    return false;
+  }
+  const std::string_view count = scan::Contains(request.body, "\"n\"") ? llm::FindMember(request.body, "n") : "";
+  return count.empty() || count == "1" || count == "null";
+}
+
 }  // namespace
 
 steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
@@ -38,6 +51,7 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
                   ""};
     return steps::Verdict::kBlock;
   }
+  setting_.one_choice = !plan.output.empty() && AsksForOneChoice(request);
   download_ = !request.read_target.empty() && IsDownload(request.read_target, work.arena);
   if (IsMislabelled(request) && !Unreadable(plan, false, inspection_.report())) {
     return inspection_.Block(work);

@@ -32,7 +32,7 @@ class GuardStep final : public steps::RequestFilter {
   const Originals& originals() const { return inspection_.report().originals; }
 
  private:
-  const Setting setting_;
+  Setting setting_;
   const routes::ResponseText response_text_;
   bool download_ = false;
   std::string_view tenant_;

@@ -28,6 +28,7 @@ struct Setting {
   std::string_view user_path;
   Workspace& work;
   bool offloads = false;
+  bool one_choice = false;  // the request is known to ask for no more
 };
 
 class Inspection {

@@ -70,11 +70,11 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
     return false;
   }
   const std::string_view request = subject_.output ? "" : content_;  // the caller's, which Become does not free
+  if (!replacements_.empty() && (report.may_be_reshaped || report.originals.bytes() > 0)) {
+    std::exchange(replacements_, {}).Apply(content_, out.emplace());
+  }
   if (!subject_.output && report.originals.bytes() > 0) {
     // An earlier response has put these values where the model chose, and there they may not be detected.
-    if (!replacements_.empty()) {
-      std::exchange(replacements_, {}).Apply(content_, out.emplace());
-    }
     Become(std::move(out));
     out = TakeOutOriginals(content_, work, report);
   }
@@ -83,7 +83,8 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
     edits_.push_back({{begin, static_cast<uint32_t>(begin + edit.old.size())}, edit.text});
   }
   Become(std::move(out));
-  return subject_.output || !changed_ || KeepsForm(request, content_) || Unreadable(plan_, false, report);
+  return subject_.output || !changed_ || (!report.may_be_reshaped && !request.starts_with("--")) ||
+         KeepsShape(request, content_, work) || Unreadable(plan_, false, report);
 }
 
 Passage::State Passage::Run(Workspace& work, Report& report) {

@@ -69,6 +69,7 @@ struct Report {
   bool checked = false;
   bool redacted = false;
   bool rewritten = false;              // by a webhook
+  bool may_be_reshaped = false;        // a replaced text is no mere prose (dataplane/guardrails/engine/structure.h)
   bool hid_text = false;               // a stage has, which restoring does not
   const Guardrail* skipped = nullptr;  // could not check, and lets such texts pass
   const Guardrail* blocked = nullptr;

@@ -313,10 +313,40 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   if (!work_->json.Parse(data)) {
     return TakeUnread(raw, out, report);
   }
+  return one_choice_.has_value() && !framed ? TakeAsOneChoice(raw, data, out, report)
+                                            : TakeParsed(raw, data, frame.type, out, report);
+}
+
+// The event gets the index 0, so that judges and every client join the same text.
+bool StreamCheck::TakeAsOneChoice(std::string_view raw, std::string_view data, std::string& out, Report& report) {
+  const dialect::Json choices = work_->json.root()["choices"];
+  const OneChoice::Index index = one_choice_->Take(choices);
+  if (index == OneChoice::Index::kAmbiguous) {
+    one_choice_.reset();
+    return Unreadable(plan_, true, report) && TakeParsed(raw, data, "", out, report);
+  }
+  if (index == OneChoice::Index::kRight) {
+    return TakeParsed(raw, data, "", out, report);
+  }
+  Edits edits;
+  edits.Replace((*choices.begin())["index"].raw(), "0");
+  std::string renumbered;
+  Envelope(raw, data).AppendEdited(raw, data, edits, renumbered);
+  std::string scratch(renumbered.size(), '\0');
+  const steps::Event event = steps::ParseEvent(renumbered, scratch.data());
+  const bool passed =
+      work_->json.Parse(event.data) ? TakeParsed(event.raw, event.data, "", out, report) : TakeUnread(raw, out, report);
+  shape_.Forget();
+  return passed;
+}
+
+// The workspace has the tree of `data`. `frame`: see ReadEvent.
+bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::string_view frame, std::string& out,
+                             Report& report) {
   work_->texts.Clear();
   EventTexts read;
   const dialect::Json root = work_->json.root();
-  ReadEvent(root, frame.type, items_, read, work_->texts);
+  ReadEvent(root, frame, items_, read, work_->texts);
   work_->texts.unreadable |= data.find("\\u00") != std::string_view::npos && NeedsRespelling(root);
   if (source_ == Source::kStream && !IsReadable(root, read) && !Unreadable(plan_, true, report)) {
     return false;

@@ -34,30 +34,36 @@ bool MayBeProtocolWord(std::string_view text) {
   });
 }
 
-// Null: the request has needless escapes, which a checked one has lost.
-const Texts* ReadTexts(std::string_view request, Workspace& work) {
+// Fills `work.texts`. False: their content is gone, because the request has needless escapes. A checked one has none.
+bool ReadTexts(std::string_view request, Workspace& work) {
   Report report;
   std::optional<std::string> respelled;
   (void)CheckWhole(Plan(), false, Form::kBody, request, work, respelled, report);
-  return respelled.has_value() ? nullptr : &work.texts;
+  return !respelled.has_value();
+}
+
+// `texts`: those of the request.
+auto ShapeOf(std::string_view request, const Texts& texts) {
+  const auto encoded = std::ranges::count_if(texts.list, [](const Text& text) { return text.base64 || text.wrapped; });
+  return std::tuple(OutlineOfForm(request), texts.messages, texts.files, encoded, texts.unreadable);
 }
 
 }  // namespace
 
-bool KeepsForm(std::string_view before, std::string_view after) {
-  return OutlineOfForm(before) == OutlineOfForm(after);
+bool KeepsShape(std::string_view before, std::string_view after, Workspace& work) {
+  ReadTexts(before, work);
+  const auto shape = ShapeOf(before, work.texts);
+  return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape;
 }
 
 bool KeepsStructure(std::string_view before, std::string_view after,
                     const std::map<std::string, std::string, std::less<>>& changes, Workspace& work) {
-  const Texts* texts = ReadTexts(before, work);
-  if (texts == nullptr || !KeepsForm(before, after)) {
+  if (!ReadTexts(before, work)) {
     return false;
   }
-  const size_t messages = texts->messages;
-  const bool unreadable = texts->unreadable;
+  const auto shape = ShapeOf(before, work.texts);
   std::multiset<std::string, std::less<>> encoded;  // as they must be afterwards
-  for (const Text& text : texts->list) {
+  for (const Text& text : work.texts.list) {
     const std::string_view plain = PlainOf(text, work.plain);
     const auto change = text.sealed ? changes.end() : changes.find(plain);
     if (text.structural && change != changes.end() && MayBeProtocolWord(change->second)) {
@@ -74,9 +80,8 @@ bool KeepsStructure(std::string_view before, std::string_view after,
     const auto found = encoded.find(PlainOf(text, work.plain));
     return found != encoded.end() && !encoded.extract(found).empty();
   };
-  texts = ReadTexts(after, work);
-  return texts != nullptr && texts->messages == messages && texts->unreadable == unreadable &&
-         std::ranges::all_of(texts->list, is_expected);
+  return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape &&
+         std::ranges::all_of(work.texts.list, is_expected);
 }
 
 }  // namespace aurora::guard

@@ -12,8 +12,8 @@
 
 namespace aurora::guard {
 
-// Whether a form still has the same parts and the same model. True for any other body.
-bool KeepsForm(std::string_view before, std::string_view after);
+// Whether a request still has as many files, messages and parts, the same model, and nothing new that is unreadable.
+bool KeepsShape(std::string_view before, std::string_view after, Workspace& work);
 
 // Whether the request that a webhook's `changes` have made is read in the same way as the one that it has seen.
 bool KeepsStructure(std::string_view before, std::string_view after,

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "dataplane/base/scan/scan.h"
+#include "shared/http/encoder.h"
 #include "shared/http/message.h"
 
 namespace aurora::llm {
@@ -28,15 +29,32 @@ std::string_view TakePiece(std::string_view& text, std::string_view separator) {
 }
 
 bool IsHeaderName(std::string_view name) {
-  return !name.empty() &&
+  return !name.empty() && !name.starts_with('-') &&
          std::ranges::all_of(name, [](char c) { return c == '-' || absl::ascii_isalnum(static_cast<uint8_t>(c)); });
+}
+
+// Some parsers split at every ";", and find another parameter within the quotes of a value.
+bool HidesName(std::string_view value) {
+  for (TakePiece(value, ";"); !value.empty();) {
+    const std::string_view piece = WithoutSpaces(TakePiece(value, ";"));
+    if ((http::StartsWithIgnoreCase(piece, "name") || http::StartsWithIgnoreCase(piece, "filename")) &&
+        piece.find('=') != std::string_view::npos) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// Whether anything is left of it when a parser has stripped it.
+bool IsFileName(std::string_view name) {
+  return name.find_first_not_of(" \t<>\"'\\/.") != std::string_view::npos;
 }
 
 // Removes the value of a parameter and the ";" after it. A quoted value keeps its escapes. Nothing: it is malformed.
 std::optional<std::string_view> TakeParameterValue(std::string_view& text) {
   if (!text.starts_with('"')) {
     const std::string_view token = WithoutSpaces(TakePiece(text, ";"));
-    return token.find_first_of("\"\\=") == std::string_view::npos ? std::optional(token) : std::nullopt;
+    return token.empty() || http::IsToken(token) ? std::optional(token) : std::nullopt;
   }
   size_t end = 1;
   while (end < text.size() && text[end] != '"') {
@@ -47,15 +65,14 @@ std::optional<std::string_view> TakeParameterValue(std::string_view& text) {
   }
   const std::string_view value = text.substr(1, end - 1);
   text.remove_prefix(end + 1);
-  // Some parsers split at every ";", and find another parameter within the quotes.
-  const bool hides_parameter = value.find('=', value.find(';')) != std::string_view::npos;
-  return WithoutSpaces(TakePiece(text, ";")).empty() && !hides_parameter ? std::optional(value) : std::nullopt;
+  return WithoutSpaces(TakePiece(text, ";")).empty() && !HidesName(value) ? std::optional(value) : std::nullopt;
 }
 
 // `form-data; name="file"; filename="a.wav"`. False: parsers differ in what it says.
 bool ReadDisposition(std::string_view text, FormPart& part) {
   bool named = false;
-  bool has_file_name = false;
+  std::optional<bool> plain_file;  // whether each of the two parameters has a file name
+  std::optional<bool> encoded_file;
   bool clear = IsHeaderName(WithoutSpaces(TakePiece(text, ";")));
   while (clear && !(text = WithoutSpaces(text)).empty()) {
     const std::string_view key = TakePiece(text, "=");
@@ -67,14 +84,17 @@ bool ReadDisposition(std::string_view text, FormPart& part) {
       part.name = *value;
       clear = !std::exchange(named, true) && value->find('\\') == std::string_view::npos;
     } else if (http::EqualsIgnoreCase(key, "filename")) {
-      part.file = !value->empty();
-      clear = !std::exchange(has_file_name, true);
-    } else if (http::EqualsIgnoreCase(key, "filename*")) {  // utf-8''a.wav
-      part.file = (part.file || !has_file_name) && !value->empty() && !value->ends_with('\'');
+      clear = !std::exchange(plain_file, IsFileName(*value)).has_value();
+    } else if (http::EqualsIgnoreCase(key, "filename*")) {
+      constexpr std::string_view kUtf8 = "utf-8''";
+      const bool names_file = http::StartsWithIgnoreCase(*value, kUtf8) && IsFileName(value->substr(kUtf8.size()));
+      clear = !std::exchange(encoded_file, names_file).has_value();
     } else {
       clear = IsHeaderName(key);
     }
   }
+  // Without `filename`, Starlette reads a field, which is harmless only where it expects a file.
+  part.file = plain_file.value_or(encoded_file.has_value() && part.name == "file") && encoded_file.value_or(true);
   return clear;
 }
 
@@ -104,16 +124,14 @@ bool ReadPartHeaders(FormPart& part) {
 
 struct Delimiter {
   size_t at = scan::kNone;     // the first one that begins a line, however lines end
-  bool after_another = false;  // that ends a line; Django begins a part there too
+  bool after_another = false;  // within a line; Django begins a part there too
 };
 
 // Requires: `text` does not begin with the delimiter.
 Delimiter FindDelimiter(std::string_view text, std::string_view delimiter) {
   Delimiter found{scan::Find(text, delimiter)};
   while (found.at != scan::kNone && text[found.at - 1] != '\r' && text[found.at - 1] != '\n') {
-    const size_t end = found.at + delimiter.size();
-    found.after_another |= text.substr(end, 1).find_first_of(kLineEnd) == 0;
-    found.at = scan::Find(text, delimiter, end);
+    found = {scan::Find(text, delimiter, found.at + delimiter.size()), true};
   }
   return found;
 }
@@ -128,11 +146,10 @@ FormEnd ForEachFormPart(std::string_view body, absl::FunctionRef<void(const Form
   std::string_view rest = body.substr(delimiter.size());
   while (rest.starts_with(kLineEnd)) {
     const Delimiter next = FindDelimiter(rest, delimiter);
-    std::string_view text = rest.substr(0, next.at);
+    const std::string_view text = rest.substr(0, next.at);
     if (next.at == scan::kNone || !text.ends_with(kLineEnd)) {
       return FormEnd::kMalformed;
     }
-    text.remove_suffix(kLineEnd.size());
     const size_t headers_end = scan::Find(text, kHeadersEnd);
     if (headers_end == scan::kNone) {
       return FormEnd::kMalformed;
@@ -140,7 +157,9 @@ FormEnd ForEachFormPart(std::string_view body, absl::FunctionRef<void(const Form
     FormPart part;
     part.headers = text.substr(kLineEnd.size(), headers_end);
     part.content = text.substr(headers_end + kHeadersEnd.size());
-    part.ambiguous = !ReadPartHeaders(part) || next.after_another;
+    part.content.remove_suffix(std::min(kLineEnd.size(), part.content.size()));
+    // If the delimiter follows the blank line at once, some parsers take it for content.
+    part.ambiguous = !ReadPartHeaders(part) || next.after_another || text.size() == headers_end + kHeadersEnd.size();
     take(part);
     rest.remove_prefix(next.at + delimiter.size());
   }

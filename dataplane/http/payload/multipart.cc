@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/form_parts.h"
+#include "shared/http/encoder.h"
 #include "shared/http/message.h"
 
 namespace aurora::llm {
@@ -23,20 +24,52 @@ bool MayBeModel(std::string_view lines) {
   return scan::Contains(plain += ';', folded ? "model" : ";name=model;") || scan::Contains(plain, ";name*");
 }
 
-bool NamesOtherBoundary(std::string_view line, std::string_view boundary) {
+size_t CountIgnoringCase(std::string_view text, std::string_view word) {
+  size_t count = 0;
+  for (size_t at = 0; at < text.size(); ++at) {
+    count += (text[at] | 0x20) == word[0] && http::StartsWithIgnoreCase(text.substr(at), word) ? 1U : 0U;
+  }
+  return count;
+}
+
+// Whether a parser that splits the form in other places could find more fields.
+bool HasInnerFields(std::string_view form) {
+  constexpr std::string_view kWord = "content-disposition";
+  size_t named = 0;
+  ForEachFormPart(form, [&named](const FormPart& part) { named += part.name.empty() ? 0U : 1U; });
+  return CountIgnoringCase(form, kWord) > named;
+}
+
+// Parsers strip or decode other characters.
+bool IsPlainBoundary(std::string_view boundary) {
+  return !boundary.empty() && !boundary.starts_with('\'') && !boundary.starts_with(' ') && !boundary.ends_with(' ') &&
+         boundary.find_first_of("\"\\<>%") == std::string_view::npos &&
+         std::ranges::all_of(boundary, [](char c) { return absl::ascii_isprint(static_cast<uint8_t>(c)); });
+}
+
+bool NamesOtherBoundary(std::string_view line, std::string_view form) {
+  const std::string_view boundary = form.substr(2, form.find("\r\n") - 2);
+  // Some parsers search the line for the word, and some end its value where a token ends.
+  if (!IsPlainBoundary(boundary) ||
+      CountIgnoringCase(line, "boundary=") > 1 + CountIgnoringCase(boundary, "boundary=") ||
+      (!http::IsToken(boundary) && HasInnerFields(form))) {
+    return true;
+  }
+  const std::string_view whole = line;
+  bool named = false;
   constexpr std::string_view kName = "boundary";
   for (size_t at = line.find(';'); at != std::string_view::npos; at = line.find(';')) {
     line.remove_prefix(std::min(line.find_first_not_of("; \t", at), line.size()));
     if (http::StartsWithIgnoreCase(line, kName)) {
       std::string_view value = line.substr(0, line.find(';')).substr(kName.size());
       value = value.substr(0, value.find_last_not_of(' ') + 1);
-      if ((value != "=" + std::string(boundary) && value != "=\"" + std::string(boundary) + '"') ||
-          boundary.find_first_of("\"\\") != std::string_view::npos) {
+      if (value != "=" + std::string(boundary) && value != "=\"" + std::string(boundary) + '"') {
         return true;
       }
+      named = true;
     }
   }
-  return false;
+  return !named && CountIgnoringCase(whole, kName) > 0;
 }
 
 }  // namespace
@@ -45,8 +78,10 @@ MultipartScan ScanMultipart(std::string_view text) {
   MultipartScan out;
   size_t parts = 0;
   bool clear = true;
+  bool ambiguous = false;
   const FormEnd end = ForEachFormPart(text, [&](const FormPart& part) {
     clear = clear && ++parts <= kPartsMax && part.headers.size() <= kPartHeadersMax;
+    ambiguous |= part.ambiguous;
     out.user = part.name == "user" ? part.content : out.user;
     if (part.name != "model") {
       clear = clear && !MayBeModel(part.headers);
@@ -57,7 +92,7 @@ MultipartScan ScanMultipart(std::string_view text) {
     out.model = part.content;
     out.model_at = {begin, begin + static_cast<uint32_t>(part.content.size())};
   });
-  out.valid = clear && end != FormEnd::kMalformed;
+  out.valid = clear && end != FormEnd::kMalformed && !(ambiguous && HasInnerFields(text));
   return out;
 }
 
@@ -83,8 +118,7 @@ bool IsMislabelledForm(std::string_view text, std::string_view headers) {
     headers.remove_prefix(std::min(line.size() + 2, headers.size()));
     if (http::StartsWithIgnoreCase(line, kName)) {
       const std::string_view type = line.substr(std::min(line.find_first_not_of(" \t", kName.size()), line.size()));
-      if (!http::StartsWithIgnoreCase(type, "multipart/") ||
-          NamesOtherBoundary(line, text.substr(2, text.find("\r\n") - 2))) {
+      if (!http::StartsWithIgnoreCase(type, "multipart/") || NamesOtherBoundary(line, text)) {
         return true;
       }
       declared = true;

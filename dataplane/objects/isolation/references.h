@@ -8,9 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/types.h"
-#include "dataplane/http/payload/errors.h"
+#include "dataplane/filter/step.h"
 #include "dataplane/objects/registry/registry.h"
 #include "shared/base/string_map.h"
 

@@ -238,6 +238,34 @@ def test_a_system_prompt_has_no_place_in_a_mix_of_protocols(rig):
         assert code(rig.send(key, path, {"model": "m", "messages": HI, **more})) == "guardrail_violation"
 
 
+def choice_at(index, text):
+    return json.dumps({"choices": [{"index": index, "delta": {"content": text}}]})
+
+
+def events_of(response):
+    return [json.loads(line[6:]) for line in response.body.decode().splitlines() if line.startswith("data: {")]
+
+
+@pytest.mark.parametrize("hook", [False, True])
+def test_an_index_that_counts_tokens_splits_no_text(rig, hook):
+    key = rig.key("counts", "webhook", url=f"{rig.url}/hook/replace") if hook else rig.all
+    tokens, expected = list(enumerate("a " * 200 + EMAIL)), "a " * 200 + ("X" if hook else "[EMAIL]")
+    body = {"model": "m", "stream": True, "n": 1}
+    events = events_of(rig.send(key, PASSED, body, respond=streaming(*(choice_at(*t) for t in tokens), "[DONE]")))
+    assert "".join(event["choices"][0]["delta"]["content"] for event in events) == expected
+    deltas = [json.dumps({"type": "response.output_text.delta", "content_index": i, "delta": t}) for i, t in tokens]
+    respond = streaming(*deltas, '{"type":"response.completed","response":{}}')
+    events = events_of(rig.send(key, "/p/first/responses", body, respond=respond))
+    assert "".join(event.get("delta", "") for event in events) == expected
+
+
+def test_several_choices_are_checked_apart_if_the_request_asks_for_them(rig):
+    respond = streaming(*(choice_at(index, token) for token in EMAIL for index in (0, 1)), "[DONE]")
+    body = {"model": "m", "stream": True}
+    assert rig.send(rig.all, PASSED, {**body, "n": 2}, respond=respond).body.count(b"[EMAIL]") == 2
+    assert b"guardrail_violation" in rig.send(rig.all, PASSED, body, respond=respond).body
+
+
 def test_a_stream_loses_the_copies_of_its_text_under_a_webhook_alone(rig):
     first = json.dumps({"choices": [{"index": 0, "delta": {"content": "Hello"}, "message": {"content": EMAIL}}]})
     alike = json.dumps({"choices": [{"index": 0, "delta": {"content": "g"}}], "note": EMAIL})  # as long as the text

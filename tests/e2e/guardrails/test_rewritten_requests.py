@@ -45,6 +45,8 @@ def test_a_rewritten_model_must_obey_its_budget(rig):
         {f"sto{CUT}re": True},
         {"tools": [{"type": f"code_{CUT}interpreter"}]},
         {"messages": [{"role": f"sys{CUT}tem", "content": "a"}]},
+        {"messages": [{"Role": f"sys{CUT}tem", "content": "a"}]},
+        {"url": f"da{CUT}ta:image/png;ba{CUT}se64,iVBORw0KGgoAAAANSUhEUgAAAAEAAAAB"},
         {"url": f"da{CUT}ta:text/plain;ba{CUT}se64,{base64.b64encode(EMAIL.encode()).decode()}"},
     ],
 )

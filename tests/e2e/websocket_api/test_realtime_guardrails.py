@@ -164,7 +164,7 @@ def test_a_webhook_reads_a_whole_response_while_the_client_goes_on_typing(gatewa
 
 def test_an_event_is_admitted_as_a_webhook_has_left_it(gateway):
     with webhook(gateway, "cut"):
-        key = new_key(gateway, user_path="/cut", denied_models=["*whisper-1"])
+        key = new_key(gateway, user_path="/cut", denied_models=["whisper-1"])
         with session(gateway, key, VOICE) as ws:
             read_until(ws, "session.created")
             update(ws, input_audio_transcription={"model": "whis<cut>per-1"})

@@ -1,5 +1,8 @@
 #include "tests/sim/connection/disguises.h"
 
+#include <algorithm>
+#include <iterator>
+
 #include "shared/crypto/encoding.h"
 #include "tests/sim/connection/scenario.h"
 #include "tests/sim/connection/text.h"
@@ -10,22 +13,36 @@ namespace {
 constexpr std::string_view kSecretTokens = "4711,815";
 constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
 
-// Forms for the first model, in which some parser finds a prompt that a careless reader does not.
-void AddForms(std::vector<Disguise>& all) {
-  const std::string part = "\r\nContent-Disposition: form-data; ";
-  const std::string encoded = Cat(part, "name=prompt\r\nContent-Transfer-Encoding: base64\r\n\r\n", kSecretBase64);
-  for (const std::string& rest : {
-           Cat("name=a\r\n\r\n\r\n--a:", kPromptSecret, encoded),  // its placeholder completes the boundary
-           Cat("name=a\r\n\r\nx--a:[EMAIL]", encoded),
-           Cat("name=prompt; x=\"; name=model;\"\r\n\r\n", kPromptSecret),
-           Cat("name=prompt; filename=a\r\nContent-Type: image/png\r\n\r\n\x01", kPromptSecret),
-           Cat("name=a;\tfilename=a\r\n\r\n%PDF-1.7\n", kSecretBase64),
-           Cat("name=a\r\nContent-Transfer-Encoding: base64; 8bit\r\n\r\n", kSecretBase64),
-       }) {
-    all.push_back({"POST /p/p0/audio/transcriptions",
-                   Cat("--a:[EMAIL]", part, "name=model\r\n\r\nm0\r\n--a:[EMAIL]", part, rest, "\r\n--a:[EMAIL]--"),
-                   "multipart/form-data; boundary=\"a:[EMAIL]\""});
+// A form for the first model. `rest`: the parameters and the content of its second part.
+Disguise Form(std::string_view boundary, std::string_view rest) {
+  const std::string part = Cat("--", boundary, "\r\nContent-Disposition: form-data; ");
+  return {"POST /p/p0/audio/transcriptions",
+          Cat(part, "name=model\r\n\r\nm0\r\n", part, rest, "\r\n--", boundary, "--"),
+          Cat("multipart/form-data; boundary=", boundary)};
+}
+
+// In each of these, some parser finds a prompt or a document that a careless reader does not.
+std::vector<Disguise> Forms() {
+  const std::string encoded = Cat("Content-Transfer-Encoding: base64\r\n\r\n", kSecretBase64);
+  const std::string inner = Cat("Content-Disposition: form-data; name=prompt\r\n", encoded);
+  const std::string media = Cat("\r\nContent-Type: image/png\r\n\r\n\x01", kPromptSecret);
+  std::string shrinking;  // redaction moves the mark of the PDF to where readers look for it
+  while (shrinking.size() < 1200) {
+    shrinking += Cat(kPromptSecret, " ");
   }
+  return {
+      Form("a:[EMAIL]", Cat("name=a\r\n\r\n\r\n--a:", kPromptSecret, "\r\n", encoded)),
+      Form("B", Cat("name=a\r\n\r\nx--B", inner)),
+      Form("C,x", Cat("name=a\r\n\r\n\r\n--C\r\n", inner)),
+      Form("<C>", Cat("name=a\r\n\r\n\r\n--C\r\n", inner)),
+      Form("B", Cat("name=prompt; x=\"; name=model;\"\r\n\r\n", kPromptSecret)),
+      Form("B", Cat("name=prompt; filename=a", media)),
+      Form("B", Cat("name=hotwords; filename*=utf-8''a", media)),
+      Form("B", Cat("name=hotwords; filename=<>", media)),
+      Form("B", Cat("name=a;\tfilename=a\r\n\r\n%PDF-1.7\n", kSecretBase64, "endstream")),
+      Form("B", Cat("name=a; filename=a\r\n\r\n", shrinking, "\n%PDF-1.7\n1 0 obj\n", kSecretBase64, "\nendstream")),
+      Form("B", Cat("name=a\r\nContent-Transfer-Encoding: base64; 8bit\r\n\r\n", kSecretBase64)),
+  };
 }
 
 }  // namespace
@@ -72,6 +89,8 @@ std::vector<Disguise> Disguises() {
        Cat(R"({"messages":[{"content":[{"signature":"s","thinking":")", kPromptSecret, "\"}]}]}")},
       {"POST /p/p2/generate", Cat(R"({"pro)", kPromptSecret, R"(mpt":[)", kSecretTokens, "]}")},
       {"POST /p/p2/generate", Cat(R"({"file_)", kPromptSecret, R"(data":")", kSecretBase64, "\"}")},
+      {"POST /p/p0/count", "{}"},
+      {passed + "?streamed", R"({"model":"m0","stream":true})"},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
@@ -84,7 +103,7 @@ std::vector<Disguise> Disguises() {
       {routed,
        Cat(R"({"model":"m0","messages":[{"role":"user","content":[{"url":" data:;BASE64,)", kSecretBase64, "\"}]}]}")},
   };
-  AddForms(all);
+  std::ranges::copy(Forms(), std::back_inserter(all));
   constexpr std::string_view kPath = "models/m0:generateContent";
   for (size_t at = 0; at < kPath.size(); ++at) {  // a server may decode any byte before it routes
     all.push_back({Cat("POST /p/p0/v1beta/", kPath.substr(0, at), "%", crypto::HexLower(kPath.substr(at, 1)),
@@ -98,6 +117,16 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
   const auto event = [](std::string_view delta, std::string_view more) {
     return Cat(R"(data: {"choices":[{"index":0,"delta":{"content":")", delta, "\"}}]", more, "}\n\n");
   };
+  const size_t dot = kPromptSecret.rfind('.');
+  if (path.ends_with("?streamed")) {  // in these two, the index counts tokens
+    return Cat(event(kPromptSecret.substr(0, dot), ""), Replaced(event(kPromptSecret.substr(dot), ""), ":0", ":1"),
+               "data: [DONE]\n\n");
+  }
+  if (path.ends_with("/count")) {
+    const std::string_view front = R"(data: {"type":"response.output_text.delta","content_index":)";
+    return Cat(front, R"(0,"delta":")", kPromptSecret.substr(0, dot), "\"}\n\n", front, R"(1,"delta":")",
+               kPromptSecret.substr(dot), "\"}\n\n");
+  }
   if (path.ends_with("/cite")) {
     return event(kPromptSecret, "") + event(" now", Cat(R"(,"segment":{"text":")", kSecretSlice, "\"}"));
   }

@@ -12,7 +12,7 @@ namespace aurora::connsim {
 struct Disguise {
   std::string line;  // the method and the target
   std::string body;
-  std::string_view type = "application/json";
+  std::string type = "application/json";
 };
 
 std::vector<Disguise> Disguises();

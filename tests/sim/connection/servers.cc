@@ -156,7 +156,8 @@ void ServerConnection::OnRequest() {
     ServeHook();
   } else if (history_.scenario.focus == Focus::kDisguise) {
     history_.disguise_passed |= SpellsSecret(body_);
-    Play(PlainResponse(422, DisguisedResponse(target(), request_target_)));
+    Play(PlainResponse(request_target_.ends_with("?streamed") ? 200 : 422,
+                       DisguisedResponse(target(), request_target_)));
   } else if (target() == kMcpTarget) {
     ServeMcp();
   } else if (!socket_key_.empty()) {

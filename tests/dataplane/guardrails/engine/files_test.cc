@@ -305,6 +305,8 @@ TEST_CASE("a form in which another parser finds other fields is unreadable") {
   CHECK(valid("; charset=utf-8; boundary=b"));
   CHECK(valid(";boundary=\"b\""));
   CHECK_FALSE(valid("; boundary=c"));
+  CHECK_FALSE(valid("; xboundary=c; boundary=b"));
+  CHECK_FALSE(valid("; xboundary=c"));
   CHECK_FALSE(valid("; boundary=b; BOUNDARY*=utf-8''c"));
 }
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include <catch2/catch.hpp>
+#include "tests/support/test.h"
 
 namespace aurora::llm {
 namespace {
@@ -22,12 +22,14 @@ std::string ReadingOfPart(const std::string& parameters, const std::string& cont
 
 TEST_CASE("the parts of a form are read as clients write them") {
   CHECK(ReadingOfPart("; name=\"a\"", "") == "a");
-  CHECK(ReadingOfPart("; name=\"a\"", "ls --b or --block\r\n\r\n") == "a");
+  CHECK(ReadingOfPart("; name=\"a\"", "ls -b\r\n\r\n") == "a");
   CHECK(ReadingOfPart("; name=a; filename=\"\"") == "a");
+  CHECK(ReadingOfPart("; name=a; filename*=utf-8''x") == "a");
+  CHECK(ReadingOfPart("; name=file; filename*=utf-8''x") == "file file");
   for (const char* parameters :
-       {"; name=a; filename=x.wav; filename*=utf-8''x.wav", R"(; filename="x"; size=1; name="a")",
-        R"(; name="a"; filename="a \"b\"; c\\")", ";\tNAME=a;\tfilename=\"get?name=x\";",
-        "; name=a; filename=\"=?utf-8?B?w6Q=?=\"; filename*=utf-8''%C3%A4"}) {
+       {"; name=a; filename=\"a.webm;codecs=opus\"", "; name=a; filename=x.wav; filename*=utf-8''x.wav",
+        R"(; filename="x"; size=1; name="a")", R"(; name="a"; filename="a \"b\"; c\\")",
+        ";\tNAME=a;\tfilename=\"get?name=x\";", "; name=a; filename=\"=?utf-8?B?w6Q=?=\"; filename*=utf-8''%C3%A4"}) {
     INFO(parameters);
     CHECK(ReadingOfPart(parameters) == "a file");
   }
@@ -35,15 +37,15 @@ TEST_CASE("the parts of a form are read as clients write them") {
 
 TEST_CASE("a part that parsers read differently is ambiguous") {
   for (const char* parameters :
-       {"; name=a; name=b", "; name*=utf-8''a", "; name = a", "; name=a filename=b", R"(; x="; name=b;"; name=a)",
-        R"(; filename="x\"; name="b")", R"(; name="\a")", "; name=\"a", "; name=a; filename=b; filename=\"\"",
-        "; name=a;\r\n filename=b", "; name=a\r\nContent-Type: multipart/mixed",
+       {"; name=a; name=b", "; name=a; filename=<>", "; name*=utf-8''a", "; name = a", "; name=a filename=b",
+        R"(; x="; name=b;"; name=a)", R"(; filename="x\"; name="b")", R"(; name="\a")", "; name=\"a",
+        "; name=a; filename=b; filename=\"\"", "; name=a;\r\n filename=b", "; name=a\r\nContent-Type: multipart/mixed",
         "; name=a\r\nContent-Type: text/plain\r\nContent-Type: image/png",
         "; name=a\r\nContent-Transfer-Encoding: base64; 8bit"}) {
     INFO(parameters);
     CHECK(ReadingOfPart(parameters) == "?");
   }
-  CHECK(ReadingOfPart("; name=a", "x--b\r\ny") == "?");
+  CHECK(ReadingOfPart("; name=a", "x--by") == "?");
 }
 
 TEST_CASE("a form ends at its last delimiter") {
