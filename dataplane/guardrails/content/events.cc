@@ -202,11 +202,12 @@ void ReadCandidates(Json candidates, Items& items, EventTexts& out, Texts& texts
 }
 
 // Where the text of a ".delta" or ".done" event stands in its item.
-uint64_t PlaceOfTyped(Json event, std::string_view type, uint64_t group, Items& items) {
-  const auto below = [&](uint64_t place) {
-    return PlaceBelow(PlaceBelow(place, type.substr(0, type.rfind('.'))), IndexText(event["command_index"]));
-  };
-  return below(items.FindPart(event, group, below(group)));
+uint64_t PlaceOfTyped(Json event, std::string_view type, uint64_t group) {
+  uint64_t place = PlaceBelow(group, type.substr(0, type.rfind('.')));
+  for (const std::string_view name : {"command_index", "content_index", "summary_index"}) {
+    place = PlaceBelow(place, IndexText(event[name]));
+  }
+  return place;
 }
 
 // The events of /v1/responses and of Realtime name their type: "response.output_text.delta",
@@ -215,7 +216,7 @@ void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out,
   const uint64_t group = items.Find(event);
   const Json delta = event["delta"];
   if (type.ends_with(".delta") && (delta.is_string() || type.starts_with("response."))) {
-    const uint64_t place = PlaceOfTyped(event, type, group, items);
+    const uint64_t place = PlaceOfTyped(event, type, group);
     if (delta.is_string()) {
       const Traits traits{.json = type.find("arguments") != std::string_view::npos};
       out.parts.push_back(
@@ -236,9 +237,8 @@ void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out,
   } else if (type.ends_with(".done")) {
     const bool whole_item = type == "response.output_item.done" || type.ends_with("_part.done");
     out.final = true;
-    out.ended.push_back(whole_item ? group : PlaceOfTyped(event, type, group, items));
-  } else if (type == "response.output_item.added" ? !items.Add(event)
-                                                  : type.ends_with("_part.added") && !items.AddPart(event, group)) {
+    out.ended.push_back(whole_item ? group : PlaceOfTyped(event, type, group));
+  } else if (type == "response.output_item.added" && !items.Add(event)) {
     texts.unreadable = true;
   }
   if (type.starts_with("response.") && type.ends_with(".added")) {

@@ -17,10 +17,6 @@ uint64_t ItemIndexKey(dialect::Json event) {
   return PlaceBelow(PlaceBelow(1, "output_index"), IndexText(event["output_index"]));
 }
 
-uint64_t PartKey(dialect::Json event, uint64_t item) {
-  return PlaceBelow(PlaceBelow(item, IndexText(event["content_index"])), IndexText(event["summary_index"]));
-}
-
 }  // namespace
 
 bool Items::Add(dialect::Json event) {
@@ -44,29 +40,8 @@ bool Items::Add(dialect::Json event) {
 
 uint64_t Items::Find(dialect::Json event) const {
   const uint64_t index = ItemIndexKey(event);
-  const auto named =
-      by_id_.find(PlaceBelow(event["output_index"] && by_index_.contains(index) ? index : 1, ItemIdOf(event)));
+  const auto named = by_id_.find(PlaceBelow(event["output_index"] ? index : 1, ItemIdOf(event)));
   return named == by_id_.end() ? Latest(index) : named->second;
-}
-
-bool Items::AddPart(dialect::Json event, uint64_t item) {
-  if (announced_parts_.size() == kItemsMax) {
-    return false;
-  }
-  announced_parts_.insert(PartKey(event, item));
-  return true;
-}
-
-uint64_t Items::FindPart(dialect::Json event, uint64_t item, uint64_t kind) {
-  uint64_t part = PartKey(event, item);
-  const auto open = open_parts_.find(kind);
-  part = open == open_parts_.end() || announced_parts_.contains(part) ? part : open->second;
-  if (event["type"].text().ends_with(".done")) {
-    open_parts_.erase(kind);
-  } else if (open_parts_.size() < kItemsMax) {  // on_error applies to so many texts
-    open_parts_[kind] = part;
-  }
-  return part;
 }
 
 bool Items::Advance(uint64_t index) {

@@ -7,7 +7,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <set>
 
 #include "dataplane/base/json/json.h"
 
@@ -22,12 +21,6 @@ class Items {
   // The item with the event's id, or else the latest one with its index. Never 0.
   uint64_t Find(dialect::Json event) const;
 
-  // Takes an event that announces a part of an item. False: there are too many parts.
-  bool AddPart(dialect::Json event, uint64_t item);
-  // The part of an item that a ".delta" or ".done" event belongs to. `kind`: the place of the item's texts of that
-  // type. vLLM counts tokens in `content_index`, so another index continues the open part, unless it was announced.
-  uint64_t FindPart(dialect::Json event, uint64_t item, uint64_t kind);
-
   // Begins another item at an index, which is a hash. False: there are too many items.
   bool Advance(uint64_t index);
   uint64_t Latest(uint64_t index) const;
@@ -36,8 +29,6 @@ class Items {
   size_t count_ = 0;
   std::map<uint64_t, uint64_t> by_id_;  // the keys are hashes
   std::map<uint64_t, uint64_t> by_index_;
-  std::set<uint64_t> announced_parts_;
-  std::map<uint64_t, uint64_t> open_parts_;  // by kind
 };
 
 }  // namespace aurora::guard

@@ -1,6 +1,7 @@
 #include "dataplane/guardrails/engine/guard_step.h"
 
 #include <algorithm>
+#include <charconv>
 #include <vector>
 
 #include "dataplane/base/scan/scan.h"
@@ -28,15 +29,19 @@ bool IsMislabelled(const steps::Request& request) {
          (!only_json && llm::HasUrlEncodedFields(request.body, request.headers));
 }
 
-// A list of prompts gets a choice for each.
-bool AsksForOneChoice(const steps::Request& request) {
-  const model::Endpoint endpoint = request.rules().endpoint;
-  if (endpoint != model::Endpoint::kChatCompletions &&
-      (endpoint != model::Endpoint::kCompletions || !llm::FindMember(request.body, "prompt").starts_with('"'))) {
-    return false;
+// The most that a completion can have: `n` for each prompt of a list. 0: the request is no completion.
+int64_t ChoicesOf(const steps::Request& request) {
+  const routes::RouteInfo& rules = request.rules();
+  const bool chat = rules.endpoint == model::Endpoint::kChatCompletions;
+  if (!chat && rules.endpoint != model::Endpoint::kCompletions && rules.handling != routes::Handling::kPassthrough) {
+    return 0;
   }
-  const std::string_view count = scan::Contains(request.body, "\"n\"") ? llm::FindMember(request.body, "n") : "";
-  return count.empty() || count == "1" || count == "null";
+  std::string_view text = scan::Contains(request.body, "\"n\"") ? llm::FindMember(request.body, "n") : "";
+  text.remove_prefix(text.starts_with('"') ? 1 : 0);
+  int count = 1;
+  std::from_chars(text.data(), text.data() + text.size(), count);
+  const std::string_view prompts = chat ? "" : llm::FindMember(request.body, "prompt");
+  return std::max(count, 1) * (1 + (prompts.starts_with('[') ? std::ranges::count(prompts, ',') : 0));
 }
 
 }  // namespace
@@ -51,7 +56,7 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
                   ""};
     return steps::Verdict::kBlock;
   }
-  setting_.one_choice = !plan.output.empty() && AsksForOneChoice(request);
+  setting_.choices = plan.output.empty() ? 0 : ChoicesOf(request);
   download_ = !request.read_target.empty() && IsDownload(request.read_target, work.arena);
   if (IsMislabelled(request) && !Unreadable(plan, false, inspection_.report())) {
     return inspection_.Block(work);

@@ -28,7 +28,7 @@ struct Setting {
   std::string_view user_path;
   Workspace& work;
   bool offloads = false;
-  bool one_choice = false;  // the request is known to ask for no more
+  int64_t choices = 0;  // see Indexes::ExpectChoices
 };
 
 class Inspection {

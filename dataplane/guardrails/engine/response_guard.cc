@@ -13,9 +13,7 @@ using steps::Verdict;
 Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
   if (stream_ == nullptr) {
     stream_ = std::make_unique<StreamCheck>(setting_.plan, setting_.work);
-    if (setting_.one_choice) {
-      stream_->ExpectOneChoice();
-    }
+    stream_->ExpectChoices(setting_.choices);
   }
   if (!judged_) {
     text_.clear();

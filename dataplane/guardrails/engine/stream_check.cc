@@ -313,23 +313,18 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   if (!work_->json.Parse(data)) {
     return TakeUnread(raw, out, report);
   }
-  return one_choice_.has_value() && !framed ? TakeAsOneChoice(raw, data, out, report)
-                                            : TakeParsed(raw, data, frame.type, out, report);
+  return source_ == Source::kStream && !framed ? TakeCorrected(raw, data, out, report)
+                                               : TakeParsed(raw, data, frame.type, out, report);
 }
 
-// The event gets the index 0, so that judges and every client join the same text.
-bool StreamCheck::TakeAsOneChoice(std::string_view raw, std::string_view data, std::string& out, Report& report) {
-  const dialect::Json choices = work_->json.root()["choices"];
-  const OneChoice::Index index = one_choice_->Take(choices);
-  if (index == OneChoice::Index::kAmbiguous) {
-    one_choice_.reset();
-    return Unreadable(plan_, true, report) && TakeParsed(raw, data, "", out, report);
+bool StreamCheck::TakeCorrected(std::string_view raw, std::string_view data, std::string& out, Report& report) {
+  Edits edits;
+  if (!indexes_.Correct(work_->json.root(), edits) && !Unreadable(plan_, true, report)) {
+    return false;
   }
-  if (index == OneChoice::Index::kRight) {
+  if (edits.empty()) [[likely]] {
     return TakeParsed(raw, data, "", out, report);
   }
-  Edits edits;
-  edits.Replace((*choices.begin())["index"].raw(), "0");
   std::string renumbered;
   Envelope(raw, data).AppendEdited(raw, data, edits, renumbered);
   std::string scratch(renumbered.size(), '\0');

@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,8 +16,8 @@
 #include "dataplane/base/json/json.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/guardrails/content/edits.h"
+#include "dataplane/guardrails/content/indexes.h"
 #include "dataplane/guardrails/content/items.h"
-#include "dataplane/guardrails/content/one_choice.h"
 #include "dataplane/guardrails/content/texts.h"
 #include "dataplane/guardrails/engine/open_texts.h"
 #include "dataplane/guardrails/engine/plan.h"
@@ -73,7 +72,7 @@ class StreamCheck {
 
   StreamCheck(const Plan& plan, Workspace& work, Source source = Source::kStream)
       : plan_(plan), work_(&work), source_(source) {}
-  void ExpectOneChoice() { one_choice_.emplace(); }
+  void ExpectChoices(int64_t count) { indexes_.ExpectChoices(count); }
   // For a change of threads. Returns the workspace that was used so far.
   Workspace& Use(Workspace& work) { return *std::exchange(work_, &work); }
 
@@ -87,7 +86,7 @@ class StreamCheck {
  private:
   bool TakeRepeated(std::string_view raw, std::string_view content, std::string& out, Report& report);
   bool TakeEmbedded(const steps::Event& event, std::string& out, Report& report);
-  bool TakeAsOneChoice(std::string_view raw, std::string_view data, std::string& out, Report& report);
+  bool TakeCorrected(std::string_view raw, std::string_view data, std::string& out, Report& report);
   bool TakeParsed(std::string_view raw, std::string_view data, std::string_view frame, std::string& out,
                   Report& report);
   bool IsReadable(dialect::Json event, const EventTexts& read);
@@ -103,7 +102,7 @@ class StreamCheck {
   Workspace* work_;
   const Source source_;
   Items items_;
-  std::optional<OneChoice> one_choice_;
+  Indexes indexes_;
   OpenTexts texts_{plan_.output, source_ == Source::kStream};
   EventSeams seams_;
   Beginnings beginnings_;

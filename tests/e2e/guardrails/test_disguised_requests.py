@@ -259,6 +259,25 @@ def test_an_index_that_counts_tokens_splits_no_text(rig, hook):
     assert "".join(event.get("delta", "") for event in events) == expected
 
 
+def test_a_piece_of_a_call_without_a_name_continues_the_open_call(rig):
+    def piece(index, **function):
+        return json.dumps({"choices": [{"delta": {"tool_calls": [{"index": index, "function": function}]}}]})
+
+    pieces = piece(0, name="a", arguments='{"to":"ann'), piece(1, arguments='@example.org"}')
+    respond, calls = streaming(*pieces, piece(2, name="b", arguments="{}"), "[DONE]"), {}
+    for event in events_of(rig.send(rig.all, PASSED, {"model": "m", "stream": True}, respond=respond)):
+        (call,) = event["choices"][0]["delta"]["tool_calls"]
+        calls[call["index"]] = calls.get(call["index"], "") + call["function"]["arguments"]
+    assert calls == {0: '{"to":"[EMAIL]"}', 2: "{}"}
+
+
+@pytest.mark.parametrize("n", [0, 1.0, "1", True, 2])
+def test_no_spelling_of_n_lets_counted_tokens_pass(rig, n):
+    respond = streaming(*(choice_at(*token) for token in enumerate(EMAIL)), "[DONE]")
+    body = rig.send(rig.all, "/p/first/invocations", {"model": "m", "stream": True, "n": n}, respond=respond).body
+    assert (b"guardrail_violation" if n == 2 else b"[EMAIL]") in body
+
+
 def test_several_choices_are_checked_apart_if_the_request_asks_for_them(rig):
     respond = streaming(*(choice_at(index, token) for token in EMAIL for index in (0, 1)), "[DONE]")
     body = {"model": "m", "stream": True}

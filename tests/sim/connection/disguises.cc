@@ -91,6 +91,7 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p2/generate", Cat(R"({"file_)", kPromptSecret, R"(data":")", kSecretBase64, "\"}")},
       {"POST /p/p0/count", "{}"},
       {passed + "?streamed", R"({"model":"m0","stream":true})"},
+      {"POST /p/p0/invocations?streamed", R"({"model":"m0","stream":true,"n":0})"},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
