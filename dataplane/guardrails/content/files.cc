@@ -174,6 +174,13 @@ bool AppendFromBase64(std::string& out, std::string_view content) {
   return true;
 }
 
+bool IsAmbiguousBase64(std::string_view content) {
+  std::string plain;
+  dialect::AppendUnescaped(plain, content);
+  return plain.find('-') != std::string::npos || plain.find('_') != std::string::npos ||
+         plain.find_first_not_of("=\r\n", plain.find('=')) != std::string::npos;
+}
+
 std::string ToBase64(std::string_view bytes) {
   std::string out;
   for (size_t at = 0; at < bytes.size(); at += 3) {

@@ -116,6 +116,12 @@ bool IsOpaque(std::string_view content) {
   return true;
 }
 
+bool HasFoldedLetter(std::string_view content) {
+  std::string plain;
+  dialect::AppendUnescaped(plain, content);
+  return plain.find("\u017F") != std::string::npos || plain.find("\u212A") != std::string::npos;
+}
+
 bool IsAddress(std::string_view content) {
   constexpr size_t kSchemeMax = 16;
   std::string text = Decoded(content);

@@ -14,6 +14,8 @@ bool IsKeyword(std::string_view content);
 // The same after its escapes are decoded, and with the line breaks of base64.
 bool IsOpaque(std::string_view content);
 bool IsAddress(std::string_view content);
+// Whether it has the long s or the Kelvin sign, which Go's parser takes for letters of ASCII in a name.
+bool HasFoldedLetter(std::string_view content);
 
 // Adds the edits that decode needless escapes, such as "\u0061", in every name and in every string that is not
 // plainly a text. Without such edits, the bytes of a name, a type or the beginning of a file are what any parser reads.

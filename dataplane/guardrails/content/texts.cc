@@ -303,6 +303,7 @@ struct Walk {
     if (!common && !IsIdentifier(name)) {
       AddWhole(name);
       out.list.back().structural = !schema;
+      out.unreadable |= !schema && !answer && HasFoldedLetter(name);
     }
     if (common && of.name != "variables" && of.name.substr(0, 5) != "input") {  // no rule below concerns these
       String(of, name, member);

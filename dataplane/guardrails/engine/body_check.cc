@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/uploads.h"
 #include "dataplane/guardrails/engine/clean_messages.h"
 #include "dataplane/http/payload/sse.h"
@@ -173,6 +174,9 @@ class BodyCheck {
 
   // Runs the stages over one text. False: it is blocked.
   bool CheckText(const Text& text) {
+    if (text.base64 && !output_ && IsAmbiguousBase64(text.content)) [[unlikely]] {
+      return CheckAndEncode(text);
+    }
     if (short_texts_.Contains(text)) {
       return true;
     }
@@ -201,6 +205,18 @@ class BodyCheck {
       report_.may_be_reshaped |= text.plain || text.structural || text.may_be_file;
     }
     return true;
+  }
+
+  // The provider gets what was checked, in a spelling that all decoders read alike.
+  bool CheckAndEncode(const Text& file) {
+    messages_.Reach(file);
+    messages_.Exclude(file);
+    const std::string_view plain = PlainOf(file, work_.plain);
+    work_.checked.clear();
+    const bool passed = Filter(checks_, file.traits).Push(plain, true, work_.checked, report_);
+    edits_.Replace(file, plain, work_.checked);
+    report_.may_be_reshaped = true;
+    return passed;
   }
 
   // Signed reasoning is sent as it is, so a redaction must hide nothing of it from a later stage.

@@ -43,6 +43,7 @@ def test_a_rewritten_model_must_obey_its_budget(rig):
     "member",
     [
         {f"sto{CUT}re": True},
+        {f"\u017fto{CUT}re": True},
         {"tools": [{"type": f"code_{CUT}interpreter"}]},
         {"messages": [{"role": f"sys{CUT}tem", "content": "a"}]},
         {"messages": [{"Role": f"sys{CUT}tem", "content": "a"}]},
@@ -64,3 +65,25 @@ def test_files_authors_and_the_values_of_tools_can_be_replaced(rig):
     rig.send(key, "/p/first/chat/completions", body("X"))
     expected = rig.received
     assert rig.send(key, "/p/first/chat/completions", body(EMAIL)).status == 200 and rig.received == expected
+
+
+@pytest.mark.parametrize("data", ["Y=W=5u=Q=G=V4=Y=W=1w=b=G=Uu=b=3=Jn=", "YWE_YWE-"])
+def test_every_decoder_reads_a_text_file_as_it_was_checked(rig, data):
+    rig.send(new_key(rig.node, {}), "/p/first/chat", {"url": f"data:text/plain;base64,{data}"})
+    sent = rig.received.split(",")[1].split('"')[0]
+    assert EMAIL.encode() not in base64.b64decode(sent, validate=True)
+
+
+def test_a_replacement_gives_a_tool_no_handle_or_file(rig):
+    rig.put("mcp-servers", "s", url=f"{rig.url}/mcp")
+    result = {"protocolVersion": "2025-11-25", "capabilities": {"tools": {}}, "tools": []}
+    key, respond = new_key(rig.node, {}, tools=["*"]), responding({"jsonrpc": "2.0", "id": 1, "result": result})
+
+    def status(params):
+        message = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "a", **params}}
+        return rig.send(key, "/mcp/s", message, respond=respond).status
+
+    data = base64.b64encode(EMAIL.encode()).decode()
+    assert status({"arguments": {"u": f"data:text/plain;base64,{data}"}}) == 200 and "WA==" in rig.received
+    assert status({"arguments": {"u": f"da{CUT}ta:text/plain;ba{CUT}se64,{data}"}}) == 400
+    assert status({f"request{CUT}State": "of-another"}) == 400

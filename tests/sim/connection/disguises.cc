@@ -92,6 +92,8 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p0/count", "{}"},
       {passed + "?streamed", R"({"model":"m0","stream":true})"},
       {"POST /p/p0/invocations?streamed", R"({"model":"m0","stream":true,"n":0})"},
+      {passed, R"({"model":"m0","file_data":"Y=m=9=i=Q=G=V=4=Y=W=1=w=b=G=U=u=Y=2=9=t=YWFh"})"},
+      {"POST /p/p2/generate", Cat(R"({"token\u017f":[)", kSecretTokens, "]}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
@@ -140,7 +142,9 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
 }
 
 bool SpellsSecret(std::string_view body) {
-  return Has(body, kPromptSecret) || Has(body, kSecretTokens) || Has(body, kSecretBase64);
+  std::string unpadded(body);
+  std::erase(unpadded, '=');
+  return Has(body, kPromptSecret) || Has(body, kSecretTokens) || Has(unpadded, kSecretBase64);
 }
 
 }  // namespace aurora::connsim

@@ -76,8 +76,9 @@ void Exchange::OnRequestFiltered(exchange::RequestFilters::Result filtered, Outb
     return;
   }
   if (target_.texts_changed) {
+    const std::string checked = HandlesAndFilesOf(in_.message, texts_);
     in_.body = WithTexts(in_.message, texts_);
-    if (!in_.message.Parse(in_.body).text.empty()) {
+    if (!in_.message.Parse(in_.body).text.empty() || HandlesAndFilesOf(in_.message, TextsOf(in_.message)) != checked) {
       RejectMessage(400, ErrorCode::kInvalidParams, "The message is not valid after its guardrails changed it.", out);
       return;
     }

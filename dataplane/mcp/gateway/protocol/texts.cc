@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/spelling.h"
+#include "dataplane/http/payload/json_members.h"
 #include "dataplane/mcp/gateway/protocol/files.h"
+#include "dataplane/mcp/gateway/protocol/handles.h"
 
 namespace aurora::mcp {
 namespace {
@@ -147,6 +150,18 @@ std::string WithTexts(const Message& message, std::string_view texts, std::strin
   }
   dialect::JsonTree tree;
   return tree.Parse(texts) ? WithDocument(message, asked, tree.root()) : "";
+}
+
+std::string HandlesAndFilesOf(const Message& message, std::string_view texts) {
+  std::multiset<std::pair<HandleKind, std::string_view>> handles;  // WithTexts reorders members
+  for (const Handle& handle : HandlesOf(message)) {
+    handles.emplace(handle.kind, handle.value.raw());
+  }
+  std::string out(llm::FindMember(texts, "files"));
+  for (const auto& [kind, value] : handles) {
+    out.append(1, static_cast<char>(kind)).append(value);
+  }
+  return out;
 }
 
 }  // namespace aurora::mcp
