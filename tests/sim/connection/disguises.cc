@@ -94,6 +94,8 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p0/invocations?streamed", R"({"model":"m0","stream":true,"n":0})"},
       {passed, R"({"model":"m0","file_data":"Y=m=9=i=Q=G=V=4=Y=W=1=w=b=G=U=u=Y=2=9=t=YWFh"})"},
       {"POST /p/p2/generate", Cat(R"({"token\u017f":[)", kSecretTokens, "]}")},
+      {"POST /mcp/tools", Cat(R"({"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"a","request)",
+                              kPromptSecret, R"(State":")", kSecretTokens, "\"}}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},

@@ -136,6 +136,9 @@ void AddRulesOfModels(const Scenario& scenario, std::vector<guard::GuardrailPtr>
     guardrails.push_back(hook);
     limited.refs.push_back(hook->name);
   }
+  guard::Workflow of_tools = limited;
+  of_tools.provider = ProviderName(kMcpTarget);
+  workflows.push_back(std::move(of_tools));
   if (scenario.exempts_model) {
     guard::Workflow& exemption = workflows.emplace_back();
     exemption.provider = ProviderName(0);
