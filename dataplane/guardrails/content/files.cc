@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "dataplane/base/json/json_writer.h"
 #include "shared/base/utf8.h"
@@ -137,14 +138,15 @@ FileKind KindOfBase64(std::string_view type, std::string_view content) {
   const std::string_view front = content.substr(0, kFrontBytes);
   if (media && AppendFromBase64(bytes, front.substr(0, front.find('\\'))) && bytes.size() > sizeof "SQLite format" &&
       std::ranges::any_of(bytes, IsBinaryByte)) {
-    return KindOfFile(type, bytes);  // a picture need not be decoded
+    return MayDecodeToText(content) ? FileKind::kUnreadable : KindOfFile(type, bytes);  // a picture need not be decoded
   }
   bytes.clear();
   const bool valid = AppendFromBase64(bytes, content);
   const FileKind kind = KindOfFile(type, bytes);
   // Words are valid base64 too, and some decoders skip what is not.
   const bool sure = valid && content.find(' ') == std::string_view::npos;
-  return sure || (media && kind == FileKind::kMedia) ? kind : FileKind::kUnreadable;
+  return (kind == FileKind::kMedia ? (sure || media) && !MayDecodeToText(content) : sure) ? kind
+                                                                                          : FileKind::kUnreadable;
 }
 
 bool AppendFromBase64(std::string& out, std::string_view content) {
@@ -172,6 +174,28 @@ bool AppendFromBase64(std::string& out, std::string_view content) {
     }
   }
   return true;
+}
+
+bool MayDecodeToText(std::string_view content) {
+  constexpr size_t kTextBytesMin = 8;  // less is often a text by chance
+  std::string digits;
+  std::string bytes;
+  while (!content.empty()) {
+    const size_t size = std::min<size_t>(content.starts_with("\\u") ? 6 : content[0] == '\\' ? 2 : 1, content.size());
+    dialect::AppendUnescaped(digits, content.substr(0, size));
+    content.remove_prefix(size);
+    std::erase_if(digits, [](char c) {
+      return kBase64Values[static_cast<uint8_t>(c)] >= kBase64Digits.size() || c == '-' || c == '_';
+    });
+    if (digits.size() == 4 || content.empty()) {
+      const size_t known = bytes.size();
+      AppendFromBase64(bytes, std::exchange(digits, {}));
+      if (std::ranges::any_of(std::string_view(bytes).substr(known), IsBinaryByte)) {
+        return false;  // so only the beginning of media is read
+      }
+    }
+  }
+  return bytes.size() >= kTextBytesMin && ValidUtf8(bytes) == bytes;
 }
 
 bool IsAmbiguousBase64(std::string_view content) {

@@ -28,6 +28,8 @@ bool MayBeBase64Url(std::string_view content);
 // missing padding, so this does too. False: it is not base64.
 bool AppendFromBase64(std::string& out, std::string_view content);
 std::string ToBase64(std::string_view bytes);
+// Whether it is UTF-8 text to a decoder that skips all but the standard digits, as Python's does.
+bool MayDecodeToText(std::string_view content);
 // Whether decoders differ in what it says: some skip the digits for URLs, and padding that is not at the end.
 bool IsAmbiguousBase64(std::string_view content);
 

@@ -17,10 +17,10 @@ void SetIndex(Json index, int64_t value, dialect::JsonEdits& edits) {
   }
 }
 
-bool HasContent(Json choice) {
-  bool found = !choice["text"].text().empty();
-  for (const Json member : choice["delta"]) {
-    found = found || (member.name() != "role" && !(member.is_string() ? member.text().empty() : member.empty()));
+bool HasContent(Json value) {
+  bool found = value.is_string() && !value.text().empty() && value.name() != "role";
+  for (const Json below : value) {
+    found = found || HasContent(below);
   }
   return found;
 }
@@ -39,33 +39,46 @@ bool Indexes::Correct(Json event, dialect::JsonEdits& edits) {
 // TGI 1.4 and Foundry Local count tokens. The last events, with the finish reason or the usage, may have any index.
 bool Indexes::CorrectChoice(Json choice, bool alone, dialect::JsonEdits& edits) {
   const int64_t index = choice["index"].Int().value_or(0);
-  if (choices_ > 1) {
-    return index < choices_;
+  if (choices_ == 1) {
+    highest_choice_ = std::max(highest_choice_, index);
+    if ((!alone && highest_choice_ > 0) ||
+        (index < highest_choice_ && (HasContent(choice["delta"]) || HasContent(choice["text"])))) {
+      choices_ = 0;  // the server sends several after all
+      return false;
+    }
+    SetIndex(choice["index"], 0, edits);
   }
-  highest_choice_ = std::max(highest_choice_, index);
-  if ((!alone && highest_choice_ > 0) || (index < highest_choice_ && HasContent(choice))) {
-    choices_ = 0;  // the server sends several after all
-    return false;
-  }
-  SetIndex(choice["index"], 0, edits);
-  bool clear = true;
+  bool clear = choices_ <= 1 || index < choices_;
   for (const Json call : choice["delta"]["tool_calls"]) {
-    clear = CorrectCall(call, edits) && clear;
+    clear = CorrectCall(call, choices_ == 1 ? 0 : index, edits) && clear;
   }
   return clear;
 }
 
-// A call begins with an id or a name.
-bool Indexes::CorrectCall(Json call, dialect::JsonEdits& edits) {
-  if (calls_.size() == kAnnouncedMax) {
+// A call begins with a name or with a new id.
+bool Indexes::CorrectCall(Json call, int64_t choice, dialect::JsonEdits& edits) {
+  if (call_entries_ >= kAnnouncedMax) {
     return false;
   }
+  Calls& calls = calls_[choice];
   const int64_t index = call["index"].Int().value_or(0);
-  if (!call["id"].text().empty() || !call["function"]["name"].text().empty()) {
-    calls_[index] = index;
+  const std::string_view id = call["id"].text();
+  const bool named = !call["function"]["name"].text().empty() || !call["custom"]["name"].text().empty();
+  int64_t meant = calls.open.value_or(index);
+  bool begins = named;
+  if (!id.empty()) {
+    const auto [known, is_new] = calls.by_id.try_emplace(PlaceBelow(1, id), index);
+    call_entries_ += is_new ? 1 : 0;
+    begins = named || is_new;
+    meant = known->second;
   }
-  open_call_ = calls_.try_emplace(index, open_call_.value_or(index)).first->second;
-  SetIndex(call["index"], *open_call_, edits);
+  const auto [corrected, is_new] = calls.by_index.try_emplace(index, begins ? index : meant);
+  call_entries_ += is_new ? 1 : 0;
+  if (begins && std::exchange(corrected->second, index) != index) {
+    return false;  // earlier pieces with this index have gone to another call
+  }
+  calls.open = corrected->second;
+  SetIndex(call["index"], corrected->second, edits);
   return true;
 }
 
@@ -74,24 +87,25 @@ bool Indexes::CorrectPart(Json event, dialect::JsonEdits& edits) {
   const std::string_view type = event["type"].text();
   const int64_t index = event["content_index"].Int().value_or(0);
   const std::pair part(event["output_index"].Int().value_or(0), index);
-  if (type.ends_with("_part.added")) {
-    run_ = {};
-    if (parts_.size() < kAnnouncedMax) {
+  if (parts_.size() + runs_.size() >= kAnnouncedMax) {
+    return false;
+  }
+  if (type.ends_with("_part.added") || type.ends_with("_part.done")) {
+    if (type.ends_with(".added")) {
       parts_.insert(part);
     }
-    return parts_.contains(part);
-  }
-  const uint64_t kind = PlaceBelow(static_cast<uint64_t>(part.first), type.substr(0, type.rfind('.')));
-  const bool delta = type.ends_with(".delta");
-  if (kind != run_.kind || index < run_.first || (index > run_.first && parts_.contains(part)) ||
-      (run_.done && index > run_.last)) {
-    run_.done |= type.ends_with("_part.done");
-    run_ = delta ? Run{kind, index, index} : run_;
+    runs_.erase(runs_.lower_bound({part.first, 0}), runs_.upper_bound({part.first, UINT64_MAX}));
     return true;
   }
-  SetIndex(event["content_index"], run_.first, edits);
-  run_.done |= !delta;
-  return !delta || index >= std::exchange(run_.last, index);
+  const std::pair kind(part.first, PlaceBelow(1, type.substr(0, type.rfind('.'))));
+  const bool delta = type.ends_with(".delta");
+  Run& run = runs_.try_emplace(kind, Run{index, index}).first->second;
+  if (index < run.first || (index > run.first && parts_.contains(part)) || (run.done && index > run.last)) {
+    run = Run{index, index};
+  }
+  SetIndex(event["content_index"], run.first, edits);
+  run.done = !delta;
+  return !delta || index >= std::exchange(run.last, index);
 }
 
 }  // namespace aurora::guard

@@ -25,24 +25,30 @@ class Indexes {
   bool Correct(dialect::Json event, dialect::JsonEdits& edits);
 
  private:
-  // Consecutive deltas of Responses with one type and item.
+  // The deltas of Responses with one type and item.
   struct Run {
-    uint64_t kind = 0;
     int64_t first = 0;  // content_index
     int64_t last = 0;
     bool done = false;
   };
 
+  // The tool calls of one choice.
+  struct Calls {
+    std::map<int64_t, int64_t> by_index;  // the corrected index by the server's
+    std::map<uint64_t, int64_t> by_id;    // the keys are hashes
+    std::optional<int64_t> open;
+  };
+
   bool CorrectChoice(dialect::Json choice, bool alone, dialect::JsonEdits& edits);
-  bool CorrectCall(dialect::Json call, dialect::JsonEdits& edits);
+  bool CorrectCall(dialect::Json call, int64_t choice, dialect::JsonEdits& edits);
   bool CorrectPart(dialect::Json event, dialect::JsonEdits& edits);
 
   int64_t choices_ = 0;
   int64_t highest_choice_ = 0;
-  std::map<int64_t, int64_t> calls_;  // the corrected index by the server's
-  std::optional<int64_t> open_call_;
-  std::set<std::pair<int64_t, int64_t>> parts_;  // output_index and content_index of those that were announced
-  Run run_;
+  std::map<int64_t, Calls> calls_;  // by choice
+  size_t call_entries_ = 0;
+  std::set<std::pair<int64_t, int64_t>> parts_;       // output_index and content_index of those that were announced
+  std::map<std::pair<int64_t, uint64_t>, Run> runs_;  // by output_index and a hash of the type
 };
 
 }  // namespace aurora::guard

@@ -211,9 +211,11 @@ struct Walk {
   // A string named "data" is a file, sound, encrypted thinking, or a text.
   void Data(const Parent& of, Json value) const {
     const bool encrypted = of.type.starts_with("redacted") || of.type.ends_with("encrypted");
-    out.unreadable = out.unreadable || (of.name == "document" && of.media_type);  // Cohere reads it as a text
-    if (of.name == "inlineData" || of.name == "inline_data" ||
-        (of.type != "text" && (of.media_type || of.type == "base64"))) {
+    if (of.name == "document") {  // Cohere reads it as a text, whatever it claims to be
+      out.unreadable |= of.media_type || of.type == "base64" || encrypted;
+      Add(value, "data");
+    } else if (of.name == "inlineData" || of.name == "inline_data" ||
+               (of.type != "text" && (of.media_type || of.type == "base64"))) {
       out.unreadable = out.unreadable || encrypted;
       AddFile(value.text(), of.media_type.text());
     } else if (encrypted || of.name.ends_with("audio")) {

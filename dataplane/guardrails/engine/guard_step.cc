@@ -29,6 +29,19 @@ bool IsMislabelled(const steps::Request& request) {
          (!only_json && llm::HasUrlEncodedFields(request.body, request.headers));
 }
 
+// `prompt`: a text, a list of tokens, or a list of either. It is not parsed, because the loop would wait for that.
+int64_t CountPrompts(std::string_view prompt) {
+  int64_t count = 0;
+  bool quoted = false;
+  for (size_t at = 1; prompt.starts_with('[') && at < prompt.size(); ++at) {
+    const char c = prompt[at];
+    count += !quoted && (c == '"' || c == '[') ? 1 : 0;
+    quoted = quoted != (c == '"');
+    at += c == '\\' ? 1 : 0;
+  }
+  return std::max<int64_t>(count, 1);
+}
+
 // The most that a completion can have: `n` for each prompt of a list. 0: the request is no completion.
 int64_t ChoicesOf(const steps::Request& request) {
   const routes::RouteInfo& rules = request.rules();
@@ -40,8 +53,8 @@ int64_t ChoicesOf(const steps::Request& request) {
   text.remove_prefix(text.starts_with('"') ? 1 : 0);
   int count = 1;
   std::from_chars(text.data(), text.data() + text.size(), count);
-  const std::string_view prompts = chat ? "" : llm::FindMember(request.body, "prompt");
-  return std::max(count, 1) * (1 + (prompts.starts_with('[') ? std::ranges::count(prompts, ',') : 0));
+  const bool converses = chat || !llm::FindMember(request.body, "messages").empty();
+  return std::max(count, 1) * (converses ? 1 : CountPrompts(llm::FindMember(request.body, "prompt")));
 }
 
 }  // namespace

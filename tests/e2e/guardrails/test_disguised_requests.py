@@ -259,13 +259,15 @@ def test_an_index_that_counts_tokens_splits_no_text(rig, hook):
     assert "".join(event.get("delta", "") for event in events) == expected
 
 
-def test_a_piece_of_a_call_without_a_name_continues_the_open_call(rig):
+@pytest.mark.parametrize(("n", "call_id"), [(1, None), (2, None), (1, "same")])
+def test_a_piece_of_a_call_without_a_name_continues_the_open_call(rig, n, call_id):
     def piece(index, **function):
-        return json.dumps({"choices": [{"delta": {"tool_calls": [{"index": index, "function": function}]}}]})
+        call = {"index": index, "id": call_id, "function": function}
+        return json.dumps({"choices": [{"delta": {"tool_calls": [call]}}]})
 
     pieces = piece(0, name="a", arguments='{"to":"ann'), piece(1, arguments='@example.org"}')
     respond, calls = streaming(*pieces, piece(2, name="b", arguments="{}"), "[DONE]"), {}
-    for event in events_of(rig.send(rig.all, PASSED, {"model": "m", "stream": True}, respond=respond)):
+    for event in events_of(rig.send(rig.all, PASSED, {"model": "m", "stream": True, "n": n}, respond=respond)):
         (call,) = event["choices"][0]["delta"]["tool_calls"]
         calls[call["index"]] = calls.get(call["index"], "") + call["function"]["arguments"]
     assert calls == {0: '{"to":"[EMAIL]"}', 2: "{}"}

@@ -87,3 +87,7 @@ def test_a_replacement_gives_a_tool_no_handle_or_file(rig):
     assert status({"arguments": {"u": f"data:text/plain;base64,{data}"}}) == 200 and "WA==" in rig.received
     assert status({"arguments": {"u": f"da{CUT}ta:text/plain;ba{CUT}se64,{data}"}}) == 400
     assert status({f"request{CUT}State": "of-another"}) == 400
+    assert status({"arguments": {"uri": "a", "blob": "my-file"}}) == 200 and "my-file" in rig.received
+    for blob in (f"{data}!", f"-{data}", f"__{data}"):
+        status({"arguments": {"uri": "a", "blob": blob}})
+        assert data not in (rig.received or "")

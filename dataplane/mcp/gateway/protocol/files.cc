@@ -36,7 +36,7 @@ std::string FirstField(Json value) {
 // Tools also use these member names for addresses and names of files, which are texts like any other.
 bool IsListed(const File& file) {
   constexpr size_t kLongerThanNames = 256;
-  if (!file.free || file.url) {
+  if (!file.free || file.url || guard::MayDecodeToText(file.value.text())) {
     return true;
   }
   std::string_view base64 = file.value.text();
@@ -49,7 +49,9 @@ bool IsListed(const File& file) {
     return false;
   }
   const bool is_clearly_file = is_long || file.media_type || base64.ends_with('=');
-  return is_clearly_file || guard::KindOfFile("", bytes) != guard::FileKind::kUnreadable;
+  // Guardrails would encode a name such as "my-file" again.
+  const bool is_name = guard::IsAmbiguousBase64(base64) && !guard::MayDecodeToText(guard::ToBase64(bytes));
+  return is_clearly_file || (!is_name && guard::KindOfFile("", bytes) != guard::FileKind::kUnreadable);
 }
 
 // What an object says about its members.
