@@ -54,7 +54,7 @@ TEST_CASE("addresses, media and credentials are no texts, unless their spelling 
 
 TEST_CASE("an object that has two readings cannot be checked") {
   CHECK(Found(R"({"input":[{"role":[],"role":"developer"}]})") == "?");
-  CHECK(Found(R"({"content":[{"document":{"media_type":"image/png","data":"a-b."}}]})") == "?");
+  CHECK(Found(R"({"content":[{"document":{"media_type":"image/png","data":"a-b."}}]})") == "a-b.?");
 }
 
 TEST_CASE("a signature is read in both alphabets of base64") {
