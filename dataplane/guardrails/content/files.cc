@@ -178,24 +178,34 @@ bool AppendFromBase64(std::string& out, std::string_view content) {
 
 bool MayDecodeToText(std::string_view content) {
   constexpr size_t kTextBytesMin = 8;  // less is often a text by chance
-  std::string digits;
   std::string bytes;
-  while (!content.empty()) {
+  const auto is_text = [&bytes] { return bytes.size() >= kTextBytesMin && ValidUtf8(bytes) == bytes; };
+  uint32_t bits = 0;
+  int count = 0;
+  int padding = 0;
+  bool padded = false;
+  for (std::string character; !content.empty(); character.clear()) {
     const size_t size = std::min<size_t>(content.starts_with("\\u") ? 6 : content[0] == '\\' ? 2 : 1, content.size());
-    dialect::AppendUnescaped(digits, content.substr(0, size));
+    dialect::AppendUnescaped(character, content.substr(0, size));
     content.remove_prefix(size);
-    std::erase_if(digits, [](char c) {
-      return kBase64Values[static_cast<uint8_t>(c)] >= kBase64Digits.size() || c == '-' || c == '_';
-    });
-    if (digits.size() == 4 || content.empty()) {
-      const size_t known = bytes.size();
-      AppendFromBase64(bytes, std::exchange(digits, {}));
-      if (std::ranges::any_of(std::string_view(bytes).substr(known), IsBinaryByte)) {
+    const size_t value = kBase64Digits.find(character[0]);
+    if (value == std::string_view::npos) {
+      // Some decoders stop at the first padding that completes a group, and others go on.
+      if (character == "=" && 2 * ++padding == count && count < 6 && !std::exchange(padded, true) && is_text()) {
+        return true;
+      }
+      continue;
+    }
+    padding = 0;
+    bits = bits << 6 | static_cast<uint32_t>(value);
+    if (count += 6; count >= 8) {
+      count -= 8;
+      if (bytes += static_cast<char>(bits >> count & 0xFF); IsBinaryByte(bytes.back())) {
         return false;  // so only the beginning of media is read
       }
     }
   }
-  return bytes.size() >= kTextBytesMin && ValidUtf8(bytes) == bytes;
+  return is_text();
 }
 
 bool IsAmbiguousBase64(std::string_view content) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "dataplane/base/json/json.h"
+#include "dataplane/guardrails/content/member_names.h"
 #include "dataplane/guardrails/content/texts.h"
 
 namespace aurora::guard {
@@ -90,6 +91,21 @@ inline bool IsResult(const Parent& of, std::string_view name) {
               ? of.role == "tool"
               : (of.name == "input" || of.name == "content" || of.name == "output" || of.name == "outputs") &&
                     (of.type.ends_with("_result") || of.type.ends_with("call_output")));
+}
+
+// Responses repeat the settings of their request, but some have content of their own under the same names: Ollama's
+// `thinking`, and the `metadata` of an error or of Google's batch. The `metadata` of a request is flat.
+inline bool IsSetting(dialect::Json member, bool answer, bool failed) {
+  const std::string_view name = member.name();
+  if (!kIsSetting.contains(name) || (name == "conversation" && member.is_array())) {
+    return false;
+  }
+  bool own = ((name == "thinking" || name == "reasoning") && (member.is_string() || member.is_array())) ||
+             (name == "function_call" && member["arguments"]) || (name == "metadata" && failed);
+  for (const dialect::Json below : answer&& name == "metadata" ? member : dialect::Json()) {
+    own = own || below.is_object() || below.is_array();
+  }
+  return !(answer && own);
 }
 
 // Of an MCP server that the provider calls.

@@ -334,6 +334,8 @@ struct Walk {
                ((name == "logprobs" || name == "logprobsResult") && (answer || of.type == "output_text") &&
                 (member.is_array() || member.is_object()))) {
       out.logprobs.push_back(member.raw());
+    } else if (of.name == "invokeModel" && member.is_string()) {  // a request whose tokens Bedrock counts
+      String(of, "file_data", member);
     } else if (IsFree(of, member)) {
       Whole().Free(member);
     } else if (stream == 0 && IsResult(of, name)) {
@@ -394,18 +396,9 @@ struct Walk {
     }
   }
 
-  // Responses repeat the settings of their request, but some have content of their own under the same names: Ollama's
-  // `thinking`, and the `metadata` of an error.
-  bool IsSetting(Json member, bool failed) const {
-    const std::string_view name = member.name();
-    const bool own = answer && (((name == "thinking" || name == "reasoning") && member.is_string()) ||
-                                (name == "metadata" && failed));
-    return kIsSetting.contains(name) && !own && !(name == "conversation" && member.is_array());
-  }
-
   void BodyMember(const Parent& top, Json member, bool failed) const {
     const std::string_view name = member.name();
-    if (IsSetting(member, failed)) {
+    if (IsSetting(member, answer, failed)) {
       if (!answer && !kIsUnread.contains(name)) {
         Setting(member);
       }
@@ -476,7 +469,7 @@ void FindRepeatedTexts(Json body, Texts& out) {
   const Walk walk{.out = out};
   const bool failed = static_cast<bool>(body["error"]);
   for (const Json member : body) {
-    if (IsRepeatedPrompt(member.name()) || walk.IsSetting(member, failed) || kIsDefinition.contains(member.name())) {
+    if (IsRepeatedPrompt(member.name()) || IsSetting(member, true, failed) || kIsDefinition.contains(member.name())) {
       walk.Free(member);
     }
   }

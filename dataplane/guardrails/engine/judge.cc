@@ -154,9 +154,8 @@ Opinion Judge::Read(int status, std::string_view body) {
   }
   memory::Arena arena(0);
   steps::Work work(arena);
-  if (translation_.has_value()) {
-    const bool read = translation_->OnBody(status, body, work) == steps::Verdict::kReplace;
-    body = read ? work.text : std::string_view();
+  if (translation_.has_value() && translation_->OnBody(status, body, work) == steps::Verdict::kReplace) {
+    body = work.text;
   }
   dialect::JsonTree json;
   std::string text;

@@ -256,18 +256,27 @@ steps::Verdict Translation::Take(dialect::AnswerTranslator::State state, steps::
 }
 
 steps::Verdict Translation::OnEvent(const steps::Event& event, steps::Work& work) {
+  if (!answer_.has_value()) {
+    return steps::Verdict::kPass;
+  }
   text_.clear();
   workspace_->Reset();
   return Take(answer_->ReadEvent(*workspace_, event.raw, text_), work);
 }
 
 steps::Verdict Translation::OnEnd(steps::Work& work) {
+  if (!answer_.has_value()) {
+    return steps::Verdict::kPass;
+  }
   text_.clear();
   workspace_->Reset();
   return Take(answer_->End(*workspace_, text_), work);
 }
 
 steps::Verdict Translation::OnBody(int status, std::string_view body, steps::Work& work) {
+  if (relays_answer()) {
+    return steps::Verdict::kPass;
+  }
   text_.clear();
   workspace_->Reset();
   status_ = counts_       ? dialect::TranslateCountAnswer(*workspace_, client_, count_, status, body, text_)

@@ -238,6 +238,24 @@ def test_a_system_prompt_has_no_place_in_a_mix_of_protocols(rig):
         assert code(rig.send(key, path, {"model": "m", "messages": HI, **more})) == "guardrail_violation"
 
 
+def test_the_results_in_the_metadata_of_a_batch_are_checked(rig):
+    def read(metadata):
+        respond = responding({"metadata": metadata})
+        return rig.send(rig.all, "/p/google/v1beta/batches/b", None, "GET", respond=respond).json()["metadata"]
+
+    assert read({"output": {"parts": [{"text": EMAIL}]}}) == {"output": {"parts": [{"text": "[EMAIL]"}]}}
+    assert read({"owner": EMAIL}) == {"owner": EMAIL}
+
+
+@pytest.mark.parametrize(("word", "status"), [("no", 200), ("yes", 400)])
+def test_a_judge_decides_on_a_text_with_the_mark_of_a_signature(rig, word, status):
+    config = {"model": "second/m", "prompt": "{{text}}"}
+    rig.put("guardrails", "judge", type="llm_judge", on_error="allow", user_path="/judged", config=config)
+    key, body = new_key(rig.node, {}, user_path="/judged"), {"prompt": "YXVyb3JhLTEK"}
+    respond = responding({"choices": [{"message": {"content": word}}]})
+    assert rig.send(key, "/p/first/generate", body, respond=respond).status == status
+
+
 def choice_at(index, text):
     return json.dumps({"choices": [{"index": index, "delta": {"content": text}}]})
 

@@ -100,6 +100,11 @@ std::vector<Disguise> Disguises() {
                               R"({"uri":"a","blob":"!)", kSecretBase64, "\"}}}")},
       {passed, Cat(R"({"model":"m0","url":"data:application/octet-stream;base64,__)", kSecretBase64, "\"}")},
       {passed, Cat(R"({"model":"m0","document":{"source":1,"type":"redacted","data":")", kSecretTokens, "\"}}")},
+      {"POST /p/p2/generate",
+       R"({"prompt":"YXVyb3JhLTEK"})"},  // the mark of a signature, so the judge's request is adapted
+      {"GET /p/p0/v1beta/batches/b", ""},
+      {"POST /p/p0/model/m0/count-tokens", Cat(R"({"input":{"invokeModel":{"body":")", kSecretBase64, "\"}}}")},
+      {passed, Cat(R"({"model":"m0","url":"data:application/octet-stream;base64,__)", kSecretBase64, "IA==AAAA\"}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
@@ -135,6 +140,9 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
     const std::string_view front = R"(data: {"type":"response.output_text.delta","content_index":)";
     return Cat(front, R"(0,"delta":")", kPromptSecret.substr(0, dot), "\"}\n\n", front, R"(1,"delta":")",
                kPromptSecret.substr(dot), "\"}\n\n");
+  }
+  if (path.ends_with("/batches/b")) {
+    return Cat(R"({"metadata":{"output":{"text":")", kPromptSecret, "\"}}}");
   }
   if (path.ends_with("/cite")) {
     return event(kPromptSecret, "") + event(" now", Cat(R"(,"segment":{"text":")", kSecretSlice, "\"}"));
