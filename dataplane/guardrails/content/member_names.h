@@ -110,8 +110,8 @@ inline constexpr std::string_view kOpaque[] = {
     "signature",         "thoughtSignature",    "thought_signature"};
 
 // Members whose string may be a file.
-inline constexpr std::string_view kFileMembers[] = {"audio",    "bytes",     "data",   "file_data",
-                                                    "file_url", "image_url", "result", "url"};
+inline constexpr std::string_view kFileMembers[] = {"audio",     "bytes",  "data",    "file_data", "file_url",
+                                                    "image_url", "result", "sdkBlob", "url"};
 
 inline constexpr NameSet kIsSetting(kSettings);
 inline constexpr NameSet kIsUnread(kUnread);

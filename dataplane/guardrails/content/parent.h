@@ -9,6 +9,7 @@
 #include "dataplane/base/json/json.h"
 #include "dataplane/guardrails/content/member_names.h"
 #include "dataplane/guardrails/content/texts.h"
+#include "shared/http/message.h"
 
 namespace aurora::guard {
 
@@ -28,6 +29,7 @@ struct Parent {
       if (key == "type") {
         ambiguous = ambiguous || (std::exchange(typed, true) && type != member.text());
         type = member.text();
+        is_file = type == "inline" || type == "document";
       } else if (key == "role") {
         ambiguous = ambiguous || (std::exchange(has_role, true) && role != member.text());
         role = member.text();
@@ -37,6 +39,7 @@ struct Parent {
         ambiguous = ambiguous || (member && media_type && media_type.text() != member.text());
         media_type = member ? member : media_type;
       } else if (member) {
+        encoded = encoded || (key == "encoding" && http::EqualsIgnoreCase(member.text(), "base64"));
         named = named || key == "name";
         has_signature = has_signature || (key == "signature" && !member.text().empty());
         in_batch = in_batch || (key == "custom_id" && (name.empty() || name == "requests"));
@@ -56,6 +59,8 @@ struct Parent {
   dialect::Json media_type;
   bool named = false;
   bool has_signature = false;
+  bool is_file = false;  // by its type
+  bool encoded = false;  // it declares base64
   bool in_batch = false;
   bool ambiguous = false;  // parsers differ in what it is
 };
@@ -73,13 +78,14 @@ inline bool IsFree(const Parent& of, dialect::Json member) {
   if (name == "input") {
     return !member.is_string() && (of.type.ends_with("tool_use") || of.name == "toolUse");
   }
-  if (name == "content" || (name == "output" && of.type == "function_call_output")) {
+  if (name == "content" || (name == "output" && (of.type == "function_call_output" || of.type == "mcp_call"))) {
     return member.is_object() && (name == "output" || of.role == "tool" || of.type == "tool_result");
   }
-  return name == "json" || name == "_meta" || name == "attributes" ||
+  return name == "json" || name == "_meta" || name == "attributes" || name == "tool_output" ||
          (name == "outputs" && of.name == "tool_results") ||
          (name == "parameters" && (of.name == "tool_calls" || of.name == "call")) ||
-         ((name == "args" || name == "response") && (of.named || of.name.starts_with("function"))) ||
+         ((name == "args" || name == "response") &&
+          (of.named || of.name.starts_with("function") || of.name.starts_with("tool"))) ||
          (name == "document" && of.type == name && !member["source"]) ||
          (name == "data" && of.name == "document" && !member.is_string()) ||
          (name == "arguments" && !member.is_string()) || (!member.is_string() && IsClientToolValue(of.type, name));
@@ -87,10 +93,10 @@ inline bool IsFree(const Parent& of, dialect::Json member) {
 
 inline bool IsResult(const Parent& of, std::string_view name) {
   return (name == "content" || name == "output" || name == "result") &&
-         (of.name == "messages"
-              ? of.role == "tool"
-              : (of.name == "input" || of.name == "content" || of.name == "output" || of.name == "outputs") &&
-                    (of.type.ends_with("_result") || of.type.ends_with("call_output")));
+         (of.name == "messages" ? of.role == "tool"
+                                : (of.name == "input" || of.name == "content" || of.name == "output" ||
+                                   of.name == "outputs" || of.name == "steps") &&
+                                      (of.type.ends_with("_result") || of.type.ends_with("call_output")));
 }
 
 // Responses repeat the settings of their request, but some have content of their own under the same names: Ollama's
@@ -106,6 +112,33 @@ inline bool IsSetting(dialect::Json member, bool answer, bool failed) {
     own = own || below.is_object() || below.is_array();
   }
   return !(answer && own);
+}
+
+// The input of a batch that the provider reads from its own storage.
+inline bool IsStoredInput(std::string_view parent, std::string_view name) {
+  return name == "input_files" || name == "inputDataConfig" ||
+         ((parent == "input_config" || parent == "inputConfig") && name != "requests");
+}
+
+// Members of a delta that no later event continues.
+inline bool ComesWhole(std::string_view name) {
+  return name == "annotations" || name == "citations" || name == "executed_tools" || name == "search_results";
+}
+
+// Below such a member of a request all names are the client's own, so none of them hides a text.
+inline bool OpensSchema(std::string_view name, bool in_definition) {
+  return name == "properties" || name == "$defs" ||
+         (in_definition && (name.ends_with("chema") || name == "parameters" || name == "input_examples"));
+}
+
+// A stored object of another kind, such as a subagent, has instructions of its own.
+inline bool IsRepeatedPrompt(dialect::Json response, std::string_view name) {
+  if (name != "prompt" && name != "instructions") {
+    return false;
+  }
+  const std::string_view kind = response["object"].text();
+  return kind.empty() || kind == "response" || kind == "thread.run" || kind.starts_with("realtime") ||
+         kind.find("completion") != std::string_view::npos;
 }
 
 // Of an MCP server that the provider calls.

@@ -34,23 +34,6 @@ bool IsIdentifier(std::string_view name) {
   return name.size() <= kBytesMax;
 }
 
-// The input of a batch that the provider reads from its own storage.
-bool IsStoredInput(std::string_view parent, std::string_view name) {
-  return name == "input_files" || name == "inputDataConfig" ||
-         ((parent == "input_config" || parent == "inputConfig") && name != "requests");
-}
-
-// Members of a delta that no later event continues.
-bool ComesWhole(std::string_view name) {
-  return name == "annotations" || name == "citations" || name == "executed_tools" || name == "search_results";
-}
-
-// Below such a member of a request all names are the client's own, so none of them hides a text.
-bool OpensSchema(std::string_view name, bool in_definition) {
-  return name == "properties" || name == "$defs" ||
-         (in_definition && (name.ends_with("chema") || name == "parameters" || name == "input_examples"));
-}
-
 // Of Converse. The translator makes a media type of any other.
 bool IsPictureFormat(std::string_view format) {
   return IsKeyword(format) && !http::StartsWithIgnoreCase(format, "svg");
@@ -81,10 +64,6 @@ bool HidesPrompt(Json member) {
   const auto is_named = [member](std::string_view name) { return http::EqualsIgnoreCase(member.name(), name); };
   return member.is_array() ? std::ranges::any_of(kPrompts, is_named) && HasTokens(member)
                            : member && is_named("input_file_id");
-}
-
-bool IsRepeatedPrompt(std::string_view name) {
-  return name == "prompt" || name == "instructions";
 }
 
 // Protocols have many names for it, and Go's parser ignores their case.
@@ -208,6 +187,17 @@ struct Walk {
     }
   }
 
+  // Another protocol reads the same member as a text, and words are valid base64 too.
+  void FileOrText(Json value) const {
+    std::string bytes;
+    if (AppendFromBase64(bytes, value.text()) && IsUtf8Text(bytes)) {
+      AddFile(value.text(), kPlainText);
+    } else {
+      out.unreadable |= KindOfBase64("", value.text()) != FileKind::kMedia;
+      AddWhole(value.text());
+    }
+  }
+
   // A string named "data" is a file, sound, encrypted thinking, or a text.
   void Data(const Parent& of, Json value) const {
     const bool encrypted = of.type.starts_with("redacted") || of.type.ends_with("encrypted");
@@ -218,6 +208,8 @@ struct Walk {
                (of.type != "text" && (of.media_type || of.type == "base64"))) {
       out.unreadable = out.unreadable || encrypted;
       AddFile(value.text(), of.media_type.text());
+    } else if (of.is_file || of.encoded) {
+      FileOrText(value);
     } else if (encrypted || of.name.ends_with("audio")) {
       AddOpaque(value.text());
     } else {
@@ -228,6 +220,8 @@ struct Walk {
   void FileMember(const Parent& of, std::string_view name, Json value) const {
     if (name == "data") {
       Data(of, value);
+    } else if (name == "content" || name == "sdkBlob") {
+      FileOrText(value);
     } else if (name == "audio" || name == "result") {
       const bool media = of.type == "input_audio" || of.type == "image_generation_call";
       media ? AddFile(value.text(), "image") : Prose(of, name, value);
@@ -264,7 +258,7 @@ struct Walk {
       }
     } else if (schema) {
       Add(value, name);
-    } else if (kind == MemberKind::kFile) {
+    } else if (kind == MemberKind::kFile || (of.encoded && name == "content")) {
       const size_t first = out.list.size();
       FileMember(of, name, value);
       out.MarkAsFiles(first);
@@ -334,7 +328,8 @@ struct Walk {
                ((name == "logprobs" || name == "logprobsResult") && (answer || of.type == "output_text") &&
                 (member.is_array() || member.is_object()))) {
       out.logprobs.push_back(member.raw());
-    } else if (of.name == "invokeModel" && member.is_string()) {  // a request whose tokens Bedrock counts
+    } else if (of.name == "invokeModel" && name == "body" &&
+               member.is_string()) {  // a request whose tokens Bedrock counts
       String(of, "file_data", member);
     } else if (IsFree(of, member)) {
       Whole().Free(member);
@@ -426,7 +421,7 @@ struct Walk {
         out.unreadable = std::exchange(skipped, true) || out.unreadable;
         continue;
       }
-      if (answer && IsRepeatedPrompt(name)) {
+      if (answer && IsRepeatedPrompt(body, name)) {
         continue;
       }
       if (!answer && HidesPrompt(member)) {
@@ -469,7 +464,8 @@ void FindRepeatedTexts(Json body, Texts& out) {
   const Walk walk{.out = out};
   const bool failed = static_cast<bool>(body["error"]);
   for (const Json member : body) {
-    if (IsRepeatedPrompt(member.name()) || IsSetting(member, true, failed) || kIsDefinition.contains(member.name())) {
+    if (IsRepeatedPrompt(body, member.name()) || IsSetting(member, true, failed) ||
+        kIsDefinition.contains(member.name())) {
       walk.Free(member);
     }
   }

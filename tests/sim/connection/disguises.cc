@@ -105,6 +105,9 @@ std::vector<Disguise> Disguises() {
       {"GET /p/p0/v1beta/batches/b", ""},
       {"POST /p/p0/model/m0/count-tokens", Cat(R"({"input":{"invokeModel":{"body":")", kSecretBase64, "\"}}}")},
       {passed, Cat(R"({"model":"m0","url":"data:application/octet-stream;base64,__)", kSecretBase64, "IA==AAAA\"}")},
+      {"POST /p/p0/agents/environments/e/files", Cat(R"({"type":"inline","data":")", kSecretBase64, "\"}")},
+      {"POST /p/p0/v1beta/interactions",
+       Cat(R"({"sources":[{"encoding":"base64","content":")", kSecretBase64, "\"}]}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
@@ -142,7 +145,8 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
                kPromptSecret.substr(dot), "\"}\n\n");
   }
   if (path.ends_with("/batches/b")) {
-    return Cat(R"({"metadata":{"output":{"text":")", kPromptSecret, "\"}}}");
+    return Cat(R"({"object":"subagent","instructions":")", kPromptSecret, R"(","metadata":{"output":{"text":")",
+               kPromptSecret, "\"}}}");
   }
   if (path.ends_with("/cite")) {
     return event(kPromptSecret, "") + event(" now", Cat(R"(,"segment":{"text":")", kSecretSlice, "\"}"));

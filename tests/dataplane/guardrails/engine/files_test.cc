@@ -68,6 +68,24 @@ TEST_CASE("a text file in base64 is blocked, redacted, or goes on byte for byte"
   }
 }
 
+TEST_CASE("a member that is a file in one protocol and a text in another hides neither") {
+  for (const std::string body :
+       {R"({"type":"inline","data":"TEXT"})", R"({"input":[{"type":"document","data":"TEXT"}]})",
+        R"({"messages":[{"encoding":"base64","content":"TEXT"}]})"}) {
+    INFO(body);
+    CHECK(SentRedacted(WithText(body, ToBase64("a@b.org"))) == WithText(body, ToBase64("[EMAIL]")));
+    CHECK(SentRedacted(WithText(body, "4111111111111111")).empty());
+    CHECK(SentRedacted(WithText(body, ToBase64("%PDF-1.7"))).empty());
+  }
+}
+
+TEST_CASE("ids are checked in the values of Google's hosted tools and of Cohere's sources") {
+  for (const std::string body :
+       {R"({"parts":[{"toolCall":{"args":{"id":"TEXT"}}}]})", R"({"sources":[{"tool_output":{"id":"TEXT"}}]})"}) {
+    CHECK(SentRedacted(WithText(body, "123-45-6789")) == WithText(body, "[US_SSN]"));
+  }
+}
+
 TEST_CASE("a binary document follows on_error, and the texts beside it are checked all the same") {
   for (const std::string& file : InlineFiles()) {
     for (const std::string& content : {ToBase64("%PDF-1.7"), ToBase64("a@b.org\x01"), std::string("no base64!")}) {
