@@ -110,6 +110,8 @@ class Forward {
   // After Outbox::hand_over: our own gate is open, and the request starts again here as an Exchange.
   SavedHead& head() { return head_; }
   std::string_view body() const { return kept_.view(); }
+  // Instead of that, if the headers exceed a limit together with those that this node adds.
+  void RejectHandOver(const llm::ApiError& error, exchange::Outbox& out) { Fail(error, "", Ending::kRefused, out); }
 
  private:
   enum class State : uint8_t {

@@ -100,15 +100,19 @@ void ClientConnection::HandOverToPeer() {
 
 // Our own gate opened while the request waited. The request starts again, as if it had just arrived.
 void ClientConnection::ServeAfterAll() {
-  std::unique_ptr<forward::Forward> waited = std::move(forward_);
-  const exchange::GateLook look = loop_.failover->Look();
-  loop_.context.term = look.term;
-  saved_ = std::move(waited->head());
   std::string text;
-  saved_.AppendAsReceived(text, waited->record().request_id.view());
-  http::Decoder decoder(http::Decoder::Kind::kRequest, loop_.limits, &loop_.head);
-  std::string_view in = text;
-  AURORA_CHECK(decoder.Next(in) == http::Decoder::Event::kHead);
+  forward_->head().AppendAsReceived(text, forward_->record().request_id.view());
+  http::Limits limits = loop_.limits;
+  limits.head_bytes_max = std::max(limits.head_bytes_max, text.size());  // it has grown by lines of this node
+  http::Decoder decoder(http::Decoder::Kind::kRequest, limits, &loop_.head);
+  if (std::string_view in = text; decoder.Next(in) != http::Decoder::Event::kHead) {
+    const http::Error& error = decoder.error();
+    forward_->RejectHandOver({error.status, error.reason, error.text, ""}, loop_.outbox);
+    return;
+  }
+  std::unique_ptr<forward::Forward> waited = std::move(forward_);
+  loop_.context.term = loop_.failover->Look().term;
+  saved_ = std::move(waited->head());
   Open(decoder.head());
   exchange_ != nullptr ? exchange_->RequestHead(decoder.head(), loop_.outbox)
                        : handler_->RequestHead(decoder.head(), loop_.outbox);

@@ -1,5 +1,5 @@
 """The data plane of an active_passive node against a role page that this test writes: what the gate does to a real process."""
-import mmap, re, shutil, struct, subprocess, threading, time
+import mmap, re, shutil, socket, struct, subprocess, threading, time
 
 import pytest
 
@@ -125,6 +125,23 @@ def test_a_request_waits_for_the_gate_and_is_stamped_with_its_term(pair):
     assert got[0].status == 200
     last = arrivals(a)[-1]
     assert last["term"] == 8 and last["node"] == "a" and seen < last["admitted_ns"] <= last["t_ns"]
+
+
+@pytest.mark.parametrize(("many", "status"), [(False, b"200"), (True, b"431")])
+def test_a_waiting_request_with_headers_at_their_limit_gets_a_response(pair, many, status):
+    a, _ = pair
+    a.page.close()
+    a.page.lead(8, "a", f"{a.host}:7950")
+    body = '{"model":"demo/demo","messages":[{"role":"user","content":"a"}]}'
+    head = f"POST /v1/chat/completions HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {a.key}\r\nContent-Length: {len(body)}\r\n"
+    head += "x: a\r\n" * 93 if many else f"cookie: {'a' * (65510 - len(head))}\r\n"
+    until(lambda: "aurora_failover_held_requests 0" in metrics(a), "no request that waits")
+    with socket.create_connection(a.proxy, 30) as client:
+        client.sendall(f"{head}\r\n{body}".encode())
+        until(lambda: "aurora_failover_held_requests 1" in metrics(a), "a request that waits")
+        a.page.open()
+        assert client.recv(12)[9:] == status
+    assert a.chat(a.key, "demo/demo").status == 200
 
 
 def test_what_comes_to_the_passive_node_is_forwarded_to_the_active_one(pair):

@@ -266,3 +266,12 @@ def test_a_session_cannot_change_to_a_model_with_other_guardrails(gateway):
     with session(gateway, new_key(gateway), VOICE + "&intent=transcription") as ws:
         update(ws, audio={"input": {"transcription": {"model": "strict"}}})
         assert events_until(ws, "error")[-1]["error"]["code"] == "workflow_not_enforceable"
+
+
+def test_an_alias_in_another_case_gets_the_guardrails_of_its_unlisted_target(gateway, voice):
+    write(gateway, "guardrails/of-unlisted", {**PII, "user_path": "/nobody"})
+    write(gateway, "workflows/voice%2Funlisted", {"guardrails": [{"ref": "of-unlisted", "step": 1}]})
+    write(gateway, "aliases/talk", {"targets": [{"model": "voice/unlisted"}]})
+    with session(gateway, new_key(gateway), "/v1/realtime?model=TALK") as ws:
+        play(ws, voice, response("a", "ann@example.org"))
+        assert text_of(events_until(ws), "a") == "[EMAIL]"

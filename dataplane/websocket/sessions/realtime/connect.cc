@@ -122,6 +122,7 @@ Rejected RealtimeSession::Admit(const http::Head& head) {
   if (Rejected rejected = admission().RouteByModel(call, targets, usage())) {
     return rejected;
   }
+  model_ = std::string(call.model);  // the targets belong to the catalog's spelling
   if (Rejected rejected =
           admission().needs_prices() ? admission().CheckPrices(targets, {}, model_, record()) : Rejected()) {
     return rejected;

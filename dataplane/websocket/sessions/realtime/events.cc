@@ -29,7 +29,7 @@ void AppendModels(Json value, int depth, Json own, memory::Arena& arena, std::st
 // The value that repeats the handshake's name for the session's model, which may be an alias. Null: there is none.
 Json OwnModelOf(Json event, bool transcribes, std::string_view name, memory::Arena& arena) {
   const Json model = transcribes ? TranscriptionModelOf(event["session"]) : event["session"]["model"];
-  return dialect::Unescape(model.text(), arena) == name ? model : Json();
+  return http::EqualsIgnoreCase(dialect::Unescape(model.text(), arena), name) ? model : Json();
 }
 
 model::Outcome OutcomeOfStatus(std::string_view status) {
