@@ -204,7 +204,7 @@ void AnswerWriter::BeginEvents(const RequestIds& ids, const Asker& asker, std::s
   framing_ = asker.head ? Framing::kNoBody : asker.old_client ? Framing::kUntilClose : Framing::kChunked;
   events_ = true;
   keep_ = asker.keep && framing_ != Framing::kUntilClose;
-  const size_t bound = kLinesMax + IdsBound(ids) + extra_lines.size() + lines_.size();
+  const size_t bound = kLinesMax + IdsBound(ids) + content_type.size() + extra_lines.size() + lines_.size();
   char* text = arena.Allocate(bound);
   http::Buffer head(std::span<char>(text, bound));
   AppendStatus(head, 200);

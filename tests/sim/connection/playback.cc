@@ -129,7 +129,8 @@ Playback PlayBody(Attempt& attempt, std::string_view call_id, Rng& rng) {
                                !attempt.stream          ? "application/json"
                                : script.has(kPlainType) ? "text/plain"
                                                         : "text/event-stream",
-                               "\r\n", script.has(kGzip) ? "Content-Encoding: gzip\r\n" : "",
+                               script.has(kCrLf) && attempt.stream ? "; padding=" + std::string(600, 'x') : "", "\r\n",
+                               script.has(kGzip) ? "Content-Encoding: gzip\r\n" : "",
                                until_close  ? "Connection: close"
                                : has_length ? Cat("Content-Length: ", length + (abandoned ? 100 : 0))
                                             : "Transfer-Encoding: chunked",
