@@ -39,7 +39,8 @@ struct Parent {
         ambiguous = ambiguous || (member && media_type && media_type.text() != member.text());
         media_type = member ? member : media_type;
       } else if (member) {
-        encoded = encoded || (key == "encoding" && http::EqualsIgnoreCase(member.text(), "base64"));
+        encoded =
+            encoded || (key == "encoding" && name == "sources" && http::EqualsIgnoreCase(member.text(), "base64"));
         named = named || key == "name";
         has_signature = has_signature || (key == "signature" && !member.text().empty());
         in_batch = in_batch || (key == "custom_id" && (name.empty() || name == "requests"));
@@ -60,7 +61,7 @@ struct Parent {
   bool named = false;
   bool has_signature = false;
   bool is_file = false;  // by its type
-  bool encoded = false;  // it declares base64
+  bool encoded = false;  // a file in the environment of Google's agents
   bool in_batch = false;
   bool ambiguous = false;  // parsers differ in what it is
 };
@@ -82,7 +83,7 @@ inline bool IsFree(const Parent& of, dialect::Json member) {
     return member.is_object() && (name == "output" || of.role == "tool" || of.type == "tool_result");
   }
   return name == "json" || name == "_meta" || name == "attributes" || name == "tool_output" ||
-         (name == "outputs" && of.name == "tool_results") ||
+         name == "structuredContent" || (name == "outputs" && of.name == "tool_results") ||
          (name == "parameters" && (of.name == "tool_calls" || of.name == "call")) ||
          ((name == "args" || name == "response") &&
           (of.named || of.name.starts_with("function") || of.name.starts_with("tool"))) ||
@@ -136,7 +137,7 @@ inline bool IsRepeatedPrompt(dialect::Json response, std::string_view name) {
   if (name != "prompt" && name != "instructions") {
     return false;
   }
-  const std::string_view kind = response["object"].text();
+  const std::string_view kind = (response["object"] ? response["object"] : response["type"]).text();
   return kind.empty() || kind == "response" || kind == "thread.run" || kind.starts_with("realtime") ||
          kind.find("completion") != std::string_view::npos;
 }

@@ -187,29 +187,16 @@ struct Walk {
     }
   }
 
-  // Another protocol reads the same member as a text, and words are valid base64 too.
-  void FileOrText(Json value) const {
-    std::string bytes;
-    if (AppendFromBase64(bytes, value.text()) && IsUtf8Text(bytes)) {
-      AddFile(value.text(), kPlainText);
-    } else {
-      out.unreadable |= KindOfBase64("", value.text()) != FileKind::kMedia;
-      AddWhole(value.text());
-    }
-  }
-
   // A string named "data" is a file, sound, encrypted thinking, or a text.
   void Data(const Parent& of, Json value) const {
     const bool encrypted = of.type.starts_with("redacted") || of.type.ends_with("encrypted");
     if (of.name == "document") {  // Cohere reads it as a text, whatever it claims to be
       out.unreadable |= of.media_type || of.type == "base64" || encrypted;
       Add(value, "data");
-    } else if (of.name == "inlineData" || of.name == "inline_data" ||
+    } else if (of.is_file || of.name == "inlineData" || of.name == "inline_data" ||
                (of.type != "text" && (of.media_type || of.type == "base64"))) {
       out.unreadable = out.unreadable || encrypted;
       AddFile(value.text(), of.media_type.text());
-    } else if (of.is_file || of.encoded) {
-      FileOrText(value);
     } else if (encrypted || of.name.ends_with("audio")) {
       AddOpaque(value.text());
     } else {
@@ -221,7 +208,7 @@ struct Walk {
     if (name == "data") {
       Data(of, value);
     } else if (name == "content" || name == "sdkBlob") {
-      FileOrText(value);
+      AddFile(value.text(), "");
     } else if (name == "audio" || name == "result") {
       const bool media = of.type == "input_audio" || of.type == "image_generation_call";
       media ? AddFile(value.text(), "image") : Prose(of, name, value);

@@ -6,7 +6,7 @@ import threading
 
 import pytest
 from support.node import request, until
-from support.realtime_provider import Realtime
+from support.realtime_provider import KEY, Realtime
 from support.upstream import Upstream
 
 from websocket_api.test_websocket import (
@@ -269,9 +269,11 @@ def test_a_session_cannot_change_to_a_model_with_other_guardrails(gateway):
 
 
 def test_an_alias_in_another_case_gets_the_guardrails_of_its_unlisted_target(gateway, voice):
+    url, credentials = f"http://{voice.host}:9800/v1", [{"id": "a", "api_key": KEY}]
+    write(gateway, "providers/open", {"type": "openai", "base_url": url, "credentials": credentials})
     write(gateway, "guardrails/of-unlisted", {**PII, "user_path": "/nobody"})
-    write(gateway, "workflows/voice%2Funlisted", {"guardrails": [{"ref": "of-unlisted", "step": 1}]})
-    write(gateway, "aliases/talk", {"targets": [{"model": "voice/unlisted"}]})
+    write(gateway, "workflows/open%2Fgpt-realtime", {"guardrails": [{"ref": "of-unlisted", "step": 1}]})
+    write(gateway, "aliases/talk", {"targets": [{"model": "open/gpt-realtime"}]})
     with session(gateway, new_key(gateway), "/v1/realtime?model=TALK") as ws:
         play(ws, voice, response("a", "ann@example.org"))
         assert text_of(events_until(ws), "a") == "[EMAIL]"

@@ -10,6 +10,7 @@
 namespace aurora::connsim {
 namespace {
 
+constexpr std::string_view kSecretCard = "4526452644674467";  // it is also base64 of a text
 constexpr std::string_view kSecretTokens = "4711,815";
 constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
 
@@ -108,6 +109,8 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p0/agents/environments/e/files", Cat(R"({"type":"inline","data":")", kSecretBase64, "\"}")},
       {"POST /p/p0/v1beta/interactions",
        Cat(R"({"sources":[{"encoding":"base64","content":")", kSecretBase64, "\"}]}")},
+      {passed, Cat(R"({"model":"m0","messages":[{"encoding":"base64","content":")", kSecretCard, "\"}]}")},
+      {passed, Cat(R"({"model":"m0","content":[{"structuredContent":{"id":)", kSecretCard, "}}]}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
@@ -162,7 +165,7 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
 bool SpellsSecret(std::string_view body) {
   std::string unpadded(body);
   std::erase(unpadded, '=');
-  return Has(body, kPromptSecret) || Has(body, kSecretTokens) || Has(unpadded, kSecretBase64);
+  return Has(body, kPromptSecret) || Has(body, kSecretTokens) || Has(body, kSecretCard) || Has(unpadded, kSecretBase64);
 }
 
 }  // namespace aurora::connsim

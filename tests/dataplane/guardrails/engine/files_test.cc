@@ -68,20 +68,21 @@ TEST_CASE("a text file in base64 is blocked, redacted, or goes on byte for byte"
   }
 }
 
-TEST_CASE("a member that is a file in one protocol and a text in another hides neither") {
+TEST_CASE("the inline files of agents are checked") {
   for (const std::string body :
        {R"({"type":"inline","data":"TEXT"})", R"({"input":[{"type":"document","data":"TEXT"}]})",
-        R"({"messages":[{"encoding":"base64","content":"TEXT"}]})"}) {
+        R"({"sources":[{"encoding":"base64","content":"TEXT"}]})"}) {
     INFO(body);
     CHECK(SentRedacted(WithText(body, ToBase64("a@b.org"))) == WithText(body, ToBase64("[EMAIL]")));
-    CHECK(SentRedacted(WithText(body, "4111111111111111")).empty());
     CHECK(SentRedacted(WithText(body, ToBase64("%PDF-1.7"))).empty());
   }
 }
 
-TEST_CASE("ids are checked in the values of Google's hosted tools and of Cohere's sources") {
+TEST_CASE("no member beside the value of a tool or a message hides it") {
   for (const std::string body :
-       {R"({"parts":[{"toolCall":{"args":{"id":"TEXT"}}}]})", R"({"sources":[{"tool_output":{"id":"TEXT"}}]})"}) {
+       {R"({"parts":[{"toolCall":{"args":{"id":"TEXT"}}}]})",
+        R"({"messages":[{"encoding":"base64","content":"TEXT"}]})",
+        R"({"content":[{"structuredContent":{"id":"TEXT"}}]})", R"({"sources":[{"tool_output":{"id":"TEXT"}}]})"}) {
     CHECK(SentRedacted(WithText(body, "123-45-6789")) == WithText(body, "[US_SSN]"));
   }
 }
