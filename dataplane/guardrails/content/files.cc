@@ -37,6 +37,19 @@ bool IsBinaryByte(char c) {
   return byte < ' ' && (byte < '\t' || byte > '\r') && byte != 0x1B;
 }
 
+// Removes the first byte or escape of a JSON string, and returns the first byte that it stands for.
+char TakeCharacter(std::string_view& content) {
+  if (const char first = content[0]; first != '\\') {
+    content.remove_prefix(1);
+    return first;
+  }
+  const std::string_view escape = content.substr(0, content.starts_with("\\u") ? 6 : 2);
+  content.remove_prefix(escape.size());
+  std::string plain;
+  dialect::AppendUnescaped(plain, escape);
+  return plain[0];
+}
+
 // Readers of PDF skip up to 1 KiB before its mark. A text that only mentions the mark has no stream.
 bool IsPdf(std::string_view bytes) {
   constexpr size_t kSkippedBytesMax = 1024;
@@ -145,8 +158,8 @@ FileKind KindOfBase64(std::string_view type, std::string_view content) {
   const FileKind kind = KindOfFile(type, bytes);
   // Words are valid base64 too, and some decoders skip what is not.
   const bool sure = valid && content.find(' ') == std::string_view::npos;
-  return (kind == FileKind::kMedia ? (sure || media) && !MayDecodeToText(content) : sure) ? kind
-                                                                                          : FileKind::kUnreadable;
+  const bool known = kind == FileKind::kMedia ? (sure || media) && !MayDecodeToText(content) : sure;
+  return known ? kind : FileKind::kUnreadable;
 }
 
 bool AppendFromBase64(std::string& out, std::string_view content) {
@@ -184,20 +197,18 @@ bool MayDecodeToText(std::string_view content) {
   int count = 0;
   int padding = 0;
   bool padded = false;
-  for (std::string character; !content.empty(); character.clear()) {
-    const size_t size = std::min<size_t>(content.starts_with("\\u") ? 6 : content[0] == '\\' ? 2 : 1, content.size());
-    dialect::AppendUnescaped(character, content.substr(0, size));
-    content.remove_prefix(size);
-    const size_t value = kBase64Digits.find(character[0]);
-    if (value == std::string_view::npos) {
+  while (!content.empty()) {
+    const char c = TakeCharacter(content);
+    const uint8_t value = kBase64Values[static_cast<uint8_t>(c)];
+    if (value >= kBase64Digits.size() || c == '-' || c == '_') {
       // Some decoders stop at the first padding that completes a group, and others go on.
-      if (character == "=" && 2 * ++padding == count && count < 6 && !std::exchange(padded, true) && is_text()) {
+      if (c == '=' && 2 * ++padding == count && count < 6 && !std::exchange(padded, true) && is_text()) {
         return true;
       }
       continue;
     }
     padding = 0;
-    bits = bits << 6 | static_cast<uint32_t>(value);
+    bits = bits << 6 | value;
     if (count += 6; count >= 8) {
       count -= 8;
       if (bytes += static_cast<char>(bits >> count & 0xFF); IsBinaryByte(bytes.back())) {

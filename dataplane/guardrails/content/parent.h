@@ -39,8 +39,7 @@ struct Parent {
         ambiguous = ambiguous || (member && media_type && media_type.text() != member.text());
         media_type = member ? member : media_type;
       } else if (member) {
-        encoded =
-            encoded || (key == "encoding" && name == "sources" && http::EqualsIgnoreCase(member.text(), "base64"));
+        encoded |= key == "encoding" && name == "sources" && http::EqualsIgnoreCase(member.text(), "base64");
         named = named || key == "name";
         has_signature = has_signature || (key == "signature" && !member.text().empty());
         in_batch = in_batch || (key == "custom_id" && (name.empty() || name == "requests"));
@@ -109,7 +108,7 @@ inline bool IsSetting(dialect::Json member, bool answer, bool failed) {
   }
   bool own = ((name == "thinking" || name == "reasoning") && (member.is_string() || member.is_array())) ||
              (name == "function_call" && member["arguments"]) || (name == "metadata" && failed);
-  for (const dialect::Json below : answer&& name == "metadata" ? member : dialect::Json()) {
+  for (const dialect::Json below : name == "metadata" ? member : dialect::Json()) {
     own = own || below.is_object() || below.is_array();
   }
   return !(answer && own);
@@ -132,11 +131,12 @@ inline bool OpensSchema(std::string_view name, bool in_definition) {
          (in_definition && (name.ends_with("chema") || name == "parameters" || name == "input_examples"));
 }
 
+inline bool IsPrompt(std::string_view name) {
+  return name == "prompt" || name == "instructions";
+}
+
 // A stored object of another kind, such as a subagent, has instructions of its own.
-inline bool IsRepeatedPrompt(dialect::Json response, std::string_view name) {
-  if (name != "prompt" && name != "instructions") {
-    return false;
-  }
+inline bool RepeatsPrompt(dialect::Json response) {
   const std::string_view kind = (response["object"] ? response["object"] : response["type"]).text();
   return kind.empty() || kind == "response" || kind == "thread.run" || kind.starts_with("realtime") ||
          kind.find("completion") != std::string_view::npos;

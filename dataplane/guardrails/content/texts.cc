@@ -315,9 +315,8 @@ struct Walk {
                ((name == "logprobs" || name == "logprobsResult") && (answer || of.type == "output_text") &&
                 (member.is_array() || member.is_object()))) {
       out.logprobs.push_back(member.raw());
-    } else if (of.name == "invokeModel" && name == "body" &&
-               member.is_string()) {  // a request whose tokens Bedrock counts
-      String(of, "file_data", member);
+    } else if (of.name == "invokeModel" && name == "body" && member.is_string()) {
+      String(of, "file_data", member);  // a request whose tokens Bedrock counts
     } else if (IsFree(of, member)) {
       Whole().Free(member);
     } else if (stream == 0 && IsResult(of, name)) {
@@ -401,6 +400,7 @@ struct Walk {
     top.named = false;                  // its "response" is no tool's
     top.type = answer ? top.type : "";  // nor is a request a call
     bool skipped = false;
+    const bool repeats = answer && RepeatsPrompt(body);
     const bool failed = answer && body["error"];
     for (const Json member : body) {
       const std::string_view name = member.name();
@@ -408,7 +408,7 @@ struct Walk {
         out.unreadable = std::exchange(skipped, true) || out.unreadable;
         continue;
       }
-      if (answer && IsRepeatedPrompt(body, name)) {
+      if (repeats && IsPrompt(name)) {
         continue;
       }
       if (!answer && HidesPrompt(member)) {
@@ -450,8 +450,9 @@ void FindTexts(Json body, bool answer, Texts& out) {
 void FindRepeatedTexts(Json body, Texts& out) {
   const Walk walk{.out = out};
   const bool failed = static_cast<bool>(body["error"]);
+  const bool repeats = RepeatsPrompt(body);
   for (const Json member : body) {
-    if (IsRepeatedPrompt(body, member.name()) || IsSetting(member, true, failed) ||
+    if ((repeats && IsPrompt(member.name())) || IsSetting(member, true, failed) ||
         kIsDefinition.contains(member.name())) {
       walk.Free(member);
     }

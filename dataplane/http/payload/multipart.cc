@@ -47,12 +47,10 @@ bool IsPlainBoundary(std::string_view boundary) {
          std::ranges::all_of(boundary, [](char c) { return absl::ascii_isprint(static_cast<uint8_t>(c)); });
 }
 
-bool NamesOtherBoundary(std::string_view line, std::string_view form) {
-  const std::string_view boundary = form.substr(2, form.find("\r\n") - 2);
-  // Some parsers search the line for the word, and some end its value where a token ends.
+bool NamesOtherBoundary(std::string_view line, std::string_view boundary) {
+  // Some parsers search the whole line for the word.
   if (!IsPlainBoundary(boundary) ||
-      CountIgnoringCase(line, "boundary=") > 1 + CountIgnoringCase(boundary, "boundary=") ||
-      (!http::IsToken(boundary) && HasInnerFields(form))) {
+      CountIgnoringCase(line, "boundary=") > 1 + CountIgnoringCase(boundary, "boundary=")) {
     return true;
   }
   const std::string_view whole = line;
@@ -112,19 +110,23 @@ bool HasUrlEncodedFields(std::string_view text, std::string_view headers) {
 
 bool IsMislabelledForm(std::string_view text, std::string_view headers) {
   constexpr std::string_view kName = "content-type:";
+  if (!text.starts_with("--")) {
+    return false;
+  }
+  const std::string_view boundary = text.substr(2, std::min(text.find("\r\n") - 2, kPartHeadersMax));
   bool declared = false;
-  while (text.starts_with("--") && !headers.empty()) {
+  while (!headers.empty()) {
     const std::string_view line = headers.substr(0, headers.find("\r\n"));
     headers.remove_prefix(std::min(line.size() + 2, headers.size()));
     if (http::StartsWithIgnoreCase(line, kName)) {
       const std::string_view type = line.substr(std::min(line.find_first_not_of(" \t", kName.size()), line.size()));
-      if (!http::StartsWithIgnoreCase(type, "multipart/") || NamesOtherBoundary(line, text)) {
+      if (!http::StartsWithIgnoreCase(type, "multipart/") || NamesOtherBoundary(line, boundary)) {
         return true;
       }
       declared = true;
     }
   }
-  return text.starts_with("--") && !declared;
+  return !declared || (!http::IsToken(boundary) && HasInnerFields(text));  // some parsers read only its first token
 }
 
 MultipartScan ScanMultipart(std::string_view text, std::string_view headers) {
