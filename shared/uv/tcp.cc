@@ -3,6 +3,8 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <climits>
 #include <cstddef>
 #include <utility>
 
@@ -11,10 +13,18 @@
 namespace aurora::uv {
 namespace {
 
-// libuv itself treats uv_buf_t as iovec on Unix, so this is safe.
-static_assert(sizeof(uv_buf_t) == sizeof(iovec));
-static_assert(offsetof(uv_buf_t, base) == offsetof(iovec, iov_base));
-static_assert(offsetof(uv_buf_t, len) == offsetof(iovec, iov_len));
+// As uv_try_write, whose write and writev reach the socket through the kernel's layer for files (ADR 0022).
+ssize_t SendSlices(int fd, std::span<const iovec> slices) {
+  msghdr message{};
+  message.msg_iov = const_cast<iovec*>(slices.data());
+  message.msg_iovlen = std::min<size_t>(slices.size(), IOV_MAX);
+  const ssize_t sent = slices.size() == 1 ? ::send(fd, slices[0].iov_base, slices[0].iov_len, MSG_NOSIGNAL)
+                                          : ::sendmsg(fd, &message, MSG_NOSIGNAL);
+  if (sent >= 0) {
+    return sent;
+  }
+  return errno == EAGAIN || errno == ENOBUFS || errno == EINTR ? 0 : uv_translate_sys_error(errno);
+}
 
 }  // namespace
 
@@ -146,9 +156,14 @@ ssize_t TcpStream::TryWrite(std::span<const iovec> slices) {
   if (handle_ == nullptr) {
     return UV_ECANCELED;
   }
-  const int written = uv_try_write(stream(), reinterpret_cast<const uv_buf_t*>(slices.data()),
-                                   static_cast<unsigned>(slices.size()));
-  return written == UV_EAGAIN ? 0 : written;
+  if (handle_->connect_req != nullptr || handle_->write_queue_size != 0) {  // earlier bytes go first
+    return 0;
+  }
+  int fd = -1;
+  if (const int error = uv_fileno(reinterpret_cast<uv_handle_t*>(handle_.get()), &fd); error != 0) {
+    return error;
+  }
+  return uv_is_writable(stream()) != 0 ? SendSlices(fd, slices) : ssize_t{UV_EPIPE};
 }
 
 ssize_t TcpStream::TryWrite(std::string_view bytes) {

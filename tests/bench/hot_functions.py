@@ -7,6 +7,7 @@
 import argparse
 import collections
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -47,7 +48,7 @@ def vtables_of(functions, symbols):
 
 
 def profile(args):
-    """The calls of relayed, translated and guarded turns with one short message."""
+    """The calls of relayed, translated and guarded turns with one short message, and of requests without a stream."""
     calls = []
     with tempfile.TemporaryDirectory(prefix="aurora-callgrind-") as scratch:
         valgrind = ["valgrind", "--tool=callgrind", "--demangle=no", f"--callgrind-out-file={scratch}/out"]
@@ -67,7 +68,18 @@ def profile(args):
                 run(case, "--zero")
                 run(case, "--dump")
                 calls += calls_in(f"{scratch}/out.{number}")
-    return calls
+        bench, connect = gates.start(gates.load_bench(), args, [*valgrind[:-1], f"--callgrind-out-file={scratch}/one"])
+        try:
+            client, pid = connect(), str(bench.pids["aurora", "json"])
+            with client.socket:
+                for option in ("--zero", "--dump"):
+                    client.run(TURNS)
+                    subprocess.run(["callgrind_control", option, pid], check=True, capture_output=True)
+        finally:
+            bench.stop()
+            shutil.rmtree(bench.dir)
+        # They go first, so that those of guardrails and translation do not lie between them.
+        return [(name, min(count, TURNS)) for name, count in calls_in(f"{scratch}/one.1")] + calls
 
 
 def main():
