@@ -110,8 +110,7 @@ class Service final : public grpc::Service {
         counts_(counts),
         peers_(peers),
         oidc_(std::move(oidc)) {
-#define AURORA_ADD(name) \
-  Add("/aurora.v1.AdminService/" #name, #name, &Service::Serve<v1::name##Request, v1::name##Response>);
+#define AURORA_ADD(name) Add("/aurora.v1.AdminService/" #name, #name);
     AURORA_ADMIN_METHODS(AURORA_ADD)
 #undef AURORA_ADD
   }
@@ -128,13 +127,12 @@ class Service final : public grpc::Service {
     grpc::ByteBuffer* response;
   };
 
-  void Add(const char* path, const char* method, grpc::ServerUnaryReactor* (Service::*serve)(const Call&)) {
+  void Add(const char* path, const char* method) {
     AddMethod(new grpc::internal::RpcServiceMethod(path, grpc::internal::RpcMethod::NORMAL_RPC, nullptr));
     MarkMethodRawCallback(added_++, new grpc::internal::CallbackUnaryHandler<grpc::ByteBuffer, grpc::ByteBuffer>(
-                                        [this, method, serve](grpc::CallbackServerContext* context,
-                                                              const grpc::ByteBuffer* request,
-                                                              grpc::ByteBuffer* response) {
-                                          return (this->*serve)({method, context, request, response});
+                                        [this, method](grpc::CallbackServerContext* context,
+                                                       const grpc::ByteBuffer* request, grpc::ByteBuffer* response) {
+                                          return Serve({method, context, request, response});
                                         }));
   }
 
@@ -223,25 +221,24 @@ class Service final : public grpc::Service {
     reactor->Finish(Codec::Serialize(*response, call.response, &own_buffer));
   }
 
-  template <class Request, class Response>
   grpc::ServerUnaryReactor* Serve(const Call& call) {
-    Request request;
-    if (grpc::ByteBuffer bytes = *call.request; !Codec::Deserialize(&bytes, &request).ok()) {
+    const std::unique_ptr<Message> request(FindMethod(call.method)->request->New());
+    if (grpc::ByteBuffer bytes = *call.request; !Codec::Deserialize(&bytes, request.get()).ok()) {
       return nullptr;  // gRPC then responds as it does when a generated service cannot parse a request
     }
     Caller caller;
     if (grpc::ServerUnaryReactor* rejection = Identify(call, &caller)) {
       return rejection;
     }
-    if (!caller.if_match.empty() && !TakesPrecondition(request)) {
+    if (!caller.if_match.empty() && !TakesPrecondition(*request)) {
       return Refuse(call.method, call.context,
                     InvalidArgument("If-Match: applies only to writes of one policy entity"));
     }
     grpc::ServerUnaryReactor* reactor = call.context->DefaultReactor();
-    admin::Serve(*handlers_, caller, request,
-                 Reply<Response>([call, reactor, counts = counts_](absl::StatusOr<Response> response) {
-                   Finish(call, reactor, counts, response.status(), response.ok() ? &*response : nullptr);
-                 }));
+    ServeAny(*handlers_, caller, *request,
+             [call, reactor, counts = counts_](const absl::StatusOr<AnyResponse>& response) {
+               Finish(call, reactor, counts, response.status(), response.ok() ? response->get() : nullptr);
+             });
     return reactor;
   }
 

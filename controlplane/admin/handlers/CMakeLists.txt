@@ -1,6 +1,6 @@
 aurora_module(admin_handlers PCH messages
   SOURCES access/forwarded.cc access/handlers_tokens.cc access/key_lookup.cc access/leaf_calls.cc access/team.cc
-       access/sign_out.cc access/token_book.cc
+       access/method_table.cc access/serve.cc access/sign_out.cc access/token_book.cc
        audit/keeper.cc audit/log.cc audit/marks.cc audit/pages.cc audit/sign_ins.cc audit/teach.cc audit/verify.cc
        backup/cluster_nodes.cc backup/key_check.cc backup/responder.cc backup/scheduler.cc
        budgets/credits.cc budgets/pass.cc budgets/reconciler.cc

@@ -32,7 +32,7 @@ void ListChanges(Call call) {
     Fail(call, status);
     return;
   }
-  Show<v1::ListAuditRequest, v1::ListAuditResponse>(call, request);
+  Show(call, request);
 }
 
 // The values are objects here. One that was cut because of its length stays a text.
@@ -60,7 +60,7 @@ void GetChange(Call call) {
 void VerifyChanges(Call call) {
   v1::VerifyAuditRequest request;
   request.set_node_id(ParameterOf(call, "node_id"));
-  Show<v1::VerifyAuditRequest, v1::VerifyAuditResponse>(call, request);
+  Show(call, request);
 }
 // NOLINTEND(performance-unnecessary-value-param)
 

@@ -10,25 +10,25 @@ namespace {
 using http::Method;
 
 void ListGossipKeys(Call call) {  // NOLINT(performance-unnecessary-value-param): the signature of the table
-  Show<v1::ListGossipKeysRequest, v1::ListGossipKeysResponse>(call, v1::ListGossipKeysRequest());
+  Show(call, v1::ListGossipKeysRequest());
 }
 
 void InstallGossipKey(Call call) {  // NOLINT(performance-unnecessary-value-param)
   if (v1::InstallGossipKeyRequest request; OptionalBody(call, &request)) {
-    Show<v1::InstallGossipKeyRequest, v1::InstallGossipKeyResponse>(call, request);
+    Show(call, request);
   }
 }
 
 void UseGossipKey(Call call) {  // NOLINT(performance-unnecessary-value-param)
   v1::UseGossipKeyRequest request;
   request.set_fingerprint(call.id);
-  Show<v1::UseGossipKeyRequest, v1::UseGossipKeyResponse>(call, request);
+  Show(call, request);
 }
 
 void RemoveGossipKey(Call call) {  // NOLINT(performance-unnecessary-value-param)
   v1::RemoveGossipKeyRequest request;
   request.set_fingerprint(call.id);
-  Show<v1::RemoveGossipKeyRequest, v1::RemoveGossipKeyResponse>(call, request);
+  Show(call, request);
 }
 
 constexpr std::array kGossipKeyRoutes = {

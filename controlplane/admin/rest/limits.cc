@@ -21,7 +21,7 @@ void ShowWithProvisionalWarnings(const Call& call, nlohmann::ordered_json body) 
         }
         call.finish(JsonResponse(200, body));
       };
-  HandleHere(*call.handlers, call.caller, v1::ListNodesRequest(), std::move(show));
+  HandleHere(*call.handlers, call.caller, v1::ListNodesRequest(), ForAnyResponse(std::move(show)));
 }
 
 }  // namespace

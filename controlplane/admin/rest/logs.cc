@@ -18,7 +18,7 @@ void Summary(const Call& call, const std::string& group_by) {
     Fail(call, status);
     return;
   }
-  Show<v1::GetUsageSummaryRequest, v1::GetUsageSummaryResponse>(call, request);
+  Show(call, request);
 }
 
 // The summary under the names of its usual groups.
@@ -42,14 +42,14 @@ void Events(Call call) {
   }
   request.set_after_seq(last > 0 ? -last : after);
   request.set_page_size(last > 0 ? static_cast<int32_t>(last) : request.page_size());
-  Show<v1::ListEventsRequest, v1::ListEventsResponse>(call, request);
+  Show(call, request);
 }
 
 void CatalogModel(Call call) {
   v1::GetCatalogModelRequest request;
   const auto name = call.query.find("name");
   request.set_name(name == call.query.end() ? "" : name->second);
-  Show<v1::GetCatalogModelRequest, v1::GetCatalogModelResponse>(call, request);
+  Show(call, request);
 }
 
 constexpr const char* kFilter = "since until period auth_key_id user_path provider model alias session errors node_id";
@@ -60,7 +60,7 @@ constexpr std::array kLogRoutes = {
           "group_by since until period auth_key_id user_path provider model alias session errors node_id with_attempts "
           "top "
           "page_size page_token search sort",
-          Query<v1::GetUsageSummaryRequest, v1::GetUsageSummaryResponse>,
+          Query<v1::GetUsageSummaryRequest>,
           {"GetUsageSummary"}},
     Route{Method::kGet, "usage/daily", kFilter, UsageDaily, {"GetUsageSummary"}},
     Route{Method::kGet, "usage/models", kFilter, UsageModels, {"GetUsageSummary"}},
@@ -69,17 +69,17 @@ constexpr std::array kLogRoutes = {
           "usage/log",
           "page_size page_token since until period auth_key_id user_path provider model alias session errors node_id "
           "request_id status search",
-          Query<v1::ListUsageRequest, v1::ListUsageResponse>,
+          Query<v1::ListUsageRequest>,
           {"ListUsage"}},
     Route{Method::kGet,
           "usage/keys",
           "user_path auth_key_id state page_size page_token search sort",
-          Query<v1::ListKeyUsageRequest, v1::ListKeyUsageResponse>,
+          Query<v1::ListKeyUsageRequest>,
           {"ListKeyUsage"}},
     Route{Method::kGet,
           "usage/teams",
           "user_path period recursive page_size page_token search sort",
-          Query<v1::ListTeamsRequest, v1::ListTeamsResponse>,
+          Query<v1::ListTeamsRequest>,
           {"ListTeams"}},
     Route{Method::kGet, "catalog-models", "name", CatalogModel, {"GetCatalogModel"}},
     Route{Method::kGet, "events", "after_seq page_size last search severity", Events, {"ListEvents"}},

@@ -98,9 +98,9 @@ void ShowEntity(const Call& call, const Request& request) {
 
 // ---- The shapes of calls ----
 
-template <class Request, class Response>
+template <class Request>
 void Plain(Call call) {
-  Show<Request, Response>(call, Request());
+  Show(call, Request());
 }
 
 // `set_id`: the request's setter for the field that names the entity.
@@ -129,14 +129,14 @@ absl::Status NameWrite(const Call& call, Request* request) {
   return Options(call, request->mutable_options());
 }
 
-template <class Request, class Response>
+template <class Request>
 void Delete(Call call) {
   Request request;
   if (const absl::Status status = NameWrite(call, &request); !status.ok()) {
     Fail(call, status);
     return;
   }
-  Show<Request, Response>(call, request);
+  Show(call, request);
 }
 
 template <class Request, class Response, auto in, auto out, const char* id_field>
@@ -247,35 +247,35 @@ void RotateKey(Call call) {
 void RemoveNode(Call call) {
   v1::RemoveNodeRequest request;
   request.set_node_id(call.id);
-  Show<v1::RemoveNodeRequest, v1::RemoveNodeResponse>(call, request);
+  Show(call, request);
 }
 
 void RevokeJoinToken(Call call) {
   v1::RevokeJoinTokenRequest request;
   request.set_id(call.id);
-  Show<v1::RevokeJoinTokenRequest, v1::RevokeJoinTokenResponse>(call, request);
+  Show(call, request);
 }
 
 // The body is the request; an empty body is an empty request.
-template <class Request, class Response>
+template <class Request>
 void Ask(Call call) {
   if (Request request; OptionalBody(call, &request)) {
-    Show<Request, Response>(call, request);
+    Show(call, request);
   }
 }
 
-template <class Request, class Response>
+template <class Request>
 void AskNode(Call call) {
   Request request;
   request.set_node_id(call.id);
-  Show<Request, Response>(call, request);
+  Show(call, request);
 }
 
 // ---- The table ----
 
 constexpr std::string_view kPage = kPageParameters;
 constexpr std::string_view kWrite = kWriteParameters;
-constexpr auto kSignOutPerson = Delete<v1::SignOutPersonRequest, v1::SignOutPersonResponse>;
+constexpr auto kSignOutPerson = Delete<v1::SignOutPersonRequest>;
 
 template <class Kind>
 struct Entity;
@@ -303,19 +303,19 @@ void ProviderStatus(Call call) {
   request.set_models(models != call.query.end() && models->second == "true");
   const auto cluster = call.query.find("cluster");
   request.set_cluster(cluster != call.query.end() && cluster->second == "true");
-  Show<v1::GetProviderStatusRequest, v1::GetProviderStatusResponse>(call, request);
+  Show(call, request);
 }
 
 void TestProvider(Call call) {
   v1::TestProviderRequest request;
   request.set_name(call.id);
-  Show<v1::TestProviderRequest, v1::TestProviderResponse>(call, request);
+  Show(call, request);
 }
 
 void TestWebhook(Call call) {
   v1::TestWebhookRequest request;
   request.set_name(call.id);
-  Show<v1::TestWebhookRequest, v1::TestWebhookResponse>(call, request);
+  Show(call, request);
 }
 
 void ListMcpTools(Call call) {
@@ -325,7 +325,7 @@ void ListMcpTools(Call call) {
     Fail(call, status);
     return;
   }
-  Show<v1::ListMcpToolsRequest, v1::ListMcpToolsResponse>(call, request);
+  Show(call, request);
 }
 
 // Seals the stored credentials with the encryption key of now, and changes nothing else.
@@ -340,10 +340,10 @@ void ResealProvider(Call call) {
   Write<v1::PutProviderRequest, v1::PutProviderResponse, &v1::PutProviderResponse::provider>(call, request);
 }
 
-constexpr auto kListKeys = Query<v1::ListAuthKeysRequest, v1::ListAuthKeysResponse>;
+constexpr auto kListKeys = Query<v1::ListAuthKeysRequest>;
 constexpr auto kGetKey =
     Get<v1::GetAuthKeyRequest, v1::GetAuthKeyResponse, &v1::GetAuthKeyResponse::auth_key>;
-constexpr auto kDeleteKey = Delete<v1::DeleteAuthKeyRequest, v1::DeleteAuthKeyResponse>;
+constexpr auto kDeleteKey = Delete<v1::DeleteAuthKeyRequest>;
 
 constexpr std::string_view kPatchKey = R"({"operationId": "PatchAuthKey"})";
 constexpr std::string_view kReseal =
@@ -353,34 +353,34 @@ constexpr std::string_view kReseal =
 constexpr std::array kRoutes = {
     Route{Method::kGet, "cluster/status", "",
           ShowOrOff<v1::GetClusterStatusRequest, v1::GetClusterStatusResponse>, {"GetClusterStatus", kResponseOrOff}},
-    Route{Method::kGet, "cluster/nodes", kPage, Query<v1::ListNodesRequest, v1::ListNodesResponse>, {"ListNodes"}},
+    Route{Method::kGet, "cluster/nodes", kPage, Query<v1::ListNodesRequest>, {"ListNodes"}},
     Route{Method::kDelete, "cluster/nodes/:node_id", "", RemoveNode, {"RemoveNode"}},
-    Route{Method::kPost, "cluster/nodes/:node_id/drain", "", AskNode<v1::DrainNodeRequest, v1::DrainNodeResponse>,
+    Route{Method::kPost, "cluster/nodes/:node_id/drain", "", AskNode<v1::DrainNodeRequest>,
           {"DrainNode"}},
     Route{Method::kPost, "cluster/nodes/:node_id/undrain", "",
-          AskNode<v1::UndrainNodeRequest, v1::UndrainNodeResponse>, {"UndrainNode"}},
-    Route{Method::kGet, "cluster/join-tokens", kPage, Query<v1::ListJoinTokensRequest, v1::ListJoinTokensResponse>,
+          AskNode<v1::UndrainNodeRequest>, {"UndrainNode"}},
+    Route{Method::kGet, "cluster/join-tokens", kPage, Query<v1::ListJoinTokensRequest>,
           {"ListJoinTokens"}},
-    Route{Method::kPost, "cluster/join-tokens", "", Ask<v1::CreateJoinTokenRequest, v1::CreateJoinTokenResponse>,
+    Route{Method::kPost, "cluster/join-tokens", "", Ask<v1::CreateJoinTokenRequest>,
           {"CreateJoinToken"}},
     Route{Method::kDelete, "cluster/join-tokens/:id", "", RevokeJoinToken, {"RevokeJoinToken"}},
     Route{Method::kGet, "failover/status", "",
           ShowOrOff<v1::GetFailoverStatusRequest, v1::GetFailoverStatusResponse>,
           {"GetFailoverStatus", kResponseOrOff}},
     Route{Method::kPost, "failover/transfer", "",
-          Ask<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>, {"TransferLeadership"}},
-    Route{Method::kPost, "voters/add", "", Ask<v1::AddVotersRequest, v1::AddVotersResponse>, {"AddVoters"}},
-    Route{Method::kPost, "voters/remove", "", Ask<v1::RemoveVotersRequest, v1::RemoveVotersResponse>,
+          Ask<v1::TransferLeadershipRequest>, {"TransferLeadership"}},
+    Route{Method::kPost, "voters/add", "", Ask<v1::AddVotersRequest>, {"AddVoters"}},
+    Route{Method::kPost, "voters/remove", "", Ask<v1::RemoveVotersRequest>,
           {"RemoveVoters"}},
-    Route{Method::kPost, "voters/unsafe-recover", "", Ask<v1::UnsafeRecoverRequest, v1::UnsafeRecoverResponse>,
+    Route{Method::kPost, "voters/unsafe-recover", "", Ask<v1::UnsafeRecoverRequest>,
           {"UnsafeRecover"}},
     Route{Method::kGet, "node/status", "",
-          Plain<v1::GetNodeStatusRequest, v1::GetNodeStatusResponse>, {"GetNodeStatus"}},
+          Plain<v1::GetNodeStatusRequest>, {"GetNodeStatus"}},
     Route{Method::kGet, "config", "",
-          Plain<v1::GetEffectiveConfigRequest, v1::GetEffectiveConfigResponse>, {"GetEffectiveConfig"}},
+          Plain<v1::GetEffectiveConfigRequest>, {"GetEffectiveConfig"}},
     // Before the routes of the kind itself (entities.cc).
     Route{Method::kGet, "guardrails/types", "",
-          Plain<v1::ListGuardrailTypesRequest, v1::ListGuardrailTypesResponse>, {"ListGuardrailTypes"}},
+          Plain<v1::ListGuardrailTypesRequest>, {"ListGuardrailTypes"}},
 
     Route{Method::kGet, "auth-keys", kPage, kListKeys, {"ListAuthKeys"}},
     Route{Method::kPost, "auth-keys", kWrite, CreateKey, {"CreateAuthKey", kWritten}},
@@ -399,17 +399,17 @@ constexpr std::array kRoutes = {
     Route{Method::kPost, "webhooks/:name/test", "", TestWebhook, {"TestWebhook"}},
     Route{Method::kGet, "mcp-tools", "search", ListMcpTools, {"ListMcpTools"}},
     Route{Method::kGet, "mcp-servers/:name/tools", "search", ListMcpTools, {"ListMcpTools"}},
-    Route{Method::kGet, "exchanges", "", Plain<v1::ListExchangesRequest, v1::ListExchangesResponse>,
+    Route{Method::kGet, "exchanges", "", Plain<v1::ListExchangesRequest>,
           {"ListExchanges"}},
-    Route{Method::kPost, "explain", "", Ask<v1::ExplainRequest, v1::ExplainResponse>, {"Explain"}},
+    Route{Method::kPost, "explain", "", Ask<v1::ExplainRequest>, {"Explain"}},
     Route{Method::kGet, "limits", "auth_key person page_size page_token search sort", ListLimits, {"ListLimits"}},
-    Route{Method::kPost, "usage/reprice", "", Ask<v1::RepriceUsageRequest, v1::RepriceUsageResponse>,
+    Route{Method::kPost, "usage/reprice", "", Ask<v1::RepriceUsageRequest>,
           {"RepriceUsage"}},
     Route{Method::kGet, "providers/:name", "", Entity<v1::Provider>::kGet, {"GetProvider", kEntity}},
     Route{Method::kPut, "providers/:name", kWrite, Entity<v1::Provider>::kPut, {"PutProvider", kWritten}},
     Route{Method::kDelete, "providers/:name", kWrite, Entity<v1::Provider>::kDelete, {"DeleteProvider"}},
 
-    Route{Method::kGet, "served-models", kPage, Query<v1::ListServedModelsRequest, v1::ListServedModelsResponse>,
+    Route{Method::kGet, "served-models", kPage, Query<v1::ListServedModelsRequest>,
           {"ListServedModels"}},
     // Model ids and selectors contain '/'. It may be encoded or not.
     Route{Method::kGet, "models", kPage, Entity<v1::Model>::kList, {"ListModels"}},
@@ -442,6 +442,17 @@ absl::Status Number(const Call& call, const std::string& name, int64_t most, int
     return InvalidArgument(name + ": must be a whole number from 0 to " + std::to_string(most));
   }
   return absl::OkStatus();
+}
+
+void RunAny(const Call& call, const AnyMessage& request, std::function<httpd::Response(const AnyResponse&)> show) {
+  ServeAny(*call.handlers, call.caller, request,
+           [call, show = std::move(show)](const absl::StatusOr<AnyResponse>& response) {
+             call.finish(response.ok() ? show(*response) : call.error(response.status()));
+           });
+}
+
+void Show(const Call& call, const AnyMessage& request) {
+  RunAny(call, request, [](const AnyResponse& response) { return JsonResponse(200, protojson::ToJson(*response)); });
 }
 
 absl::Status ReadQuery(const Call& call, google::protobuf::Message* request) {

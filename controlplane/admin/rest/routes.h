@@ -4,6 +4,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -61,11 +62,12 @@ bool OptionalBody(const Call& call, Request* request) {
 }
 
 // `show` turns the handler's answer into the response.
+void RunAny(const Call& call, const AnyMessage& request, std::function<httpd::Response(const AnyResponse&)> show);
+
 template <class Request, class Response, class Shown>
 void Run(const Call& call, const Request& request, Shown show) {
-  Serve(*call.handlers, call.caller, request, Reply<Response>([call, show](absl::StatusOr<Response> answer) {
-          call.finish(answer.ok() ? show(*answer) : call.error(answer.status()));
-        }));
+  static_assert(kResponds<Request, Response>);
+  RunAny(call, request, [show](const AnyResponse& response) { return show(ResponseAs<Response>(response)); });
 }
 
 template <class Response>
@@ -99,22 +101,17 @@ void Write(const Call& call, const Request& request) {
 }
 
 // Shows the whole message.
-template <class Request, class Response>
-void Show(const Call& call, const Request& request) {
-  Run<Request, Response>(call, request, [](const Response& answer) {
-    return JsonResponse(200, protojson::ToJson(answer));
-  });
-}
+void Show(const Call& call, const AnyMessage& request);
 
 // For calls whose request is in the query parameters.
-template <class Request, class Response>
+template <class Request>
 void Query(Call call) {
   Request request;
   if (const absl::Status status = ReadQuery(call, &request); !status.ok()) {
     Fail(call, status);
     return;
   }
-  Show<Request, Response>(call, request);
+  Show(call, request);
 }
 
 // For calls of the cluster. While clustering is off the body has only the field `enabled`.

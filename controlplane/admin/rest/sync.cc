@@ -17,12 +17,12 @@ void Conflicts(Call call) {
     Fail(call, status);
     return;
   }
-  Show<v1::ListSyncConflictsRequest, v1::ListSyncConflictsResponse>(call, request);
+  Show(call, request);
 }
 
 void VerifySync(Call call) {
   if (v1::VerifySyncRequest request; OptionalBody(call, &request)) {
-    Show<v1::VerifySyncRequest, v1::VerifySyncResponse>(call, request);
+    Show(call, request);
   }
 }
 

@@ -16,7 +16,7 @@ void ListTokens(Call call) {
     Fail(call, status);
     return;
   }
-  Show<v1::ListAdminTokensRequest, v1::ListAdminTokensResponse>(call, request);
+  Show(call, request);
 }
 
 void GetToken(Call call) {
@@ -63,7 +63,7 @@ void RevokeToken(Call call) {
     Fail(call, status);
     return;
   }
-  Show<v1::RevokeAdminTokenRequest, v1::RevokeAdminTokenResponse>(call, request);
+  Show(call, request);
 }
 
 constexpr std::array kTokenRoutes = {

@@ -17,46 +17,14 @@ namespace {
 // Backups may be large. A node that stops answers nothing, but its stream ends, and with it the wait.
 constexpr Duration kForwardedWithin = Duration::Seconds(600);
 
-template <class Request, class Response>
-void AnswerOf(Handlers& handlers, const v1::ForwardedCall& call, Reply<std::string> reply) {
-  const Caller caller = CallerOf(call);
-  Decoded<Request, Response>(
-      call.request(),
-      [&](const Request& request, Reply<Response> done) { Serve(handlers, caller, request, std::move(done)); },
-      std::move(reply));
-}
+constexpr auto kForwarded = std::to_array<std::string_view>(
+    {"GetNodeStatus", "GetEffectiveConfig", "GetProviderStatus", "TestProvider", "ListExchanges", "ListEvents",
+     "GetSyncStatus", "ListSyncConflicts", "GetClusterStatus", "ListNodes", "ListGossipKeys", "GetFailoverStatus",
+     "UnsafeRecover", "RepriceUsage", "CreateBackup", "ListBackups", "VerifyBackup", "RestoreBackup", "DeleteBackup",
+     "DownloadBackup"});
 
-struct Forwarded {
-  std::string_view method;
-  void (*answer)(Handlers& handlers, const v1::ForwardedCall& call, Reply<std::string> reply);
-};
-constexpr std::array kForwarded = {
-    Forwarded{"GetNodeStatus", AnswerOf<v1::GetNodeStatusRequest, v1::GetNodeStatusResponse>},
-    Forwarded{"GetEffectiveConfig", AnswerOf<v1::GetEffectiveConfigRequest, v1::GetEffectiveConfigResponse>},
-    Forwarded{"GetProviderStatus", AnswerOf<v1::GetProviderStatusRequest, v1::GetProviderStatusResponse>},
-    Forwarded{"TestProvider", AnswerOf<v1::TestProviderRequest, v1::TestProviderResponse>},
-    Forwarded{"ListExchanges", AnswerOf<v1::ListExchangesRequest, v1::ListExchangesResponse>},
-    Forwarded{"ListEvents", AnswerOf<v1::ListEventsRequest, v1::ListEventsResponse>},
-    Forwarded{"GetSyncStatus", AnswerOf<v1::GetSyncStatusRequest, v1::GetSyncStatusResponse>},
-    Forwarded{"ListSyncConflicts", AnswerOf<v1::ListSyncConflictsRequest, v1::ListSyncConflictsResponse>},
-    Forwarded{"GetClusterStatus", AnswerOf<v1::GetClusterStatusRequest, v1::GetClusterStatusResponse>},
-    Forwarded{"ListNodes", AnswerOf<v1::ListNodesRequest, v1::ListNodesResponse>},
-    Forwarded{"ListGossipKeys", AnswerOf<v1::ListGossipKeysRequest, v1::ListGossipKeysResponse>},
-    Forwarded{"GetFailoverStatus", AnswerOf<v1::GetFailoverStatusRequest, v1::GetFailoverStatusResponse>},
-    Forwarded{"UnsafeRecover", AnswerOf<v1::UnsafeRecoverRequest, v1::UnsafeRecoverResponse>},
-    Forwarded{"RepriceUsage", AnswerOf<v1::RepriceUsageRequest, v1::RepriceUsageResponse>},
-    Forwarded{"CreateBackup", AnswerOf<v1::CreateBackupRequest, v1::CreateBackupResponse>},
-    Forwarded{"ListBackups", AnswerOf<v1::ListBackupsRequest, v1::ListBackupsResponse>},
-    Forwarded{"VerifyBackup", AnswerOf<v1::VerifyBackupRequest, v1::VerifyBackupResponse>},
-    Forwarded{"RestoreBackup", AnswerOf<v1::RestoreBackupRequest, v1::RestoreBackupResponse>},
-    Forwarded{"DeleteBackup", AnswerOf<v1::DeleteBackupRequest, v1::DeleteBackupResponse>},
-    Forwarded{"DownloadBackup", AnswerOf<v1::DownloadBackupRequest, v1::DownloadBackupResponse>},
-};
-
-const Forwarded* FindForwarded(std::string_view method) {
-  const auto* const found =
-      std::find_if(kForwarded.begin(), kForwarded.end(), [&](const Forwarded& each) { return each.method == method; });
-  return found == kForwarded.end() ? nullptr : found;
+const AdminMethod* FindForwarded(std::string_view method) {
+  return std::ranges::find(kForwarded, method) == kForwarded.end() ? nullptr : FindMethod(method);
 }
 
 }  // namespace
@@ -89,9 +57,8 @@ void Handlers::AnswerForwarded(const std::string& bytes, Reply<std::string> repl
     reply(InvalidArgument("the forwarded call cannot be read"));
     return;
   }
-  const Forwarded* const found = FindForwarded(call.method());
-  if (found != nullptr) {
-    found->answer(*this, call, std::move(reply));
+  if (const AdminMethod* method = FindForwarded(call.method())) {
+    HandleEncoded(ServeAny, *this, CallerOf(call), *method, call.request(), std::move(reply));
     return;
   }
   reply(absl::UnimplementedError("its version does not forward " + call.method().substr(0, 100)));

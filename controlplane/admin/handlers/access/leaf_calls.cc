@@ -6,10 +6,8 @@
 #include <utility>
 
 #include "controlplane/admin/handlers/access/call_codec.h"
+#include "controlplane/admin/handlers/access/method_table.h"
 #include "controlplane/admin/handlers/cluster_api.h"
-#include "controlplane/admin/handlers/listing.h"
-#include "controlplane/admin/handlers/methods.h"
-#include "controlplane/admin/handlers/traffic/everywhere.h"
 #include "shared/base/status.h"
 
 namespace aurora::admin {
@@ -21,23 +19,6 @@ constexpr auto kAnsweredByLeaf = std::to_array<std::string_view>(
      "GetSyncStatus",   "GetClusterStatus",   "ListNodes",         "UnsafeRecover", "RepriceUsage",  "WhoAmI",
      "GetCatalogModel", "ListGuardrailTypes", "CreateBackup",      "ListBackups",   "VerifyBackup",  "RestoreBackup",
      "DeleteBackup",    "DownloadBackup",     "ListMcpTools"});
-
-// The leaf has checked the caller's permissions, and has bounded the request of a team.
-template <class Request, class Response>
-void HandleForLeaf(Handlers& handlers, const Caller& caller, const std::string& bytes, Reply<std::string> reply) {
-  Decoded<Request, Response>(
-      bytes,
-      [&](const Request& request, Reply<Response> done) { HandleHere(handlers, caller, request, std::move(done)); },
-      std::move(reply));
-}
-
-struct LeafMethod {
-  std::string_view name;
-  void (*handle)(Handlers& handlers, const Caller& caller, const std::string& bytes, Reply<std::string> reply);
-};
-#define AURORA_LEAF_METHOD(name) LeafMethod{#name, HandleForLeaf<v1::name##Request, v1::name##Response>},
-constexpr std::array kLeafMethods = {AURORA_ADMIN_METHODS(AURORA_LEAF_METHOD)};
-#undef AURORA_LEAF_METHOD
 
 }  // namespace
 
@@ -57,12 +38,10 @@ void Handlers::AnswerLeaf(const std::string& bytes, Reply<std::string> reply) {
     reply(InvalidArgument("the forwarded call is malformed"));
     return;
   }
-  const Caller caller = CallerOf(call);
-  for (const LeafMethod& method : kLeafMethods) {
-    if (method.name == call.method()) {
-      method.handle(*this, caller, call.request(), std::move(reply));
-      return;
-    }
+  if (const AdminMethod* method = FindMethod(call.method())) {
+    // The leaf has checked the caller's permissions, and has bounded the request of a team.
+    HandleEncoded(HandleHere, *this, CallerOf(call), *method, call.request(), std::move(reply));
+    return;
   }
   reply(absl::UnimplementedError("the hub's version does not support " + call.method().substr(0, 100)));
 }

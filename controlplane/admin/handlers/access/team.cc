@@ -266,13 +266,12 @@ void BoundKey(const Caller& caller, v1::AuthKey* key) {
   }
 }
 
-Reply<v1::ExplainResponse> OnlyOwn(const Caller& caller, Reply<v1::ExplainResponse> reply) {
-  return [path = caller.user_path, reply = std::move(reply)](absl::StatusOr<v1::ExplainResponse> answer) mutable {
-    if (answer.ok() && !access::Covers(path, answer->user_path())) {
-      answer = NotFound("no such request, and no key that would send it, at or below " + access::TeamPathsText(path));
-    }
-    reply(std::move(answer));
-  };
+absl::Status CheckOwn(const Caller& caller, const v1::ExplainResponse& response) {
+  if (caller.role != access::kTeam || access::Covers(caller.user_path, response.user_path())) {
+    return absl::OkStatus();
+  }
+  return NotFound("no such request, and no key that would send it, at or below " +
+                  access::TeamPathsText(caller.user_path));
 }
 
 }  // namespace aurora::admin::team

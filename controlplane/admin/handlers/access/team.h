@@ -1,6 +1,6 @@
 // What bounds callers with the role team: their user path. Source: docs/operations/access.md. Internal to
 // controlplane/admin/handlers.
-// Thread: Bound and OnlyOwn that of the call; MayRead and BoundWrite's edit the store's.
+// Thread: Bound and CheckOwn that of the call; MayRead and BoundWrite's edit the store's.
 // Errors: NotFound for a row of others, as if it did not exist; PermissionDenied for a value outside the path.
 // Always: a team may set and tighten the limits of its own path, but not loosen or delete them.
 #pragma once
@@ -46,7 +46,7 @@ absl::Status Bound(const Caller& caller, Request* request) {
   }
 }
 
-// Passes on only answers about the team's own keys and requests.
-Reply<v1::ExplainResponse> OnlyOwn(const Caller& caller, Reply<v1::ExplainResponse> reply);
+// Fails if a team would learn about the keys or requests of others.
+absl::Status CheckOwn(const Caller& caller, const v1::ExplainResponse& response);
 
 }  // namespace aurora::admin::team
