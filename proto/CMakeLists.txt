@@ -1,6 +1,6 @@
 # aurora::proto       messages only (both processes, no gRPC)
 # aurora::sync_grpc   the stub of the service between nodes (control plane)
-# aurora::proto_grpc  all service stubs (tests, and other projects)
+# aurora::proto_grpc  all service stubs (other projects); it takes minutes, so it is built only on demand
 add_compile_options(${AURORA_LIGHT_FLAGS})
 set(GEN ${CMAKE_CURRENT_BINARY_DIR})
 set(protos policy row admin sync limits kept sums forwarded objects hubs webhooks backup capacity budgets sessions)
@@ -57,7 +57,8 @@ if(NOT AURORA_GRPC_FREE)
   add_library(aurora_sync_grpc STATIC ${GEN}/aurora/v1/sync.grpc.pb.cc ${GEN}/aurora/v1/sync.grpc.pb.h)
   target_link_libraries(aurora_sync_grpc PUBLIC aurora_proto gRPC::grpc++)
   add_library(aurora::sync_grpc ALIAS aurora_sync_grpc)
-  add_library(aurora_proto_grpc STATIC ${GEN}/aurora/v1/admin.grpc.pb.cc ${GEN}/aurora/v1/admin.grpc.pb.h)
+  add_library(aurora_proto_grpc STATIC EXCLUDE_FROM_ALL
+              ${GEN}/aurora/v1/admin.grpc.pb.cc ${GEN}/aurora/v1/admin.grpc.pb.h)
   target_link_libraries(aurora_proto_grpc PUBLIC aurora_sync_grpc)
   set_target_properties(aurora_sync_grpc aurora_proto_grpc PROPERTIES UNITY_BUILD OFF)
   add_library(aurora::proto_grpc ALIAS aurora_proto_grpc)

@@ -1,4 +1,4 @@
 if(AURORA_GRPC_FREE)
   return()
 endif()
-aurora_test(aurora_ctl_test SOURCES ctl_test.cc output_test.cc typed_test.cc DEPS aurora::ctl aurora::proto_grpc)
+aurora_test(aurora_ctl_test SOURCES ctl_test.cc output_test.cc typed_test.cc DEPS aurora::ctl aurora::proto gRPC::grpc++)

@@ -10,8 +10,8 @@
 #include <grpcpp/grpcpp.h>
 #include <nlohmann/json.hpp>
 
-#include "aurora/v1/admin.grpc.pb.h"
 #include "tests/support/test.h"
+#include "tests/tools/aurora-ctl/partial_service.h"
 #include "tools/aurora-ctl/app.h"
 
 namespace aurora::ctl::testing {
@@ -20,9 +20,10 @@ using grpc::ServerContext;
 using grpc::Status;
 using Json = nlohmann::ordered_json;
 
-class Admin : public v1::AdminService::Service {
+class Admin : public PartialService<Admin> {
  public:
-  Status ListAuthKeys(ServerContext*, const v1::ListAuthKeysRequest* q, v1::ListAuthKeysResponse* r) override {
+  Admin() { AddMethods(); }
+  Status ListAuthKeys(ServerContext*, const v1::ListAuthKeysRequest* q, v1::ListAuthKeysResponse* r) {
     v1::AuthKey* const key = r->add_auth_keys();
     key->set_id(q->page_token().empty() ? "k1" : "k2");
     key->set_name("twin");
@@ -33,7 +34,7 @@ class Admin : public v1::AdminService::Service {
     r->set_next_page_token(q->page_token().empty() ? "more" : "");
     return Status::OK;
   }
-  Status GetAuthKey(ServerContext*, const v1::GetAuthKeyRequest* q, v1::GetAuthKeyResponse* r) override {
+  Status GetAuthKey(ServerContext*, const v1::GetAuthKeyRequest* q, v1::GetAuthKeyResponse* r) {
     if (q->id() == "gone") {
       return {grpc::StatusCode::NOT_FOUND, "no auth key gone"};
     }
@@ -41,7 +42,7 @@ class Admin : public v1::AdminService::Service {
     r->mutable_auth_key()->mutable_rate_limits()->set_tokens_per_day(7);
     return Status::OK;
   }
-  Status GetSyncStatus(ServerContext*, const v1::GetSyncStatusRequest*, v1::GetSyncStatusResponse* r) override {
+  Status GetSyncStatus(ServerContext*, const v1::GetSyncStatusRequest*, v1::GetSyncStatusResponse* r) {
     r->set_enabled(clustered);
     r->set_caught_up(true);
     r->set_converged(true);
@@ -49,11 +50,11 @@ class Admin : public v1::AdminService::Service {
     return Status::OK;
   }
   Status GetFailoverStatus(ServerContext*, const v1::GetFailoverStatusRequest*,
-                           v1::GetFailoverStatusResponse* r) override {
+                           v1::GetFailoverStatusResponse* r) {
     r->set_enabled(clustered);
     return Status::OK;
   }
-  Status CreateAuthKey(ServerContext* c, const v1::CreateAuthKeyRequest* q, v1::CreateAuthKeyResponse* r) override {
+  Status CreateAuthKey(ServerContext* c, const v1::CreateAuthKeyRequest* q, v1::CreateAuthKeyResponse* r) {
     const auto at = c->client_metadata().find("authorization");
     token = at == c->client_metadata().end() ? "" : std::string(at->second.data(), at->second.size());
     created = *q;
@@ -63,13 +64,13 @@ class Admin : public v1::AdminService::Service {
     r->mutable_auth_key()->set_value("sk_aur_x");
     return Status::OK;
   }
-  Status UpdateAuthKey(ServerContext*, const v1::UpdateAuthKeyRequest* q, v1::UpdateAuthKeyResponse* r) override {
+  Status UpdateAuthKey(ServerContext*, const v1::UpdateAuthKeyRequest* q, v1::UpdateAuthKeyResponse* r) {
     updated = *q;
     *r->mutable_auth_key() = q->auth_key();
     return Status::OK;
   }
   Status DeactivateAuthKey(ServerContext*, const v1::DeactivateAuthKeyRequest* q,
-                           v1::DeactivateAuthKeyResponse* r) override {
+                           v1::DeactivateAuthKeyResponse* r) {
     r->mutable_propagation()->set_members(2);
     r->mutable_propagation()->set_enforced(1);
     if (q->id() == "lonely") {
@@ -77,24 +78,24 @@ class Admin : public v1::AdminService::Service {
     }
     return Status::OK;
   }
-  Status GetUsageSummary(ServerContext*, const v1::GetUsageSummaryRequest* q, v1::GetUsageSummaryResponse* r) override {
+  Status GetUsageSummary(ServerContext*, const v1::GetUsageSummaryRequest* q, v1::GetUsageSummaryResponse* r) {
     asked_key = q->filter().auth_key_id();
     r->mutable_total();
     r->add_groups()->set_name("a-name");
     r->mutable_since()->set_seconds(q->has_since() ? q->since().seconds() : 86'400);
     return Status::OK;
   }
-  Status ListUsage(ServerContext*, const v1::ListUsageRequest*, v1::ListUsageResponse* r) override {
+  Status ListUsage(ServerContext*, const v1::ListUsageRequest*, v1::ListUsageResponse* r) {
     v1::UsageEntry* const entry = r->add_entries();
     entry->set_user_path("/team");
     entry->set_cost_nano_usd(97'500);
     return Status::OK;
   }
-  Status ListProviders(ServerContext*, const v1::ListProvidersRequest*, v1::ListProvidersResponse* r) override {
+  Status ListProviders(ServerContext*, const v1::ListProvidersRequest*, v1::ListProvidersResponse* r) {
     r->add_providers()->set_name("openai");
     return Status::OK;
   }
-  Status GetAlias(ServerContext*, const v1::GetAliasRequest* q, v1::GetAliasResponse* r) override {
+  Status GetAlias(ServerContext*, const v1::GetAliasRequest* q, v1::GetAliasResponse* r) {
     if (q->name() != "chat") {
       return {grpc::StatusCode::NOT_FOUND, "no alias"};
     }
@@ -103,7 +104,7 @@ class Admin : public v1::AdminService::Service {
     r->mutable_alias()->add_targets()->set_model("openai/gpt");
     return Status::OK;
   }
-  Status PutAlias(ServerContext*, const v1::PutAliasRequest* q, v1::PutAliasResponse* r) override {
+  Status PutAlias(ServerContext*, const v1::PutAliasRequest* q, v1::PutAliasResponse* r) {
     const std::string now = q->alias().SerializeAsString();
     r->set_created(stored.empty());
     r->set_changed(now != stored);
@@ -111,10 +112,10 @@ class Admin : public v1::AdminService::Service {
     ++puts;
     return Status::OK;
   }
-  Status ListAliases(ServerContext*, const v1::ListAliasesRequest*, v1::ListAliasesResponse* r) override {
+  Status ListAliases(ServerContext*, const v1::ListAliasesRequest*, v1::ListAliasesResponse* r) {
     return r->add_aliases()->ParseFromString(stored) ? Status::OK : Status(grpc::StatusCode::INTERNAL, "not stored");
   }
-  Status PutEntity(ServerContext*, const v1::PutEntityRequest* q, v1::PutEntityResponse* r) override {
+  Status PutEntity(ServerContext*, const v1::PutEntityRequest* q, v1::PutEntityResponse* r) {
     if (q->entity().find("bad") != std::string::npos) {
       return {grpc::StatusCode::INVALID_ARGUMENT, "type: want one of this and that"};
     }
@@ -125,7 +126,7 @@ class Admin : public v1::AdminService::Service {
     puts += q->dry_run() ? 0 : 1;
     return Status::OK;
   }
-  Status ListEntities(ServerContext*, const v1::ListEntitiesRequest* q, v1::ListEntitiesResponse* r) override {
+  Status ListEntities(ServerContext*, const v1::ListEntitiesRequest* q, v1::ListEntitiesResponse* r) {
     if (q->kind() == "Workflow") {
       r->add_entities(R"({"id":"w1","scope":"openai/#/team","active":true,"provider":"openai","user_path":"/team",)"
                       R"("features":{"guardrails":true},"guardrails":[{"ref":"gGuardrail","step":1}]})");
@@ -145,11 +146,11 @@ class Admin : public v1::AdminService::Service {
     r->add_entities(R"({"name":"g)" + q->kind() + R"(","type":"pii_redact","config":{}})");
     return Status::OK;
   }
-  Status GetEntity(ServerContext*, const v1::GetEntityRequest* q, v1::GetEntityResponse*) override {
+  Status GetEntity(ServerContext*, const v1::GetEntityRequest* q, v1::GetEntityResponse*) {
     read = q->name();
     return Status::OK;
   }
-  Status GetCatalogModel(ServerContext*, const v1::GetCatalogModelRequest* q, v1::GetCatalogModelResponse* r) override {
+  Status GetCatalogModel(ServerContext*, const v1::GetCatalogModelRequest* q, v1::GetCatalogModelResponse* r) {
     if (q->name() != "known" && q->name() != "ambiguous") {
       return {grpc::StatusCode::NOT_FOUND, "not in the catalog"};
     }
@@ -158,42 +159,42 @@ class Admin : public v1::AdminService::Service {
     }
     return Status::OK;
   }
-  Status Explain(ServerContext*, const v1::ExplainRequest* q, v1::ExplainResponse*) override {
+  Status Explain(ServerContext*, const v1::ExplainRequest* q, v1::ExplainResponse*) {
     explained = *q;
     return Status::OK;
   }
-  Status PutModel(ServerContext*, const v1::PutModelRequest* q, v1::PutModelResponse* r) override {
+  Status PutModel(ServerContext*, const v1::PutModelRequest* q, v1::PutModelResponse* r) {
     model = q->model();
     r->set_created(true);
     ++puts;
     return Status::OK;
   }
-  Status DeleteAlias(ServerContext*, const v1::DeleteAliasRequest*, v1::DeleteAliasResponse*) override {
+  Status DeleteAlias(ServerContext*, const v1::DeleteAliasRequest*, v1::DeleteAliasResponse*) {
     return {grpc::StatusCode::UNAUTHENTICATED, "token refused"};
   }
-  Status CreateBackup(ServerContext*, const v1::CreateBackupRequest* q, v1::CreateBackupResponse* r) override {
+  Status CreateBackup(ServerContext*, const v1::CreateBackupRequest* q, v1::CreateBackupResponse* r) {
     r->mutable_backup()->set_name(q->name().empty() ? "made-up" : q->name());
     return Status::OK;
   }
-  Status ListBackups(ServerContext*, const v1::ListBackupsRequest*, v1::ListBackupsResponse* r) override {
+  Status ListBackups(ServerContext*, const v1::ListBackupsRequest*, v1::ListBackupsResponse* r) {
     r->add_backups()->set_name("one");
     return Status::OK;
   }
-  Status VerifyBackup(ServerContext*, const v1::VerifyBackupRequest* q, v1::VerifyBackupResponse*) override {
+  Status VerifyBackup(ServerContext*, const v1::VerifyBackupRequest* q, v1::VerifyBackupResponse*) {
     return q->name() == "bad" ? Status(grpc::StatusCode::DATA_LOSS, "its rows do not fit")
                               : Status(grpc::StatusCode::NOT_FOUND, "no backup");
   }
-  Status DeleteBackup(ServerContext*, const v1::DeleteBackupRequest* q, v1::DeleteBackupResponse*) override {
+  Status DeleteBackup(ServerContext*, const v1::DeleteBackupRequest* q, v1::DeleteBackupResponse*) {
     return q->name() == "mine" ? Status::OK : Status(grpc::StatusCode::NOT_FOUND, "no backup");
   }
-  Status RestoreBackup(ServerContext*, const v1::RestoreBackupRequest* q, v1::RestoreBackupResponse* r) override {
+  Status RestoreBackup(ServerContext*, const v1::RestoreBackupRequest* q, v1::RestoreBackupResponse* r) {
     if (!q->new_cluster()) {
       return {grpc::StatusCode::FAILED_PRECONDITION, "of another cluster; --new-cluster restores it anyway"};
     }
     r->set_changed(3);
     return Status::OK;
   }
-  Status GetNodeStatus(ServerContext*, const v1::GetNodeStatusRequest*, v1::GetNodeStatusResponse* r) override {
+  Status GetNodeStatus(ServerContext*, const v1::GetNodeStatusRequest*, v1::GetNodeStatusResponse* r) {
     r->set_node_id("n1");
     if (!healthy) {
       r->add_reasons("the data plane is down");

@@ -12,9 +12,9 @@
 #include <sys/syscall.h>
 #include <sys/un.h>
 
-#include "aurora/v1/admin.grpc.pb.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "shared/uv/tcp.h"
+#include "tests/controlplane/admin/grpc/admin_stub.h"
 #include "tests/controlplane/admin/handlers/face_fixture.h"
 #include "tests/support/certs.h"
 
@@ -47,15 +47,15 @@ class Face {
     backend_.End();
   }
 
-  std::unique_ptr<v1::AdminService::Stub> Stub(const std::string& address) const {
+  std::unique_ptr<AdminStub> Stub(const std::string& address) const {
     grpc::ChannelArguments arguments;
     arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-    return v1::AdminService::NewStub(
+    return std::make_unique<AdminStub>(
         grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments));
   }
-  std::unique_ptr<v1::AdminService::Stub> Socket() const { return Stub("unix:" + socket()); }
-  std::unique_ptr<v1::AdminService::Stub> Tcp() const {
+  std::unique_ptr<AdminStub> Socket() const { return Stub("unix:" + socket()); }
+  std::unique_ptr<AdminStub> Tcp() const {
     return Stub("127.0.0.1:" + std::to_string(face_->port()));
   }
   const std::string& socket() const { return options_.admin.socket; }
@@ -81,7 +81,7 @@ void Prepare(grpc::ClientContext* context, const std::string& authorization) {
   }
 }
 
-grpc::Status Status(v1::AdminService::Stub& stub, const std::string& authorization = "") {
+grpc::Status Status(AdminStub& stub, const std::string& authorization = "") {
   grpc::ClientContext context;
   Prepare(&context, authorization);
   v1::GetNodeStatusResponse response;
@@ -360,7 +360,7 @@ TEST_CASE("the audit names the user behind the socket's call, not the process's 
   }
   Face face(testing::kMasterKey, [](GrpcFace::Options& o) { o.socket_owner = kOther; });
   OpenUp(face.socket());
-  const auto create = [](v1::AdminService::Stub& stub) {
+  const auto create = [](AdminStub& stub) {
     v1::CreateAuthKeyRequest request;
     request.mutable_auth_key()->set_name("ci");
     v1::CreateAuthKeyResponse created;
@@ -371,7 +371,7 @@ TEST_CASE("the audit names the user behind the socket's call, not the process's 
   const int fd = ConnectAs(kOther, face.socket());
   REQUIRE(fd >= 0);
   const auto as_other =
-      v1::AdminService::NewStub(grpc::CreateInsecureChannelFromFd("socket", fd));
+      std::make_unique<AdminStub>(grpc::CreateInsecureChannelFromFd("socket", fd));
   create(*as_other);
   CHECK(LastActor(face.store()) == "socket uid 65534");
   create(*face.Socket());
@@ -411,7 +411,7 @@ TEST_CASE("renewed certificates serve the next connection, and a pair that does 
     grpc::ChannelArguments arguments;
     arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-    const auto stub = v1::AdminService::NewStub(
+    const auto stub = std::make_unique<AdminStub>(
         grpc::CreateCustomChannel("127.0.0.1:" + std::to_string(face.face().port()),
                                   grpc::SslCredentials(trust), arguments));
     return Status(*stub, "Bearer " + std::string(testing::kMasterKey));
