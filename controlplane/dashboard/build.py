@@ -90,10 +90,9 @@ def run_vite(work, modules, node):
         shutil.copy(os.path.join(HERE, name), work)
     shutil.copytree(os.path.join(HERE, "src"), os.path.join(work, "src"))
     os.symlink(modules, os.path.join(work, "node_modules"))
-    for script in (["typescript/bin/tsc", "--noEmit"], ["vite/bin/vite.js", "build", "--logLevel", "warn"]):
-        r = subprocess.run([node, os.path.join("node_modules", script[0]), *script[1:]], cwd=work)
-        if r.returncode != 0:
-            sys.exit(f"dashboard: {script[0]} failed")
+    # tools/lint --new checks the types.
+    if subprocess.run([node, "node_modules/vite/bin/vite.js", "build", "--logLevel", "warn"], cwd=work).returncode != 0:
+        sys.exit("dashboard: vite failed")
     dist, out = os.path.join(work, "dist"), {}
     for directory, _, names in os.walk(dist):
         for name in names:
