@@ -9,6 +9,7 @@
 
 #include "shared/base/status.h"
 #include "shared/crypto/encoding.h"
+#include "shared/json/parse.h"
 
 namespace aurora::openid {
 namespace {
@@ -18,7 +19,7 @@ using Json = nlohmann::json;
 constexpr size_t kAudiencesMax = 100;
 
 Json ParseObject(std::string_view text) {
-  Json out = Json::parse(text, nullptr, false);
+  Json out = ParseJson(text);
   return out.is_object() ? out : Json::object();
 }
 

@@ -10,6 +10,7 @@
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/http/message.h"
+#include "shared/json/parse.h"
 #include "shared/policyfile/spaces.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
@@ -50,7 +51,7 @@ Json Scalar(const YAML::Node& node) {
     return *integer;
   }
   if (text.find_first_not_of("0123456789.eE+-") == std::string::npos) {
-    const Json number = Json::parse(text, nullptr, false);
+    const Json number = ParseOrderedJson(text);
     return number.is_number() ? number : Json(text);
   }
   return text;

@@ -12,6 +12,6 @@ aurora_module(ctl PCH messages
        commands/mcp.cc commands/people.cc
   DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardrails_config
        aurora::litellm aurora::openid aurora::protojson aurora::proto gRPC::grpc++
-  PRIVATE_DEPS aurora::client_loopback CLI11::CLI11)
+  PRIVATE_DEPS aurora::json aurora::client_loopback CLI11::CLI11)
 target_compile_definitions(aurora_ctl PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 aurora_binary(aurora-ctl SOURCES main.cc DEPS aurora::ctl)

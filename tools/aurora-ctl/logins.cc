@@ -14,6 +14,7 @@
 #include "shared/config/toml_file.h"
 #include "shared/crypto/encoding.h"
 #include "shared/httpclient/send_to.h"
+#include "shared/json/parse.h"
 #include "shared/openid/flow.h"
 
 namespace aurora::ctl {
@@ -81,7 +82,7 @@ int64_t ExpiryOf(std::string_view id_token) {
   const size_t first = std::min(id_token.find('.'), id_token.size());
   const std::string_view rest = id_token.substr(std::min(first + 1, id_token.size()));
   const LoginJson claims =
-      LoginJson::parse(crypto::Base64UrlDecode(rest.substr(0, rest.find('.'))).value_or(""), nullptr, false);
+      ParseJson(crypto::Base64UrlDecode(rest.substr(0, rest.find('.'))).value_or(""));
   const auto found = claims.find("exp");
   return found != claims.end() && found->is_number_integer() ? found->get<int64_t>() : 0;
 }
@@ -97,7 +98,7 @@ absl::StatusOr<std::map<std::string, KeptLogin>> LoadLogins(const Environment& e
     return InvalidArgument(path + " may be read or written by others: chmod 600 it");
   }
   AURORA_ASSIGN_OR_RETURN(const std::string text, config::ReadFile(path, config::kMaxConfigBytes));
-  const LoginJson all = LoginJson::parse(text, nullptr, false);
+  const LoginJson all = ParseJson(text);
   if (!all.is_object()) {
     return InvalidArgument(path + " cannot be read; delete it and sign in again");
   }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "shared/json/parse.h"
+
 namespace aurora::demo {
 namespace {
 
@@ -174,7 +176,7 @@ std::string Dump(const Json& value) { return value.dump(-1, ' ', false, Json::er
 int64_t EstimateTokens(std::string_view text) { return static_cast<int64_t>((text.size() + 3) / 4); }
 
 std::optional<Ask> ParseAsk(Dialect dialect, std::string_view body, std::string_view path_model) {
-  const Json json = Json::parse(body, nullptr, false);
+  const Json json = ParseJson(body);
   if (!json.is_object()) {
     return std::nullopt;
   }

@@ -1,6 +1,8 @@
 // A small MCP server without sessions, for clients of both protocol generations. Its tools are `echo` and `time`.
 #include "tools/demo-provider/answer.h"
 
+#include "shared/json/parse.h"
+
 namespace aurora::demo {
 namespace {
 
@@ -38,7 +40,7 @@ Json ResultOf(const std::string& method, const Json& params, int64_t unix_s) {
 }  // namespace
 
 Answer RespondAsMcpServer(const Request& request) {
-  const Json message = Json::parse(request.body, nullptr, false);
+  const Json message = ParseJson(request.body);
   const Json& id = Member(message, "id");
   if (request.method != "POST" || id.is_null()) {
     Answer answer;

@@ -1,5 +1,7 @@
 #include "tools/demo-provider/answer.h"
 
+#include "shared/json/parse.h"
+
 namespace aurora::demo {
 namespace {
 
@@ -60,7 +62,7 @@ Answer RenderAnthropic(const Ask& ask, const Saying& saying, const Request& requ
     return answer;
   }
   const Json block = saying.calls_tool
-                         ? ToolUse(ask, Json::parse(saying.arguments, nullptr, false), request)
+                         ? ToolUse(ask, ParseJson(saying.arguments), request)
                          : Json{{"type", "text"}, {"text", saying.Text()}};
   message["content"] = Json::array({block});
   message["stop_reason"] = StopReason(saying);

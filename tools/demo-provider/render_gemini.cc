@@ -1,5 +1,7 @@
 #include "tools/demo-provider/answer.h"
 
+#include "shared/json/parse.h"
+
 namespace aurora::demo {
 namespace {
 
@@ -20,7 +22,7 @@ Json Chunk(const Ask& ask, const Saying& saying, const Json& part, bool last) {
 
 Answer RenderGemini(const Ask& ask, const Saying& saying, const Request&) {
   const Json call = {{"functionCall",
-                      {{"name", ask.tool_name}, {"args", Json::parse(saying.arguments, nullptr, false)}}}};
+                      {{"name", ask.tool_name}, {"args", ParseJson(saying.arguments)}}}};
   if (!ask.stream) {
     return Whole(200, Chunk(ask, saying, saying.calls_tool ? call : Json{{"text", saying.Text()}}, true));
   }

@@ -1,6 +1,7 @@
 #include <array>
 #include <cmath>
 
+#include "shared/json/parse.h"
 #include "tools/demo-provider/answer.h"
 
 namespace aurora::demo {
@@ -176,7 +177,7 @@ Answer Gemini(std::string_view rest, const Request& request) {
     return Whole(200, {{"totalTokens", ask->input_tokens}});
   }
   if (verb == "embedContent" || verb == "batchEmbedContents") {
-    const Json body = Json::parse(request.body, nullptr, false);
+    const Json body = ParseJson(request.body);
     const auto values = [](const Json& one) {
       const std::vector<std::string> texts = Texts(Member(Member(one, "content"), "parts"));
       return Json{{"values", Embedding(texts.empty() ? std::string() : texts[0])}};
@@ -254,7 +255,7 @@ Answer Respond(const Request& request) {
   } else if (path == "responses") {
     answer = RenderResponses(*ask, Say(*ask), request);
   } else {
-    const Json body = Json::parse(request.body, nullptr, false);
+    const Json body = ParseJson(request.body);
     answer = path == "embeddings"    ? Embeddings(body, ask->model)
              : path == "moderations" ? Moderations(body, ask->model, request.serial)
              : path == "rerank"      ? Rerank(body, ask->model)

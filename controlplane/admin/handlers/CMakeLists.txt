@@ -16,5 +16,5 @@ aurora_module(admin_handlers PCH messages
        traffic/mcp_tools.cc traffic/person_filter.cc traffic/providers.cc traffic/usage.cc
   DEPS aurora::policy_rbac aurora::policy_audit aurora::policy_backup aurora::base aurora::config aurora::crypto
        aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage
-  PRIVATE_DEPS aurora::admin_backup aurora::aws aurora::catalog aurora::log aurora::protojson aurora::schema aurora::sqlite
+  PRIVATE_DEPS aurora::json aurora::admin_backup aurora::aws aurora::catalog aurora::log aurora::protojson aurora::schema aurora::sqlite
        aurora::signin)

@@ -16,6 +16,7 @@
 #include "controlplane/admin/sums/words.h"
 #include "controlplane/policy/kinds/field.h"
 #include "shared/base/lower_case.h"
+#include "shared/json/parse.h"
 
 namespace aurora::admin {
 namespace {
@@ -194,7 +195,7 @@ absl::StatusOr<std::vector<Match>> MatchJson(const pb::Message& response, const 
   std::set<std::string> members;
   for (int i = 0; i < response.GetReflection()->FieldSize(response, items); ++i) {
     const auto item =
-        nlohmann::json::parse(response.GetReflection()->GetRepeatedString(response, items, i), nullptr, false);
+        ParseJson(response.GetReflection()->GetRepeatedString(response, items, i));
     std::string texts;
     AppendTexts(item, texts);
     if (!sort.empty() && !members.contains(sort)) {

@@ -5,4 +5,4 @@ aurora_module(admin_rest PCH messages
   DEPS aurora::admin_handlers aurora::dashboard aurora::httpd aurora::admin_login_throttle aurora::admin_oidc
        aurora::admin_playground aurora::admin_usage aurora::uv
   PRIVATE_DEPS aurora::policy_rbac aurora::litellm aurora::openid aurora::log aurora::policyfile aurora::protojson
-       aurora::tls nlohmann_json::nlohmann_json)
+       aurora::tls aurora::json)

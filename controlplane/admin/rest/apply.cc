@@ -9,6 +9,7 @@
 
 #include "controlplane/admin/rest/routes.h"
 #include "shared/config/encoding/text_file.h"
+#include "shared/json/parse.h"
 #include "shared/policyfile/documents.h"
 #include "shared/policyfile/form.h"
 
@@ -112,7 +113,7 @@ Json Shown(const v1::ApplyResponse& answer) {
   Json body = protojson::ToJson(answer);
   for (Json& document : body["documents"]) {
     for (const char* member : {"before", "after"}) {
-      const Json entity = Json::parse(document[member].get<std::string>(), nullptr, false);
+      const Json entity = ParseOrderedJson(document[member].get<std::string>());
       document[member] = entity.is_object() ? entity : Json(nullptr);
     }
     document["changes"] = ChangesIn(document);

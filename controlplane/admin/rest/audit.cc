@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "controlplane/admin/rest/routes.h"
+#include "shared/json/parse.h"
 
 namespace aurora::admin::rest {
 namespace {
@@ -48,7 +49,7 @@ void GetChange(Call call) {
   Run<v1::GetAuditRequest, v1::GetAuditResponse>(call, request, [](const v1::GetAuditResponse& answer) {
     Json body = protojson::ToJson(answer);
     for (const char* member : {"before", "after"}) {
-      const Json value = Json::parse(body[member].get<std::string>(), nullptr, false);
+      const Json value = ParseOrderedJson(body[member].get<std::string>());
       if (value.is_object() || body[member] == "") {
         body[member] = value.is_object() ? value : Json(nullptr);
       }

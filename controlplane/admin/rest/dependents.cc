@@ -9,6 +9,7 @@
 
 #include "controlplane/admin/rest/entity_walk.h"
 #include "controlplane/admin/rest/routes.h"
+#include "shared/json/parse.h"
 #include "shared/policyfile/form.h"
 
 namespace aurora::admin::rest {
@@ -47,7 +48,7 @@ void ListDependents(Call call) {
 }
 
 httpd::Response WithWarning(httpd::Response response, const std::string& warning) {
-  Json body = Json::parse(response.body, nullptr, false);
+  Json body = ParseOrderedJson(response.body);
   if (response.status != 200 || warning.empty() || !body.is_object()) {
     return response;
   }

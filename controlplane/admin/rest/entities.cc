@@ -5,6 +5,7 @@
 
 #include "controlplane/admin/rest/routes.h"
 #include "controlplane/policy/kinds/kind.h"
+#include "shared/json/parse.h"
 
 namespace aurora::admin::rest {
 namespace {
@@ -14,7 +15,7 @@ using Json = nlohmann::ordered_json;
 
 // `text` comes from a handler, so it is valid JSON.
 Json EntityOf(const std::string& text) {
-  return Json::parse(text, nullptr, false);
+  return ParseOrderedJson(text);
 }
 
 template <class Response>

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "controlplane/admin/rest/routes.h"
+#include "shared/json/parse.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin::rest {
@@ -58,7 +59,7 @@ void ReadShared(const Running& job) {
   ReadPage<v1::ListEntitiesRequest, v1::ListEntitiesResponse>(job, request, [](const v1::ListEntitiesResponse& page) {
     Json out = Json::array();
     for (const std::string& entity : page.entities()) {
-      out.push_back(Json::parse(entity, nullptr, false));
+      out.push_back(ParseOrderedJson(entity));
     }
     return out;
   });

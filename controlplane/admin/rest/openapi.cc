@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "shared/json/parse.h"
 #include "shared/policyfile/schema.h"
 #include "shared/protojson/schema.h"
 
@@ -65,7 +66,7 @@ constexpr std::string_view kEmbeddedJson = R"({
 })";
 
 Json ParseConstant(std::string_view text) {
-  return Json::parse(text, nullptr, false);
+  return ParseOrderedJson(text);
 }
 
 Json JsonContent(Json schema) {

@@ -7,6 +7,7 @@
 #include "controlplane/admin/handlers/access/token_book.h"
 #include "controlplane/admin/rest/routes.h"
 #include "controlplane/policy/rbac/team_paths.h"
+#include "shared/json/parse.h"
 #include "shared/log/log.h"
 #include "shared/uv/loop.h"
 
@@ -105,7 +106,7 @@ httpd::Response RestSessions::Show(const Session* session, const Caller* caller)
 }
 
 absl::StatusOr<httpd::Response> RestSessions::SignIn(const httpd::Request& request, int64_t now) const {
-  const nlohmann::json body = nlohmann::json::parse(request.body, nullptr, false);
+  const nlohmann::json body = ParseJson(request.body);
   if (!body.is_object() || body.size() != 1 || !body.contains(kToken) || !body[kToken].is_string()) {
     return InvalidArgument(
         "token: send {\"token\": \"...\"} with an admin token, such as the node's AURORA_MASTER_KEY");

@@ -4,4 +4,4 @@ aurora_module(policy_kinds
   SOURCES ${kind_sources}
   DEPS aurora::base aurora::proto aurora::policy_replication
   PRIVATE_DEPS absl::time aurora::crypto aurora::policy_rbac aurora::http aurora::provider PkgConfig::RE2
-               nlohmann_json::nlohmann_json)
+               aurora::json)

@@ -12,6 +12,7 @@
 #include "controlplane/policy/kinds/spending.h"
 #include "shared/base/status.h"
 #include "shared/http/url.h"
+#include "shared/json/parse.h"
 #include "shared/provider/capabilities.h"
 #include "shared/provider/types.h"
 
@@ -87,7 +88,7 @@ absl::Status CheckExtraBody(const std::string& field, const std::string& text) {
     deepest = std::max(deepest, depth);
     return true;
   };
-  const nlohmann::json json = nlohmann::json::parse(text, measure, false);
+  const nlohmann::json json = ParseJson(text, measure);
   if (!json.is_object() || deepest > kExtraBodyDepthMax) {
     return Bad(field, json.is_object() ? "is nested deeper than 8 levels" : "is not a JSON object");
   }

@@ -2,5 +2,5 @@ aurora_module(signin_oauth
   SOURCES authorization.cc clients.cc flows.cc form.cc grant.cc identity_provider.cc pages.cc peers.cc relay.cc server.cc
           sessions.cc token_endpoint.cc upstream.cc
   DEPS aurora::base aurora::openid aurora::signin
-  PRIVATE_DEPS aurora::crypto aurora::http nlohmann_json::nlohmann_json)
+  PRIVATE_DEPS aurora::crypto aurora::http aurora::json)
 set_target_properties(aurora_signin_oauth PROPERTIES UNITY_BUILD_BATCH_SIZE 0)  # so that the JSON library is compiled once

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "shared/base/status.h"
 #include "shared/http/url.h"
+#include "shared/json/parse.h"
 #include "shared/openid/flow.h"
 
 namespace aurora::signin {
@@ -15,7 +16,7 @@ namespace aurora::signin {
 nlohmann::json ParseObject(std::string_view text) {
   constexpr int kDepthMax = 16;  // copying a value is recursive
   const auto shallow = [](int depth, auto /*event*/, const auto& /*value*/) { return depth <= kDepthMax; };
-  nlohmann::json value = nlohmann::json::parse(text, shallow, false);
+  nlohmann::json value = ParseJson(text, shallow);
   return value.is_object() ? std::move(value) : nlohmann::json::object();
 }
 

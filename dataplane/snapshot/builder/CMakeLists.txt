@@ -4,4 +4,4 @@ aurora_module(snapshot_builder
   DEPS aurora::snapshot_cloud_auth aurora::httpclient aurora::base_types aurora::limits_config aurora::config
        aurora::crypto aurora::guardrails_engine aurora::guardrails_config aurora::routing_mcp aurora::objects_registry
   PRIVATE_DEPS aurora::catalog aurora::schema aurora::sqlite aurora::proto aurora::http aurora::uv
-       aurora::openid nlohmann_json::nlohmann_json Threads::Threads)
+       aurora::openid aurora::json Threads::Threads)

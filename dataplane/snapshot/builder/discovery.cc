@@ -10,6 +10,7 @@
 #include "dataplane/snapshot/builder/discovery_http.h"
 #include "shared/base/status.h"
 #include "shared/http/url.h"
+#include "shared/json/parse.h"
 
 namespace aurora::snapshot {
 namespace {
@@ -55,7 +56,7 @@ std::string ModelListPath(const model::Provider& provider) {
 }
 
 absl::StatusOr<ModelPage> ParseModelList(const provider::ModelList& list, std::string_view json) {
-  const auto root = nlohmann::json::parse(json, nullptr, false);
+  const auto root = ParseJson(json);
   if (root.is_discarded()) {
     return InvalidArgument("the response is not JSON");
   }

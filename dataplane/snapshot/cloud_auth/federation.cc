@@ -7,6 +7,7 @@
 #include "absl/time/time.h"
 #include "dataplane/snapshot/cloud_auth/oauth.h"
 #include "shared/base/status.h"
+#include "shared/json/parse.h"
 
 namespace aurora::accounts {
 namespace {
@@ -44,7 +45,7 @@ absl::StatusOr<std::string> SubjectToken(const nlohmann::json& source, const Ide
   const std::string path = TextOf(source, "file");
   AURORA_ASSIGN_OR_RETURN(std::string text, path.empty() ? tools.call(call) : tools.read(path));
   if (const nlohmann::json format = ObjectIn(source, "format"); TextOf(format, "type") == "json") {
-    text = TextOf(nlohmann::json::parse(text, nullptr, false), TextOf(format, "subject_token_field_name").c_str());
+    text = TextOf(ParseJson(text), TextOf(format, "subject_token_field_name").c_str());
   }
   absl::StripAsciiWhitespace(&text);
   if (text.empty()) {
@@ -57,7 +58,7 @@ absl::StatusOr<Token> Impersonate(const std::string& url, const Token& federated
   Call call = PostTo(url, "application/json", R"({"scope":[")" + std::string(kGoogleScope) + "\"]}");
   call.lines += "Authorization: Bearer " + federated.text + "\r\n";
   AURORA_ASSIGN_OR_RETURN(const std::string response, tools.call(call));
-  const auto object = nlohmann::json::parse(response, nullptr, false);
+  const auto object = ParseJson(response);
   nlohmann::json token = {{"access_token", TextOf(object, "accessToken")}};
   absl::Time expiry;
   if (std::string error; absl::ParseTime(absl::RFC3339_full, TextOf(object, "expireTime"), &expiry, &error)) {
@@ -89,7 +90,7 @@ absl::StatusOr<Token> FetchWorkloadIdentity(const model::TokenAccount& account, 
 }
 
 absl::Status CheckExternalAccount(std::string_view file) {
-  const auto object = nlohmann::json::parse(file, nullptr, false);
+  const auto object = ParseJson(file);
   if (TextOf(object, "audience").empty() || TextOf(object, "subject_token_type").empty()) {
     return InvalidArgument("the external_account file must be JSON with audience and subject_token_type");
   }
@@ -103,7 +104,7 @@ absl::Status CheckExternalAccount(std::string_view file) {
 }
 
 absl::StatusOr<Token> FetchExternalAccount(const model::TokenAccount& account, const IdentityTools& tools) {
-  const auto file = nlohmann::json::parse(account.secret.Reveal(), nullptr, false);
+  const auto file = ParseJson(account.secret.Reveal());
   AURORA_ASSIGN_OR_RETURN(const std::string subject, SubjectToken(ObjectIn(file, "credential_source"), tools));
   std::string form;
   AddField("grant_type", "urn:ietf:params:oauth:grant-type:token-exchange", form);

@@ -10,6 +10,7 @@
 #include "shared/base/status.h"
 #include "shared/http/message.h"
 #include "shared/http/url.h"
+#include "shared/json/parse.h"
 #include "shared/provider/identity.h"
 
 namespace aurora::accounts {
@@ -78,7 +79,7 @@ absl::StatusOr<Token> FetchOfContainer(std::string url, const IdentityTools& too
   call.url = std::move(url);
   call.lines = authorization.empty() ? "" : "Authorization: " + authorization + "\r\n";
   AURORA_ASSIGN_OR_RETURN(const std::string answer, tools.call(call));
-  return ParseAmazonKeys(nlohmann::json::parse(answer, nullptr, false), "Token", tools.unix_s);
+  return ParseAmazonKeys(ParseJson(answer), "Token", tools.unix_s);
 }
 
 absl::StatusOr<Token> FetchOfMachine(const model::TokenAccount& account, const IdentityTools& tools) {
@@ -105,7 +106,7 @@ absl::StatusOr<Token> FetchOfMachine(const model::TokenAccount& account, const I
   }
   call.url += role;
   AURORA_ASSIGN_OR_RETURN(const std::string answer, tools.call(call));
-  return ParseAmazonKeys(nlohmann::json::parse(answer, nullptr, false), "Token", tools.unix_s);
+  return ParseAmazonKeys(ParseJson(answer), "Token", tools.unix_s);
 }
 
 std::string Between(std::string_view text, std::string_view name) {
@@ -132,7 +133,7 @@ absl::StatusOr<Token> AssumeRole(const model::TokenAccount& account, const Ident
   call.lines =
       "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: " + std::to_string(call.body.size()) + "\r\n";
   AURORA_ASSIGN_OR_RETURN(const std::string answer, tools.call(call));
-  if (const auto json = nlohmann::json::parse(answer, nullptr, false); json.is_object()) {
+  if (const auto json = ParseJson(answer); json.is_object()) {
     const nlohmann::json::json_pointer keys(
         "/AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials");
     return ParseAmazonKeys(json.contains(keys) ? json[keys] : json, "SessionToken", tools.unix_s);

@@ -9,6 +9,7 @@
 #include "shared/base/status.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/rsa.h"
+#include "shared/json/parse.h"
 #include "shared/provider/identity.h"
 
 namespace aurora::accounts {
@@ -23,12 +24,12 @@ constexpr int64_t kUnknownLifeS = 600;
 int64_t LifeOf(const nlohmann::json& answer) {
   const std::string text = TextOf(answer, "expires_in");
   const nlohmann::json lives =
-      text.empty() ? answer.value("expires_in", nlohmann::json()) : nlohmann::json::parse(text, nullptr, false);
+      text.empty() ? answer.value("expires_in", nlohmann::json()) : ParseJson(text);
   return lives.is_number() ? static_cast<int64_t>(std::clamp(lives.get<double>(), 0.0, kLifeMaxS)) : kUnknownLifeS;
 }
 
 absl::StatusOr<ParsedAccount> ParseGoogle(std::string_view credential) {
-  const auto file = nlohmann::json::parse(credential, nullptr, false);
+  const auto file = ParseJson(credential);
   if (!file.is_object()) {
     return InvalidArgument("the service account's file is not valid JSON");
   }
@@ -131,7 +132,7 @@ absl::StatusOr<std::string> TokenForm(const model::TokenAccount& account, int64_
 }
 
 absl::StatusOr<Token> ParseToken(std::string_view answer) {
-  const auto object = nlohmann::json::parse(answer, nullptr, false);
+  const auto object = ParseJson(answer);
   Token token;
   if (object.is_object()) {
     token.text = TextOf(object, "access_token");

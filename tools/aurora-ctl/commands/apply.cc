@@ -8,6 +8,7 @@
 #include "shared/base/status.h"
 #include "shared/config/encoding/text_file.h"
 #include "shared/config/value.h"
+#include "shared/json/parse.h"
 #include "shared/policyfile/form.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/commands/commands.h"
@@ -224,8 +225,8 @@ void PrintChanges(const Session& session, const Json& rows) {
 
 Json ChangesIn(const v1::AppliedDocument& document) {
   Json changes = Json::array();
-  const Json before = Json::parse(document.before(), nullptr, false);
-  const Json after = Json::parse(document.after(), nullptr, false);
+  const Json before = ParseOrderedJson(document.before());
+  const Json after = ParseOrderedJson(document.after());
   if (before.is_object() && after.is_object()) {
     for (const policyfile::Change& change : policyfile::ChangesOf(before, after)) {
       Json row;

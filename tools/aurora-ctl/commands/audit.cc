@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "shared/base/status.h"
 #include "shared/config/value.h"
+#include "shared/json/parse.h"
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/times.h"
@@ -139,7 +140,7 @@ int AuditTail(Session& session, const AuditFlags& flags) {
 
 // An entity, or the text itself if it was cut.
 Json ValueOf(const std::string& text) {
-  Json value = Json::parse(text, nullptr, false);
+  Json value = ParseOrderedJson(text);
   return text.empty() ? Json() : value.is_discarded() ? Json(text) : value;
 }
 

@@ -2,6 +2,7 @@
 #include <iterator>
 
 #include "shared/base/status.h"
+#include "shared/json/parse.h"
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
 
@@ -164,7 +165,7 @@ int SyncConflicts(Session& session) {
     Json& row = conflicts.emplace_back(protojson::ToJson(conflict));
     for (Json& value : row["values"]) {
       const Json text = value["value"];
-      value["value"] = Json::parse(text.get<std::string>(), nullptr, false);
+      value["value"] = ParseOrderedJson(text.get<std::string>());
       if (value["value"].is_discarded()) {
         value["value"] = nullptr;
       }

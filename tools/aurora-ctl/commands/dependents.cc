@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "absl/strings/ascii.h"
+#include "shared/json/parse.h"
 #include "tools/aurora-ctl/apply.h"
 
 namespace aurora::ctl {
@@ -72,7 +73,7 @@ class PolicyAfter {
     });
     for (const auto& [name, plan] : planned_) {
       if (name.first == kind && (plan->result() == "created" || plan->result() == "changed")) {
-        entries.push_back({Json::parse(plan->after().empty() ? "{}" : plan->after(), nullptr, false)});
+        entries.push_back({ParseOrderedJson(plan->after().empty() ? "{}" : plan->after())});
       }
     }
     return entries;

@@ -1,6 +1,7 @@
 // Commands for the kinds that share their calls. Their entities are JSON here and in the protocol, so a new kind works
 // at once.
 #include "shared/base/status.h"
+#include "shared/json/parse.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
 #include "tools/aurora-ctl/commands/commands.h"
@@ -12,7 +13,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 Json Parsed(const std::string& entity) {
-  Json json = Json::parse(entity, nullptr, false);
+  Json json = ParseOrderedJson(entity);
   return json.is_object() ? json : Json::object();
 }
 

@@ -12,6 +12,7 @@
 #include "dataplane/http/headers/endpoints.h"
 #include "shared/base/status.h"
 #include "shared/config/value.h"
+#include "shared/json/parse.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/commands/commands.h"
@@ -115,7 +116,7 @@ void ShowTo(steps::StepList& list, const steps::Request& request, Json& out) {
         break;
       case steps::Verdict::kReplace:
         out["result"] = "changed";
-        out["body"] = Json::parse(work.text, nullptr, false);
+        out["body"] = ParseOrderedJson(work.text);
         break;
       case steps::Verdict::kBlock:
         out["result"] = "blocked";
@@ -137,7 +138,7 @@ int WorkflowTest(Session& session, const TestedRequest& tested) {
   if (!body.ok()) {
     return session.Fail(ExitCode::kUsage, Std(body.status().message()));
   }
-  const Json json = Json::parse(*body, nullptr, false);
+  const Json json = ParseOrderedJson(*body);
   if (!json.is_object()) {
     return session.Fail(ExitCode::kUsage, tested.file + " contains no JSON object; give the body of a request");
   }

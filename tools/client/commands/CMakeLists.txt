@@ -1,7 +1,7 @@
 aurora_module(client_commands SOURCES draft.cc entry.cc files.cc gateway.cc login.cc session.cc setup.cc
               DEPS aurora::base
               PRIVATE_DEPS aurora::client_loopback aurora::client_settings aurora::config aurora::crypto aurora::http
-                           aurora::httpclient aurora::openid nlohmann_json::nlohmann_json)
+                           aurora::httpclient aurora::openid aurora::json)
 
 # The files that the Python package has too, as string literals.
 foreach(name agents.json help.txt opencode.js)

@@ -9,6 +9,7 @@
 
 #include "shared/http/url.h"
 #include "shared/httpclient/proxy_rules.h"
+#include "shared/json/parse.h"
 #include "shared/openid/flow.h"
 #include "tools/client/commands/files.h"
 
@@ -62,7 +63,7 @@ std::string Printable(std::string text) {
 }
 
 Members::Members(std::string_view json) {
-  const nlohmann::json object = nlohmann::json::parse(json, nullptr, false);
+  const nlohmann::json object = ParseJson(json);
   for (auto it = object.begin(); object.is_object() && it != object.end(); ++it) {
     if (it->is_string()) {
       texts_[it.key()] = Printable(it->get<std::string>());

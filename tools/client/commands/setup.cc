@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "shared/base/status.h"
 #include "shared/config/value.h"
+#include "shared/json/parse.h"
 #include "tools/client/commands/draft.h"
 #include "tools/client/commands/gateway.h"
 
@@ -99,7 +100,7 @@ std::string FileOf(const Json& entry) {
 }
 
 std::vector<Change> ApplySettings(const std::string& agent, const Placeholders& values, Draft& draft) {
-  const Json agents = Json::parse(kAgents, nullptr, false);
+  const Json agents = ParseJson(kAgents);
   std::vector<Change> changes;
   for (const Json& entry : agents[agent]) {
     const std::string file = FileOf(entry);
@@ -123,7 +124,7 @@ std::vector<Change> ApplySettings(const std::string& agent, const Placeholders& 
 
 absl::StatusOr<std::vector<Change>> ReadRecord(const std::string& path) {
   AURORA_ASSIGN_OR_RETURN(const FileText text, ReadText(path));
-  Json record = Json::parse(text.value_or("[]"), nullptr, false);
+  Json record = ParseJson(text.value_or("[]"));
   const auto valid = [](Json& one) {
     return one.is_object() && one["file"].is_string() && one["path"].is_string() && one["after"].is_string();
   };
@@ -176,7 +177,7 @@ absl::Status ReplaceSetup(const std::string& agent, const SetupOptions& options,
 }  // namespace
 
 absl::Status CheckAgent(const std::string& agent) {
-  return Json::parse(kAgents, nullptr, false).contains(agent)
+  return ParseJson(kAgents).contains(agent)
              ? absl::OkStatus()
              : InvalidArgument("AGENT: \"" + agent + "\" is not one of claude, codex, gemini and opencode");
 }

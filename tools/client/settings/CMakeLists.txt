@@ -1,2 +1,2 @@
 aurora_module(client_settings SOURCES edit.cc jsonc.cc toml.cc
-              DEPS aurora::base PRIVATE_DEPS nlohmann_json::nlohmann_json)
+              DEPS aurora::base PRIVATE_DEPS aurora::json)

@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "shared/json/parse.h"
 #include "tools/client/settings/formats.h"
 
 namespace aurora::client {
@@ -38,7 +39,7 @@ size_t SkipJsoncBlank(const Document& in, size_t at) {
 // Moves `at` behind the colon.
 absl::Status ParseMemberName(const Document& in, size_t& at, JsoncValue& member) {
   const size_t end = in.Has(at, "\"") ? in.StringEnd(at, "\"") : at;
-  const nlohmann::json name = nlohmann::json::parse(in.View(at, end), nullptr, false);
+  const nlohmann::json name = ParseJson(in.View(at, end));
   if (!name.is_string()) {
     return in.Error(at, "expected a name");
   }

@@ -1,0 +1,1 @@
+aurora_module(json SOURCES parse.cc DEPS nlohmann_json::nlohmann_json)
