@@ -19,7 +19,7 @@ set_target_properties(aurora_proto PROPERTIES UNITY_BUILD OFF)  # generated file
 add_library(aurora::proto ALIAS aurora_proto)
 if(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)  # these are parsed once per row of a policy
   set_source_files_properties(${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/row.pb.cc
-                              PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
+                              PROPERTIES COMPILE_OPTIONS -O1 SKIP_PRECOMPILE_HEADERS ON)
 endif()
 
 # aurora::otlp_proto  OpenTelemetry's messages (data plane)

@@ -386,6 +386,8 @@ constexpr ProviderSetting kProviderSettings[] = {
      "response"},
 };
 
+#undef STORE
+
 }  // namespace
 
 std::string Setting::Variable() const {

@@ -2,7 +2,7 @@
 include_guard()
 
 # With AURORA_QUICK_BUILD or a sanitizer these modules get AURORA_LIGHT_FLAGS. None of them runs on the request path or
-# in a simulator. A module that is not listed is fully optimized.
+# in a simulator. A module that is in neither list is fully optimized.
 set(AURORA_LIGHT_MODULES
     admin_backup client_commands client_loopback client_settings
     admin_grpc admin_handlers admin_login_throttle admin_oidc admin_playground admin_rest admin_usage catalog
@@ -11,6 +11,12 @@ set(AURORA_LIGHT_MODULES
     limits_config limits_relay litellm main_parts objects_driver policy_audit policy_backup policy_objects policy_rbac
     policyfile process protojson proxy_explain server_harness snapshot_cloud_auth streams_mesh sync_parts webhooks_queue
     webhooks_sender routing_pacing signin_driver signin_oauth proxy_self_service)
+
+# With AURORA_QUICK_BUILD these get -O1. They loop over all rows of a policy or run in a simulator, but not for a request.
+set(AURORA_MEDIUM_MODULES
+    admin_sums capacity_sim_world cluster_election cluster_hubs cluster_roster connection_sim_world election_sim_world
+    gossip_swim gossip_wire httpd json membership_sim_world metrics openid policy_kinds policy_replication policy_store
+    quota_sim_world replication_sim_world snapshot_builder sync_codec)
 
 # With AURORA_QUICK_BUILD and a sanitizer only these are optimized: their tests loop over megabytes or over thousands of
 # histories. For all others, optimizing sanitized code takes longer than running their tests.
@@ -46,8 +52,8 @@ target_compile_options(aurora_flags INTERFACE -pthread)
 
 set(AURORA_STANDARD_HEADERS
     <algorithm> <array> <atomic> <charconv> <chrono> <deque> <functional> <map> <memory> <mutex> <optional> <set> <span>
-    <string> <thread> <vector> <absl/container/flat_hash_map.h> <absl/functional/any_invocable.h>
-    <absl/status/statusor.h> <absl/strings/str_cat.h>)
+    <string> <thread> <vector> <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h>
+    <absl/functional/any_invocable.h> <absl/status/statusor.h> <absl/strings/str_cat.h>)
 
 # aurora_precompile(TARGET NAME FLAGS ... HEADERS ... DEPS ...)   compiles TARGET with FLAGS and with the precompiled
 # header NAME, which the first call defines. Plain clang does without: that build finds the includes that they hide.
@@ -73,9 +79,8 @@ function(aurora_precompile target name)
 endfunction()
 
 function(aurora_tune_module name headers)
-  if(headers STREQUAL "messages")  # each further unit would instantiate the same templates for the messages again
-    set_target_properties(aurora_${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
-  endif()
+  # With a precompiled <string>, g++ 12 reports impossible lengths in the code that it inlines from there.
+  set(quiet "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
   set(optimized ON)
   if(name IN_LIST AURORA_LIGHT_MODULES OR
      (AURORA_SANITIZE AND AURORA_QUICK_BUILD AND NOT name IN_LIST AURORA_OPTIMIZED_WHEN_SANITIZED))
@@ -83,10 +88,10 @@ function(aurora_tune_module name headers)
   endif()
   if(AURORA_QUICK_BUILD AND name IN_LIST AURORA_MODULES_THAT_CATCH)
     target_compile_options(aurora_${name} PRIVATE ${AURORA_LIGHT_FLAGS} -fexceptions)
+  elseif(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE AND name IN_LIST AURORA_MEDIUM_MODULES)
+    aurora_precompile(aurora_${name} medium FLAGS -O1 ${AURORA_OPTIMIZED_FLAGS} ${AURORA_LAYOUT_FLAGS} ${quiet})
   elseif(optimized)
-    # With a precompiled <string>, g++ 12 reports impossible lengths in the code that it inlines from there.
-    aurora_precompile(aurora_${name} optimized FLAGS ${AURORA_OPTIMIZED_FLAGS} ${AURORA_LAYOUT_FLAGS}
-                      "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
+    aurora_precompile(aurora_${name} optimized FLAGS ${AURORA_OPTIMIZED_FLAGS} ${AURORA_LAYOUT_FLAGS} ${quiet})
     file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
     if(folder MATCHES "^(dataplane|shared)/")
       set_property(GLOBAL APPEND PROPERTY AURORA_REQUEST_PATH_OBJECTS $<TARGET_OBJECTS:aurora_${name}>)

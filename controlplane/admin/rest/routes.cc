@@ -283,13 +283,13 @@ struct Entity;
 #define AURORA_ENTITY(Kind, Plural, field, id_field)                                               \
   template <>                                                                                      \
   struct Entity<v1::Kind> {                                                                        \
-    static constexpr auto kList = Query<v1::List##Plural##Request, v1::List##Plural##Response>;    \
+    static constexpr auto kList = Query<v1::List##Plural##Request>;                                \
     static constexpr auto kGet =                                                                   \
         Get<v1::Get##Kind##Request, v1::Get##Kind##Response, &v1::Get##Kind##Response::field>;     \
     static constexpr auto kPut =                                                                   \
         Put<v1::Put##Kind##Request, v1::Put##Kind##Response,                                       \
             &v1::Put##Kind##Request::mutable_##field, &v1::Put##Kind##Response::field, id_field>;  \
-    static constexpr auto kDelete = Delete<v1::Delete##Kind##Request, v1::Delete##Kind##Response>; \
+    static constexpr auto kDelete = Delete<v1::Delete##Kind##Request>;                             \
   };
 AURORA_ENTITY(Provider, Providers, provider, kName)
 AURORA_ENTITY(Model, Models, model, kId)

@@ -3,4 +3,3 @@ aurora_module(signin_oauth
           sessions.cc token_endpoint.cc upstream.cc
   DEPS aurora::base aurora::openid aurora::signin
   PRIVATE_DEPS aurora::crypto aurora::http aurora::json)
-set_target_properties(aurora_signin_oauth PROPERTIES UNITY_BUILD_BATCH_SIZE 0)  # so that the JSON library is compiled once

@@ -11,4 +11,3 @@ aurora_module(proxy_exchange
        aurora::telemetry_tracing aurora::translate_file_fetch aurora::translate_translator aurora::translate_protocols
        aurora::base_scan aurora::routing_capacity aurora::routing_retries aurora::proxy_self_service)
 # The stages call each other for every request, so they must be in one unit.
-set_target_properties(aurora_proxy_exchange PROPERTIES UNITY_BUILD_BATCH_SIZE 13)

@@ -2,7 +2,6 @@ aurora_module(connection_sim_world
   SOURCES client.cc client_formats.cc coverage.cc history.cc invariants.cc kernel.cc limits.cc node.cc playback.cc
           capacity_invariants.cc disguises.cc policy.cc provider_formats.cc scenario.cc servers.cc world.cc
   DEPS aurora::server_downstream)
-set_target_properties(aurora_connection_sim_world PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 
 # An object precedes all libraries, so its definitions win over those of shared/uv. That library stays in the program
 # for the classes that are not simulated.
