@@ -6,6 +6,7 @@
 
 import argparse
 import collections
+import os
 import re
 import shutil
 import subprocess
@@ -84,7 +85,7 @@ def profile(args):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", required=True)
+    parser.add_argument("--bin", required=True, type=os.path.abspath)
     parser.add_argument("action", choices=["write", "check"])
     args = parser.parse_args()
     own = symbols_of(f"{args.bin}/aurora-dataplane")
