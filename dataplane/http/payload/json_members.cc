@@ -10,6 +10,17 @@
 namespace aurora::llm {
 namespace {
 
+// Skips an array or object of a long text with vector instructions. Returns `value` for anything else.
+const char* AfterLongValue(const char* value, const char* end) {
+  constexpr ptrdiff_t kLongBytes = 4096;
+  if (end - value < kLongBytes || (*value != '[' && *value != '{')) {
+    return value;
+  }
+  scan::Skipped skipped;
+  const size_t size = scan::SkipJsonValue({value, end}, 0, skipped);
+  return size == scan::kNone ? value : value + size;
+}
+
 // Walks over the members of an object.
 class MemberReader {
  public:
@@ -28,7 +39,7 @@ class MemberReader {
       return false;
     }
     const char* const value = SkipJsonSpace(colon + 1, end_);
-    at_ = SkipValue(value, end_);
+    at_ = SkipValue(AfterLongValue(value, end_), end_);
     name_ = {name + 1, quote};
     value_ = {value, at_ == nullptr ? value : at_};
     value_ = value_.substr(0, value_.find_last_not_of(" \t\r\n") + 1);

@@ -1,6 +1,7 @@
 #include "dataplane/http/payload/multipart.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 
 #include "absl/strings/ascii.h"
@@ -24,10 +25,18 @@ bool MayBeModel(std::string_view lines) {
   return scan::Contains(plain += ';', folded ? "model" : ";name=model;") || scan::Contains(plain, ";name*");
 }
 
+// Requires: `word` is in lower case and short.
 size_t CountIgnoringCase(std::string_view text, std::string_view word) {
+  std::array<char, 4096> block{};  // of a fixed size, so that the compiler vectorizes its loop
   size_t count = 0;
-  for (size_t at = 0; at < text.size(); ++at) {
-    count += (text[at] | 0x20) == word[0] && http::StartsWithIgnoreCase(text.substr(at), word) ? 1U : 0U;
+  for (size_t begin = 0; begin < text.size(); begin += block.size() - word.size() + 1) {
+    const std::string_view lower(block.data(), text.copy(block.data(), block.size(), begin));
+    for (char& c : block) {
+      c = static_cast<char>(c | (static_cast<uint8_t>(c - 'A') < 26 ? 0x20 : 0));
+    }
+    for (size_t at = scan::Find(lower, word); at != scan::kNone; at = scan::Find(lower, word, at + 1)) {
+      ++count;
+    }
   }
   return count;
 }

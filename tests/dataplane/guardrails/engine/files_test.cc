@@ -329,6 +329,19 @@ TEST_CASE("a form in which another parser finds other fields is unreadable") {
   CHECK_FALSE(valid("; boundary=b; BOUNDARY*=utf-8''c"));
 }
 
+TEST_CASE("the header of an inner field is counted once, wherever it lies in a form") {
+  const std::string part = "\r\n--a=b\r\nContent-Disposition: form-data; name=a\r\n\r\n";
+  for (size_t padding = 3950; padding < 4150; ++padding) {
+    const auto mislabelled = [&](const std::string& rest) {
+      return llm::IsMislabelledForm(part.substr(2).append(padding, 'c').append(rest).append("\r\n--a=b--"),
+                                    "Content-Type: multipart/form-data; boundary=\"a=b\"\r\n");
+    };
+    CAPTURE(padding);
+    REQUIRE(mislabelled("CONTENT-disposition"));
+    REQUIRE_FALSE(mislabelled(part));
+  }
+}
+
 TEST_CASE("the reasoning inside a signature of this gateway is checked") {
   const auto body = [](std::string_view signature, std::string_view text) {
     return WithText(

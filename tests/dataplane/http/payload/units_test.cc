@@ -34,6 +34,13 @@ TEST_CASE("a member is found by its path, and only at its level") {
   CHECK(FindMember(R"({"a":"cut)", "a").empty());
 }
 
+TEST_CASE("a member is found behind a long value") {
+  const std::string list = R"([{"a":"]}\")" + std::string(5000, 'x') + R"("}])";
+  CHECK(FindMember(R"({"x":)" + list + R"( ,"a":2})", "a") == "2");
+  CHECK(FindMember(R"({"x":)" + list + " }", "x") == list);
+  CHECK(FindMember(R"({"x":[)" + list + R"(,"a":2)", "a").empty());
+}
+
 TEST_CASE("defaults fill what is missing or null, and change nothing else") {
   CHECK(MergeDefaults(R"({"a":1,"n":null,"o":{"x":1}})", R"({"a":2,"b":3,"n":4,"o":{"x":2,"y":[5]}})") ==
         R"({"b":3,"a":1,"n":4,"o":{"y":[5],"x":1}})");
