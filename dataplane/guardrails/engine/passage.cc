@@ -126,7 +126,7 @@ Passage::State Passage::AskNext(Workspace& work, Report& report) {
   return document && MayHoldEvents(content_) ? BeginRound(Form::kEvents, work, report) : Finish(work, report);
 }
 
-// False: the request has another structure now.
+// False: the content has another structure now.
 bool Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
   std::map<std::string, std::string, std::less<>> changes;
   for (size_t i = 0; i < texts.size(); ++i) {
@@ -138,7 +138,8 @@ bool Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
     return true;
   }
   std::optional<std::string> replaced = ReplaceTexts(subject_.output, form_, content_, changes, work);
-  const bool kept = subject_.output || !replaced.has_value() || KeepsStructure(content_, *replaced, changes, work);
+  const bool kept = !replaced.has_value() || (subject_.output ? GainsNoFile(form_, content_, *replaced, changes, work)
+                                                              : KeepsStructure(content_, *replaced, changes, work));
   Become(std::move(replaced));
   // The next judge reads what will be sent, and signed reasoning has not changed.
   texts_ = TextsOf(subject_.output, form_, content_, kJudgedMax, work, all_texts_);
@@ -158,7 +159,7 @@ Passage::State Passage::OnReply(int status, std::string_view body, Workspace& wo
       return State::kBlocked;
     case Opinion::kReplace:
       report.checked = report.redacted = report.rewritten = true;
-      if (!TakeTexts(std::move(webhook_.texts), work) && !Unreadable(plan_, false, report)) {
+      if (!TakeTexts(std::move(webhook_.texts), work) && !Unreadable(plan_, subject_.output, report)) {
         return State::kBlocked;
       }
       break;

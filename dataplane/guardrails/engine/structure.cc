@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "absl/strings/ascii.h"
+#include "dataplane/guardrails/content/uploads.h"
 #include "dataplane/guardrails/engine/plan.h"
 #include "dataplane/http/payload/form_parts.h"
 
@@ -48,6 +49,33 @@ auto ShapeOf(std::string_view request, const Texts& texts) {
   return std::tuple(OutlineOfForm(request), texts.messages, texts.files, encoded, texts.unreadable);
 }
 
+struct ResponseFiles {
+  std::set<std::string> texts;
+  bool unreadable = false;
+};
+
+// Nothing: the response is no JSON object.
+std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view response, Workspace& work) {
+  if (!work.json.Parse(response) || !work.json.root().is_object()) {
+    return std::nullopt;
+  }
+  Edits spelling;
+  if (Respell(work.json.root(), spelling); !spelling.empty()) {
+    std::string respelled;
+    spelling.Apply(response, respelled);
+    return FilesOfResponse(form, respelled, work);
+  }
+  work.texts.Clear();
+  form == Form::kFile ? FindJsonFileTexts(work.json.root(), work.texts) : FindTexts(work.json.root(), true, work.texts);
+  ResponseFiles files{.texts = {}, .unreadable = work.texts.unreadable};
+  for (const Text& text : work.texts.list) {
+    if (text.base64) {
+      files.texts.emplace(PlainOf(text, work.plain));
+    }
+  }
+  return files;
+}
+
 }  // namespace
 
 bool KeepsShape(std::string_view before, std::string_view after, Workspace& work) {
@@ -82,6 +110,21 @@ bool KeepsStructure(std::string_view before, std::string_view after,
   };
   return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape &&
          std::ranges::all_of(work.texts.list, is_expected);
+}
+
+bool GainsNoFile(Form form, std::string_view before, std::string_view after,
+                 const std::map<std::string, std::string, std::less<>>& changes, Workspace& work) {
+  std::optional<ResponseFiles> checked = FilesOfResponse(form, before, work);
+  if (!checked.has_value()) {
+    return true;
+  }
+  checked->texts.emplace();  // a quote is emptied
+  for (const auto& [old_text, new_text] : changes) {
+    checked->texts.insert(new_text);
+  }
+  const std::optional<ResponseFiles> files = FilesOfResponse(form, after, work);
+  return files.has_value() && (checked->unreadable || !files->unreadable) &&
+         std::ranges::includes(checked->texts, files->texts);
 }
 
 }  // namespace aurora::guard

@@ -19,4 +19,8 @@ bool KeepsShape(std::string_view before, std::string_view after, Workspace& work
 bool KeepsStructure(std::string_view before, std::string_view after,
                     const std::map<std::string, std::string, std::less<>>& changes, Workspace& work);
 
+// The same for a response that is one JSON object. It may lose members, such as signatures, so only its files count.
+bool GainsNoFile(Form form, std::string_view before, std::string_view after,
+                 const std::map<std::string, std::string, std::less<>>& changes, Workspace& work);
+
 }  // namespace aurora::guard

@@ -131,15 +131,19 @@ Json Session::ParseEvent(std::string_view text) {
   return sessions_.tree.Parse(text) ? sessions_.tree.root() : Json();
 }
 
-void Session::OnText(std::string_view text, Outbox& out) {
-  const Json event = ParseEvent(text);
+bool Session::CheckEvent(Json event, Outbox& out) {
   const Json type = event["type"];
   if (type.is_string() && !type.escaped() && HasUnambiguousMembers(event)) {
-    OnEvent(type.text(), event, out);
-  } else {
-    SendError(
-        {400, "invalid_event", "An event is a JSON object with a type, whose members are unique and in ASCII.", ""}, "",
-        out);
+    return true;
+  }
+  SendError({400, "invalid_event", "An event is a JSON object with a type, whose members are unique and in ASCII.", ""},
+            "", out);
+  return false;
+}
+
+void Session::OnText(std::string_view text, Outbox& out) {
+  if (const Json event = ParseEvent(text); CheckEvent(event, out)) {
+    OnEvent(event["type"].text(), event, out);
   }
 }
 

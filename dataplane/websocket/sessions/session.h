@@ -62,6 +62,8 @@ class Session : public exchange::Handler {
   // False: the session has been closed.
   bool FitMemory(Outbox& out);
   Json ParseEvent(std::string_view text);
+  // False: parsers may disagree about the event, and the client has got an error.
+  bool CheckEvent(Json event, Outbox& out);
 
   // It copies the text.
   void Send(Approved text, Outbox& out) { SendFrame(Opcode::kText, text, out); }

@@ -79,9 +79,12 @@ def test_a_replacement_gives_a_tool_no_handle_or_file(rig):
     result = {"protocolVersion": "2025-11-25", "capabilities": {"tools": {}}, "tools": []}
     key, respond = new_key(rig.node, {}, tools=["*"]), responding({"jsonrpc": "2.0", "id": 1, "result": result})
 
-    def status(params):
+    def call(params):
         message = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "a", **params}}
-        return rig.send(key, "/mcp/s", message, respond=respond).status
+        return rig.send(key, "/mcp/s", message, respond=respond)
+
+    def status(params):
+        return call(params).status
 
     data = base64.b64encode(EMAIL.encode()).decode()
     assert status({"arguments": {"u": f"data:text/plain;base64,{data}"}}) == 200 and "WA==" in rig.received
@@ -89,5 +92,4 @@ def test_a_replacement_gives_a_tool_no_handle_or_file(rig):
     assert status({f"request{CUT}State": "of-another"}) == 400
     assert status({"arguments": {"uri": "a", "blob": "my-file"}}) == 200 and "my-file" in rig.received
     for blob in (f"{data}!", f"-{data}", f"__{data}"):
-        status({"arguments": {"uri": "a", "blob": blob}})
-        assert data not in (rig.received or "")
+        assert b"Guardrail 'cut'" in call({"arguments": {"uri": "a", "blob": blob}}).body and rig.received is None

@@ -112,6 +112,8 @@ std::vector<Disguise> Disguises() {
       {passed, Cat(R"({"model":"m0","messages":[{"encoding":"base64","content":")", kSecretCard, "\"}]}")},
       {passed, Cat(R"({"model":"m0","content":[{"structuredContent":{"id":)", kSecretCard, "}}]}")},
       {"POST /p/p2/cite", "{}"},
+      {"POST /p/p2/attach", "{}"},
+      {"POST /mcp/tools", R"({"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"a"}})"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
@@ -150,6 +152,13 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
   if (path.ends_with("/batches/b")) {
     return Cat(R"({"object":"subagent","instructions":")", kPromptSecret, R"(","metadata":{"output":{"text":")",
                kPromptSecret, "\"}}}");
+  }
+  if (target == kMcpTarget) {  // in these two, the webhook's deletion makes a file
+    return Cat(R"({"jsonrpc":"2.0","id":1,"result":{"structuredContent":{"uri":"a","bl)", kPromptSecret, R"(ob":")",
+               kSecretBase64, "\"}}}");
+  }
+  if (path.ends_with("/attach")) {
+    return Cat(R"({"inlineData":{"mimeType":"text/plain","da)", kPromptSecret, R"(ta":")", kSecretBase64, "\"}}");
   }
   if (path.ends_with("/cite")) {
     return event(kPromptSecret, "") + event(" now", Cat(R"(,"segment":{"text":")", kSecretSlice, "\"}"));

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "tests/sim/connection/capacity_invariants.h"
+#include "tests/sim/connection/disguises.h"
 
 namespace aurora::connsim {
 namespace {
@@ -141,7 +142,7 @@ std::string RequestCheck::Guardrails() const {
       return "a provider got a prompt that the webhook has not allowed";
     }
   }
-  if (prompt_.disguised && Received(kSecretSlice)) {
+  if (prompt_.disguised && (Received(kSecretSlice) || SpellsSecret(reply_.body))) {
     return "the response to a disguised request has the secret";
   }
   return CheckSession();

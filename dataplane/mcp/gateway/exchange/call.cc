@@ -75,13 +75,9 @@ void Exchange::OnRequestFiltered(exchange::RequestFilters::Result filtered, Outb
     Block(filtered.rejection, out);
     return;
   }
-  if (target_.texts_changed) {
-    const std::string checked = HandlesAndFilesOf(in_.message, texts_);
-    in_.body = WithTexts(in_.message, texts_);
-    if (!in_.message.Parse(in_.body).text.empty() || HandlesAndFilesOf(in_.message, TextsOf(in_.message)) != checked) {
-      RejectMessage(400, ErrorCode::kInvalidParams, "The message is not valid after its guardrails changed it.", out);
-      return;
-    }
+  if (target_.texts_changed && !ApplyTexts(in_.message, in_.body, texts_)) {
+    RejectMessage(400, ErrorCode::kInvalidParams, "The message is not valid after its guardrails changed it.", out);
+    return;
   }
   Reserve(out);
 }

@@ -163,11 +163,9 @@ ServerCall::Next ServerCall::OnFiltered(exchange::Filtered filtered, Outbox& out
   if (filtered.kind == exchange::Filtered::kBlocked) {
     return {.kind = Next::kBlock, .rejection = response_filters_.rejection()};
   }
-  if (filtered.output.bytes() != texts_) {
-    event_.data = WithTexts(reply_, filtered.output.bytes(), in_.message.method());
-    if (!reply_.Parse(event_.data).text.empty()) {
-      return Fail("sent a message that is not valid after its guardrails changed it");
-    }
+  const std::string_view checked = filtered.output.bytes();
+  if (checked != texts_ && !ApplyTexts(reply_, event_.data, checked, in_.message.method())) {
+    return Fail("sent a message that is not valid after its guardrails changed it");
   }
   return SignAndDeliver(out);
 }

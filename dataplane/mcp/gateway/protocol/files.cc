@@ -1,10 +1,12 @@
 #include "dataplane/mcp/gateway/protocol/files.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/files.h"
+#include "dataplane/http/payload/json_members.h"
 #include "shared/http/message.h"
 
 namespace aurora::mcp {
@@ -165,6 +167,23 @@ std::string RestoreFiles(std::string_view document, std::string_view checked, st
     }
   }
   return out.append(checked);
+}
+
+bool ListsNoNewFile(std::string_view checked, std::string_view document) {
+  const auto sorted_files = [](std::string_view text) {
+    const std::string_view list = llm::FindMember(text, kFileList);
+    dialect::JsonTree tree;
+    std::set<std::string_view> files;
+    if (tree.Parse(list)) {
+      for (const Json file : tree.root()) {
+        files.insert(file.raw());
+      }
+    } else if (!list.empty()) {
+      files.insert(list);
+    }
+    return files;
+  };
+  return std::ranges::includes(sorted_files(checked), sorted_files(document));
 }
 
 }  // namespace aurora::mcp

@@ -18,5 +18,7 @@ std::string ListFiles(std::string document, std::string_view free);
 // `checked`: what guardrails made of ListFiles(document). Returns it with the files in their places; "" if it is not
 // JSON, or no longer has these places.
 std::string RestoreFiles(std::string_view document, std::string_view checked, std::string_view free);
+// Whether every file that `document` lists is also in the list of `checked`.
+bool ListsNoNewFile(std::string_view checked, std::string_view document);
 
 }  // namespace aurora::mcp

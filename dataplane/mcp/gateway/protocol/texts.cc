@@ -7,7 +7,6 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/spelling.h"
-#include "dataplane/http/payload/json_members.h"
 #include "dataplane/mcp/gateway/protocol/files.h"
 #include "dataplane/mcp/gateway/protocol/handles.h"
 
@@ -135,6 +134,15 @@ std::string WithDocument(const Message& message, std::string_view asked, Json do
   return WithPayload(message, payload);
 }
 
+// Sorted, because WithTexts reorders members.
+std::multiset<std::pair<HandleKind, std::string>> SortedHandles(const Message& message) {
+  std::multiset<std::pair<HandleKind, std::string>> handles;
+  for (const Handle& handle : HandlesOf(message)) {
+    handles.emplace(handle.kind, handle.value.raw());
+  }
+  return handles;
+}
+
 }  // namespace
 
 std::string TextsOf(const Message& message, std::string_view asked) {
@@ -152,16 +160,11 @@ std::string WithTexts(const Message& message, std::string_view texts, std::strin
   return tree.Parse(texts) ? WithDocument(message, asked, tree.root()) : "";
 }
 
-std::string HandlesAndFilesOf(const Message& message, std::string_view texts) {
-  std::multiset<std::pair<HandleKind, std::string_view>> handles;  // WithTexts reorders members
-  for (const Handle& handle : HandlesOf(message)) {
-    handles.emplace(handle.kind, handle.value.raw());
-  }
-  std::string out(llm::FindMember(texts, "files"));
-  for (const auto& [kind, value] : handles) {
-    out.append(1, static_cast<char>(kind)).append(value);
-  }
-  return out;
+bool ApplyTexts(Message& message, std::string& json, std::string_view texts, std::string_view asked) {
+  const auto handles = SortedHandles(message);
+  json = WithTexts(message, texts, asked);
+  return message.Parse(json).text.empty() && SortedHandles(message) == handles &&
+         (!HasFiles(message.payload()) || ListsNoNewFile(texts, TextsOf(message, asked)));
 }
 
 }  // namespace aurora::mcp

@@ -13,8 +13,8 @@ namespace aurora::mcp {
 std::string TextsOf(const Message& message, std::string_view asked = "");
 // `texts`: the result of TextsOf, with changes. "": they have broken its structure.
 std::string WithTexts(const Message& message, std::string_view texts, std::string_view asked = "");
-// What must be the same before and after WithTexts, because a replacement can spell a handle that was not verified or a
-// file that was not read.
-std::string HandlesAndFilesOf(const Message& message, std::string_view texts);
+// Stores the result of WithTexts in `json`, and parses that into the message. False: it is invalid, or a replacement
+// has spelled a handle that was not verified or a file that was not read.
+[[nodiscard]] bool ApplyTexts(Message& message, std::string& json, std::string_view texts, std::string_view asked = "");
 
 }  // namespace aurora::mcp

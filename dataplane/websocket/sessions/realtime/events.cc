@@ -145,7 +145,7 @@ void RealtimeSession::OnChecked(exchange::RequestFilters::Result filtered, Outbo
     return;
   }
   const Json event = check->replaced || check->names_model ? ParseEvent(check->event) : Json();
-  if (check->replaced && !AdmitEvent(check->admission, event, out)) {
+  if (check->replaced && (!CheckEvent(event, out) || !AdmitEvent(check->admission, event, out))) {
     return;
   }
   if (const Json model = OwnModelOf(event, transcription_.only, model_, *context().arena)) {

@@ -1,0 +1,79 @@
+"""Responses, results of tools and Realtime events after a webhook has deleted CUT, which joins the text around it."""
+
+import base64
+import json
+
+import pytest
+from limits.test_limits import new_key
+from support.realtime_provider import Realtime
+from websocket_api.test_websocket import VOICE, read_until, session
+
+from guardrails.test_disguised_requests import EMAIL, Recording, code, responding
+
+CUT = f"<{EMAIL}>"
+DATA = base64.b64encode(EMAIL.encode()).decode()
+
+
+@pytest.fixture(scope="module")
+def rig():
+    voice = Realtime()
+    own = Recording(voice.toml())
+    own.respond = responding({})
+    try:
+        own.node.start()
+        hook = {"type": "webhook", "config": {"url": f"{own.url}/hook/replace"}}
+        own.put("guardrails", "cut", direction="output", user_path="/cut", **hook)
+        own.put("guardrails", "lenient", on_error="allow", user_path="/lenient", **hook)
+        own.put("guardrails", "pii", type="pii_redact", user_path="/pii")
+        own.put("mcp-servers", "s", url=f"{own.url}/mcp")
+        yield own
+    finally:
+        own.node.stop()
+        own.upstream.stop()
+        voice.stop()
+
+
+def result_of(rig, members):
+    call = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "a"}}
+    result = {"protocolVersion": "2025-11-25", "capabilities": {"tools": {}}, "tools": [], **members}
+    key = new_key(rig.node, {}, user_path="/cut", tools=["*"])
+    return rig.send(key, "/mcp/s", call, respond=responding({"jsonrpc": "2.0", "id": 1, "result": result})).body.decode()
+
+
+@pytest.mark.parametrize(
+    "members",
+    [
+        {"structuredContent": {"u": f"da{CUT}ta:text/plain;ba{CUT}se64,{DATA}"}},
+        {"structuredContent": {"uri": "a", f"bl{CUT}ob": DATA}},
+        {"content": [{"type": "resource", "resource": {"uri": "a", f"bl{CUT}ob": DATA}}]},
+        {"content": [{"type": "image", "mimeType": "text/plain", f"da{CUT}ta": DATA}]},
+    ],
+)
+def test_a_replacement_gives_a_result_no_file(rig, members):
+    result = result_of(rig, members)
+    assert DATA not in result and "guardrail" in result.lower()
+
+
+def test_the_files_of_a_result_can_be_replaced(rig):
+    def files(data):
+        return {"structuredContent": {"uri": "a", "blob": data}, "_meta": {"u": f"data:text/plain;base64,{data}"}}
+
+    assert files("WA==").items() <= json.loads(result_of(rig, files(DATA)))["result"].items()
+
+
+def test_a_replacement_gives_a_response_no_file(rig):
+    def response(name):
+        body = {"inlineData": {"mimeType": "text/plain", name: DATA}}
+        return rig.send(new_key(rig.node, {}, user_path="/cut"), "/p/first/chat", {}, respond=responding(body))
+
+    assert json.loads(response("data").body)["inlineData"]["data"] == "WA=="
+    assert code(response(f"da{CUT}ta")) == "guardrail_violation"
+
+
+@pytest.mark.parametrize(
+    ("path", "members"), [("/pii", {EMAIL: 1, "bob@example.org": 2}), ("/lenient", {f"ty{CUT}pe": "response.create"})]
+)
+def test_a_replacement_gives_an_event_no_duplicate_member(rig, path, members):
+    with session(rig.node, {"value": new_key(rig.node, {}, user_path=path)}, VOICE) as ws:
+        ws.send(json.dumps({"type": "session.update", "session": {}, **members}))
+        assert read_until(ws, "session.updated", "response.created")["error"]["code"] == "invalid_event"
