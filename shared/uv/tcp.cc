@@ -62,11 +62,15 @@ int TcpStream::Connect(const sockaddr_storage& address) {
                      [](uv_connect_t* raw, int status) {
                        const std::unique_ptr<uv_connect_t> done(raw);
                        auto* self = static_cast<TcpStream*>(done->handle->data);
+                       if (self != nullptr) {
+                         self->connecting_ = false;
+                       }
                        if (self != nullptr && self->observer_ != nullptr) {
                          self->observer_->OnConnected(status);
                        }
                      });
   if (error == 0) {
+    connecting_ = true;
     (void)request.release();  // the callback frees it
   }
   return error;
@@ -156,7 +160,7 @@ ssize_t TcpStream::TryWrite(std::span<const iovec> slices) {
   if (handle_ == nullptr) {
     return UV_ECANCELED;
   }
-  if (handle_->connect_req != nullptr || handle_->write_queue_size != 0) {  // earlier bytes go first
+  if (connecting_ || handle_->write_queue_size != 0) {  // earlier bytes go first
     return 0;
   }
   int fd = -1;

@@ -96,6 +96,7 @@ class TcpStream {
   Loop& loop_;
   Handle<uv_tcp_t> handle_;
   StreamObserver* observer_ = nullptr;
+  bool connecting_ = false;
   bool reading_ = false;
   // The last read filled ReadRoom, so nothing more is expected now. Saves a read that would find nothing.
   bool room_full_ = false;

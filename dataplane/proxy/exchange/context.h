@@ -72,7 +72,7 @@ struct Options {
 
 struct Context : admission::Environment {
   Options options;
-  int64_t boottime_ns = 0;
+  uint64_t (*boottime_ns)() = [] { return uint64_t{0}; };  // only a provider with `stamp` needs this clock
   uint64_t term = 0;  // the role page's leader term
   const Gate* gate = nullptr;   // null: serving needs no lease (every mode except active_passive)
   uint64_t admitted_ns = 0;     // CLOCK_BOOTTIME of the latest Look() that let a request through to a provider

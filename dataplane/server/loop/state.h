@@ -26,6 +26,7 @@
 #include "dataplane/server/loop/work_memory.h"
 #include "dataplane/server/probes/ops.h"
 #include "shared/http/decoder.h"
+#include "shared/rolepage/boottime.h"
 #include "shared/uv/iteration.h"
 #include "shared/uv/side_thread.h"
 #include "shared/uv/timer.h"
@@ -89,6 +90,7 @@ struct LoopState {
     context.bodies = server_options.bodies.get();
     context.health = &health;
     context.tools = &tools;
+    context.boottime_ns = rolepage::BoottimeNs;
     timer.Unref();
     Refresh();
   }
@@ -100,8 +102,6 @@ struct LoopState {
     timespec t{};
     clock_gettime(CLOCK_REALTIME, &t);
     context.unix_us = static_cast<int64_t>(t.tv_sec) * 1'000'000 + t.tv_nsec / 1000;
-    clock_gettime(CLOCK_BOOTTIME, &t);
-    context.boottime_ns = static_cast<int64_t>(t.tv_sec) * 1'000'000'000 + t.tv_nsec;
   }
 
   void Arm(TimerEntry& entry, Instant at) {

@@ -71,7 +71,7 @@ void UpstreamRequest::AppendHeaders(http::Buffer& buffer) const {
     buffer.Header("x-aurora-node", context_.options.node_id);
     buffer.Header("x-aurora-term", record_.term);
     buffer.Header("x-aurora-admitted-ns",
-                  context_.gate != nullptr ? context_.admitted_ns : static_cast<uint64_t>(context_.boottime_ns));
+                  context_.gate != nullptr ? context_.admitted_ns : context_.boottime_ns());
     buffer.Header("x-request-id", record_.request_id.view());
   }
   if (tracer_.sends_own_context()) [[unlikely]] {
