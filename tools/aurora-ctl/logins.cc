@@ -81,8 +81,7 @@ absl::Status ReplaceFile(const std::string& path, const std::string& text) {
 int64_t ExpiryOf(std::string_view id_token) {
   const size_t first = std::min(id_token.find('.'), id_token.size());
   const std::string_view rest = id_token.substr(std::min(first + 1, id_token.size()));
-  const LoginJson claims =
-      ParseJson(crypto::Base64UrlDecode(rest.substr(0, rest.find('.'))).value_or(""));
+  const LoginJson claims = ParseJson(crypto::Base64UrlDecode(rest.substr(0, rest.find('.'))).value_or(""));
   const auto found = claims.find("exp");
   return found != claims.end() && found->is_number_integer() ? found->get<int64_t>() : 0;
 }

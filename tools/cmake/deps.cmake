@@ -43,10 +43,9 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # base_dir and no hash_dir: a clone in another folder can use the cache too. File times are not ignored: if a header
   # is saved while a file that includes it compiles, ccache must not store the result under the new header.
-  # In depend mode a miss does not run the preprocessor a second time.
   # With huge pages for its heap, a compiler takes fewer page faults.
   set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-      CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1
+      CCACHE_SLOPPINESS=pch_defines,time_macros
       GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216 ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})

@@ -1,7 +1,6 @@
 // A small MCP server without sessions, for clients of both protocol generations. Its tools are `echo` and `time`.
-#include "tools/demo-provider/answer.h"
-
 #include "shared/json/parse.h"
+#include "tools/demo-provider/answer.h"
 
 namespace aurora::demo {
 namespace {

@@ -194,8 +194,7 @@ absl::StatusOr<std::vector<Match>> MatchJson(const pb::Message& response, const 
   std::vector<Match> matches;
   std::set<std::string> members;
   for (int i = 0; i < response.GetReflection()->FieldSize(response, items); ++i) {
-    const auto item =
-        ParseJson(response.GetReflection()->GetRepeatedString(response, items, i));
+    const auto item = ParseJson(response.GetReflection()->GetRepeatedString(response, items, i));
     std::string texts;
     AppendTexts(item, texts);
     if (!sort.empty() && !members.contains(sort)) {

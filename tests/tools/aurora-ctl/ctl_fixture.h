@@ -49,8 +49,7 @@ class Admin : public PartialService<Admin> {
     r->add_peers()->set_node_id("n2");
     return Status::OK;
   }
-  Status GetFailoverStatus(ServerContext*, const v1::GetFailoverStatusRequest*,
-                           v1::GetFailoverStatusResponse* r) {
+  Status GetFailoverStatus(ServerContext*, const v1::GetFailoverStatusRequest*, v1::GetFailoverStatusResponse* r) {
     r->set_enabled(clustered);
     return Status::OK;
   }
@@ -69,8 +68,7 @@ class Admin : public PartialService<Admin> {
     *r->mutable_auth_key() = q->auth_key();
     return Status::OK;
   }
-  Status DeactivateAuthKey(ServerContext*, const v1::DeactivateAuthKeyRequest* q,
-                           v1::DeactivateAuthKeyResponse* r) {
+  Status DeactivateAuthKey(ServerContext*, const v1::DeactivateAuthKeyRequest* q, v1::DeactivateAuthKeyResponse* r) {
     r->mutable_propagation()->set_members(2);
     r->mutable_propagation()->set_enforced(1);
     if (q->id() == "lonely") {

@@ -15,8 +15,8 @@ template <class Subclass>
 class PartialService : public grpc::Service {
  protected:
   void AddMethods() {
-#define AURORA_ADD(name) \
-  if constexpr (requires { &Subclass::name; }) { \
+#define AURORA_ADD(name)                                                                           \
+  if constexpr (requires { &Subclass::name; }) {                                                   \
     Add<v1::name##Request, v1::name##Response>("/aurora.v1.AdminService/" #name, &Subclass::name); \
   }
     AURORA_ADMIN_METHODS(AURORA_ADD)

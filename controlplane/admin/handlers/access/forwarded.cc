@@ -18,10 +18,10 @@ namespace {
 constexpr Duration kForwardedWithin = Duration::Seconds(600);
 
 constexpr auto kForwarded = std::to_array<std::string_view>(
-    {"GetNodeStatus", "GetEffectiveConfig", "GetProviderStatus", "TestProvider", "ListExchanges", "ListEvents",
-     "GetSyncStatus", "ListSyncConflicts", "GetClusterStatus", "ListNodes", "ListGossipKeys", "GetFailoverStatus",
-     "UnsafeRecover", "RepriceUsage", "CreateBackup", "ListBackups", "VerifyBackup", "RestoreBackup", "DeleteBackup",
-     "DownloadBackup"});
+    {"GetNodeStatus",  "GetEffectiveConfig", "GetProviderStatus", "TestProvider",     "ListExchanges",
+     "ListEvents",     "GetSyncStatus",      "ListSyncConflicts", "GetClusterStatus", "ListNodes",
+     "ListGossipKeys", "GetFailoverStatus",  "UnsafeRecover",     "RepriceUsage",     "CreateBackup",
+     "ListBackups",    "VerifyBackup",       "RestoreBackup",     "DeleteBackup",     "DownloadBackup"});
 
 const AdminMethod* FindForwarded(std::string_view method) {
   return std::ranges::find(kForwarded, method) == kForwarded.end() ? nullptr : FindMethod(method);

@@ -58,7 +58,8 @@ class TypedMethod {
     CallHandler(handlers, caller, request, std::move(reply));
   }
 
-  static void CallHandler(Handlers& handlers, const Caller& caller, const Request& request, Reply<AnyResponse>&& reply) {
+  static void CallHandler(Handlers& handlers, const Caller& caller, const Request& request,
+                          Reply<AnyResponse>&& reply) {
     handlers.Handle(caller, request, [reply = std::move(reply)](absl::StatusOr<Response>&& response) mutable {
       // Not make_unique, which would instantiate a unique_ptr for each type.
       response.ok() ? reply(AnyResponse(new Response(std::move(*response)))) : reply(response.status());

@@ -27,7 +27,9 @@ struct AdminMethod {
 // Whether they are the messages of one method.
 template <class Request, class Response>
 inline constexpr bool kResponds = false;
-#define AURORA_RESPONDS(name) template <> inline constexpr bool kResponds<v1::name##Request, v1::name##Response> = true;
+#define AURORA_RESPONDS(name) \
+  template <>                 \
+  inline constexpr bool kResponds<v1::name##Request, v1::name##Response> = true;
 AURORA_ADMIN_METHODS(AURORA_RESPONDS)
 #undef AURORA_RESPONDS
 

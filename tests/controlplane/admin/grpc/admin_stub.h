@@ -18,9 +18,9 @@ class AdminStub {
  public:
   explicit AdminStub(std::shared_ptr<grpc::Channel> channel) : channel_(std::move(channel)) {}
 
-#define AURORA_CALL(name) \
+#define AURORA_CALL(name)                                                                                           \
   grpc::Status name(grpc::ClientContext* context, const v1::name##Request& request, v1::name##Response* response) { \
-    return Call("/aurora.v1.AdminService/" #name, context, request, response); \
+    return Call("/aurora.v1.AdminService/" #name, context, request, response);                                      \
   }
   AURORA_CALL(CreateAuthKey)
   AURORA_CALL(GetAuthKey)

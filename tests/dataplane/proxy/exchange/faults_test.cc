@@ -26,7 +26,7 @@ std::string UsageEvent() {
   return "data: {\"choices\":[],\"usage\":{\"prompt_tokens\":10,\"completion_tokens\":3}}\n\n";
 }
 
-struct Streaming : Harness {
+struct OpenStream : Harness {
   void Ask(std::string_view body = kStreamRequest, std::string_view path = "/v1/chat/completions") {
     on_drain = [this](const Outbox& box) {
       failed.insert(failed.end(), box.failed_attempts.begin(), box.failed_attempts.end());
@@ -69,7 +69,7 @@ TEST_CASE("a stream is complete only with its final event, wherever it is cut an
   const std::string stream = DeltaEvent("a") + last;
   const bool until_close = GENERATE(false, true);
   for (size_t size = DeltaEvent("a").size(); size <= stream.size(); ++size) {
-    Streaming h;
+    OpenStream h;
     h.Ask();
     if (until_close) {
       h.Respond(std::string(kUntilCloseHead) + stream.substr(0, size));
@@ -91,7 +91,7 @@ TEST_CASE("a stream is complete only with its final event, wherever it is cut an
 TEST_CASE("the finish reason of a long event is found in any read") {
   const std::string event = DeltaEvent(std::string(70'000, 'x'), R"("stop")");
   for (size_t back = 1; back < 40; ++back) {
-    Streaming h;
+    OpenStream h;
     h.Ask();
     h.Respond(std::string(kSseHead) + Chunk(event.substr(0, event.size() - back)));
     h.Respond(Chunk(event.substr(event.size() - back)) + std::string(kLastChunkOfBody));
@@ -103,7 +103,7 @@ TEST_CASE("the finish reason of a long event is found in any read") {
 TEST_CASE("JSON that ends with its connection is complete only with its closing bracket") {
   const std::string json = R"({"choices":[{"message":{"content":"a \"}]}\" b"}}]})";
   for (size_t size = 1; size <= json.size(); ++size) {
-    Streaming h;
+    OpenStream h;
     h.Ask(R"({"model":"gpt-4o"})");
     h.Respond("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n\r\n" + json.substr(0, size));
     h.ProviderCloses();
@@ -114,7 +114,7 @@ TEST_CASE("JSON that ends with its connection is complete only with its closing 
 }
 
 TEST_CASE("an HTTP/1.0 client gets a reset if its body breaks off, because a close would end the body") {
-  Streaming h;
+  OpenStream h;
   h.on_drain = [&h](const Outbox& box) { h.reset = h.reset || box.reset_client; };
   std::string request = Post("/v1/chat/completions", R"({"model":"gpt-4o"})");
   h.Send(request.replace(request.find("HTTP/1.1"), 8, "HTTP/1.0"));
@@ -126,7 +126,7 @@ TEST_CASE("an HTTP/1.0 client gets a reset if its body breaks off, because a clo
 }
 
 TEST_CASE("responses that break off open the breaker although each has begun well, and a complete one resets it") {
-  Streaming h;
+  OpenStream h;
   h.catalog->providers[0].resilience.breaker_failures = 3;
   const auto serve = [&h](const std::string& events) {
     h.Ask();
@@ -143,7 +143,7 @@ TEST_CASE("responses that break off open the breaker although each has begun wel
 }
 
 TEST_CASE("responses with status 500 open the breaker, and one with status 400 resets it") {
-  Streaming h;
+  OpenStream h;
   h.catalog->providers[0].resilience.breaker_failures = 2;
   h.catalog->providers[0].resilience.max_retries = 0;
   const auto serve = [&h](int status) {
@@ -159,7 +159,7 @@ TEST_CASE("responses with status 500 open the breaker, and one with status 400 r
 
 TEST_CASE("an empty response to a request for a stream leads to the next target") {
   const std::string type = GENERATE("text/plain", "text/event-stream");
-  Streaming h;
+  OpenStream h;
   h.AddProvider("second", model::ProviderType::kOpenAi, model::Dialect::kOpenAi, "/v1", {"gpt-4o"});
   h.Ask();
   h.Respond("HTTP/1.1 200 OK\r\nContent-Type: " + type + "\r\nContent-Length: 0\r\n\r\n");
@@ -174,7 +174,7 @@ TEST_CASE("a stream with a wrong type is read as a stream, in any reads and also
   const bool compressed = GENERATE(false, true);
   const std::string stream = start + text + UsageEvent();
   for (const size_t piece : {size_t{0}, size_t{1}}) {
-    Streaming h;
+    OpenStream h;
     h.Ask();
     h.Respond("HTTP/1.1 200 OK\r\n" + type + (compressed ? "Content-Encoding: gzip\r\n" : "") +
                   "Transfer-Encoding: chunked\r\n\r\n" + Chunk(compressed ? aurora::testing::Gzip(stream) : stream) +
@@ -188,7 +188,7 @@ TEST_CASE("a stream with a wrong type is read as a stream, in any reads and also
 
 TEST_CASE("an error with the type of a stream reaches the client as the provider has sent it") {
   const std::string error = "{\n \"error\": {\"code\": 400, \"message\": \"No such field.\"}\n}\n";
-  Streaming h;
+  OpenStream h;
   h.Ask();
   h.Respond("HTTP/1.1 400 Bad Request\r\nContent-Type: text/event-stream\r\nContent-Length: " +
             std::to_string(error.size()) + "\r\n\r\n" + error);
@@ -200,7 +200,7 @@ TEST_CASE("an error with the type of a stream reaches the client as the provider
 TEST_CASE("an error that is decompressed does not keep the length of its compressed form") {
   const std::string error = R"({"error":{"message":")" + std::string(400, 'x') + "\"}}";
   const std::string compressed = aurora::testing::Gzip(error);
-  Streaming h;
+  OpenStream h;
   h.Ask();
   h.Respond("HTTP/1.1 404 Not Found\r\nContent-Type: text/event-stream\r\nContent-Encoding: gzip\r\nContent-Length: " +
             std::to_string(compressed.size()) + "\r\n\r\n" + compressed);
@@ -211,7 +211,7 @@ TEST_CASE("an error that is decompressed does not keep the length of its compres
 TEST_CASE("a document with the type of a stream is complete if the client has not asked for a stream") {
   const std::string document = R"({"choices":[{"message":{"content":"a"}}]})";
   for (const size_t missing : {size_t{0}, size_t{1}}) {
-    Streaming h;
+    OpenStream h;
     h.Ask(R"({"model":"gpt-4o"})");
     h.Respond(std::string(kSseHead) + Chunk(document.substr(0, document.size() - missing)) +
               std::string(kLastChunkOfBody));
@@ -221,7 +221,7 @@ TEST_CASE("a document with the type of a stream is complete if the client has no
 }
 
 TEST_CASE("an error that follows the events without a field name becomes an error event with its message") {
-  Streaming h;
+  OpenStream h;
   h.Ask();
   h.Respond(std::string(kSseHead) + Chunk(DeltaEvent("a") + R"({"error":{"code":503,"message":"Overloaded"}})") +
             std::string(kLastChunkOfBody));
@@ -233,7 +233,7 @@ TEST_CASE("an error that follows the events without a field name becomes an erro
 TEST_CASE("a stream is complete in each way that servers end one") {
   const std::string end = GENERATE(DeltaEvent("b", R"("stop")") + " ", "id: 1\ndata: [DONE]\n\n",
                                    "event: done\r\ndata: [DONE]\r\n\r\n", "retry: 5\ndata:[DONE]");
-  Streaming h;
+  OpenStream h;
   h.Ask();
   h.Respond(std::string(kSseHead) + Chunk(DeltaEvent("a") + end) + std::string(kLastChunkOfBody));
   CAPTURE(end);
@@ -255,7 +255,7 @@ TEST_CASE("a stream with several choices needs the finish reason of each, unless
            std::string(reason) + "}]}\n\n";
   };
   const auto succeeds = [](const std::string& stream) {
-    Streaming h;
+    OpenStream h;
     h.Ask(R"({"model":"gpt-4o","stream":true,"n":2})");
     h.Respond(std::string(kUntilCloseHead) + stream);
     h.ProviderCloses();
@@ -273,7 +273,7 @@ TEST_CASE("a stream with several choices needs the finish reason of each, unless
 
 TEST_CASE("text that only begins like an event is no stream") {
   const std::string text = GENERATE(": a\nhello", "id: ann@example.org\n", "event: a\n\n", "data: ann@example.org\n\n");
-  Streaming h;
+  OpenStream h;
   h.Ask();
   h.Respond("HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: " + std::to_string(text.size()) +
             "\r\n\r\n" + text);
@@ -287,7 +287,7 @@ TEST_CASE("a stream with a wrong type is recognized behind blank lines and many 
     comments += ": processing\n\n";
   }
   const std::string start = GENERATE_COPY(std::string(" \n"), comments);
-  Streaming h;
+  OpenStream h;
   h.Ask();
   h.Respond("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" +
             Chunk(start + DeltaEvent("a", R"("stop")") + UsageEvent()) + std::string(kLastChunkOfBody));
@@ -297,7 +297,7 @@ TEST_CASE("a stream with a wrong type is recognized behind blank lines and many 
 
 TEST_CASE("a body that ends with its connection needs a closing bracket only if it is JSON") {
   const auto succeeds = [](std::string_view path, const std::string& type, const std::string& body) {
-    Streaming h;
+    OpenStream h;
     h.Ask(R"({"model":"gpt-4o"})", path);
     h.Respond("HTTP/1.1 200 OK\r\nContent-Type: " + type + "\r\n\r\n" + body);
     h.ProviderCloses();
@@ -311,7 +311,7 @@ TEST_CASE("a body that ends with its connection needs a closing bracket only if 
 
 TEST_CASE("a stream in the form of an array needs its closing bracket, also if its chunks end properly") {
   for (const std::string_view body : {"[{}", "[{}]"}) {
-    Streaming h;
+    OpenStream h;
     h.Ask();
     h.Respond("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n" + Chunk(body) +
               std::string(kLastChunkOfBody));
@@ -320,7 +320,7 @@ TEST_CASE("a stream in the form of an array needs its closing bracket, also if i
 }
 
 TEST_CASE("keep-alives go on after a request is sent again without stream_options") {
-  Streaming h;
+  OpenStream h;
   h.Ask();
   h.Respond(Reply(400, R"({"error":{"message":"Unknown parameter: stream_options"}})"));
   h.Ready();
@@ -334,7 +334,7 @@ TEST_CASE("after a keep-alive every failure becomes an error event that the clie
                Reply(400, R"({"error":null,"detail":"no"})"), Reply(300, "{}"),
                "HTTP/1.1 500 X\r\nContent-Type: text/event-stream\r\nContent-Length: 9\r\n\r\ndata: 1\n\n");
   const bool messages = GENERATE(false, true);
-  Streaming h;
+  OpenStream h;
   h.catalog->providers[0].resilience.max_retries = h.catalog->providers[1].resilience.max_retries = 0;
   messages ? h.Ask(R"({"model":"claude","stream":true})", "/v1/messages") : h.Ask();
   h.Advance(h.context.options.keepalive_comment);
@@ -346,7 +346,7 @@ TEST_CASE("after a keep-alive every failure becomes an error event that the clie
 }
 
 TEST_CASE("the usage of a failed attempt is recorded under its own provider, and the fallback inherits none of it") {
-  Streaming h;
+  OpenStream h;
   h.AddProvider("second", model::ProviderType::kOpenAi, model::Dialect::kOpenAi, "/v1", {"gpt-4o"});
   h.Ask();
   h.Respond(std::string(kSseHead) +
@@ -366,7 +366,7 @@ TEST_CASE("the usage of a failed attempt is recorded under its own provider, and
 }
 
 TEST_CASE("a client that is blocked before the response begins pauses its provider") {
-  Streaming h;
+  OpenStream h;
   h.Ask();
   h.exchange->ClientBlocked(h.out);
   h.Respond(kSseHead);
@@ -374,7 +374,7 @@ TEST_CASE("a client that is blocked before the response begins pauses its provid
 }
 
 TEST_CASE("a stream that this node cannot read names the reason, and does not blame a broken connection") {
-  Streaming h;
+  OpenStream h;
   h.Ask();
   h.Respond("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nContent-Encoding: gzip\r\n\r\nnot gzip at all");
   CHECK(Has(h.client, "cannot be decompressed"));

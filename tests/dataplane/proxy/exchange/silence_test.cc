@@ -6,13 +6,13 @@
 namespace aurora::exchange {
 namespace {
 
-constexpr std::string_view kStreamed = R"({"model":"gpt-4o","stream":true})";
+constexpr std::string_view kStreamedRequest = R"({"model":"gpt-4o","stream":true})";
 constexpr std::string_view kComment = ": keep-alive\n\n";
 constexpr Duration kPause = Duration::Seconds(15);
 
 // A stream that was asked for and whose provider has been silent until the client got a comment.
 struct Silent : Harness {
-  explicit Silent(std::string_view path = "/v1/chat/completions", std::string_view body = kStreamed) {
+  explicit Silent(std::string_view path = "/v1/chat/completions", std::string_view body = kStreamedRequest) {
     Send(Post(path, body));
     Ready();
     Advance(kPause);
@@ -41,7 +41,7 @@ TEST_CASE("a silent provider does not leave the client in silence, before and af
 TEST_CASE("a provider that fails after a long silence is still followed by the next") {
   Harness h;
   h.AddProvider("second", model::ProviderType::kOpenAi, model::Dialect::kOpenAi, "/v1", {"gpt-4o"});
-  h.Send(Post("/v1/chat/completions", kStreamed));
+  h.Send(Post("/v1/chat/completions", kStreamedRequest));
   h.Ready();
   h.Advance(kPause);
   h.TakeLog();
@@ -80,7 +80,7 @@ TEST_CASE("nothing is added to passthrough, to Google's streams and to answers t
   google.AddProvider("google", model::ProviderType::kGemini, model::Dialect::kGemini, "", {"flash"});
   google.Send(Post("/v1beta/models/flash:streamGenerateContent?alt=sse", "{}"));
   Harness passed;
-  passed.Send(Post("/p/openai/v1/chat/completions", kStreamed));
+  passed.Send(Post("/p/openai/v1/chat/completions", kStreamedRequest));
   Harness whole;
   whole.Send(Post("/v1/chat/completions", R"({"model":"gpt-4o"})"));
   for (Harness* h : {&google, &passed, &whole}) {
@@ -96,7 +96,7 @@ TEST_CASE("nothing is added to passthrough, to Google's streams and to answers t
 
 TEST_CASE("a complete comment line is forwarded before its event is complete") {
   Harness h;
-  h.Send(Post("/v1/chat/completions", kStreamed));
+  h.Send(Post("/v1/chat/completions", kStreamedRequest));
   h.Ready();
   h.Respond(kSseHead);
   h.TakeClient();
@@ -117,24 +117,24 @@ TEST_CASE("a provider that refuses stream_options gets the request again without
     h.context.snapshot = h.MakeSnapshot();
     h.Start();
     h.request_decoder.Reset();
-    h.Send(Post("/v1/chat/completions", kStreamed));
+    h.Send(Post("/v1/chat/completions", kStreamedRequest));
     h.Ready();
     CHECK(Has(h.upstream, "stream_options"));
     h.Respond(
         Reply(status, R"({"detail":[{"loc":["body","stream_options"],"msg":"Extra inputs are not permitted"}]})"));
     CHECK(h.client.empty());
     h.Ready();
-    CHECK(BodyOf(h.upstream) == kStreamed);
+    CHECK(BodyOf(h.upstream) == kStreamedRequest);
     h.Respond(std::string(kSseHead) + Chunk("data: 1\n\n") + "0\r\n\r\n");
     CHECK(BodyOf(h.TakeClient()) == "data: 1\n\n");
     h.Start();
-    h.Send(Post("/v1/chat/completions", kStreamed));
+    h.Send(Post("/v1/chat/completions", kStreamedRequest));
     h.Ready();
-    CHECK(BodyOf(h.upstream) == kStreamed);
+    CHECK(BodyOf(h.upstream) == kStreamedRequest);
     h.ClientLeaves();
   }
   Harness other;
-  other.Send(Post("/v1/chat/completions", kStreamed));
+  other.Send(Post("/v1/chat/completions", kStreamedRequest));
   other.Ready();
   other.Respond(Reply(400, R"({"error":"no"})"));
   CHECK(BodyOf(other.client) == R"({"error":"no"})");
@@ -183,7 +183,7 @@ TEST_CASE("a compressed stream is decompressed, so that its usage and its end ca
       "Transfer-Encoding: chunked\r\n\r\n";
   for (const size_t piece : {size_t{0}, size_t{1}, size_t{7}}) {
     Harness h;
-    h.Send(Post("/v1/chat/completions", kStreamed));
+    h.Send(Post("/v1/chat/completions", kStreamedRequest));
     h.Ready();
     h.Respond(std::string(kHead) + Chunk(packed) + "0\r\n\r\n", piece);
     CHECK(BodyOf(h.client) == kept + kept);

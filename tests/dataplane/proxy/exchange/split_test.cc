@@ -33,7 +33,7 @@ std::string Frames(std::initializer_list<std::pair<std::string_view, std::string
   return out;
 }
 
-const std::string kFramesHead =
+const std::string kSplitFramesHead =
     "HTTP/1.1 200 OK\r\nContent-Type: application/vnd.amazon.eventstream\r\nTransfer-Encoding: chunked\r\n\r\n";
 
 const std::vector<Spoken> kSpoken = {
@@ -76,7 +76,7 @@ const std::vector<Spoken> kSpoken = {
           R"("finishReason":"STOP"}],"usageMetadata":{"promptTokenCount":9,"candidatesTokenCount":5,)"
           R"("totalTokenCount":14}})"})},
     {"converse", "/model/MODEL/converse-stream", R"({"messages":[{"role":"user","content":[{"text":"hi"}]}]})",
-     kFramesHead,
+     kSplitFramesHead,
      Frames({{"messageStart", R"({"role":"assistant"})"},
              {"contentBlockDelta", R"({"contentBlockIndex":0,"delta":{"text":"Hällo "}})"},
              {"contentBlockDelta", R"({"contentBlockIndex":0,"delta":{"text":"😀"}})"},

@@ -7,7 +7,7 @@
 namespace aurora::exchange {
 namespace {
 
-constexpr std::string_view kBody = R"({"model":"any","messages":[{"role":"user","content":"hi"}]})";
+constexpr std::string_view kTracedBody = R"({"model":"any","messages":[{"role":"user","content":"hi"}]})";
 constexpr std::string_view kParent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
 struct Traced {
@@ -34,7 +34,8 @@ std::string LineOf(std::string_view request, std::string_view name) {
 
 TEST_CASE("each attempt is recorded, and gets a context of its own in its caller's trace") {
   Traced t;
-  t.h.Send(Post("/v1/chat/completions", kBody, "traceparent: " + std::string(kParent) + "\r\ntracestate: a=1\r\n"));
+  t.h.Send(
+      Post("/v1/chat/completions", kTracedBody, "traceparent: " + std::string(kParent) + "\r\ntracestate: a=1\r\n"));
   t.h.Ready();
   const std::string first = LineOf(t.h.upstream, "traceparent");
   CHECK(first.substr(0, 36) == kParent.substr(0, 36));
@@ -73,7 +74,7 @@ TEST_CASE("an attempt says why it got no answer") {
   const auto error_of = [](auto fail) {
     Traced t;
     t.h.catalog->providers[0].timeouts.first_byte = Duration::Seconds(3);
-    t.h.Send(Post("/v1/chat/completions", kBody));
+    t.h.Send(Post("/v1/chat/completions", kTracedBody));
     fail(t.h);
     REQUIRE(!t.h.TakeLog().empty());
     t.h.ClientLeaves();
@@ -105,7 +106,8 @@ TEST_CASE("without telemetry, or with metrics alone, the caller's context goes t
   for (const bool recorded : {false, true}) {
     Traced t(false);
     t.h.context.recorder = recorded ? &t.recorder : nullptr;
-    t.h.Send(Post("/v1/chat/completions", kBody, "traceparent: " + std::string(kParent) + "\r\ntracestate: a=1\r\n"));
+    t.h.Send(
+        Post("/v1/chat/completions", kTracedBody, "traceparent: " + std::string(kParent) + "\r\ntracestate: a=1\r\n"));
     t.h.Ready();
     CHECK(LineOf(t.h.upstream, "traceparent") == kParent);
     CHECK(LineOf(t.h.upstream, "tracestate") == "a=1");
