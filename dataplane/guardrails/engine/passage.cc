@@ -9,6 +9,7 @@
 #include "dataplane/guardrails/engine/readings.h"
 #include "dataplane/guardrails/engine/structure.h"
 #include "dataplane/guardrails/engine/text_pass.h"
+#include "shared/base/utf8.h"
 
 namespace aurora::guard {
 namespace {
@@ -113,7 +114,7 @@ Passage::State Passage::AskNext(Workspace& work, Report& report) {
       if (judge_ == nullptr) {
         judge_ = std::make_unique<Judge>();
       }
-      question_ = judge_->Ask(guardrail, Lines(texts_), *catalog_);
+      question_ = judge_->Ask(guardrail, ValidUtf8(Lines(texts_)), *catalog_);
     }
     if (question_.has_value()) {
       return State::kAsks;
@@ -130,7 +131,7 @@ Passage::State Passage::AskNext(Workspace& work, Report& report) {
 bool Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
   std::map<std::string, std::string, std::less<>> changes;
   for (size_t i = 0; i < texts.size(); ++i) {
-    if (texts[i] != texts_[i]) {
+    if (texts[i] != ValidUtf8(texts_[i])) {
       changes.emplace(texts_[i], std::move(texts[i]));
     }
   }

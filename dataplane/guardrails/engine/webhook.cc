@@ -2,6 +2,7 @@
 
 #include "dataplane/base/json/json.h"
 #include "dataplane/base/json/json_writer.h"
+#include "shared/base/utf8.h"
 
 namespace aurora::guard {
 
@@ -17,7 +18,7 @@ std::optional<steps::Question> Webhook::Ask(const Guardrail& guardrail, bool out
   writer.Text("direction", output ? "output" : "input").Text("user_path", dialect::Escape(user_path, arena));
   writer.Array("texts");
   for (const std::string& text : shown) {
-    writer.Text(dialect::Escape(text, arena));
+    writer.Text(dialect::Escape(ValidUtf8(text), arena));  // a file may have another encoding
   }
   writer.EndArray().EndObject();
   const model::Provider& server = *guardrail.server;

@@ -23,8 +23,7 @@ constexpr int64_t kUnknownLifeS = 600;
 // Some of Microsoft's endpoints write the number as a text.
 int64_t LifeOf(const nlohmann::json& answer) {
   const std::string text = TextOf(answer, "expires_in");
-  const nlohmann::json lives =
-      text.empty() ? answer.value("expires_in", nlohmann::json()) : ParseJson(text);
+  const nlohmann::json lives = text.empty() ? answer.value("expires_in", nlohmann::json()) : ParseJson(text);
   return lives.is_number() ? static_cast<int64_t>(std::clamp(lives.get<double>(), 0.0, kLifeMaxS)) : kUnknownLifeS;
 }
 

@@ -24,7 +24,8 @@ def rig():
         hook = {"type": "webhook", "config": {"url": f"{own.url}/hook/replace"}}
         own.put("guardrails", "cut", direction="output", user_path="/cut", **hook)
         own.put("guardrails", "lenient", on_error="allow", user_path="/lenient", **hook)
-        own.put("guardrails", "pii", type="pii_redact", user_path="/pii")
+        own.put("guardrails", "pii", type="pii_redact", direction="input", user_path="/pii")
+        own.put("guardrails", "out", type="pii_redact", direction="output", user_path="/out")
         own.put("mcp-servers", "s", url=f"{own.url}/mcp")
         yield own
     finally:
@@ -33,11 +34,12 @@ def rig():
         voice.stop()
 
 
-def result_of(rig, members):
+def result_of(rig, members, path="/cut"):
     call = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "a"}}
     result = {"protocolVersion": "2025-11-25", "capabilities": {"tools": {}}, "tools": [], **members}
-    key = new_key(rig.node, {}, user_path="/cut", tools=["*"])
-    return rig.send(key, "/mcp/s", call, respond=responding({"jsonrpc": "2.0", "id": 1, "result": result})).body.decode()
+    key = new_key(rig.node, {}, user_path=path, tools=["*"])
+    respond = responding({"jsonrpc": "2.0", "id": 1, "result": result})
+    return rig.send(key, "/mcp/s", call, respond=respond).body.decode()
 
 
 @pytest.mark.parametrize(
@@ -47,6 +49,7 @@ def result_of(rig, members):
         {"structuredContent": {"uri": "a", f"bl{CUT}ob": DATA}},
         {"content": [{"type": "resource", "resource": {"uri": "a", f"bl{CUT}ob": DATA}}]},
         {"content": [{"type": "image", "mimeType": "text/plain", f"da{CUT}ta": DATA}]},
+        {f"con{CUT}tent": [{"type": "document", "source": {"type": "base64", "data": DATA}}]},
     ],
 )
 def test_a_replacement_gives_a_result_no_file(rig, members):
@@ -59,6 +62,26 @@ def test_the_files_of_a_result_can_be_replaced(rig):
         return {"structuredContent": {"uri": "a", "blob": data}, "_meta": {"u": f"data:text/plain;base64,{data}"}}
 
     assert files("WA==").items() <= json.loads(result_of(rig, files(DATA)))["result"].items()
+
+
+@pytest.mark.parametrize(
+    ("url", "expected"),
+    [
+        (f"text/plain;name=123-45-6789.txt;base64,{DATA}", "text/plain;name=[US_SSN].txt;base64,W0VNQUlMXQ=="),
+        ("text/plain;name=123-45-6789.txt;base64,aGk=", "text/plain;name=[US_SSN].txt;base64,aGk="),
+        ("image/png;base64,iVBORw0KGgoAAAANSUhEUgAAAAEAAAAB/+4915112345678/AAAA", "image/png;base64,"),
+    ],
+)
+def test_a_data_url_is_redacted_as_a_text_and_as_a_file(rig, url, expected):
+    result = json.loads(result_of(rig, {"structuredContent": {"u": f"data:{url}"}}, "/out"))["result"]
+    assert result["structuredContent"]["u"] == f"data:{expected}"
+
+
+@pytest.mark.parametrize(("text", "expected"), [(b"caf\xe9", b"caf\xe9"), (b"\xe9 " + EMAIL.encode(), b"? X")])
+def test_a_webhook_can_parse_a_file_in_latin_1(rig, text, expected):
+    file = {"uri": "a", "mimeType": "text/csv", "blob": base64.b64encode(text).decode()}
+    result = json.loads(result_of(rig, {"contents": [file]}))["result"]
+    assert base64.b64decode(result["contents"][0]["blob"]) == expected
 
 
 def test_a_replacement_gives_a_response_no_file(rig):

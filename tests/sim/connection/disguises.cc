@@ -10,7 +10,6 @@
 namespace aurora::connsim {
 namespace {
 
-constexpr std::string_view kSecretCard = "4526452644674467";  // it is also base64 of a text
 constexpr std::string_view kSecretTokens = "4711,815";
 constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
 
@@ -55,6 +54,7 @@ std::vector<Disguise> Disguises() {
   const std::string messages = Cat(R"("messages":[{"role":"user","content":")", kPromptSecret, "\"}]}");
   const std::string form = Cat("--A\r\n", kPromptSecret, "\r\n\r\nx\r\n--A--\r\n");
   const std::string field = "--B\r\nContent-Disposition: form-data; name=model\r\n\r\n";
+  const std::string call = R"({"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"a",)";
   std::vector<Disguise> all = {
       {passed, Cat(R"({"model":"other","model":"m0",)", messages)},
       {passed, Cat(R"({"Model":"m0",)", messages)},
@@ -113,6 +113,10 @@ std::vector<Disguise> Disguises() {
       {passed, Cat(R"({"model":"m0","content":[{"structuredContent":{"id":)", kSecretCard, "}}]}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/attach", "{}"},
+      {"POST /mcp/tools",
+       Cat(call, R"("con)", kPromptSecret, R"(tent":[{"type":"base64","data":")", kSecretBase64, "\"}]}}")},
+      {"POST /mcp/tools",
+       Cat(call, R"("arguments":{"u":"data:text/plain;name=)", kSecretCard, ";base64,", kSecretBase64, "\"}}}")},
       {"POST /mcp/tools", R"({"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"a"}})"},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},

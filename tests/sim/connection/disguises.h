@@ -9,6 +9,8 @@
 
 namespace aurora::connsim {
 
+inline constexpr std::string_view kSecretCard = "4526452644674467";  // it is also base64 of a text
+
 struct Disguise {
   std::string line;  // the method and the target
   std::string body;

@@ -225,8 +225,8 @@ void ServerConnection::ServeHook() {
       dialect::JsonTree tree;
       AURORA_CHECK(tree.Parse(body_));
       const std::string texts =
-          Replaced(std::string(tree.root()["texts"].raw()), finds_secret ? kPromptSecret : kPrivateWord,
-                   finds_secret ? "" : kPrivateReplacement);
+          Replaced(Replaced(std::string(tree.root()["texts"].raw()), kSecretCard, "card"),
+                   finds_secret ? kPromptSecret : kPrivateWord, finds_secret ? "" : kPrivateReplacement);
       return Play(PlainResponse(200, Cat(R"({"action":"replace","texts":)", texts, "}"), script.delay));
     }
     case Verdict::kBlock:

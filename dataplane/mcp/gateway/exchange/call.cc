@@ -75,7 +75,7 @@ void Exchange::OnRequestFiltered(exchange::RequestFilters::Result filtered, Outb
     Block(filtered.rejection, out);
     return;
   }
-  if (target_.texts_changed && !ApplyTexts(in_.message, in_.body, texts_)) {
+  if (target_.texts_changed && !ApplyClientTexts(in_.message, in_.body, texts_)) {
     RejectMessage(400, ErrorCode::kInvalidParams, "The message is not valid after its guardrails changed it.", out);
     return;
   }

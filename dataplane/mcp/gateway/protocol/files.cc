@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/files.h"
+#include "dataplane/http/payload/errors.h"
 #include "dataplane/http/payload/json_members.h"
 #include "shared/http/message.h"
 
@@ -107,6 +109,52 @@ void ReplaceValue(Json value, std::string_view replacement, std::string_view& re
   rest.remove_prefix(before + value.raw().size());
 }
 
+// The string of a file, without escapes.
+struct FileParts {
+  FileParts(Json value, bool url) {
+    dialect::AppendUnescaped(payload, value.text());
+    const size_t comma = url ? payload.find(',') : std::string::npos;
+    header = payload.substr(0, comma == std::string::npos ? 0 : comma + 1);
+    payload.erase(0, header.size());
+  }
+
+  std::string header;  // of a data URL, with its comma
+  std::string payload;
+};
+
+// Guardrails have read a free file twice: as a text in its `place`, and decoded in the list. Neither change may undo
+// the other. Returns a JSON string.
+std::string MergeReadings(const File& original, const File& place, Json listed) {
+  FileParts merged(place.value, place.url);
+  if (merged.payload == FileParts(original.value, original.url).payload) {
+    merged.payload = FileParts(listed, original.url).payload;
+  } else if (IsListed(place)) {  // it would decode to bytes that nobody has read
+    merged.payload.clear();
+  }
+  std::string json;
+  llm::AppendJsonString(json, merged.header + merged.payload);
+  return json;
+}
+
+// The media type and the payload of each file that is not empty.
+std::set<std::pair<std::string, std::string>> ListedFiles(std::string_view document) {
+  const std::string_view list = llm::FindMember(document, kFileList);
+  std::set<std::pair<std::string, std::string>> files;
+  dialect::JsonTree tree;
+  if (!tree.Parse(list.empty() ? "[]" : list)) {
+    return {{"", std::string(list)}};
+  }
+  for (const Json file : tree.root()) {
+    FileParts parts = file["url"] ? FileParts(file["url"], true) : FileParts(file["data"], false);
+    std::string type = parts.header.substr(0, parts.header.find(';'));
+    dialect::AppendUnescaped(type, file["mimeType"].text());
+    if (!parts.payload.empty()) {
+      files.emplace(std::move(type), std::move(parts.payload));
+    }
+  }
+  return files;
+}
+
 }  // namespace
 
 bool HasFiles(Json value) {
@@ -162,28 +210,17 @@ std::string RestoreFiles(std::string_view document, std::string_view checked, st
   auto next = listed.begin();
   for (size_t i = 0; i < places.size(); ++i) {
     const Json file = IsListed(originals[i]) ? *next++ : originals[i].value;
-    if (!places[i].free || file.raw() != originals[i].value.raw()) {
+    if (!places[i].free) {
       ReplaceValue(places[i].value, file.raw(), checked, out);
+    } else if (file.raw() != originals[i].value.raw() || file.raw() != places[i].value.raw()) {
+      ReplaceValue(places[i].value, MergeReadings(originals[i], places[i], file), checked, out);
     }
   }
   return out.append(checked);
 }
 
 bool ListsNoNewFile(std::string_view checked, std::string_view document) {
-  const auto sorted_files = [](std::string_view text) {
-    const std::string_view list = llm::FindMember(text, kFileList);
-    dialect::JsonTree tree;
-    std::set<std::string_view> files;
-    if (tree.Parse(list)) {
-      for (const Json file : tree.root()) {
-        files.insert(file.raw());
-      }
-    } else if (!list.empty()) {
-      files.insert(list);
-    }
-    return files;
-  };
-  return std::ranges::includes(sorted_files(checked), sorted_files(document));
+  return std::ranges::includes(ListedFiles(checked), ListedFiles(document));
 }
 
 }  // namespace aurora::mcp

@@ -126,6 +126,9 @@ std::string WithDocument(const Message& message, std::string_view asked, Json do
     }
   }
   for (const Json member : document[kFreeMembers]) {
+    if (IsContent(member)) {  // by a replacement, so its blocks were not read as such
+      return "";
+    }
     if (!IsMetaObject(member)) {
       writer.Raw(member.name(), member.raw());
     }
@@ -161,10 +164,14 @@ std::string WithTexts(const Message& message, std::string_view texts, std::strin
 }
 
 bool ApplyTexts(Message& message, std::string& json, std::string_view texts, std::string_view asked) {
-  const auto handles = SortedHandles(message);
   json = WithTexts(message, texts, asked);
-  return message.Parse(json).text.empty() && SortedHandles(message) == handles &&
+  return message.Parse(json).text.empty() &&
          (!HasFiles(message.payload()) || ListsNoNewFile(texts, TextsOf(message, asked)));
+}
+
+bool ApplyClientTexts(Message& message, std::string& json, std::string_view texts) {
+  const auto handles = SortedHandles(message);
+  return ApplyTexts(message, json, texts, "") && SortedHandles(message) == handles;
 }
 
 }  // namespace aurora::mcp

@@ -14,7 +14,9 @@ std::string TextsOf(const Message& message, std::string_view asked = "");
 // `texts`: the result of TextsOf, with changes. "": they have broken its structure.
 std::string WithTexts(const Message& message, std::string_view texts, std::string_view asked = "");
 // Stores the result of WithTexts in `json`, and parses that into the message. False: it is invalid, or a replacement
-// has spelled a handle that was not verified or a file that was not read.
-[[nodiscard]] bool ApplyTexts(Message& message, std::string& json, std::string_view texts, std::string_view asked = "");
+// has spelled a file that was not read.
+[[nodiscard]] bool ApplyTexts(Message& message, std::string& json, std::string_view texts, std::string_view asked);
+// Also false if the handles have changed, because they were verified before.
+[[nodiscard]] bool ApplyClientTexts(Message& message, std::string& json, std::string_view texts);
 
 }  // namespace aurora::mcp
