@@ -77,6 +77,17 @@ def test_a_data_url_is_redacted_as_a_text_and_as_a_file(rig, url, expected):
     assert result["structuredContent"]["u"] == f"data:{expected}"
 
 
+def test_a_match_in_base64_leaves_nothing_to_decode(rig):
+    file = {"uri": "a", "blob": f"{DATA}IG8/4526452644674467/w=="}
+    assert json.loads(result_of(rig, {"file": file}, "/out"))["result"]["file"]["blob"] == ""
+
+
+def test_the_parameters_of_a_media_type_are_redacted(rig):
+    file = {"uri": "a", "mimeType": "text/plain;name=123-45-6789", "blob": DATA}
+    redacted = {"uri": "a", "mimeType": "text/plain;name=[US_SSN]", "blob": "W0VNQUlMXQ=="}
+    assert json.loads(result_of(rig, {"file": file}, "/out"))["result"]["file"] == redacted
+
+
 @pytest.mark.parametrize(("text", "expected"), [(b"caf\xe9", b"caf\xe9"), (b"\xe9 " + EMAIL.encode(), b"? X")])
 def test_a_webhook_can_parse_a_file_in_latin_1(rig, text, expected):
     file = {"uri": "a", "mimeType": "text/csv", "blob": base64.b64encode(text).decode()}

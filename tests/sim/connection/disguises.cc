@@ -113,6 +113,7 @@ std::vector<Disguise> Disguises() {
       {passed, Cat(R"({"model":"m0","content":[{"structuredContent":{"id":)", kSecretCard, "}}]}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/attach", "{}"},
+      {"POST /mcp/tools", Cat(call, R"("arguments":{"uri":"a","blob":")", kSecretBase64, kSecretCard, "/w==\"}}}")},
       {"POST /mcp/tools",
        Cat(call, R"("con)", kPromptSecret, R"(tent":[{"type":"base64","data":")", kSecretBase64, "\"}]}}")},
       {"POST /mcp/tools",

@@ -225,7 +225,7 @@ void ServerConnection::ServeHook() {
       dialect::JsonTree tree;
       AURORA_CHECK(tree.Parse(body_));
       const std::string texts =
-          Replaced(Replaced(std::string(tree.root()["texts"].raw()), kSecretCard, "card"),
+          Replaced(Replaced(std::string(tree.root()["texts"].raw()), kSecretCard, "[ID]"),
                    finds_secret ? kPromptSecret : kPrivateWord, finds_secret ? "" : kPrivateReplacement);
       return Play(PlainResponse(200, Cat(R"({"action":"replace","texts":)", texts, "}"), script.delay));
     }

@@ -126,9 +126,14 @@ struct FileParts {
 // the other. Returns a JSON string.
 std::string MergeReadings(const File& original, const File& place, Json listed) {
   FileParts merged(place.value, place.url);
-  if (merged.payload == FileParts(original.value, original.url).payload) {
+  const std::string before = FileParts(original.value, original.url).payload;
+  const bool only_placeholder = merged.payload.starts_with('[') &&
+                                merged.payload.find(']') == merged.payload.size() - 1 &&
+                                before.find_first_of("[]") == std::string::npos;
+  if (merged.payload == before) {
     merged.payload = FileParts(listed, original.url).payload;
-  } else if (IsListed(place)) {  // it would decode to bytes that nobody has read
+  } else if (IsListed(place) || (IsListed(original) && !only_placeholder)) {
+    // Decoders skip a placeholder, and would find bytes that were not redacted, or not even read.
     merged.payload.clear();
   }
   std::string json;
@@ -146,10 +151,9 @@ std::set<std::pair<std::string, std::string>> ListedFiles(std::string_view docum
   }
   for (const Json file : tree.root()) {
     FileParts parts = file["url"] ? FileParts(file["url"], true) : FileParts(file["data"], false);
-    std::string type = parts.header.substr(0, parts.header.find(';'));
-    dialect::AppendUnescaped(type, file["mimeType"].text());
+    dialect::AppendUnescaped(parts.header, file["mimeType"].text());
     if (!parts.payload.empty()) {
-      files.emplace(std::move(type), std::move(parts.payload));
+      files.emplace(parts.header.substr(0, parts.header.find(';')), std::move(parts.payload));
     }
   }
   return files;
