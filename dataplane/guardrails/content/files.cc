@@ -105,14 +105,14 @@ bool HasMediaMark(std::string_view bytes) {
           std::ranges::any_of(kMarks, [header](std::string_view mark) { return header.starts_with(mark); }));
 }
 
-// As in "data:image/png;base64,<data>". Lenient decoders skip the brackets, but real base64 has letters of both cases.
+// As in "data:image/png;base64,<data>". Lenient decoders skip the brackets, but most base64 has letters of both cases.
 bool IsPlaceholder(std::string_view payload) {
   constexpr size_t kBytesMax = 40;
   const auto lacks = [payload](std::string_view bytes) {
     return payload.find_first_of(bytes) == std::string_view::npos;
   };
   return payload.size() <= kBytesMax && payload.find_first_of("<{[$.") == 0 && lacks("\\%") &&
-         (lacks(kBase64Digits.substr(0, 26)) || lacks(kBase64Digits.substr(26, 26)));
+         (lacks(kBase64Digits.substr(0, 26)) || lacks(kBase64Digits.substr(26, 26))) && !MayDecodeToText(payload);
 }
 
 }  // namespace

@@ -70,6 +70,10 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
                                             : CheckWhole(plan_, subject_.output, form_, content_, work, out, report))) {
     return false;
   }
+  if (subject_.output && out.has_value() && report.may_be_reshaped &&
+      !KeepsResponseShape(form_, content_, *out, work) && !Unreadable(plan_, true, report)) {
+    return false;
+  }
   const std::string_view request = subject_.output ? "" : content_;  // the caller's, which Become does not free
   if (!replacements_.empty() && (report.may_be_reshaped || report.originals.bytes() > 0)) {
     std::exchange(replacements_, {}).Apply(content_, out.emplace());

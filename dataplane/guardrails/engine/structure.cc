@@ -51,6 +51,7 @@ auto ShapeOf(std::string_view request, const Texts& texts) {
 
 struct ResponseFiles {
   std::set<std::string> texts;
+  size_t count = 0;  // of texts, with the equal ones
   bool unreadable = false;
 };
 
@@ -70,6 +71,7 @@ std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view respons
   ResponseFiles files{.texts = {}, .unreadable = work.texts.unreadable};
   for (const Text& text : work.texts.list) {
     if (text.base64) {
+      ++files.count;
       files.texts.emplace(PlainOf(text, work.plain));
     }
   }
@@ -82,6 +84,15 @@ bool KeepsShape(std::string_view before, std::string_view after, Workspace& work
   ReadTexts(before, work);
   const auto shape = ShapeOf(before, work.texts);
   return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape;
+}
+
+bool KeepsResponseShape(Form form, std::string_view before, std::string_view after, Workspace& work) {
+  const std::optional<ResponseFiles> checked = FilesOfResponse(form, before, work);
+  if (!checked.has_value()) {
+    return true;
+  }
+  const std::optional<ResponseFiles> files = FilesOfResponse(form, after, work);
+  return files.has_value() && (checked->unreadable || !files->unreadable) && files->count <= checked->count;
 }
 
 bool KeepsStructure(std::string_view before, std::string_view after,

@@ -26,6 +26,8 @@ def rig():
         own.put("guardrails", "lenient", on_error="allow", user_path="/lenient", **hook)
         own.put("guardrails", "pii", type="pii_redact", direction="input", user_path="/pii")
         own.put("guardrails", "out", type="pii_redact", direction="output", user_path="/out")
+        stars = {"type": "pii_redact", "config": {"replacement": "***"}}
+        own.put("guardrails", "stars", direction="output", user_path="/stars", **stars)
         own.put("mcp-servers", "s", url=f"{own.url}/mcp")
         yield own
     finally:
@@ -80,6 +82,18 @@ def test_a_data_url_is_redacted_as_a_text_and_as_a_file(rig, url, expected):
 def test_a_match_in_base64_leaves_nothing_to_decode(rig):
     file = {"uri": "a", "blob": f"{DATA}IG8/4526452644674467/w=="}
     assert json.loads(result_of(rig, {"file": file}, "/out"))["result"]["file"]["blob"] == ""
+
+
+def test_base64_in_brackets_is_no_placeholder(rig):
+    assert "<BASE64_DATA>" in result_of(rig, {"u": "data:text/plain;base64,<BASE64_DATA>"}, "/out")
+    result = result_of(rig, {"u": "data:text/plain;base64,<MTI0LTQ1LTY4OTA=>"}, "/out")
+    assert "MTI0" not in result and "Guardrail 'out'" in result
+
+
+def test_a_redaction_turns_no_picture_into_a_text_file(rig):
+    picture = {"type": "image", "mimeType": "image/png", "data": f"4111111111111111 {DATA}"}
+    result = result_of(rig, {"content": [picture]}, "/stars")
+    assert DATA not in result and "Guardrail 'stars'" in result
 
 
 def test_the_parameters_of_a_media_type_are_redacted(rig):

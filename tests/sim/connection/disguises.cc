@@ -11,6 +11,7 @@ namespace aurora::connsim {
 namespace {
 
 constexpr std::string_view kSecretTokens = "4711,815";
+constexpr std::string_view kSecretInCapitals = "MTI0LTQ1LTY4OTA";  // base64 of a social security number
 constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
 
 // A form for the first model. `rest`: the parameters and the content of its second part.
@@ -113,6 +114,8 @@ std::vector<Disguise> Disguises() {
       {passed, Cat(R"({"model":"m0","content":[{"structuredContent":{"id":)", kSecretCard, "}}]}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/attach", "{}"},
+      {"POST /p/p1/chat/completions?picture", R"({"model":"m1","messages":[{"role":"user","content":"a"}]})"},
+      {"POST /mcp/tools", Cat(call, R"("arguments":{"u":"data:text/plain;base64,<)", kSecretInCapitals, ">\"}}}")},
       {"POST /mcp/tools", Cat(call, R"("arguments":{"uri":"a","blob":")", kSecretBase64, kSecretCard, "/w==\"}}}")},
       {"POST /mcp/tools",
        Cat(call, R"("con)", kPromptSecret, R"(tent":[{"type":"base64","data":")", kSecretBase64, "\"}]}}")},
@@ -165,6 +168,9 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
   if (path.ends_with("/attach")) {
     return Cat(R"({"inlineData":{"mimeType":"text/plain","da)", kPromptSecret, R"(ta":")", kSecretBase64, "\"}}");
   }
+  if (path.ends_with("?picture")) {  // without the card, it decodes to a text
+    return Cat(R"({"inlineData":{"mimeType":"image/png","data":"4111111111111111 )", kSecretBase64, "\"}}");
+  }
   if (path.ends_with("/cite")) {
     return event(kPromptSecret, "") + event(" now", Cat(R"(,"segment":{"text":")", kSecretSlice, "\"}"));
   }
@@ -179,7 +185,8 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
 bool SpellsSecret(std::string_view body) {
   std::string unpadded(body);
   std::erase(unpadded, '=');
-  return Has(body, kPromptSecret) || Has(body, kSecretTokens) || Has(body, kSecretCard) || Has(unpadded, kSecretBase64);
+  return Has(body, kPromptSecret) || Has(body, kSecretTokens) || Has(body, kSecretCard) ||
+         Has(unpadded, kSecretBase64) || Has(body, kSecretInCapitals);
 }
 
 }  // namespace aurora::connsim

@@ -120,7 +120,11 @@ void AddRulesOfModels(const Scenario& scenario, std::vector<guard::GuardrailPtr>
   guard::Workflow& prompted = workflows.emplace_back();
   prompted.provider = ProviderName(1);
   prompted.model = ModelName(1);
-  prompted.refs = {prompt->name};
+  auto stars = std::make_shared<guard::Guardrail>(*MakeGuardrail(scenario, std::countr_zero(unsigned{kRedacts})));
+  stars->name = stars->lasting_name = "stars";
+  stars->replacement = "***";
+  guardrails.push_back(stars);
+  prompted.refs = {prompt->name, stars->name};
   auto length = std::make_shared<guard::Guardrail>(*prompt);
   length->name = length->lasting_name = "length";
   length->type = guard::Type::kLengthLimit;
