@@ -49,14 +49,29 @@ auto ShapeOf(std::string_view request, const Texts& texts) {
   return std::tuple(OutlineOfForm(request), texts.messages, texts.files, encoded, texts.unreadable);
 }
 
+// Whether the checks have nothing left to do in the text files of `work.texts`. Counts alone would miss a file that
+// appears while another one vanishes.
+bool FilesPass(const Checks& checks, Workspace& work) {
+  return std::ranges::all_of(work.texts.list, [&](const Text& text) {
+    if (!text.base64) {
+      return true;
+    }
+    const std::string_view plain = PlainOf(text, work.plain);
+    std::string checked;
+    Report report;
+    return Filter(checks, text.traits).Push(plain, true, checked, report) && checked == plain;
+  });
+}
+
 struct ResponseFiles {
   std::set<std::string> texts;
-  size_t count = 0;  // of texts, with the equal ones
   bool unreadable = false;
+  bool pass = true;  // the checks, if some are given
 };
 
 // Nothing: the response is no JSON object.
-std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view response, Workspace& work) {
+std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view response, Workspace& work,
+                                             const Checks* checks = nullptr) {
   if (!work.json.Parse(response) || !work.json.root().is_object()) {
     return std::nullopt;
   }
@@ -64,14 +79,14 @@ std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view respons
   if (Respell(work.json.root(), spelling); !spelling.empty()) {
     std::string respelled;
     spelling.Apply(response, respelled);
-    return FilesOfResponse(form, respelled, work);
+    return FilesOfResponse(form, respelled, work, checks);
   }
   work.texts.Clear();
   form == Form::kFile ? FindJsonFileTexts(work.json.root(), work.texts) : FindTexts(work.json.root(), true, work.texts);
-  ResponseFiles files{.texts = {}, .unreadable = work.texts.unreadable};
+  ResponseFiles files{
+      .texts = {}, .unreadable = work.texts.unreadable, .pass = checks == nullptr || FilesPass(*checks, work)};
   for (const Text& text : work.texts.list) {
     if (text.base64) {
-      ++files.count;
       files.texts.emplace(PlainOf(text, work.plain));
     }
   }
@@ -80,19 +95,20 @@ std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view respons
 
 }  // namespace
 
-bool KeepsShape(std::string_view before, std::string_view after, Workspace& work) {
+bool KeepsShape(const Checks& checks, std::string_view before, std::string_view after, Workspace& work) {
   ReadTexts(before, work);
   const auto shape = ShapeOf(before, work.texts);
-  return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape;
+  return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape && FilesPass(checks, work);
 }
 
-bool KeepsResponseShape(Form form, std::string_view before, std::string_view after, Workspace& work) {
+bool KeepsResponseShape(const Checks& checks, Form form, std::string_view before, std::string_view after,
+                        Workspace& work) {
   const std::optional<ResponseFiles> checked = FilesOfResponse(form, before, work);
   if (!checked.has_value()) {
     return true;
   }
-  const std::optional<ResponseFiles> files = FilesOfResponse(form, after, work);
-  return files.has_value() && (checked->unreadable || !files->unreadable) && files->count <= checked->count;
+  const std::optional<ResponseFiles> files = FilesOfResponse(form, after, work, &checks);
+  return files.has_value() && (checked->unreadable || !files->unreadable) && files->pass;
 }
 
 bool KeepsStructure(std::string_view before, std::string_view after,

@@ -9,13 +9,16 @@
 #include <string_view>
 
 #include "dataplane/guardrails/engine/body_check.h"
+#include "dataplane/guardrails/engine/plan.h"
 
 namespace aurora::guard {
 
 // Whether a request still has as many files, messages and parts, the same model, and nothing new that is unreadable.
-bool KeepsShape(std::string_view before, std::string_view after, Workspace& work);
-// Whether a response that is one JSON object has no more text files than before, and nothing new that is unreadable.
-bool KeepsResponseShape(Form form, std::string_view before, std::string_view after, Workspace& work);
+// Its text files must pass `checks`.
+bool KeepsShape(const Checks& checks, std::string_view before, std::string_view after, Workspace& work);
+// Whether a response that is one JSON object has nothing new that is unreadable, and its text files pass `checks`.
+bool KeepsResponseShape(const Checks& checks, Form form, std::string_view before, std::string_view after,
+                        Workspace& work);
 
 // Whether the request that a webhook's `changes` have made is read in the same way as the one that it has seen.
 bool KeepsStructure(std::string_view before, std::string_view after,

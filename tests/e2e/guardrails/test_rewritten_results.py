@@ -96,6 +96,17 @@ def test_a_redaction_turns_no_picture_into_a_text_file(rig):
     assert DATA not in result and "Guardrail 'stars'" in result
 
 
+@pytest.mark.parametrize("direction", ["input", "output"])
+def test_a_file_that_vanishes_hides_no_new_one(rig, direction):
+    path, letters = f"/{direction}", {"type": "pii_redact", "config": {"replacement": "XXXX"}}
+    rig.put("guardrails", direction, direction=direction, user_path=path, **letters)
+    shifted = base64.b64encode(b"\x90 mail " + EMAIL.encode()).decode()
+    files = {"image/png": f"4111 1111 1111 1111\n{shifted}", "image/svg@example.org": "Y2Fm6SBhdSBsYWl0"}
+    body = {"parts": [{"inlineData": {"mimeType": kind, "data": data}} for kind, data in files.items()]}
+    response = rig.send(new_key(rig.node, {}, user_path=path), "/p/first/chat", body, respond=responding(body))
+    assert code(response) == "guardrail_violation"
+
+
 def test_the_parameters_of_a_media_type_are_redacted(rig):
     file = {"uri": "a", "mimeType": "text/plain;name=123-45-6789", "blob": DATA}
     redacted = {"uri": "a", "mimeType": "text/plain;name=[US_SSN]", "blob": "W0VNQUlMXQ=="}

@@ -168,8 +168,9 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
   if (path.ends_with("/attach")) {
     return Cat(R"({"inlineData":{"mimeType":"text/plain","da)", kPromptSecret, R"(ta":")", kSecretBase64, "\"}}");
   }
-  if (path.ends_with("?picture")) {  // without the card, it decodes to a text
-    return Cat(R"({"inlineData":{"mimeType":"image/png","data":"4111111111111111 )", kSecretBase64, "\"}}");
+  if (path.ends_with("?picture")) {  // redaction turns the first into a text file, and the second into media
+    return Cat(R"({"inlineData":{"mimeType":"image/png","data":"4111111111111111 )", kSecretBase64,
+               R"("},"inline_data":{"mimeType":"image/svg@example.org","data":"Y2Fm6SBhdSBsYWl0"}})");
   }
   if (path.ends_with("/cite")) {
     return event(kPromptSecret, "") + event(" now", Cat(R"(,"segment":{"text":")", kSecretSlice, "\"}"));

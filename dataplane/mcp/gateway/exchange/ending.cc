@@ -148,9 +148,11 @@ void Exchange::Reject(const Rejection& rejection, Outbox& out) {
   lines_ = rejection.headers;
   const bool for_transport =
       !in_.message.is_request() || error.status == 401 || error.status == 429 || error.status == 503;
-  const std::string text = ErrorText(in_.message.id(), ErrorCode::kGateway, error.message,
-                                     context().arena->Join({R"({"code":")", error.code, "\"}"}));
-  RespondOwn(for_transport ? error.status : 200, client().begun() && !in_.message.is_request() ? "" : text,
+  // A client that has resumed a stream waits for the response to an earlier request.
+  const bool resumed = in_.method == http::Method::kGet && call_.has_value() && !call_->withheld_id().empty();
+  const std::string text = ErrorText(resumed ? call_->withheld_id() : in_.message.id(), ErrorCode::kGateway,
+                                     error.message, context().arena->Join({R"({"code":")", error.code, "\"}"}));
+  RespondOwn(for_transport ? error.status : 200, client().begun() && !in_.message.is_request() && !resumed ? "" : text,
              rejection.outcome, out);
   usage().status = static_cast<uint16_t>(error.status);
 }

@@ -153,6 +153,7 @@ ServerCall::Next ServerCall::TakeMessage(Outbox& out) {
 }
 
 ServerCall::Next ServerCall::OnFiltered(exchange::Filtered filtered, Outbox& out) {
+  withheld_id_ = reply_.is_response() ? reply_.id() : "";
   if (filtered.kind == exchange::Filtered::kWaiting) {
     deadline_ = response_filters_.call().deadline();
     out.ask = response_filters_.call().Share();
@@ -167,6 +168,7 @@ ServerCall::Next ServerCall::OnFiltered(exchange::Filtered filtered, Outbox& out
   if (checked != texts_ && !ApplyTexts(reply_, event_.data, checked, in_.message.method())) {
     return Fail("sent a message that is not valid after its guardrails changed it");
   }
+  withheld_id_.clear();
   return SignAndDeliver(out);
 }
 

@@ -78,6 +78,8 @@ class ServerCall {
   // Those that this node adds to the response.
   const std::string& headers() const { return lines_; }
   int status() const { return status_; }  // 0: the server has not responded
+  // The id of a response that guardrails hold or have rejected; otherwise "".
+  std::string_view withheld_id() const { return withheld_id_; }
   std::optional<Instant> sent_at() const { return sent_at_; }
   void Settle() const { response_filters_.Settle(usage_); }
 
@@ -141,6 +143,7 @@ class ServerCall {
   exchange::Event event_;
   Message reply_;      // of event_
   std::string texts_;  // of reply_, which the filters check
+  std::string withheld_id_;
   exchange::ResponseFilters response_filters_;
   std::optional<model::Outcome> answered_;
 
