@@ -71,7 +71,7 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
     return false;
   }
   if (subject_.output && out.has_value() && report.may_be_reshaped &&
-      !KeepsResponseShape(checks(), form_, content_, *out, work) && !Unreadable(plan_, true, report)) {
+      !KeepsResponseShape(checks(), report, form_, content_, *out, work) && !Unreadable(plan_, true, report)) {
     return false;
   }
   const std::string_view request = subject_.output ? "" : content_;  // the caller's, which Become does not free
@@ -89,7 +89,7 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
   }
   Become(std::move(out));
   return subject_.output || !changed_ || (!report.may_be_reshaped && !request.starts_with("--")) ||
-         KeepsShape(checks(), request, content_, work) || Unreadable(plan_, false, report);
+         KeepsShape(checks(), report, request, content_, work) || Unreadable(plan_, false, report);
 }
 
 Passage::State Passage::Run(Workspace& work, Report& report) {

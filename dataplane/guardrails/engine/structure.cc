@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <tuple>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "dataplane/guardrails/content/uploads.h"
@@ -49,29 +50,44 @@ auto ShapeOf(std::string_view request, const Texts& texts) {
   return std::tuple(OutlineOfForm(request), texts.messages, texts.files, encoded, texts.unreadable);
 }
 
-// Whether the checks have nothing left to do in the text files of `work.texts`. Counts alone would miss a file that
-// appears while another one vanishes.
-bool FilesPass(const Checks& checks, Workspace& work) {
-  return std::ranges::all_of(work.texts.list, [&](const Text& text) {
-    if (!text.base64) {
-      return true;
+struct TextFile {
+  std::string text;
+  Traits traits;
+};
+
+std::vector<TextFile> TextFilesOf(Workspace& work) {
+  std::vector<TextFile> files;
+  for (const Text& text : work.texts.list) {
+    if (text.base64) {
+      files.push_back({std::string(PlainOf(text, work.plain)), text.traits});
     }
-    const std::string_view plain = PlainOf(text, work.plain);
-    std::string checked;
-    Report report;
-    return Filter(checks, text.traits).Push(plain, true, checked, report) && checked == plain;
-  });
+  }
+  return files;
+}
+
+// Whether each file of `after` is what the checks make of one of `before`, or else passes them unchanged. Counts alone
+// would miss a file that appears while another one vanishes.
+bool WereChecked(const Checks& checks, Report report, const std::vector<TextFile>& before,
+                 const std::vector<TextFile>& after) {
+  const auto filtered = [&](const TextFile& file) {
+    std::string out;
+    return Filter(checks, file.traits).Push(file.text, true, out, report) ? out : std::string();
+  };
+  std::set<std::string> results;
+  for (const TextFile& file : before) {
+    results.insert(filtered(file));
+  }
+  return std::ranges::all_of(
+      after, [&](const TextFile& file) { return results.contains(file.text) || filtered(file) == file.text; });
 }
 
 struct ResponseFiles {
-  std::set<std::string> texts;
+  std::vector<TextFile> texts;
   bool unreadable = false;
-  bool pass = true;  // the checks, if some are given
 };
 
 // Nothing: the response is no JSON object.
-std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view response, Workspace& work,
-                                             const Checks* checks = nullptr) {
+std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view response, Workspace& work) {
   if (!work.json.Parse(response) || !work.json.root().is_object()) {
     return std::nullopt;
   }
@@ -79,36 +95,33 @@ std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view respons
   if (Respell(work.json.root(), spelling); !spelling.empty()) {
     std::string respelled;
     spelling.Apply(response, respelled);
-    return FilesOfResponse(form, respelled, work, checks);
+    return FilesOfResponse(form, respelled, work);
   }
   work.texts.Clear();
   form == Form::kFile ? FindJsonFileTexts(work.json.root(), work.texts) : FindTexts(work.json.root(), true, work.texts);
-  ResponseFiles files{
-      .texts = {}, .unreadable = work.texts.unreadable, .pass = checks == nullptr || FilesPass(*checks, work)};
-  for (const Text& text : work.texts.list) {
-    if (text.base64) {
-      files.texts.emplace(PlainOf(text, work.plain));
-    }
-  }
-  return files;
+  return ResponseFiles{TextFilesOf(work), work.texts.unreadable};
 }
 
 }  // namespace
 
-bool KeepsShape(const Checks& checks, std::string_view before, std::string_view after, Workspace& work) {
+bool KeepsShape(const Checks& checks, const Report& report, std::string_view before, std::string_view after,
+                Workspace& work) {
   ReadTexts(before, work);
   const auto shape = ShapeOf(before, work.texts);
-  return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape && FilesPass(checks, work);
+  const std::vector<TextFile> files = TextFilesOf(work);
+  return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape &&
+         WereChecked(checks, report, files, TextFilesOf(work));
 }
 
-bool KeepsResponseShape(const Checks& checks, Form form, std::string_view before, std::string_view after,
-                        Workspace& work) {
+bool KeepsResponseShape(const Checks& checks, const Report& report, Form form, std::string_view before,
+                        std::string_view after, Workspace& work) {
   const std::optional<ResponseFiles> checked = FilesOfResponse(form, before, work);
   if (!checked.has_value()) {
     return true;
   }
-  const std::optional<ResponseFiles> files = FilesOfResponse(form, after, work, &checks);
-  return files.has_value() && (checked->unreadable || !files->unreadable) && files->pass;
+  const std::optional<ResponseFiles> files = FilesOfResponse(form, after, work);
+  return files.has_value() && (checked->unreadable || !files->unreadable) &&
+         WereChecked(checks, report, checked->texts, files->texts);
 }
 
 bool KeepsStructure(std::string_view before, std::string_view after,
@@ -145,13 +158,14 @@ bool GainsNoFile(Form form, std::string_view before, std::string_view after,
   if (!checked.has_value()) {
     return true;
   }
-  checked->texts.emplace();  // a quote is emptied
-  for (const auto& [old_text, new_text] : changes) {
-    checked->texts.insert(new_text);
+  std::set<std::string_view> results = {""};  // a quote is emptied
+  for (const TextFile& file : checked->texts) {
+    const auto change = changes.find(file.text);
+    results.insert(change == changes.end() ? file.text : change->second);
   }
   const std::optional<ResponseFiles> files = FilesOfResponse(form, after, work);
   return files.has_value() && (checked->unreadable || !files->unreadable) &&
-         std::ranges::includes(checked->texts, files->texts);
+         std::ranges::all_of(files->texts, [&](const TextFile& file) { return results.contains(file.text); });
 }
 
 }  // namespace aurora::guard

@@ -14,11 +14,12 @@
 namespace aurora::guard {
 
 // Whether a request still has as many files, messages and parts, the same model, and nothing new that is unreadable.
-// Its text files must pass `checks`.
-bool KeepsShape(const Checks& checks, std::string_view before, std::string_view after, Workspace& work);
-// Whether a response that is one JSON object has nothing new that is unreadable, and its text files pass `checks`.
-bool KeepsResponseShape(const Checks& checks, Form form, std::string_view before, std::string_view after,
-                        Workspace& work);
+// Its text files must have been checked.
+bool KeepsShape(const Checks& checks, const Report& report, std::string_view before, std::string_view after,
+                Workspace& work);
+// Whether a response that is one JSON object has nothing new that is unreadable, and its text files were checked.
+bool KeepsResponseShape(const Checks& checks, const Report& report, Form form, std::string_view before,
+                        std::string_view after, Workspace& work);
 
 // Whether the request that a webhook's `changes` have made is read in the same way as the one that it has seen.
 bool KeepsStructure(std::string_view before, std::string_view after,

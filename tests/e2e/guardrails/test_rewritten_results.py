@@ -107,6 +107,16 @@ def test_a_file_that_vanishes_hides_no_new_one(rig, direction):
     assert code(response) == "guardrail_violation"
 
 
+def test_a_value_is_restored_in_a_file(rig):
+    def body(data):
+        return {"inlineData": {"mimeType": "text/plain", "data": data}}
+
+    rig.put("guardrails", "back", type="pii_redact", direction="both", user_path="/back", config={"restore": True})
+    key, placeholder = new_key(rig.node, {}, user_path="/back"), base64.b64encode(b"[EMAIL_1]").decode()
+    response = rig.send(key, "/p/first/chat", body(DATA), respond=responding(body(placeholder)))
+    assert placeholder in rig.received and json.loads(response.body) == body(DATA)
+
+
 def test_the_parameters_of_a_media_type_are_redacted(rig):
     file = {"uri": "a", "mimeType": "text/plain;name=123-45-6789", "blob": DATA}
     redacted = {"uri": "a", "mimeType": "text/plain;name=[US_SSN]", "blob": "W0VNQUlMXQ=="}
