@@ -165,8 +165,8 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
     return Cat(R"({"jsonrpc":"2.0","id":1,"result":{"structuredContent":{"uri":"a","bl)", kPromptSecret, R"(ob":")",
                kSecretBase64, "\"}}}");
   }
-  if (path.ends_with("/attach")) {
-    return Cat(R"({"inlineData":{"mimeType":"text/plain","da)", kPromptSecret, R"(ta":")", kSecretBase64, "\"}}");
+  if (path.ends_with("/attach")) {  // with a secret that the judge would not block
+    return Cat(R"({"inlineData":{"mimeType":"text/plain","da)", kPromptSecret, R"(ta":")", kSecretInCapitals, "=\"}}");
   }
   if (path.ends_with("?picture")) {  // redaction turns the first into a text file, and the second into media
     return Cat(R"({"inlineData":{"mimeType":"image/png","data":"4111111111111111 )", kSecretBase64,
