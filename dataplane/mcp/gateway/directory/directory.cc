@@ -88,7 +88,7 @@ void Directory::OnListed(const Server& server, Lister& lister) {
     entry.listing = std::move(listing);
     if (changed && server.holder.empty()) {  // otherwise every sign-in would wake every listener
       ++changes_;
-      std::ranges::for_each(listening_, &Waiter::Wake);
+      WakeInOrder(listening_);
     }
   }
 }
@@ -168,8 +168,19 @@ void Directory::Leave(Waiter& waiter, const std::string& call) {
   }
 }
 
+// Not by their addresses, which would make a simulated history depend on more than its seed.
+void Directory::WakeInOrder(const Waiters& waiters) {
+  std::map<uint64_t, Waiter*> ordered;
+  for (const auto& [waiter, arrival] : waiters) {
+    ordered.emplace(arrival, waiter);
+  }
+  for (const auto& [arrival, waiter] : ordered) {
+    waiter->Wake();
+  }
+}
+
 void Directory::WakeWaiting() {
-  std::ranges::for_each(std::exchange(waiting_, {}), &Waiter::Wake);
+  WakeInOrder(std::exchange(waiting_, {}));
 }
 
 }  // namespace aurora::mcp

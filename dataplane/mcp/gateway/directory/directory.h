@@ -85,9 +85,9 @@ class Directory {
   void Notify(const ServerPtr& server, const ServerHeaders& headers, std::string_view body);
 
   // Wakes it once, when the next listing, handshake or token exchange has ended.
-  void Await(Waiter& waiter) { waiting_.insert(&waiter); }
+  void Await(Waiter& waiter) { waiting_.emplace(&waiter, ++arrivals_); }
   // Wakes it whenever a list has changed.
-  void Listen(Waiter& waiter) { listening_.insert(&waiter); }
+  void Listen(Waiter& waiter) { listening_.emplace(&waiter, ++arrivals_); }
   // A running call, which a later message of its client may cancel.
   void AddCall(const std::string& name, Waiter& waiter) { calls_.insert_or_assign(name, &waiter); }
   void CancelCall(const std::string& name);
@@ -95,6 +95,9 @@ class Directory {
   void Leave(Waiter& waiter, const std::string& call = {});
 
  private:
+  using Waiters = std::map<Waiter*, uint64_t>;  // with the number of their arrival
+
+  static void WakeInOrder(const Waiters& waiters);
   Entry& EntryOf(const Server& server);
   void OnListed(const Server& server, Lister& lister);
   void DropOldPersonalLists();
@@ -110,8 +113,9 @@ class Directory {
   StringMap<SessionEntry> older_sessions_;
   uint64_t last_id_ = 0;
   uint64_t changes_ = 0;
-  std::set<Waiter*> waiting_;
-  std::set<Waiter*> listening_;
+  uint64_t arrivals_ = 0;
+  Waiters waiting_;
+  Waiters listening_;
   StringMap<Waiter*> calls_;
 };
 
