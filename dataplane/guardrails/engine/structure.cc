@@ -36,12 +36,20 @@ bool MayBeProtocolWord(std::string_view text) {
   });
 }
 
-// Fills `work.texts`. False: their content is gone, because the request has needless escapes. A checked one has none.
-bool ReadTexts(std::string_view request, Workspace& work) {
+// Fills `work.texts`. If the request has needless escapes, it leaves them empty and returns the request without these.
+[[nodiscard]] std::optional<std::string> ReadOrRespell(std::string_view request, Workspace& work) {
   Report report;
   std::optional<std::string> respelled;
   (void)CheckWhole(Plan(), false, Form::kBody, request, work, respelled, report);
-  return !respelled.has_value();
+  if (respelled.has_value()) {
+    work.texts.Clear();  // they do not point into `request`
+  }
+  return respelled;
+}
+
+// False: the request has needless escapes. A checked one has none.
+[[nodiscard]] bool ReadTexts(std::string_view request, Workspace& work) {
+  return !ReadOrRespell(request, work).has_value();
 }
 
 // `texts`: those of the request.
@@ -95,7 +103,9 @@ std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view respons
   if (Respell(work.json.root(), spelling); !spelling.empty()) {
     std::string respelled;
     spelling.Apply(response, respelled);
-    return FilesOfResponse(form, respelled, work);
+    std::optional<ResponseFiles> files = FilesOfResponse(form, respelled, work);
+    work.texts.Clear();  // they point into `respelled`
+    return files;
   }
   work.texts.Clear();
   form == Form::kFile ? FindJsonFileTexts(work.json.root(), work.texts) : FindTexts(work.json.root(), true, work.texts);
@@ -106,7 +116,9 @@ std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view respons
 
 bool KeepsShape(const Checks& checks, const Report& report, std::string_view before, std::string_view after,
                 Workspace& work) {
-  ReadTexts(before, work);
+  if (const std::optional<std::string> respelled = ReadOrRespell(before, work)) {
+    return KeepsShape(checks, report, *respelled, after, work);
+  }
   const auto shape = ShapeOf(before, work.texts);
   const std::vector<TextFile> files = TextFilesOf(work);
   return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape &&
