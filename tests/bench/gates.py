@@ -1,7 +1,8 @@
 """Noise-free gates of the 1 KB path: user instructions (callgrind) and syscalls (strace) per request of the loop thread.
 
 Counts, not times, so a loaded machine gives the same answer. Uses the set-up of tools/bench.
-  python3 tests/bench/gates.py --bin BUILD/bin instructions|syscalls|turn
+  python3 tests/bench/gates.py --bin BUILD/bin instructions|syscalls|translation|turn
+`translation`: user instructions of a request with its response, and of an event, for each pair of protocols.
 `turn`: user instructions of all threads for a guarded and translated turn of 400 KB (turns.py).
 Exit 0 within the bound, 1 above it, 77 where the tool is refused here (CTest shows that as skipped).
 """
@@ -24,6 +25,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 INSTRUCTIONS_MAX = 21500
 # Of a conversation that continues, and of text that was never seen.
 TURN_INSTRUCTIONS_MAX = {False: 4_500_000, True: 9_000_000}
+TRANSLATION_INSTRUCTIONS_MAX = {"request and response": 68_000, "event": 7_500}
 SYSCALLS_MAX = 4.5
 CONNECTIONS = 64
 
@@ -96,6 +98,10 @@ def callgrind_total(directory):
     return max(totals.values())
 
 
+def dumped_total(path):
+    return int(re.search(r"^summary: (\d+)", open(path, errors="replace").read(), re.M)[1])
+
+
 def instructions(bench_module, args):
     if not shutil.which("valgrind"):
         return skip("valgrind is not installed (tools/install-deps test)")
@@ -135,9 +141,26 @@ def turn(bench_module, args):
                     client.turn(conversation.next())
                 subprocess.run(["vgdb", f"--vgdb-prefix={rig.bench.dir}/vgdb", f"--pid={rig.pids['aurora']}", command],
                                check=True, capture_output=True)
-            value = int(re.search(r"^summary: (\d+)", open(f"{rig.bench.dir}/turn.{dump}", errors="replace").read(), re.M)[1]) / count
+            value = dumped_total(f"{rig.bench.dir}/turn.{dump}") / count
             print(f"user instructions per turn, {'text never seen' if unseen else 'continuing'}: {value:.0f} (bound {bound})")
             within = within and value <= bound
+    return 0 if within else 1
+
+
+def translation(bench_module, args):
+    if not shutil.which("valgrind"):
+        return skip("valgrind is not installed (tools/install-deps test)")
+    with bench_module.tempfile.TemporaryDirectory(prefix="aurora-callgrind-") as scratch:
+        pairs = subprocess.run(["valgrind", "-q", "--tool=callgrind", "--zero-before=CountedCall", "--dump-after=CountedCall",
+                                f"--callgrind-out-file={scratch}/out", f"{args.bin}/../bench/translation_cost", "--count"],
+                               check=True, stdout=subprocess.PIPE, text=True).stdout.splitlines()
+        dump, within = 0, bool(pairs)
+        for client, provider, *counts in map(str.split, pairs):
+            for (what, bound), count in zip(TRANSLATION_INSTRUCTIONS_MAX.items(), counts, strict=True):
+                dump += 1
+                value = dumped_total(f"{scratch}/out.{dump}") / int(count)
+                print(f"user instructions per {what}, {client} to {provider}: {value:.0f} (bound {bound})")
+                within = within and 0 < value <= bound
     return 0 if within else 1
 
 
@@ -189,11 +212,12 @@ def skip(why):
 
 def main():
     p = argparse.ArgumentParser()
-    p.add_argument("what", choices=["instructions", "syscalls", "turn"])
+    gates = {gate.__name__: gate for gate in (instructions, syscalls, translation, turn)}
+    p.add_argument("what", choices=gates)
     p.add_argument("--bin", required=True)
     args = p.parse_args()
     args.bin = os.path.abspath(args.bin)
-    return {"instructions": instructions, "syscalls": syscalls, "turn": turn}[args.what](load_bench(), args)
+    return gates[args.what](load_bench(), args)
 
 
 if __name__ == "__main__":

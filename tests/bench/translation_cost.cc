@@ -1,9 +1,11 @@
 // Prints what a translation costs in CPU time, for every client's protocol and every provider's: a request of 1 KB with
-// its whole answer, and one event of a stream. Exit 1: a bound is exceeded.
-// The time is that of the thread alone and the least of many rounds, so a loaded machine gives the same answer.
+// its whole answer, and one event of a stream. The time is that of the thread alone and the least of many rounds.
+// With --count, each of them runs once inside CountedCall, whose instructions gates.py counts, and the table has the
+// number of requests and events. Exit 1: a translation has failed.
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
+#include <functional>
 #include <iterator>
 #include <string>
 #include <string_view>
@@ -13,11 +15,14 @@
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/translate/translator/translate.h"
 
+extern "C" [[gnu::noinline]] void CountedCall(const std::function<void()>* call) {
+  (*call)();
+  asm volatile("");  // no tail call, or callgrind would not see the return
+}
+
 namespace aurora::dialect {
 namespace {
 
-constexpr double kRequestUsMax = 20;
-constexpr double kEventUsMax = 5;
 constexpr int kRounds = 20;
 constexpr int kRepeats = 50;
 constexpr int kPieces = 50;
@@ -33,8 +38,7 @@ double CpuUs() {
 }
 
 // The least time of one call, in microseconds.
-template <class Call>
-double Cost(Call call) {
+double Cost(const std::function<void()>& call) {
   double least = 1e9;
   for (int round = 0; round < kRounds; ++round) {
     const double begin = CpuUs();
@@ -126,46 +130,58 @@ std::vector<Sample> MakeSamples(Workspace& workspace) {
   return samples;
 }
 
-int Run() {
+// Prints the line of one pair of protocols. False: a translation has failed.
+bool Measure(Workspace& workspace, const std::vector<Sample>& samples, size_t client, size_t provider, bool count) {
+  const auto from = static_cast<Protocol>(client);
+  const auto to = static_cast<Protocol>(provider);
+  const std::vector<std::string>& stream = samples[provider].stream;
+  bool translated = true;
+  std::string out;
+  const std::function<void()> request = [&] {
+    const std::string sent = Translated(workspace, from, to, samples[client].request);
+    out.clear();
+    TranslatorFor(from, to, false).ReadWhole(workspace, 200, samples[provider].answer, out);
+    translated = translated && !sent.empty() && !out.empty();
+  };
+  const std::function<void()> events = [&] {
+    AnswerTranslator translator = TranslatorFor(from, to, true);
+    for (const std::string& one : stream) {
+      out.clear();
+      translator.ReadEvent(workspace, one, out);
+    }
+    translated = translated && translator.failure().status == 0;
+  };
+  std::printf("%-10s %-10s ", kNames[client].data(), kNames[provider].data());
+  if (!count) {
+    std::printf("%22.1f %14.2f\n", Cost(request), Cost(events) / static_cast<double>(stream.size()));
+    return translated;
+  }
+  for (const std::function<void()>* call : {&request, &events}) {
+    (*call)();  // the first call allocates buffers
+    CountedCall(call);
+  }
+  std::printf("1 %zu\n", stream.size());
+  return translated;
+}
+
+int Run(bool count) {
   Workspace workspace;
   const std::vector<Sample> samples = MakeSamples(workspace);
-  bool within = true;
-  std::printf("%-10s %-10s %22s %14s\n", "client", "provider", "request and answer, us", "an event, us");
+  if (!count) {
+    std::printf("%-10s %-10s %22s %14s\n", "client", "provider", "request and answer, us", "an event, us");
+  }
+  bool translated = true;
   for (size_t client = 0; client < kProtocols; ++client) {
     for (size_t provider = 0; provider < kProtocols; ++provider) {
-      if (client == provider) {
-        continue;
-      }
-      const auto from = static_cast<Protocol>(client);
-      const auto to = static_cast<Protocol>(provider);
-      std::string out;
-      const double request = Cost([&] {
-        const std::string sent = Translated(workspace, from, to, samples[client].request);
-        out.clear();
-        TranslatorFor(from, to, false).ReadWhole(workspace, 200, samples[provider].answer, out);
-        within = within && !sent.empty() && !out.empty();
-      });
-      const std::vector<std::string>& stream = samples[provider].stream;
-      const double event = Cost([&] {
-                             AnswerTranslator translator = TranslatorFor(from, to, true);
-                             for (const std::string& one : stream) {
-                               out.clear();
-                               translator.ReadEvent(workspace, one, out);
-                             }
-                             within = within && translator.failure().status == 0;
-                           }) /
-                           static_cast<double>(stream.size());
-      within = within && request <= kRequestUsMax && event <= kEventUsMax;
-      std::printf("%-10s %-10s %22.1f %14.2f\n", kNames[client].data(), kNames[provider].data(), request, event);
+      translated = (client == provider || Measure(workspace, samples, client, provider, count)) && translated;
     }
   }
-  std::printf("bounds: %.0f us, %.0f us: %s\n", kRequestUsMax, kEventUsMax, within ? "kept" : "EXCEEDED");
-  return within ? 0 : 1;
+  return translated ? 0 : 1;
 }
 
 }  // namespace
 }  // namespace aurora::dialect
 
-int main() {
-  return aurora::dialect::Run();
+int main(int argc, char** argv) {
+  return aurora::dialect::Run(argc > 1 && std::string_view(argv[1]) == "--count");
 }
