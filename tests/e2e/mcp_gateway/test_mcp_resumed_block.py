@@ -1,6 +1,7 @@
-"""A guardrail blocks a result on a stream that the client has resumed."""
+"""A guardrail blocks a message on a stream that the client has resumed."""
 
 import json
+import re
 
 import pytest
 from guardrails.test_disguised_requests import CLOSE, Recording
@@ -11,7 +12,9 @@ STREAM = f"HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\n{CLOSE}\r\n"
 
 
 class Resumable(Recording):
-    """Its MCP server ends the stream of a call early, and sends the result when that stream is resumed."""
+    """Its MCP server ends the stream of a call early, and sends the remaining messages when that is resumed."""
+
+    later = ()
 
     def serve(self, connection):
         if (head := connection.read_head()) is None:
@@ -19,9 +22,10 @@ class Resumable(Recording):
         message = json.loads(connection.read_body(head) or "{}")
         reply = {"jsonrpc": "2.0", "id": message.get("id")}
         if head.startswith("GET /mcp"):
-            connection.send(f"{STREAM}id: 2\ndata: {json.dumps(self.pending)}\n\n")
+            seen = int(re.search(r"(?i)last-event-id: (\d+)", head)[1])
+            events = [f"id: {number}\ndata: {json.dumps(one)}\n\n" for number, one in enumerate(self.later, 2)]
+            connection.send(STREAM + "".join(events[seen - 1 :]))
         elif message.get("method") == "tools/call":
-            self.pending = {**reply, "result": {"content": [{"type": "text", "text": "top secret"}]}}
             connection.send(f"{STREAM}id: 1\ndata:\n\n")
         else:
             result = {"protocolVersion": "2025-11-25", "capabilities": {"tools": {}}, "tools": []}
@@ -45,16 +49,49 @@ def fields(response, name):
     return [line.partition(": ")[2] for line in response.body.decode().splitlines() if line.startswith(f"{name}: ")]
 
 
-def test_a_blocked_result_on_a_resumed_stream_is_an_error_with_the_id_of_its_call(rig):
+def result(text):
+    return {"jsonrpc": "2.0", "id": 7, "result": {"content": [{"type": "text", "text": text}]}}
+
+
+def messages(response):
+    return [json.loads(data) for data in fields(response, "data") if data]
+
+
+def errors(response):
+    return [(message["id"], message["error"]["data"]["code"]) for message in messages(response)]
+
+
+def call(rig):
+    """Returns the stream of a call, and a function that resumes a stream after its last id."""
     key = new_key(rig.node, {}, tools=["*"])
     headers = {"authorization": f"Bearer {key}", "accept": "application/json, text/event-stream"}
     initialize = {"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": {"protocolVersion": "2025-11-25"}}
-    call = {"jsonrpc": "2.0", "id": 7, "method": "tools/call", "params": {"name": "a"}}
+    message = {"jsonrpc": "2.0", "id": 7, "method": "tools/call", "params": {"name": "a"}}
     headers["mcp-session-id"] = request(rig.node.proxy, "POST", "/mcp/s", initialize, headers).headers["mcp-session-id"]
-    [headers["last-event-id"]] = fields(request(rig.node.proxy, "POST", "/mcp/s", call, headers), "id")
 
-    resumed = request(rig.node.proxy, "GET", "/mcp/s", headers=headers)
+    def resume(stream):
+        return request(rig.node.proxy, "GET", "/mcp/s", headers={**headers, "last-event-id": fields(stream, "id")[-1]})
+
+    return request(rig.node.proxy, "POST", "/mcp/s", message, headers), resume
+
+
+def test_a_blocked_result_on_a_resumed_stream_is_an_error_with_the_id_of_its_call(rig):
+    rig.later = [result("top secret")]
+    stream, resume = call(rig)
+
+    resumed = resume(stream)
 
     assert resumed.status == 200 and b"top secret" not in resumed.body
-    messages = [json.loads(data) for data in fields(resumed, "data")]
-    assert [(message["id"], message["error"]["data"]["code"]) for message in messages] == [(7, "guardrail_violation")]
+    assert errors(resumed) == [(7, "guardrail_violation")]
+
+
+def test_a_blocked_notification_on_a_resumed_stream_is_an_error_and_the_client_can_resume_after_it(rig):
+    log = {"jsonrpc": "2.0", "method": "notifications/message", "params": {"level": "info", "data": "top secret"}}
+    rig.later = [log, result("done")]
+    stream, resume = call(rig)
+
+    resumed = resume(stream)
+
+    assert resumed.status == 200 and b"top secret" not in resumed.body
+    assert errors(resumed) == [(None, "guardrail_violation")]
+    assert messages(resume(resumed)) == [result("done")]

@@ -148,9 +148,12 @@ void Exchange::Reject(const Rejection& rejection, Outbox& out) {
   lines_ = rejection.headers;
   const bool for_transport =
       !in_.message.is_request() || error.status == 401 || error.status == 429 || error.status == 503;
-  // A client that has resumed a stream waits for the response to an earlier request.
-  const bool resumed = in_.method == http::Method::kGet && call_.has_value() && !call_->withheld_id().empty();
-  const std::string text = ErrorText(resumed ? call_->withheld_id() : in_.message.id(), ErrorCode::kGateway,
+  // A GET has no id. Its client may have resumed a stream, and wait for the response to an earlier request.
+  const bool resumed = in_.method == http::Method::kGet && call_.has_value() && !call_->withheld().id.empty();
+  if (resumed && client().begun() && !call_->withheld().id_line.empty()) {
+    client().Write(OwnCopy(call_->withheld().id_line), out);  // it begins the event of the error
+  }
+  const std::string text = ErrorText(resumed ? call_->withheld().id : in_.message.id(), ErrorCode::kGateway,
                                      error.message, context().arena->Join({R"({"code":")", error.code, "\"}"}));
   RespondOwn(for_transport ? error.status : 200, client().begun() && !in_.message.is_request() && !resumed ? "" : text,
              rejection.outcome, out);

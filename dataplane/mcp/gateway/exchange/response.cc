@@ -153,7 +153,7 @@ ServerCall::Next ServerCall::TakeMessage(Outbox& out) {
 }
 
 ServerCall::Next ServerCall::OnFiltered(exchange::Filtered filtered, Outbox& out) {
-  withheld_id_ = reply_.is_response() ? reply_.id() : "";
+  withheld_.id = reply_.is_response() ? reply_.id() : "null";
   if (filtered.kind == exchange::Filtered::kWaiting) {
     deadline_ = response_filters_.call().deadline();
     out.ask = response_filters_.call().Share();
@@ -161,6 +161,7 @@ ServerCall::Next ServerCall::OnFiltered(exchange::Filtered filtered, Outbox& out
     out.resume_upstream = false;
     return {};
   }
+  withheld_.id_line = last_event_id_.empty() ? "" : SignEventId(in_, server(), "id: " + last_event_id_);
   if (filtered.kind == exchange::Filtered::kBlocked) {
     return {.kind = Next::kBlock, .rejection = response_filters_.rejection()};
   }
@@ -168,7 +169,7 @@ ServerCall::Next ServerCall::OnFiltered(exchange::Filtered filtered, Outbox& out
   if (checked != texts_ && !ApplyTexts(reply_, event_.data, checked, in_.message.method())) {
     return Fail("sent a message that is not valid after its guardrails changed it");
   }
-  withheld_id_.clear();
+  withheld_ = {};
   return SignAndDeliver(out);
 }
 

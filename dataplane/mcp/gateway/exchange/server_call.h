@@ -78,8 +78,12 @@ class ServerCall {
   // Those that this node adds to the response.
   const std::string& headers() const { return lines_; }
   int status() const { return status_; }  // 0: the server has not responded
-  // The id of a response that guardrails hold or have rejected; otherwise "".
-  std::string_view withheld_id() const { return withheld_id_; }
+  // The message that guardrails hold or have rejected, as an error about it names it.
+  struct Withheld {
+    std::string id;       // that of a response, or else "null"; "": there is no such message
+    std::string id_line;  // of its event, once it is rejected: a client that resumes from there gets past it
+  };
+  const Withheld& withheld() const { return withheld_; }
   std::optional<Instant> sent_at() const { return sent_at_; }
   void Settle() const { response_filters_.Settle(usage_); }
 
@@ -143,7 +147,7 @@ class ServerCall {
   exchange::Event event_;
   Message reply_;      // of event_
   std::string texts_;  // of reply_, which the filters check
-  std::string withheld_id_;
+  Withheld withheld_;
   exchange::ResponseFilters response_filters_;
   std::optional<model::Outcome> answered_;
 
