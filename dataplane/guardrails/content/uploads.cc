@@ -137,16 +137,22 @@ void FindFileTexts(std::string_view body, Texts& out) {
   }
 }
 
+bool MayBeList(std::string_view body) {
+  body.remove_prefix(std::min(body.find_first_not_of(" \t\r\n"), body.size()));
+  const bool tag = body.size() > 1 && absl::ascii_isalpha(static_cast<uint8_t>(body[1]));
+  return body.starts_with('[') && (!tag || body.find('{') != std::string_view::npos);
+}
+
 bool FindDownloadTexts(std::string_view body, Texts& out) {
   // Other JSON lines and events may be a stream, whose texts are spread over them.
-  constexpr std::string_view kStreamMarks[] = {"{", "[", ":", "data:", "event:", "id:"};
+  constexpr std::string_view kStreamMarks[] = {"{", ":", "data:", "event:", "id:"};
   if (FindResultTexts(body, out)) {
     return true;
   }
   // A client skips byte order marks, and lines before the first event that it does not understand.
   const std::string_view front = WithoutBlanks(body);
   const auto has = [body](std::string_view part) { return body.find(part) != std::string_view::npos; };
-  if (KindOfFile("", body) != FileKind::kText || has("data: {") || has("data:{") ||
+  if (KindOfFile("", body) != FileKind::kText || has("data: {") || has("data:{") || MayBeList(front) ||
       std::any_of(std::begin(kStreamMarks), std::end(kStreamMarks),
                   [front](std::string_view mark) { return front.starts_with(mark); })) {
     return false;

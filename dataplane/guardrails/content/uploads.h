@@ -10,6 +10,8 @@ namespace aurora::guard {
 
 // The fields of a form and its text files. False: this is no form.
 bool FindFormTexts(std::string_view body, Texts& out);
+// Whether a response may be a JSON list of events. A text may begin with a bracket too, as in "[Music] Hello".
+bool MayBeList(std::string_view body);
 // A response that is the results of a batch, or plain text. False: it is neither.
 bool FindDownloadTexts(std::string_view body, Texts& out);
 // The same for a stored file, which is no stream. Media has no texts, and a binary document is unreadable.

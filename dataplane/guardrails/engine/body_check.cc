@@ -127,25 +127,19 @@ class BodyCheck {
   // False: the body has no form that is known here.
   bool FindBodyTexts(Form form, std::string_view body) {
     work_.texts.Clear();
-    // Digits are JSON too, but as a whole body they are a transcript or a file.
-    if (messages_.Parse(body) && work_.json.root().kind() != dialect::JsonKind::kNumber) {
-      Edits spelling;
-      Respell(work_.json.root(), spelling);
-      if (!spelling.empty()) {
-        spelling.Apply(body, respelled_.emplace());
-        return true;
-      }
-      const dialect::Json root = work_.json.root();
-      const bool file = form == Form::kFile || (form == Form::kStored && !root.is_object());
-      file ? FindJsonFileTexts(root, work_.texts) : FindTexts(root, output_, work_.texts);
+    const dialect::Json root =
+        form != Form::kText && messages_.Parse(body) ? AsDocument(work_.json.root()) : dialect::Json();
+    respelled_ = Respelled(root, body);
+    if (respelled_.has_value()) {
+      return true;
+    }
+    const bool known = FindContentTexts(output_, form, body, root, work_.texts);
+    if (root) {
       messages_.CollectNew();
-      return true;
     }
-    if (form == Form::kStored || form == Form::kFile) {
-      FindFileTexts(body, work_.texts);
-      return true;
-    }
-    return output_ ? FindDownloadTexts(body, work_.texts) : FindFormTexts(body, work_.texts);
+    const std::vector<Text>& texts = work_.texts.list;
+    report_.plain_text = output_ && texts.size() == 1 && texts[0].plain && texts[0].content.size() == body.size();
+    return known;
   }
 
   // Nothing: the text is not remembered by itself.
@@ -202,7 +196,7 @@ class BodyCheck {
     }
     if (work_.checked != plain) {
       edits_.Replace(text, plain, work_.checked);
-      report_.may_be_reshaped |= text.plain || text.structural || text.may_be_file;
+      report_.may_be_reshaped |= text.plain || text.number || text.structural || text.may_be_file;
     }
     return true;
   }
@@ -271,6 +265,10 @@ bool CheckList(const Plan& plan, std::string_view body, Workspace& work, std::st
   for (const dialect::Json element : work.json.root()) {
     elements.emplace_back(element.raw());
   }
+  if (elements.empty()) {  // a list of numbers is one value
+    out += body;
+    return true;
+  }
   StreamCheck check(plan, work);
   std::string events;
   for (const std::string& element : elements) {
@@ -329,6 +327,39 @@ bool CheckEmbeddedEvents(const Plan& plan, std::string_view text, Workspace& wor
 
 }  // namespace
 
+dialect::Json AsDocument(dialect::Json root) {
+  return root.kind() == dialect::JsonKind::kNumber ? dialect::Json() : root;
+}
+
+std::optional<std::string> Respelled(dialect::Json root, std::string_view content) {
+  std::optional<std::string> respelled;
+  Edits spelling;
+  if (root) {
+    Respell(root, spelling);
+  }
+  if (!spelling.empty()) {
+    spelling.Apply(content, respelled.emplace());
+  }
+  return respelled;
+}
+
+bool FindContentTexts(bool output, Form form, std::string_view content, dialect::Json root, Texts& out) {
+  if (root) {
+    const bool file = form == Form::kFile || (form == Form::kStored && !root.is_object());
+    file ? FindJsonFileTexts(root, out) : FindTexts(root, output, out);
+    return true;
+  }
+  if (form == Form::kText) {
+    out.list.push_back({.content = content, .plain = true});
+    return true;
+  }
+  if (form == Form::kStored || form == Form::kFile) {
+    FindFileTexts(content, out);
+    return true;
+  }
+  return output ? FindDownloadTexts(content, out) : FindFormTexts(content, out);
+}
+
 // NOLINTNEXTLINE(readability-function-size): its seven parameters have nothing in common
 bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view content, Workspace& work,
                 std::optional<std::string>& out, Report& report) {
@@ -338,7 +369,7 @@ bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view conte
   if (form == Form::kEvents) {
     return CheckEmbeddedEvents(plan, content, work, out, report);
   }
-  if (output && form == Form::kBody && content.find_first_not_of(" \t\r\n") == content.find('[')) {
+  if (output && form == Form::kBody && MayBeList(content)) {
     return CheckList(plan, content, work, out.emplace(), report);
   }
   Edits edits;

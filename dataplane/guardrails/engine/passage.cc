@@ -8,7 +8,6 @@
 #include "dataplane/guardrails/engine/prompt.h"
 #include "dataplane/guardrails/engine/readings.h"
 #include "dataplane/guardrails/engine/structure.h"
-#include "dataplane/guardrails/engine/text_pass.h"
 #include "shared/base/utf8.h"
 
 namespace aurora::guard {
@@ -70,8 +69,11 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
                                             : CheckWhole(plan_, subject_.output, form_, content_, work, out, report))) {
     return false;
   }
+  if (std::exchange(report.plain_text, false)) {
+    form_ = whole_form_ = Form::kText;
+  }
   if (subject_.output && out.has_value() && report.may_be_reshaped &&
-      !KeepsResponseShape(checks(), report, form_, content_, *out, work) && !Unreadable(plan_, true, report)) {
+      !KeepsShape({true, form_, content_, *out}, checks(), report, work) && !Unreadable(plan_, true, report)) {
     return false;
   }
   const std::string_view request = subject_.output ? "" : content_;  // the caller's, which Become does not free
@@ -80,8 +82,10 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
   }
   if (!subject_.output && report.originals.bytes() > 0) {
     // An earlier response has put these values where the model chose, and there they may not be detected.
-    Become(std::move(out));
-    out = TakeOutOriginals(content_, work, report);
+    Become(std::exchange(out, std::nullopt));
+    if (!Pass(work, report).TakeOutOriginals(content_, out)) {
+      return false;
+    }
   }
   for (const Edits::Edit& edit : replacements_.Sorted()) {
     const auto begin = static_cast<uint32_t>(edit.old.data() - content_.data());
@@ -89,7 +93,7 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
   }
   Become(std::move(out));
   return subject_.output || !changed_ || (!report.may_be_reshaped && !request.starts_with("--")) ||
-         KeepsShape(checks(), report, request, content_, work) || Unreadable(plan_, false, report);
+         KeepsShape({false, form_, request, content_}, checks(), report, work) || Unreadable(plan_, false, report);
 }
 
 Passage::State Passage::Run(Workspace& work, Report& report) {
@@ -102,8 +106,8 @@ Passage::State Passage::BeginRound(Form form, Workspace& work, Report& report) {
   if (!subject_.checked && !checks().empty() && !CheckTexts(work, report)) {
     return State::kBlocked;
   }
-  if (!checks().judges.empty()) {
-    texts_ = TextsOf(subject_.output, form_, content_, kJudgedMax, work, all_texts_);
+  if (!checks().judges.empty() && !Pass(work, report).Collect(content_, kJudgedMax, texts_, all_texts_)) {
+    return State::kBlocked;
   }
   return AskNext(work, report);
 }
@@ -131,8 +135,8 @@ Passage::State Passage::AskNext(Workspace& work, Report& report) {
   return document && MayHoldEvents(content_) ? BeginRound(Form::kEvents, work, report) : Finish(work, report);
 }
 
-// False: the content has another structure now.
-bool Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
+// False: the content is blocked.
+bool Passage::TakeTexts(std::vector<std::string> texts, Workspace& work, Report& report) {
   std::map<std::string, std::string, std::less<>> changes;
   for (size_t i = 0; i < texts.size(); ++i) {
     if (texts[i] != ValidUtf8(texts_[i])) {
@@ -142,13 +146,17 @@ bool Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
   if (changes.empty()) {
     return true;
   }
-  std::optional<std::string> replaced = ReplaceTexts(subject_.output, form_, content_, changes, work);
-  const bool kept = !replaced.has_value() || (subject_.output ? GainsNoFile(form_, content_, *replaced, changes, work)
-                                                              : KeepsStructure(content_, *replaced, changes, work));
+  std::optional<std::string> replaced;
+  if (!Pass(work, report).Replace(content_, changes, replaced)) {
+    return false;
+  }
+  if (replaced.has_value() && !KeepsShape({subject_.output, form_, content_, *replaced}, changes, work) &&
+      !Unreadable(plan_, subject_.output, report)) {
+    return false;
+  }
   Become(std::move(replaced));
   // The next judge reads what will be sent, and signed reasoning has not changed.
-  texts_ = TextsOf(subject_.output, form_, content_, kJudgedMax, work, all_texts_);
-  return kept;
+  return Pass(work, report).Collect(content_, kJudgedMax, texts_, all_texts_);
 }
 
 Passage::State Passage::OnReply(int status, std::string_view body, Workspace& work, Report& report) {
@@ -164,7 +172,7 @@ Passage::State Passage::OnReply(int status, std::string_view body, Workspace& wo
       return State::kBlocked;
     case Opinion::kReplace:
       report.checked = report.redacted = report.rewritten = true;
-      if (!TakeTexts(std::move(webhook_.texts), work) && !Unreadable(plan_, subject_.output, report)) {
+      if (!TakeTexts(std::move(webhook_.texts), work, report)) {
         return State::kBlocked;
       }
       break;
@@ -180,7 +188,7 @@ Passage::State Passage::OnReply(int status, std::string_view body, Workspace& wo
 Passage::State Passage::Finish(Workspace& work, Report& report) {
   if (subject_.output && plan_.restoring != nullptr) {
     std::optional<std::string> out;
-    (void)CheckWhole(*plan_.restoring, true, subject_.form, content_, work, out, report);
+    (void)CheckWhole(*plan_.restoring, true, whole_form_, content_, work, out, report);  // or the placeholders stay
     Become(std::move(out));
   }
   if (!subject_.output && !(plan_.prompts.empty() && plan_.prompts_of_models.empty())) {

@@ -18,6 +18,7 @@
 #include "dataplane/guardrails/engine/body_check.h"
 #include "dataplane/guardrails/engine/judge.h"
 #include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/guardrails/engine/text_pass.h"
 #include "dataplane/guardrails/engine/webhook.h"
 #include "dataplane/http/routes/route_info.h"
 
@@ -60,16 +61,18 @@ class Passage {
 
  private:
   const Checks& checks() const { return subject_.output ? plan_.output : plan_.input; }
+  TextPass Pass(Workspace& work, Report& report) const { return {plan_, subject_.output, form_, work, report}; }
   State BeginRound(Form form, Workspace& work, Report& report);
   bool CheckTexts(Workspace& work, Report& report);
   State AskNext(Workspace& work, Report& report);
   State Finish(Workspace& work, Report& report);
-  bool TakeTexts(std::vector<std::string> texts, Workspace& work);
+  bool TakeTexts(std::vector<std::string> texts, Workspace& work, Report& report);
 
   const std::shared_ptr<const model::Catalog> catalog_;
   const Plan& plan_;
   const Subject subject_;
-  Form form_ = Form::kBody;  // of this round
+  Form whole_form_ = subject_.form;  // as the first check has read the content
+  Form form_ = Form::kBody;          // of this round
   std::string_view content_;
   std::string own_;  // holds the content once it has changed
   bool changed_ = false;

@@ -70,6 +70,7 @@ struct Report {
   bool redacted = false;
   bool rewritten = false;              // by a webhook
   bool may_be_reshaped = false;        // a replaced text is no mere prose (dataplane/guardrails/engine/structure.h)
+  bool plain_text = false;             // the response was read as one text, not as JSON or as its lines
   bool hid_text = false;               // a stage has, which restoring does not
   const Guardrail* skipped = nullptr;  // could not check, and lets such texts pass
   const Guardrail* blocked = nullptr;

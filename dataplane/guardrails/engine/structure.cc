@@ -3,30 +3,114 @@
 #include <algorithm>
 #include <optional>
 #include <set>
-#include <tuple>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/ascii.h"
-#include "dataplane/guardrails/content/uploads.h"
-#include "dataplane/guardrails/engine/plan.h"
 #include "dataplane/http/payload/form_parts.h"
 
 namespace aurora::guard {
 namespace {
 
 // Only the content of parts is replaced, so none can vanish, and an equal count means that none is new.
-auto OutlineOfForm(std::string_view body) {
+struct FormOutline {
+  llm::FormEnd end{};
   size_t parts = 0;
   bool ambiguous = false;
   std::string choices;  // they have chosen the guardrails, and how files are read
-  const llm::FormEnd end = llm::ForEachFormPart(body, [&](const llm::FormPart& part) {
-    ++parts;
-    ambiguous |= part.ambiguous;
+
+  bool operator==(const FormOutline&) const = default;
+};
+
+FormOutline OutlineOfForm(std::string_view body) {
+  FormOutline outline;
+  outline.end = llm::ForEachFormPart(body, [&outline](const llm::FormPart& part) {
+    ++outline.parts;
+    outline.ambiguous |= part.ambiguous;
     if (part.name == "model" || part.name == "purpose") {
-      choices.append(part.content).push_back('\0');
+      outline.choices.append(part.content).push_back('\0');
     }
   });
-  return std::tuple(end, parts, ambiguous, choices);
+  return outline;
+}
+
+// A text file, or the reasoning inside a signature.
+struct EncodedText {
+  std::string text;
+  Traits traits;
+  bool sealed = false;  // it is sent as it is, whatever a guardrail makes of it
+};
+
+// It has no views, so it outlives the content and the next use of the workspace.
+struct Shape {
+  bool needless_escapes = false;
+  bool unreadable = false;
+  size_t messages = 0;
+  size_t files = 0;
+  size_t plain_texts = 0;  // JSON that has outgrown the parser becomes one, and its files are no longer decoded
+  FormOutline form;
+  std::vector<EncodedText> encoded;
+  std::vector<std::string> structural;  // see Text::structural
+};
+
+Shape ShapeOf(bool output, Form form, std::string_view content, Workspace& work) {
+  const dialect::Json root = work.json.Parse(content) ? AsDocument(work.json.root()) : dialect::Json();
+  if (const std::optional<std::string> respelled = Respelled(root, content)) {
+    Shape shape = ShapeOf(output, form, *respelled, work);
+    shape.needless_escapes = true;
+    return shape;
+  }
+  Texts& texts = work.texts;
+  texts.Clear();
+  Shape shape;
+  shape.unreadable = !FindContentTexts(output, form, content, root, texts) || texts.unreadable;
+  shape.messages = texts.messages;
+  shape.files = texts.files;
+  shape.form = output ? FormOutline() : OutlineOfForm(content);
+  for (const Text& text : texts.list) {
+    shape.plain_texts += text.plain ? 1 : 0;
+    if (text.base64 || text.wrapped) {
+      shape.encoded.push_back({std::string(PlainOf(text, work.plain)), text.traits, text.sealed && !output});
+    } else if (text.structural) {
+      shape.structural.emplace_back(PlainOf(text, work.plain));
+    }
+  }
+  texts.Clear();  // they point into `content`
+  return shape;
+}
+
+// What the comparison must know of the guardrail that has replaced the texts.
+struct Replacer {
+  absl::FunctionRef<std::string(const EncodedText&)> result;  // of a text that it has read
+  absl::FunctionRef<bool(const EncodedText&)> passes;         // a text that is new
+  absl::FunctionRef<bool(std::string_view)> spells_keyword;   // in the place of this structural text
+};
+
+// Counts alone would miss a file that appears while another one vanishes.
+bool HasOnlyCheckedFiles(const Shape& before, const Shape& after, const Replacer& replacer) {
+  std::set<std::string> results = {""};  // a quote is emptied
+  for (const EncodedText& file : before.encoded) {
+    results.insert(file.sealed ? file.text : replacer.result(file));
+  }
+  return std::ranges::all_of(
+      after.encoded, [&](const EncodedText& file) { return results.contains(file.text) || replacer.passes(file); });
+}
+
+// The translator reads a request as it is spelled, so a checked one has no needless escapes.
+bool IsSameRequest(const Shape& before, const Shape& after, const Replacer& replacer) {
+  return !after.needless_escapes && after.form == before.form && after.messages == before.messages &&
+         after.files == before.files && after.encoded.size() == before.encoded.size() &&
+         std::ranges::none_of(before.structural, replacer.spells_keyword);
+}
+
+bool Compare(const Rewrite& rewrite, const Replacer& replacer, Workspace& work) {
+  if (rewrite.form == Form::kStream || rewrite.form == Form::kEvents || rewrite.form == Form::kText) {
+    return true;
+  }
+  const Shape before = ShapeOf(rewrite.output, rewrite.form, rewrite.before, work);
+  const Shape after = ShapeOf(rewrite.output, rewrite.form, rewrite.after, work);
+  return after.plain_texts <= before.plain_texts && (before.unreadable || !after.unreadable) &&
+         (rewrite.output || IsSameRequest(before, after, replacer)) && HasOnlyCheckedFiles(before, after, replacer);
 }
 
 // "file_data", "response.create", "text/plain"
@@ -36,148 +120,31 @@ bool MayBeProtocolWord(std::string_view text) {
   });
 }
 
-// Fills `work.texts`. If the request has needless escapes, it leaves them empty and returns the request without these.
-[[nodiscard]] std::optional<std::string> ReadOrRespell(std::string_view request, Workspace& work) {
-  Report report;
-  std::optional<std::string> respelled;
-  (void)CheckWhole(Plan(), false, Form::kBody, request, work, respelled, report);
-  if (respelled.has_value()) {
-    work.texts.Clear();  // they do not point into `request`
-  }
-  return respelled;
-}
-
-// False: the request has needless escapes. A checked one has none.
-[[nodiscard]] bool ReadTexts(std::string_view request, Workspace& work) {
-  return !ReadOrRespell(request, work).has_value();
-}
-
-// `texts`: those of the request.
-auto ShapeOf(std::string_view request, const Texts& texts) {
-  const auto encoded = std::ranges::count_if(texts.list, [](const Text& text) { return text.base64 || text.wrapped; });
-  return std::tuple(OutlineOfForm(request), texts.messages, texts.files, encoded, texts.unreadable);
-}
-
-struct TextFile {
-  std::string text;
-  Traits traits;
-};
-
-std::vector<TextFile> TextFilesOf(Workspace& work) {
-  std::vector<TextFile> files;
-  for (const Text& text : work.texts.list) {
-    if (text.base64) {
-      files.push_back({std::string(PlainOf(text, work.plain)), text.traits});
-    }
-  }
-  return files;
-}
-
-// Whether each file of `after` is what the checks make of one of `before`, or else passes them unchanged. Counts alone
-// would miss a file that appears while another one vanishes.
-bool WereChecked(const Checks& checks, Report report, const std::vector<TextFile>& before,
-                 const std::vector<TextFile>& after) {
-  const auto filtered = [&](const TextFile& file) {
-    std::string out;
-    return Filter(checks, file.traits).Push(file.text, true, out, report) ? out : std::string();
-  };
-  std::set<std::string> results;
-  for (const TextFile& file : before) {
-    results.insert(filtered(file));
-  }
-  return std::ranges::all_of(
-      after, [&](const TextFile& file) { return results.contains(file.text) || filtered(file) == file.text; });
-}
-
-struct ResponseFiles {
-  std::vector<TextFile> texts;
-  bool unreadable = false;
-};
-
-// Nothing: the response is no JSON object.
-std::optional<ResponseFiles> FilesOfResponse(Form form, std::string_view response, Workspace& work) {
-  if (!work.json.Parse(response) || !work.json.root().is_object()) {
-    return std::nullopt;
-  }
-  Edits spelling;
-  if (Respell(work.json.root(), spelling); !spelling.empty()) {
-    std::string respelled;
-    spelling.Apply(response, respelled);
-    std::optional<ResponseFiles> files = FilesOfResponse(form, respelled, work);
-    work.texts.Clear();  // they point into `respelled`
-    return files;
-  }
-  work.texts.Clear();
-  form == Form::kFile ? FindJsonFileTexts(work.json.root(), work.texts) : FindTexts(work.json.root(), true, work.texts);
-  return ResponseFiles{TextFilesOf(work), work.texts.unreadable};
-}
-
 }  // namespace
 
-bool KeepsShape(const Checks& checks, const Report& report, std::string_view before, std::string_view after,
-                Workspace& work) {
-  if (const std::optional<std::string> respelled = ReadOrRespell(before, work)) {
-    return KeepsShape(checks, report, *respelled, after, work);
-  }
-  const auto shape = ShapeOf(before, work.texts);
-  const std::vector<TextFile> files = TextFilesOf(work);
-  return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape &&
-         WereChecked(checks, report, files, TextFilesOf(work));
-}
-
-bool KeepsResponseShape(const Checks& checks, const Report& report, Form form, std::string_view before,
-                        std::string_view after, Workspace& work) {
-  const std::optional<ResponseFiles> checked = FilesOfResponse(form, before, work);
-  if (!checked.has_value()) {
-    return true;
-  }
-  const std::optional<ResponseFiles> files = FilesOfResponse(form, after, work);
-  return files.has_value() && (checked->unreadable || !files->unreadable) &&
-         WereChecked(checks, report, checked->texts, files->texts);
-}
-
-bool KeepsStructure(std::string_view before, std::string_view after,
-                    const std::map<std::string, std::string, std::less<>>& changes, Workspace& work) {
-  if (!ReadTexts(before, work)) {
-    return false;
-  }
-  const auto shape = ShapeOf(before, work.texts);
-  std::multiset<std::string, std::less<>> encoded;  // as they must be afterwards
-  for (const Text& text : work.texts.list) {
-    const std::string_view plain = PlainOf(text, work.plain);
-    const auto change = text.sealed ? changes.end() : changes.find(plain);
-    if (text.structural && change != changes.end() && MayBeProtocolWord(change->second)) {
-      return false;
-    }
-    if (text.base64 || text.wrapped) {
-      encoded.emplace(change == changes.end() ? plain : change->second);
-    }
-  }
-  const auto is_expected = [&](const Text& text) {
-    if (!text.base64 && !text.wrapped) {
-      return true;
-    }
-    const auto found = encoded.find(PlainOf(text, work.plain));
-    return found != encoded.end() && !encoded.extract(found).empty();
+bool KeepsShape(const Rewrite& rewrite, const Checks& checks, const Report& report, Workspace& work) {
+  Report scratch = report;
+  const auto result = [&](const EncodedText& file) {
+    std::string out;
+    return Filter(checks, file.traits).Push(file.text, true, out, scratch) ? out : std::string();
   };
-  return ReadTexts(after, work) && ShapeOf(after, work.texts) == shape &&
-         std::ranges::all_of(work.texts.list, is_expected);
+  const auto passes = [&](const EncodedText& file) { return result(file) == file.text; };
+  const auto spells_keyword = [](std::string_view) { return false; };  // the operator chooses a placeholder
+  return Compare(rewrite, {result, passes, spells_keyword}, work);
 }
 
-bool GainsNoFile(Form form, std::string_view before, std::string_view after,
-                 const std::map<std::string, std::string, std::less<>>& changes, Workspace& work) {
-  std::optional<ResponseFiles> checked = FilesOfResponse(form, before, work);
-  if (!checked.has_value()) {
-    return true;
-  }
-  std::set<std::string_view> results = {""};  // a quote is emptied
-  for (const TextFile& file : checked->texts) {
+bool KeepsShape(const Rewrite& rewrite, const std::map<std::string, std::string, std::less<>>& changes,
+                Workspace& work) {
+  const auto result = [&changes](const EncodedText& file) {
     const auto change = changes.find(file.text);
-    results.insert(change == changes.end() ? file.text : change->second);
-  }
-  const std::optional<ResponseFiles> files = FilesOfResponse(form, after, work);
-  return files.has_value() && (checked->unreadable || !files->unreadable) &&
-         std::ranges::all_of(files->texts, [&](const TextFile& file) { return results.contains(file.text); });
+    return change == changes.end() ? file.text : change->second;
+  };
+  const auto passes = [](const EncodedText&) { return false; };  // the webhook is not called again
+  const auto spells_keyword = [&changes](std::string_view text) {
+    const auto change = changes.find(text);
+    return change != changes.end() && MayBeProtocolWord(change->second);
+  };
+  return Compare(rewrite, {result, passes, spells_keyword}, work);
 }
 
 }  // namespace aurora::guard

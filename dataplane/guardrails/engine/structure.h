@@ -1,6 +1,9 @@
-// What a guardrail must leave as it is when it replaces the texts of a request. A client can choose a text so that its
+// What a guardrail must leave as it is when it replaces texts. A client or a model can choose a text so that its
 // replacement spells a boundary, the name of a member or a file, which no guardrail has read as such.
-// Source: docs/guardrails.md#webhook. Thread: one at a time.
+// Source: docs/guardrails.md#webhook. Thread: one at a time. Bounds: linear in both contents.
+// Always: a file of the new content is one that the guardrail has produced or passed, and nothing new is unreadable. A
+// request also keeps its model and the number of its files, messages and parts. A response may lose members, such as
+// signatures. The events of a stream are not compared, because the provider writes their structure.
 #pragma once
 
 #include <functional>
@@ -13,20 +16,19 @@
 
 namespace aurora::guard {
 
-// Whether a request still has as many files, messages and parts, the same model, and nothing new that is unreadable.
-// Its text files must have been checked.
-bool KeepsShape(const Checks& checks, const Report& report, std::string_view before, std::string_view after,
+// A request or a response before and after its texts were replaced.
+struct Rewrite {
+  bool output = false;
+  Form form = Form::kBody;
+  std::string_view before;
+  std::string_view after;
+};
+
+// After the local `checks`. `report`: theirs, because it numbers the placeholders.
+bool KeepsShape(const Rewrite& rewrite, const Checks& checks, const Report& report, Workspace& work);
+
+// After a webhook, whose `changes` map each text to its replacement.
+bool KeepsShape(const Rewrite& rewrite, const std::map<std::string, std::string, std::less<>>& changes,
                 Workspace& work);
-// Whether a response that is one JSON object has nothing new that is unreadable, and its text files were checked.
-bool KeepsResponseShape(const Checks& checks, const Report& report, Form form, std::string_view before,
-                        std::string_view after, Workspace& work);
-
-// Whether the request that a webhook's `changes` have made is read in the same way as the one that it has seen.
-bool KeepsStructure(std::string_view before, std::string_view after,
-                    const std::map<std::string, std::string, std::less<>>& changes, Workspace& work);
-
-// The same for a response that is one JSON object. It may lose members, such as signatures, so only its files count.
-bool GainsNoFile(Form form, std::string_view before, std::string_view after,
-                 const std::map<std::string, std::string, std::less<>>& changes, Workspace& work);
 
 }  // namespace aurora::guard

@@ -31,22 +31,27 @@ class EachText final : public Stage {
   Change change_;
 };
 
-std::optional<std::string> GoThrough(bool output, Form form, std::string_view content, EachText::Change change,
-                                     bool replaces, Workspace& work) {
-  Plan plan;
-  (output ? plan.output : plan.input).stages.push_back(std::make_shared<EachText>(std::move(change)));
-  Report report;
-  report.hid_text = replaces;  // a citation may precede the end of the text that it quotes
-  std::optional<std::string> out;
-  (void)CheckWhole(plan, output, form, content, work, out, report);  // a plan without guardrails blocks nothing
-  return out;
-}
-
 }  // namespace
 
-std::vector<std::string> TextsOf(bool output, Form form, std::string_view content, size_t bytes_max, Workspace& work,
-                                 bool& all) {
-  std::vector<std::string> texts;
+bool TextPass::Run(std::shared_ptr<const Stage> stage, std::string_view content, std::optional<std::string>& out,
+                   Report& report) {
+  Plan plan;
+  plan.guardrails = plan_.guardrails;  // they decide about what cannot be read
+  (output_ ? plan.output : plan.input).stages.push_back(std::move(stage));
+  return CheckWhole(plan, output_, form_, content, work_, out, report);
+}
+
+bool TextPass::ForEachText(EachText::Change change, bool replaces, std::string_view content,
+                           std::optional<std::string>& out) {
+  Report own;               // only a failure concerns the request
+  own.hid_text = replaces;  // a citation may precede the end of the text that it quotes
+  const bool passed = Run(std::make_shared<EachText>(std::move(change)), content, out, own);
+  const Guardrail* const failed = own.blocked != nullptr ? own.blocked : own.skipped;
+  return (failed == nullptr || report_.Fail(*failed)) && passed;
+}
+
+bool TextPass::Collect(std::string_view content, size_t bytes_max, std::vector<std::string>& texts, bool& all) {
+  texts.clear();
   std::set<std::string, std::less<>> seen;
   size_t bytes = 0;
   const auto take = [&](std::string_view text) {
@@ -59,28 +64,24 @@ std::vector<std::string> TextsOf(bool output, Form form, std::string_view conten
     }
     return text;
   };
-  GoThrough(output, form, content, take, false, work);
+  std::optional<std::string> unused;
+  const bool passed = ForEachText(take, false, content, unused);
   all = bytes <= bytes_max;
-  return texts;
+  return passed;
 }
 
-std::optional<std::string> ReplaceTexts(bool output, Form form, std::string_view content,
-                                        const std::map<std::string, std::string, std::less<>>& changes,
-                                        Workspace& work) {
+bool TextPass::Replace(std::string_view content, const std::map<std::string, std::string, std::less<>>& changes,
+                       std::optional<std::string>& out) {
   const auto change = [&changes](std::string_view text) {
     const auto found = changes.find(text);
     return found == changes.end() ? text : std::string_view(found->second);
   };
-  return GoThrough(output, form, content, change, true, work);
+  return ForEachText(change, true, content, out);
 }
 
-std::optional<std::string> TakeOutOriginals(std::string_view request, Workspace& work, Report& report) {
+bool TextPass::TakeOutOriginals(std::string_view request, std::optional<std::string>& out) {
   const Guardrail unnamed;  // it blocks nothing, so the report does not refer to it
-  Plan plan;
-  plan.input.stages.push_back(std::make_shared<Redactor>(unnamed, Redactor::Mode::kKnown));
-  std::optional<std::string> out;
-  (void)CheckWhole(plan, false, Form::kBody, request, work, out, report);
-  return out;
+  return Run(std::make_shared<Redactor>(unnamed, Redactor::Mode::kKnown), request, out, report_);
 }
 
 }  // namespace aurora::guard

@@ -8,7 +8,7 @@ from limits.test_limits import new_key
 from support.realtime_provider import Realtime
 from websocket_api.test_websocket import VOICE, read_until, session
 
-from guardrails.test_disguised_requests import EMAIL, Recording, code, responding
+from guardrails.test_disguised_requests import CLOSE, EMAIL, Recording, code, responding
 
 CUT = f"<{EMAIL}>"
 DATA = base64.b64encode(EMAIL.encode()).decode()
@@ -105,6 +105,16 @@ def test_a_file_that_vanishes_hides_no_new_one(rig, direction):
     body = {"parts": [{"inlineData": {"mimeType": kind, "data": data}} for kind, data in files.items()]}
     response = rig.send(new_key(rig.node, {}, user_path=path), "/p/first/chat", body, respond=responding(body))
     assert code(response) == "guardrail_violation"
+
+
+@pytest.mark.parametrize(("name", "expected"), [("data", b"WA=="), (f"da{CUT}ta", b"guardrail_violation")])
+def test_a_replacement_gives_the_results_of_a_batch_no_file(rig, name, expected):
+    parts = [{"inlineData": {"mimeType": "text/plain", name: DATA}}]
+    lines = [{"key": key, "response": {"candidates": [{"content": {"parts": parts}}]}} for key in "ab"]
+    results = "".join(f"{json.dumps(line)}\n" for line in lines)
+    key = new_key(rig.node, {}, user_path="/cut")
+    response = rig.send(key, "/p/first/results", {}, respond=lambda server: server.answer(results, headers=CLOSE))
+    assert expected in response.body and DATA.encode() not in response.body
 
 
 def test_a_value_is_restored_in_a_file(rig):

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "dataplane/base/json/json.h"
 #include "shared/crypto/encoding.h"
 #include "tests/sim/connection/scenario.h"
 #include "tests/sim/connection/text.h"
@@ -44,6 +45,16 @@ std::vector<Disguise> Forms() {
       Form("B", Cat("name=a; filename=a\r\n\r\n", shrinking, "\n%PDF-1.7\n1 0 obj\n", kSecretBase64, "\nendstream")),
       Form("B", Cat("name=a\r\nContent-Transfer-Encoding: base64; 8bit\r\n\r\n", kSecretBase64)),
   };
+}
+
+// A list of numbers is one value of JSON, until a placeholder stands in it.
+std::string EventWithNumbers(std::string_view text, size_t zeros) {
+  std::string event = Cat(R"(data: {"candidates":[{"content":{"parts":[{"text":")", text,
+                          R"("},{"functionCall":{"name":"f","args":{"rows":[)", kSecretCard);
+  for (size_t i = 0; i < zeros; ++i) {
+    event += ",0";
+  }
+  return event + "]}}}]},\"finishReason\":\"STOP\"}]}\n\n";
 }
 
 }  // namespace
@@ -114,6 +125,11 @@ std::vector<Disguise> Disguises() {
       {passed, Cat(R"({"model":"m0","content":[{"structuredContent":{"id":)", kSecretCard, "}}]}")},
       {"POST /p/p2/cite", "{}"},
       {"POST /p/p2/attach", "{}"},
+      {"POST /p/p2/results", "{}"},
+      {"POST /p/p2/numbers", "{}"},
+      {"POST /p/p2/text?streamed", "{}"},
+      // Its needless escape is removed in a copy, and its redacted role makes the guardrail compare both bodies.
+      {passed, Cat(R"({"model":"m0","file_d\u0061ta":")", kSecretBase64, R"(","role":")", kPromptSecret, "\"}")},
       {"POST /p/p1/chat/completions?picture", R"({"model":"m1","messages":[{"role":"user","content":"a"}]})"},
       {"POST /mcp/tools", Cat(call, R"("arguments":{"u":"data:text/plain;base64,<)", kSecretInCapitals, ">\"}}}")},
       {"POST /mcp/tools", Cat(call, R"("arguments":{"uri":"a","blob":")", kSecretBase64, kSecretCard, "/w==\"}}}")},
@@ -143,11 +159,19 @@ std::vector<Disguise> Disguises() {
   return all;
 }
 
-std::string DisguisedResponse(size_t target, std::string_view path) {
+std::string DisguisedResponse(size_t target, std::string_view path, bool long_list) {
   const auto event = [](std::string_view delta, std::string_view more) {
     return Cat(R"(data: {"choices":[{"index":0,"delta":{"content":")", delta, "\"}}]", more, "}\n\n");
   };
   const size_t dot = kPromptSecret.rfind('.');
+  // In these two, the webhook's deletion joins the secret, which only the judge can then stop.
+  const std::string split = Cat(kPromptSecret.substr(0, dot), kPromptSecret, kPromptSecret.substr(dot));
+  if (path.ends_with("/text?streamed")) {  // afterwards it begins like JSON
+    return Cat(kPromptSecret, "{ ", split);
+  }
+  if (path.ends_with("/numbers")) {
+    return EventWithNumbers(split, long_list ? dialect::kJsonValuesMax : 3);
+  }
   if (path.ends_with("?streamed")) {  // in these two, the index counts tokens
     return Cat(event(kPromptSecret.substr(0, dot), ""), Replaced(event(kPromptSecret.substr(dot), ""), ":0", ":1"),
                "data: [DONE]\n\n");
@@ -165,8 +189,13 @@ std::string DisguisedResponse(size_t target, std::string_view path) {
     return Cat(R"({"jsonrpc":"2.0","id":1,"result":{"structuredContent":{"uri":"a","bl)", kPromptSecret, R"(ob":")",
                kSecretBase64, "\"}}}");
   }
-  if (path.ends_with("/attach")) {  // with a secret that the judge would not block
-    return Cat(R"({"inlineData":{"mimeType":"text/plain","da)", kPromptSecret, R"(ta":")", kSecretInCapitals, "=\"}}");
+  const std::string attachment =  // with a secret that the judge would not block
+      Cat(R"({"inlineData":{"mimeType":"text/plain","da)", kPromptSecret, R"(ta":")", kSecretInCapitals, "=\"}}");
+  if (path.ends_with("/attach")) {
+    return attachment;
+  }
+  if (path.ends_with("/results")) {
+    return Cat(R"({"key":"a","response":{}})", "\n", R"({"key":"b","response":)", attachment, "}\n");
   }
   if (path.ends_with("?picture")) {  // redaction turns the first into a text file, and the second into media
     return Cat(R"({"inlineData":{"mimeType":"image/png","data":"4111111111111111 )", kSecretBase64,

@@ -19,7 +19,7 @@ struct Disguise {
 
 std::vector<Disguise> Disguises();
 // The body with which the provider of this target responds. It spells kPromptSecret if the target checks responses.
-std::string DisguisedResponse(size_t target, std::string_view path);
+std::string DisguisedResponse(size_t target, std::string_view path, bool long_list);
 // Whether a provider finds kPromptSecret in the body, in any of the spellings that disguises use.
 bool SpellsSecret(std::string_view body);
 

@@ -218,7 +218,7 @@ void PlanDisguises(Rng& rng, Scenario& scenario) {
   scenario.exempts_model = Chance(rng, 50);
   scenario.kernel.job_delay_max = Duration::Seconds(Pick<int64_t>(rng, {1, 200}));
   scenario.kernel.socket_bytes = 65536;
-  scenario.kernel.read_bytes_max = Pick<size_t>(rng, {8, 300, 65536});
+  scenario.kernel.read_bytes_max = scenario.long_list ? 65536 : Pick<size_t>(rng, {8, 300, 65536});
   scenario.targets[0].guards = kRedacts | kRedactsInput;
   scenario.targets[kMcpTarget].vendor = Vendor::kMcp;
   for (size_t i = 0; i < Disguises().size(); ++i) {
@@ -254,6 +254,7 @@ Scenario::Scenario(uint64_t seed) {
   }
   Rng rng(seed);
   if (seed % 100 == 7) {
+    long_list = seed % 1000 == 7;
     PlanDisguises(rng, *this);
     return;
   }

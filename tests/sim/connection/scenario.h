@@ -273,6 +273,7 @@ struct Scenario {
   Duration queue = Duration::Seconds(10);
   Incident incident = Incident::kNone;
   bool exempts_model = false;  // with kDisguise: the provider has the guardrails, except for the model "other"
+  bool long_list = false;      // with kDisguise: one response has more numbers than JSON may have values
   Duration incident_after;
   bool incident_inside_body = false;  // it waits beyond `incident_after` until a client has a part of a body
 };

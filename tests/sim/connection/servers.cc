@@ -157,7 +157,7 @@ void ServerConnection::OnRequest() {
   } else if (history_.scenario.focus == Focus::kDisguise) {
     history_.disguise_passed |= SpellsSecret(body_);
     Play(PlainResponse(request_target_.ends_with("?streamed") ? 200 : 422,
-                       DisguisedResponse(target(), request_target_)));
+                       DisguisedResponse(target(), request_target_, history_.scenario.long_list)));
   } else if (target() == kMcpTarget) {
     ServeMcp();
   } else if (!socket_key_.empty()) {

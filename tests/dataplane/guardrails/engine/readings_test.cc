@@ -509,8 +509,12 @@ TEST_CASE("an event whose own members would be repeated at great length cannot b
 TEST_CASE("judges do not get the ids of events") {
   Workspace work;
   bool all = false;
-  CHECK(TextsOf(true, Form::kStream, "id: 6f1c-77\n" + ChatEvents({"Hi"}), 100, work, all) ==
-        std::vector<std::string>{"Hi"});
+  const Plan plan;
+  Report report;
+  std::vector<std::string> texts;
+  TextPass pass(plan, true, Form::kStream, work, report);
+  CHECK(pass.Collect("id: 6f1c-77\n" + ChatEvents({"Hi"}), 100, texts, all));
+  CHECK(texts == std::vector<std::string>{"Hi"});
 }
 
 TEST_CASE("a pattern that spans two events of a download blocks it") {
