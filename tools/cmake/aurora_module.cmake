@@ -18,7 +18,8 @@ endif()
 add_library(aurora_flags INTERFACE)
 target_compile_options(aurora_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Woverloaded-virtual
-  -Wimplicit-fallthrough -Werror=switch -Werror=return-type -Werror=unused-result
+  -Wimplicit-fallthrough
+  "$<$<CONFIG:Dev,Sanitize>:-Werror=switch;-Werror=return-type;-Werror=unused-result>"  # never in a user's build
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized -Wno-restrict>
   # In a unity build g++ takes the names of an included .cc for names of a header, and warns.
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${CMAKE_UNITY_BUILD}>>:-Wno-subobject-linkage>
