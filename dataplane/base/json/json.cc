@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "dataplane/base/json/json_limits.h"
+#include "dataplane/base/memory/poison.h"
 #include "dataplane/base/scan/scan.h"
 #include "shared/base/json_string.h"
 #include "shared/base/short_text.h"
@@ -214,12 +215,16 @@ JsonLimit ExceededJsonLimit(std::string_view text) {
 bool JsonTree::Read(std::string_view text, const Skipper* skip) {
   constexpr size_t kBytesPerValue = 96;  // in a long conversation
   nodes_.clear();
+  memory::Unpoison(reinterpret_cast<const char*>(nodes_.data()), nodes_.capacity() * sizeof(JsonNode));
   nodes_.reserve(std::min(text.size() / kBytesPerValue, kJsonValuesMax));
-  if (text.size() < UINT32_MAX && JsonReader(text, nodes_, skip).Document()) {
-    return true;
+  const bool valid = text.size() < UINT32_MAX && JsonReader(text, nodes_, skip).Document();
+  if (!valid) {
+    nodes_.clear();
   }
-  nodes_.clear();
-  return false;
+  // The nodes of an earlier document point into memory that may now belong to another request.
+  memory::Poison(reinterpret_cast<const char*>(nodes_.data() + nodes_.size()),
+                 (nodes_.capacity() - nodes_.size()) * sizeof(JsonNode));
+  return valid;
 }
 
 void JsonTree::Trim() {

@@ -64,10 +64,11 @@ class Json {
   // Without elements or members.
   bool empty() const;
 
+  // At the end it gives null, because a list of numbers is not empty() and still has no first element.
   class Iterator {
    public:
-    explicit Iterator(const JsonNode* at) : at_(at) {}
-    Json operator*() const { return Json(at_); }
+    Iterator(const JsonNode* at, const JsonNode* end) : at_(at), end_(end) {}
+    Json operator*() const { return at_ == end_ ? Json() : Json(at_); }
     Iterator& operator++() {
       at_ += at_->span;
       return *this;
@@ -76,10 +77,11 @@ class Json {
 
    private:
     const JsonNode* at_;
+    const JsonNode* end_;
   };
   // The elements or members.
-  Iterator begin() const { return Iterator(node_ + 1); }
-  Iterator end() const { return Iterator(node_ + node_->span); }
+  Iterator begin() const { return {node_ + 1, node_ + node_->span}; }
+  Iterator end() const { return {node_ + node_->span, node_ + node_->span}; }
 
  private:
   const JsonNode* node_ = &kNoJson;

@@ -200,7 +200,8 @@ Playback PlayAttempt(Attempt& attempt, std::string_view target, std::string_view
       return attempt.api == Api::kResponses ? error(404, "not_found", "Not found.")
                                             : error(400, "unknown_parameter", "Unknown parameter: stream_options");
     case Fault::kForeignJson:
-      return PlainResponse(504, R"({"message":"Endpoint request timed out"})", delay);
+      // A list of numbers is not empty, but has no first element that a reader could take.
+      return PlainResponse(504, rng.OneIn(4) ? "[1]" : R"({"message":"Endpoint request timed out"})", delay);
     case Fault::kHtml:
       return PlainResponse(502, "<html>\n<title>502 Bad Gateway</title>\n</html>\n", delay,
                            "Content-Type: text/html\r\n");

@@ -62,7 +62,7 @@ Message::Problem Message::Parse(std::string_view text) {
   id_ = "null";
   method_.clear();
   name_.clear();
-  if (Utf8PrefixSize(text) != text.size() || !tree_.Parse(text)) {
+  if (!tree_.Parse(Utf8PrefixSize(text) == text.size() ? text : "")) {  // so that no tree outlives its text
     return {ErrorCode::kParse, "The message is not valid JSON in UTF-8."};
   }
   const Json all = root();

@@ -52,4 +52,16 @@ TEST_CASE("only the objects in the document's own lists can be skipped") {
   CHECK(tree.root()["b"]["c"]["x"].Int() == 1);
 }
 
+TEST_CASE("a value without children has a null first element, whatever follows it in the tree") {
+  JsonTree tree;
+  REQUIRE(tree.Parse(R"([{"error":"of an earlier document"}])"));
+  REQUIRE(tree.Parse("[1]"));
+  CHECK(!tree.root().empty());
+  CHECK(!*tree.root().begin());
+  REQUIRE(tree.Parse(R"({"numbers":[1],"empty":{},"text":"a","last":true})"));
+  for (const Json member : tree.root()) {
+    CHECK(!*member.begin());
+  }
+}
+
 }  // namespace aurora::dialect
