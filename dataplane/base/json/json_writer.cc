@@ -44,6 +44,15 @@ char* PutUtf8(char* to, uint32_t code) {
   return to;
 }
 
+// The second half of the surrogate pair that begins with `code`, if `rest` begins with its escape; otherwise 0.
+uint32_t SecondHalf(uint32_t code, std::string_view rest) {
+  if (code < 0xd800 || code >= 0xdc00 || rest.size() < 6 || rest[0] != '\\' || rest[1] != 'u') {
+    return 0;
+  }
+  const uint32_t low = HexOf(rest.substr(2, 4));
+  return low >= 0xdc00 && low < 0xe000 ? low : 0;
+}
+
 // Writes the text of `content` to `to`, which has room for content.size() bytes, and returns the end.
 [[gnu::flatten]] char* UnescapeTo(char* to, std::string_view content) {
   for (size_t i = 0; i < content.size();) {
@@ -58,12 +67,9 @@ char* PutUtf8(char* to, uint32_t code) {
     }
     uint32_t code = HexOf(content.substr(i + 2, 4));
     i += 6;
-    if (code >= 0xd800 && code < 0xdc00 && i + 6 <= content.size() && content[i] == '\\' && content[i + 1] == 'u') {
-      const uint32_t low = HexOf(content.substr(i + 2, 4));
-      if (low >= 0xdc00 && low < 0xe000) {
-        code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
-        i += 6;
-      }
+    if (const uint32_t low = SecondHalf(code, content.substr(i)); low != 0) {
+      code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
+      i += 6;
     }
     to = PutUtf8(to, code >= 0xd800 && code < 0xe000 ? 0xfffd : code);
   }
@@ -91,6 +97,13 @@ template <class... Parts>
 
 void AppendEscaped(std::string& out, std::string_view text) {
   EscapeJson(text, JsonNewline::kShort, [&out](std::string_view part) { out += part; });
+}
+
+size_t EscapeSize(std::string_view content) {
+  if (content.size() < 6 || content[1] != 'u') {
+    return 2;
+  }
+  return SecondHalf(HexOf(content.substr(2, 4)), content.substr(6)) == 0 ? 6 : 12;
 }
 
 void AppendUnescaped(std::string& out, std::string_view content) {

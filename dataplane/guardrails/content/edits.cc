@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "dataplane/base/json/json_unescape.h"
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/reasoning.h"
@@ -16,19 +17,7 @@ struct Escaped {
   size_t at = 0;     // in the content
   size_t plain = 0;  // in the text without escapes
 
-  size_t CharacterSize() const {
-    if (content[at] != '\\') {
-      return 1;
-    }
-    if (content.substr(at, 2) != "\\u") {
-      return 2;
-    }
-    constexpr size_t kUnit = 6;  // \uD83D, which may be the first half of a character
-    const bool half = content.size() >= at + 2 * kUnit && (content[at + 2] == 'd' || content[at + 2] == 'D') &&
-                      std::string_view("89abAB").find(content[at + 3]) != std::string_view::npos &&
-                      content.substr(at + kUnit, 2) == "\\u";
-    return half ? 2 * kUnit : kUnit;
-  }
+  size_t CharacterSize() const { return content[at] == '\\' ? dialect::EscapeSize(content.substr(at)) : 1; }
   // Goes on while the character ends within the first `size` bytes of the text.
   void To(size_t size) {
     std::string character;

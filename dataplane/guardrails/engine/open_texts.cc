@@ -68,6 +68,9 @@ OpenText* OpenTexts::Find(uint64_t id) const {
 
 OpenText* OpenTexts::FindOrOpen(Event& event, const EventTexts::Part& part) {
   if (OpenText* const found = Find(part.text.stream)) {
+    if (found->yielded && !part.text.content.empty() && checks_.rereading != nullptr) {
+      checks_.rereading->resumed.insert(found->id);
+    }
     return found;
   }
   if (open_.size() == kOpenMax || (!part.last && ++event.opened > kOpenMax)) {
@@ -99,8 +102,9 @@ bool OpenTexts::YieldTo(const OpenText& next, const EventTexts& event, std::stri
     const auto continues = [&text](const EventTexts::Part& part) {
       return part.text.stream == text->id && !part.text.content.empty();
     };
+    const bool resumes = checks_.rereading != nullptr && checks_.rereading->resumed.contains(text->id);
     // The arguments of parallel calls may alternate.
-    if (text->group != next.group || text->bytes == 0 || text->yielded || text->traits.json ||
+    if (text->group != next.group || text->bytes == 0 || text->yielded || text->traits.json || resumes ||
         event.parts.size() > kOpenMax || std::ranges::any_of(event.parts, continues)) {
       continue;
     }

@@ -8,6 +8,7 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,6 +21,11 @@ namespace aurora::guard {
 
 using GuardrailPtr = std::shared_ptr<const Guardrail>;
 
+// What a pass over a complete stream that has been checked knows about it (dataplane/guardrails/engine/text_pass.h).
+struct Rereading {
+  std::set<uint64_t> resumed;  // texts that have continued after the next one began; they are not cut there again
+};
+
 // What is done with the texts of one direction.
 struct Checks {
   std::vector<std::shared_ptr<const Stage>> stages;
@@ -27,6 +33,7 @@ struct Checks {
   std::vector<const Guardrail*> judges;  // those that ask another server
   std::shared_ptr<CleanTexts> clean;     // the texts that all stages have passed; null: none is remembered
   uint32_t number = 0;                   // tells these checks from all others that share `clean`
+  Rereading* rereading = nullptr;        // null in all plans of a policy
 
   // How many of the first stages pass this complete text unchanged.
   size_t CountPassing(std::string_view text, const Traits& traits) const;

@@ -34,9 +34,9 @@ bool IsDone(std::string_view data) {
   return data.starts_with(kDone) && data.find_first_not_of(" \t\r\n", kDone.size()) == std::string_view::npos;
 }
 
-// `withheld`: by the stages. Judges withhold all of a text.
+// `withheld`: by the stages. Judges withhold all of a text, and must get every member that the first check has left.
 bool HidesRepeats(const Checks& checks, bool withheld) {
-  return (withheld && !checks.stages.empty()) || !checks.judges.empty();
+  return checks.rereading == nullptr && ((withheld && !checks.stages.empty()) || !checks.judges.empty());
 }
 
 }  // namespace
@@ -284,7 +284,7 @@ void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   }
   const Text& text = read.parts.front().text;
   continued_ = texts_.Find(text.stream);
-  if (continued_ != nullptr && continued_->bytes > 0 && !continued_->seam.open() &&
+  if (continued_ != nullptr && continued_->bytes > 0 && !continued_->yielded && !continued_->seam.open() &&
       !beginnings_.Precede(read.parts.front()) && !texts_.IsFinished(text.stream)) {
     shape_.Learn(raw, text.content);
   }

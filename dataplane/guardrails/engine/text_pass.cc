@@ -37,6 +37,7 @@ bool TextPass::Run(std::shared_ptr<const Stage> stage, std::string_view content,
                    Report& report) {
   Plan plan;
   plan.guardrails = plan_.guardrails;  // they decide about what cannot be read
+  plan.output.rereading = &rereading_;
   (output_ ? plan.output : plan.input).stages.push_back(std::move(stage));
   return CheckWhole(plan, output_, form_, content, work_, out, report);
 }
@@ -50,8 +51,13 @@ bool TextPass::ForEachText(EachText::Change change, bool replaces, std::string_v
   return (failed == nullptr || report_.Fail(*failed)) && passed;
 }
 
+// A text ends where the next one begins, which keeps their order. Only the rest of the stream shows whether it resumes,
+// as it does if a filter has held back its end. The pass is then repeated, and does not cut that text.
+bool TextPass::WithWholeTexts(const std::function<bool()>& pass) {
+  return pass() && (rereading_.resumed.empty() || pass());
+}
+
 bool TextPass::Collect(std::string_view content, size_t bytes_max, std::vector<std::string>& texts, bool& all) {
-  texts.clear();
   std::set<std::string, std::less<>> seen;
   size_t bytes = 0;
   const auto take = [&](std::string_view text) {
@@ -64,8 +70,13 @@ bool TextPass::Collect(std::string_view content, size_t bytes_max, std::vector<s
     }
     return text;
   };
-  std::optional<std::string> unused;
-  const bool passed = ForEachText(take, false, content, unused);
+  const bool passed = WithWholeTexts([&] {
+    texts.clear();
+    seen.clear();
+    bytes = 0;
+    std::optional<std::string> unused;
+    return ForEachText(take, false, content, unused);
+  });
   all = bytes <= bytes_max;
   return passed;
 }
@@ -76,7 +87,10 @@ bool TextPass::Replace(std::string_view content, const std::map<std::string, std
     const auto found = changes.find(text);
     return found == changes.end() ? text : std::string_view(found->second);
   };
-  return ForEachText(change, true, content, out);
+  return WithWholeTexts([&] {
+    out.reset();
+    return ForEachText(change, true, content, out);
+  });
 }
 
 bool TextPass::TakeOutOriginals(std::string_view request, std::optional<std::string>& out) {

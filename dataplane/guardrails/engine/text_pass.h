@@ -1,5 +1,5 @@
 // TextPass: goes through the texts of a request or an answer that has been checked. Each is given whole, also if it is
-// spread over the events of a stream. Thread: one at a time.
+// spread over the events of a stream and other texts stand between its pieces. Thread: one at a time.
 // Errors: an earlier replacement can have made a part of the content unreadable. The plan's on_error then applies as
 // in the first check, so a method returns false if a guardrail blocks the content, as the report says.
 #pragma once
@@ -36,12 +36,14 @@ class TextPass {
            Report& report);
   bool ForEachText(std::function<std::string_view(std::string_view)> change, bool replaces, std::string_view content,
                    std::optional<std::string>& out);
+  bool WithWholeTexts(const std::function<bool()>& pass);
 
   const Plan& plan_;
   const bool output_;
   const Form form_;
   Workspace& work_;
   Report& report_;
+  Rereading rereading_;
 };
 
 }  // namespace aurora::guard

@@ -8,19 +8,22 @@ from limits.test_limits import new_key
 from guardrails.test_disguised_requests import CLOSE, EMAIL, Recording, code, responding, streaming
 
 BAD = "forbidden plan"
+PRIVATE = "private note"
 CARD = 4111111111111111
 VALUES_MAX = 1 << 20  # of a JSON document, in which a list of numbers is one value until it holds a placeholder
 
 
 class Judging(Recording):
-    """Its webhook blocks BAD."""
+    """Its webhook blocks BAD, and masks PRIVATE."""
 
     def serve(self, connection):
         if (head := connection.read_head()) is None:
             return
         body = connection.read_body(head)
         if head.startswith("POST /hook"):
-            connection.answer(json.dumps({"action": "block" if BAD.encode() in body else "allow"}), headers=CLOSE)
+            texts = [text.replace(PRIVATE, "[MASK]") for text in json.loads(body)["texts"]]
+            action = "block" if BAD.encode() in body else "replace"
+            connection.answer(json.dumps({"action": action, "texts": texts}), headers=CLOSE)
         elif head.startswith("GET"):
             connection.answer('{"data":[]}', headers=CLOSE)
         else:
@@ -97,3 +100,56 @@ def test_a_response_that_is_no_list_of_events_keeps_all_but_its_matches(rig, tex
 def test_a_list_of_events_that_breaks_off_is_not_read_as_a_text(rig):
     response = rig.send(rig.keys["strict"], "/p/first/inference", {}, respond=plain('[null,{"text":"a"},{"te'))
     assert code(response) == "guardrail_violation"
+
+
+@pytest.mark.parametrize("stream", [False, True])
+def test_halves_of_surrogate_pairs_do_not_move_a_redaction(rig, stream):
+    text = "\ud83d\U0001f600" * 20 + f" ask {EMAIL} now"
+    choice = {"index": 0, "delta" if stream else "message": {"content": text}, "finish_reason": "stop"}
+    respond = streaming(json.dumps({"choices": [choice]}), "[DONE]") if stream else responding({"choices": [choice]})
+    body = {"model": "first/m", "stream": stream, "messages": [{"role": "user", "content": text}]}
+    response = rig.send(rig.keys["strict"], "/v1/chat/completions", body, respond=respond)
+    assert b" ask [EMAIL] now" in rig.received and b" ask [EMAIL] now" in response.body
+
+
+CALL = [{"index": 0, "id": "t", "type": "function", "function": {"name": "f", "arguments": ""}}]
+
+
+def deltas(phrase):
+    """In each, pii_redact still holds the last word of a text when the next text begins."""
+    first, last = phrase.split()
+    return {
+        "a call": [{"content": f"{first} "}, {"content": last, "tool_calls": CALL}],
+        "the response": [{"reasoning": f"{first} "}, {"reasoning": last, "content": "Hello"}, {"content": " you all"}],
+        "held reasoning": [{"reasoning": "Hmm", "content": "So "}, {"content": f"{first} "}, {"content": last}],
+        "the provider": [{"reasoning": f"{first} "}, {"content": "Hello you"}, {"reasoning": last}],
+    }
+
+
+def stream_of(rig, parts):
+    chunks = [{"choices": [{"index": 0, "delta": delta}]} for delta in parts]
+    chunks.append({"choices": [{"index": 0, "delta": {}, "finish_reason": "stop"}]})
+    body = {"model": "first/m", "stream": True, "messages": [{"role": "user", "content": "hi"}]}
+    respond = streaming(*map(json.dumps, chunks), "[DONE]")
+    return rig.send(rig.keys["strict"], "/v1/chat/completions", body, respond=respond).body.decode()
+
+
+def received_deltas(stream):
+    chunks = [json.loads(line.removeprefix("data: ")) for line in stream.splitlines() if line.startswith("data: {")]
+    return [choice["delta"] for chunk in chunks for choice in chunk["choices"]]
+
+
+@pytest.mark.parametrize("cut_by", deltas(BAD))
+def test_a_webhook_gets_a_text_whole_although_the_next_one_has_begun(rig, cut_by):
+    assert "Guardrail 'hook-strict' blocked" in stream_of(rig, deltas(BAD)[cut_by])
+    sent = deltas(PRIVATE)[cut_by]
+    received = received_deltas(stream_of(rig, sent))
+    for name in ("reasoning", "content"):
+        before, after = ("".join(delta.get(name, "") for delta in parts) for parts in (sent, received))
+        assert after == before.replace(PRIVATE, "[MASK]")
+
+
+def test_a_replacement_keeps_the_order_of_texts_that_follow_each_other(rig):
+    stream = stream_of(rig, [{"reasoning": f"a {PRIVATE}"}, {"content": "Hello you"}, {"tool_calls": CALL}])
+    filled = [(name, value) for delta in received_deltas(stream) for name, value in delta.items() if value]
+    assert filled == [("reasoning", "a [MASK]"), ("content", "Hello you"), ("tool_calls", CALL)]

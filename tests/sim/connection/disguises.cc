@@ -67,6 +67,10 @@ std::vector<Disguise> Disguises() {
   const std::string form = Cat("--A\r\n", kPromptSecret, "\r\n\r\nx\r\n--A--\r\n");
   const std::string field = "--B\r\nContent-Disposition: form-data; name=model\r\n\r\n";
   const std::string call = R"({"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"a",)";
+  std::string halves;  // two decoders that pair them differently disagree about where the secret begins
+  while (halves.size() < 400) {
+    halves += R"(\ud83d\ud83d\ude00)";
+  }
   std::vector<Disguise> all = {
       {passed, Cat(R"({"model":"other","model":"m0",)", messages)},
       {passed, Cat(R"({"Model":"m0",)", messages)},
@@ -127,6 +131,8 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p2/attach", "{}"},
       {"POST /p/p2/results", "{}"},
       {"POST /p/p2/numbers", "{}"},
+      {passed, Cat(R"({"model":"m0","prompt":")", halves, " ask ", kPromptSecret, "\"}")},
+      {"POST /p/p2/interleave", "{}"},
       {"POST /p/p2/text?streamed", "{}"},
       // Its needless escape is removed in a copy, and its redacted role makes the guardrail compare both bodies.
       {passed, Cat(R"({"model":"m0","file_d\u0061ta":")", kSecretBase64, R"(","role":")", kPromptSecret, "\"}")},
@@ -203,6 +209,10 @@ std::string DisguisedResponse(size_t target, std::string_view path, bool long_li
   }
   if (path.ends_with("/cite")) {
     return event(kPromptSecret, "") + event(" now", Cat(R"(,"segment":{"text":")", kSecretSlice, "\"}"));
+  }
+  if (path.ends_with("/interleave")) {  // as a filter leaves a text whose end it has held back
+    const auto thought = [&event](std::string_view text) { return Replaced(event(text, ""), "content", "reasoning"); };
+    return thought(kPromptSecret.substr(0, dot)) + event("Hi", "") + thought(kPromptSecret.substr(dot));
   }
   if (path.ends_with("/repeat")) {  // the note has the size and the end of the text
     const size_t last = kPromptSecret.size() - 1;

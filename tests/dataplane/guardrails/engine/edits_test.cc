@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/engine/body_check.h"
 #include "dataplane/http/payload/json_scan.h"
 #include "dataplane/proxy/exchange/request/body_edits.h"
@@ -62,6 +63,35 @@ TEST_CASE("edits in place give the text that replacing each part gives") {
     text.copy(bytes.data(), text.size());
     exchange::EditInPlace(edits, bytes.data(), text.size());
     REQUIRE(std::string(bytes.data(), exchange::PositionAfter(edits, 80)) == expected);
+  }
+}
+
+TEST_CASE("an edited string decodes to the text that the guardrail has produced") {
+  const std::vector<std::string> pieces = {"a", "é", "\\n", "\\\\", "\\u0041", "\\u00e9", "\\ud83d", "\\uDE00", "u"};
+  std::mt19937 random(7);  // NOLINT: the same texts each time
+  const auto some = [&] {
+    std::string content;
+    for (size_t left = random() % 8; left > 0; --left) {
+      content += pieces[random() % pieces.size()];
+    }
+    return content;
+  };
+  const auto decoded = [](std::string_view content) {
+    std::string text;
+    dialect::AppendUnescaped(text, content);
+    return text;
+  };
+  for (int round = 0; round < 3000; ++round) {
+    const std::string front = some();
+    const std::string back = some();
+    const std::string content = std::string(front).append("secret").append(back);
+    const std::string now = decoded(front) + "[X]" + decoded(back);
+    Edits edits;
+    edits.Replace(Text{.content = content, .escaped = true}, decoded(content), now);
+    std::string edited;
+    edits.Apply(content, edited);
+    CAPTURE(content, edited);
+    REQUIRE(decoded(edited) == now);
   }
 }
 
