@@ -1,11 +1,24 @@
 #include "dataplane/translate/translator/embeddings.h"
 
+#include <algorithm>
+#include <cstdint>
+
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/protocols/errors.h"
 #include "dataplane/translate/protocols/table.h"
 
 namespace aurora::dialect {
+namespace {
+
+// The count of tokens is bounded, so that sums of it do not overflow.
+Embeddings ReadBounded(Protocol provider, Json document) {
+  Embeddings embeddings = InfoOf(provider).embedding_provider->read(document);
+  embeddings.tokens = std::clamp<int64_t>(embeddings.tokens, 0, INT32_MAX);
+  return embeddings;
+}
+
+}  // namespace
 
 bool TranslateEmbeddings(Workspace& workspace, Protocol client, std::string_view body, const RequestFacts& facts,
                          EmbeddingPlan& plan, TranslatedRequest& out) {
@@ -64,7 +77,7 @@ bool JoinEmbeddings(Workspace& workspace, const std::vector<std::string>& answer
     if (!workspace.tree.Parse(answer) || !workspace.tree.root()["embedding"].is_array()) {
       return false;
     }
-    const Embeddings one = InfoOf(Protocol::kConverse).embedding_provider->read(workspace.tree.root());
+    const Embeddings one = ReadBounded(Protocol::kConverse, workspace.tree.root());
     writer.Raw(one.values.front());
     tokens += one.tokens;
   }
@@ -88,7 +101,7 @@ int TranslateEmbeddingsAnswer(Workspace& workspace, Protocol client, EmbeddingPl
     return failure.status;
   }
   JsonWriter writer(out);
-  const Embeddings answer = InfoOf(plan.provider).embedding_provider->read(workspace.tree.root());
+  const Embeddings answer = ReadBounded(plan.provider, workspace.tree.root());
   plan.tokens = answer.tokens;
   InfoOf(client).embedding_client->write(answer, plan, Escape(model, workspace.arena), writer);
   if (out.size() > ResponseBytesMax(body.size())) {

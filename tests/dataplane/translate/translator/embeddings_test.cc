@@ -104,6 +104,10 @@ TEST_CASE("an OpenAI client gets embeddings of Amazon's models, each in its make
                        out));
   CHECK(out == R"({"embeddings":[[1],[2]],"inputTextTokenCount":7})");
   CHECK_FALSE(JoinEmbeddings(workspace, {R"({"embedding":[1]})", "{}"}, out));
+  const std::string huge = R"({"embedding":[1],"inputTextTokenCount":9223372036854775807})";
+  out.clear();
+  CHECK(JoinEmbeddings(workspace, {huge, huge}, out));
+  CHECK(out == R"({"embeddings":[[1],[1]],"inputTextTokenCount":4294967294})");
   facts.model = "cohere.embed-multilingual-v3";
   REQUIRE(TranslateEmbeddings(workspace, Protocol::kChat, R"({"input":["a","b"]})", facts, plan, sent));
   CHECK(sent.body == R"({"texts":["a","b"],"input_type":"search_document"})");
