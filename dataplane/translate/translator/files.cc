@@ -30,6 +30,7 @@ class Finder {
                                std::to_string(kFilesMax) + " for a request. Send the bytes as base64.");
         return nullptr;
       }
+      files_.reserve(kFilesMax);  // the request may already have views of the other files
       files_.push_back({.address = std::string(address), .image = image, .media_type = {}, .data = {}, .problem = {}});
       complete_ = false;
       return nullptr;

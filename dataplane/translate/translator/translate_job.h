@@ -1,11 +1,14 @@
 // TranslateJob: translates a large request on another thread.
 // Thread: made and read on the loop; Run on any thread. Lifetime: the request lies in steps::Job::input.
+// Always: the job owns the request's files until Take. A cancelled job may still run while the loop serves another
+// attempt, which then fetches them again.
 #pragma once
 
 #include <algorithm>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "dataplane/filter/step.h"
 #include "dataplane/translate/translator/translation.h"
@@ -17,7 +20,11 @@ class TranslateJob final : public steps::Job {
   // `workspace` is the loop's, in which the response will be translated.
   // `other_body` replaces that of the task unless it is empty.
   TranslateJob(const translation::Task& task, std::string_view other_body, dialect::Workspace& workspace)
-      : task_(task), workspace_(workspace) {
+      : task_(task), files_of_request_(task.files), workspace_(workspace) {
+    if (task.files != nullptr) {
+      files_ = std::exchange(*task.files, {});
+      task_.files = &files_;
+    }
     if (!other_body.empty()) {
       other_body_.reserve(other_body.size() + memory::kPaddingBytes);
       other_body_.append(other_body).append(memory::kPaddingBytes, '\0');
@@ -41,11 +48,18 @@ class TranslateJob final : public steps::Job {
     return 4 * task_.body.size() + std::min<uint64_t>(64 * task_.body.size(), uint64_t{96} << 20);
   }
 
-  std::unique_ptr<translation::Translation> Take() { return std::move(translation_); }
+  std::unique_ptr<translation::Translation> Take() {
+    if (files_of_request_ != nullptr) {
+      *files_of_request_ = std::move(files_);
+    }
+    return std::move(translation_);
+  }
 
  private:
   std::string other_body_;  // with padding
   translation::Task task_;
+  dialect::Files files_;
+  dialect::Files* const files_of_request_;
   dialect::Workspace& workspace_;
   std::unique_ptr<translation::Translation> translation_;
 };
