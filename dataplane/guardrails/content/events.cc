@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <set>
 
 #include "dataplane/translate/protocols/table.h"
@@ -217,6 +218,7 @@ void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out,
   const Json delta = event["delta"];
   if (type.ends_with(".delta") && (delta.is_string() || type.starts_with("response."))) {
     const uint64_t place = PlaceOfTyped(event, type, group);
+    items.NoteDelta(event);
     if (delta.is_string()) {
       const Traits traits{.json = type.find("arguments") != std::string_view::npos};
       out.parts.push_back(
@@ -238,8 +240,12 @@ void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out,
     const bool whole_item = type == "response.output_item.done" || type.ends_with("_part.done");
     out.final = true;
     out.ended.push_back(whole_item ? group : PlaceOfTyped(event, type, group));
-  } else if (type == "response.output_item.added" && !items.Add(event)) {
-    texts.unreadable = true;
+  } else if (type == "response.output_item.added") {
+    if (const std::optional<uint64_t> displaced = items.DisplacedBy(event)) {
+      out.final = true;
+      out.ended.push_back(*displaced);
+    }
+    texts.unreadable |= !items.Add(event);
   }
   if (type.starts_with("response.") && type.ends_with(".added")) {
     for (const std::string_view name : {"item", "part", "command"}) {

@@ -313,8 +313,9 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   if (!work_->json.Parse(data)) {
     return TakeUnread(raw, out, report);
   }
-  return source_ == Source::kStream && !framed ? TakeCorrected(raw, data, out, report)
-                                               : TakeParsed(raw, data, frame.type, out, report);
+  // The first check has corrected the indexes. Another correction could give the rest of a text to the next one.
+  const bool corrects = source_ == Source::kStream && !framed && plan_.output.rereading == nullptr;
+  return corrects ? TakeCorrected(raw, data, out, report) : TakeParsed(raw, data, frame.type, out, report);
 }
 
 bool StreamCheck::TakeCorrected(std::string_view raw, std::string_view data, std::string& out, Report& report) {

@@ -153,3 +153,16 @@ def test_a_replacement_keeps_the_order_of_texts_that_follow_each_other(rig):
     stream = stream_of(rig, [{"reasoning": f"a {PRIVATE}"}, {"content": "Hello you"}, {"tool_calls": CALL}])
     filled = [(name, value) for delta in received_deltas(stream) for name, value in delta.items() if value]
     assert filled == [("reasoning", "a [MASK]"), ("content", "Hello you"), ("tool_calls", CALL)]
+
+
+@pytest.mark.parametrize("item_id", [{}, {"item_id": "not-announced"}, {"item_id": "first"}])
+def test_a_webhook_gets_a_text_whole_although_the_next_item_has_its_index(rig, item_id):
+    def added(name):
+        return {"type": "response.output_item.added", "output_index": 0, "item": {"type": "message", "id": name}}
+
+    delta = {"type": "response.output_text.delta", "output_index": 0, "delta": f"a {PRIVATE}", **item_id}
+    events = [added("first"), delta, added("second"), {"type": "response.completed", "response": {"output": []}}]
+    body = {"model": "first/m", "stream": True, "store": False, "input": "hi"}
+    response = rig.send(rig.keys["strict"], "/v1/responses", body, respond=streaming(*map(json.dumps, events)))
+    lines = [line.removeprefix("data: ") for line in response.body.decode().splitlines() if line.startswith("data: {")]
+    assert "".join(json.loads(line).get("delta", "") for line in lines) == "a [MASK]"

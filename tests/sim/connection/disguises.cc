@@ -133,6 +133,7 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p2/numbers", "{}"},
       {passed, Cat(R"({"model":"m0","prompt":")", halves, " ask ", kPromptSecret, "\"}")},
       {"POST /p/p2/interleave", "{}"},
+      {"POST /p/p2/displace", "{}"},
       {"POST /p/p2/text?streamed", "{}"},
       // Its needless escape is removed in a copy, and its redacted role makes the guardrail compare both bodies.
       {passed, Cat(R"({"model":"m0","file_d\u0061ta":")", kSecretBase64, R"(","role":")", kPromptSecret, "\"}")},
@@ -195,7 +196,7 @@ std::string DisguisedResponse(size_t target, std::string_view path, bool long_li
     return Cat(R"({"jsonrpc":"2.0","id":1,"result":{"structuredContent":{"uri":"a","bl)", kPromptSecret, R"(ob":")",
                kSecretBase64, "\"}}}");
   }
-  const std::string attachment =  // with a secret that the judge would not block
+  std::string attachment =  // with a secret that the judge would not block
       Cat(R"({"inlineData":{"mimeType":"text/plain","da)", kPromptSecret, R"(ta":")", kSecretInCapitals, "=\"}}");
   if (path.ends_with("/attach")) {
     return attachment;
@@ -213,6 +214,11 @@ std::string DisguisedResponse(size_t target, std::string_view path, bool long_li
   if (path.ends_with("/interleave")) {  // as a filter leaves a text whose end it has held back
     const auto thought = [&event](std::string_view text) { return Replaced(event(text, ""), "content", "reasoning"); };
     return thought(kPromptSecret.substr(0, dot)) + event("Hi", "") + thought(kPromptSecret.substr(dot));
+  }
+  if (path.ends_with("/displace")) {  // the second item takes the index of the first, whose pieces have no id
+    const std::string_view added = R"(data: {"type":"response.output_item.added","item":{"id":")";
+    return Cat(added, "a\"}}\n\n", R"(data: {"type":"response.output_text.delta","delta":")", kPromptSecret, "\"}\n\n",
+               added, "b\"}}\n\n");
   }
   if (path.ends_with("/repeat")) {  // the note has the size and the end of the text
     const size_t last = kPromptSecret.size() - 1;

@@ -132,7 +132,11 @@ void AddRulesOfModels(const Scenario& scenario, std::vector<guard::GuardrailPtr>
   guardrails.push_back(length);
   guard::Workflow& limited = workflows.emplace_back();
   limited.provider = ProviderName(2);
-  limited.refs = {length->name};
+  auto holds = std::make_shared<guard::Guardrail>(*MakeGuardrail(scenario, std::countr_zero(unsigned{kBlocksWord})));
+  holds->name = holds->lasting_name = "holds";
+  holds->patterns = {"com and more"};  // so the end of the secret reaches the webhook in a later event
+  guardrails.push_back(holds);
+  limited.refs = {length->name, holds->name};
   for (const unsigned kind : {kWebhook, kJudge}) {
     auto hook =
         std::make_shared<guard::Guardrail>(*MakeGuardrail(scenario, static_cast<size_t>(std::countr_zero(kind))));
