@@ -106,6 +106,7 @@ std::vector<Disguise> Disguises() {
        Cat(R"({"messages":[{"content":[{"signature":"s","thinking":")", kPromptSecret, "\"}]}]}")},
       {"POST /p/p2/generate", Cat(R"({"pro)", kPromptSecret, R"(mpt":[)", kSecretTokens, "]}")},
       {"POST /p/p2/generate", Cat(R"({"file_)", kPromptSecret, R"(data":")", kSecretBase64, "\"}")},
+      {"POST /p/p2/generate", Cat(R"({"file_)", kPromptSecret, R"(data":")", kSecretInCapitals, "=\"}")},
       {"POST /p/p0/count", "{}"},
       {passed + "?streamed", R"({"model":"m0","stream":true})"},
       {"POST /p/p0/invocations?streamed", R"({"model":"m0","stream":true,"n":0,"prompt":["a, b"]})"},
