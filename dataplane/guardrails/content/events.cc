@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <optional>
 #include <set>
 
 #include "dataplane/translate/protocols/table.h"
@@ -214,11 +213,12 @@ uint64_t PlaceOfTyped(Json event, std::string_view type, uint64_t group) {
 // The events of /v1/responses and of Realtime name their type: "response.output_text.delta",
 // "response.output_text.done".
 void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out, Texts& texts) {
-  const uint64_t group = items.Find(event);
+  const Items::Address address = Items::AddressOf(event);
+  const uint64_t group = items.Find(address);
   const Json delta = event["delta"];
   if (type.ends_with(".delta") && (delta.is_string() || type.starts_with("response."))) {
     const uint64_t place = PlaceOfTyped(event, type, group);
-    items.NoteDelta(event);
+    out.address = address;
     if (delta.is_string()) {
       const Traits traits{.json = type.find("arguments") != std::string_view::npos};
       out.parts.push_back(
@@ -241,15 +241,12 @@ void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out,
     out.final = true;
     out.ended.push_back(whole_item ? group : PlaceOfTyped(event, type, group));
   } else if (type == "response.output_item.added") {
-    if (const std::optional<uint64_t> displaced = items.DisplacedBy(event)) {
-      out.final = true;
-      out.ended.push_back(*displaced);
-    }
+    out.adds_item = true;
     texts.unreadable |= !items.Add(event);
   }
   if (type.starts_with("response.") && type.ends_with(".added")) {
     for (const std::string_view name : {"item", "part", "command"}) {
-      AddBeginnings(event[name], items.Find(event), out);
+      AddBeginnings(event[name], items.Find(address), out);
     }
   } else if (out.ended.empty()) {
     AddBeginnings(type == "message_start" ? event["message"]["content"] : response["output"], kEverything, out);

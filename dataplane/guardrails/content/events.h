@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +31,9 @@ struct EventTexts {
   bool in_turn = false;          // no event ends a text when the next one of its group begins
   bool unknown = false;          // it is of no known protocol, so a text that looks whole may be a part
   std::string_view error;        // the JSON of an error that the event reports
+
+  std::optional<Items::Address> address;  // of a delta of Responses or Realtime
+  bool adds_item = false;                 // so an address may now lead to another item
 };
 
 // `frame`: the type of Amazon's frame that holds the event; "" = it is a server-sent event. `texts` receives what is no

@@ -38,27 +38,15 @@ bool Items::Add(dialect::Json event) {
   return true;
 }
 
-std::optional<uint64_t> Items::FindById(dialect::Json event) const {
-  const auto named = by_id_.find(PlaceBelow(event["output_index"] ? ItemIndexKey(event) : 1, ItemIdOf(event)));
-  return named == by_id_.end() ? std::nullopt : std::optional(named->second);
-}
-
-uint64_t Items::Find(dialect::Json event) const {
-  return FindById(event).value_or(Latest(ItemIndexKey(event)));
-}
-
-// The event that carries the rest of a text omits an id that looks like a text.
-void Items::NoteDelta(dialect::Json event) {
-  if ((!FindById(event).has_value() || !IsKeyword(ItemIdOf(event))) && unnamed_.size() < kItemsMax) {
-    unnamed_.insert(Find(event));
-  }
-}
-
-std::optional<uint64_t> Items::DisplacedBy(dialect::Json event) const {
+Items::Address Items::AddressOf(dialect::Json event) {
   const uint64_t index = ItemIndexKey(event);
-  const bool displaces = by_index_.contains(index) && !by_id_.contains(PlaceBelow(index, ItemIdOf(event)));
-  const bool unnamed = unnamed_.size() == kItemsMax || unnamed_.contains(Latest(index));
-  return displaces && unnamed ? std::optional(Latest(index)) : std::nullopt;
+  const std::string_view id = ItemIdOf(event);
+  return {PlaceBelow(event["output_index"] ? index : 1, id), index, !id.empty()};
+}
+
+uint64_t Items::Find(const Address& address) const {
+  const auto named = by_id_.find(address.id);
+  return named == by_id_.end() ? Latest(address.index) : named->second;
 }
 
 bool Items::Advance(uint64_t index) {

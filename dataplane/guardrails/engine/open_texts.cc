@@ -3,43 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "dataplane/base/json/json_writer.h"
-
 namespace aurora::guard {
 namespace {
-
-// The first event of a text of Cohere or Anthropic cannot be repeated: what is left of the text comes as one that
-// continues it.
-void MakeContinue(std::string& front) {
-  constexpr std::pair<std::string_view, std::string_view> kChanges[] = {
-      {"-start", "-delta"},
-      {"content_block_start", "content_block_delta"},
-      {R"("content_block":{"type":"text")", R"("delta":{"type":"text_delta")"},
-      {R"("content_block":{"type":"thinking")", R"("delta":{"type":"thinking_delta")"}};
-  for (const auto& [start, delta] : kChanges) {
-    for (size_t at = front.find(start); at != std::string::npos; at = front.find(start, at)) {
-      front.replace(at, start.size(), delta);
-    }
-  }
-}
-
-// Prepares the event that would carry the rest of a text.
-bool PrepareRest(OpenTexts::Event& event, std::string_view content, OpenText& text) {
-  constexpr size_t kFrameBytesMax = 8192;
-  if (!event.places.has_value()) {
-    event.places.emplace(event.read, event.whole);
-  }
-  text.envelope = event.envelope;
-  if (!WriteFrame(event.json, content, *event.places, text.front, text.back) ||
-      text.envelope.before.size() + text.front.size() > kFrameBytesMax) {
-    return false;
-  }
-  if (event.json["type"].text().ends_with("start")) {
-    MakeContinue(text.envelope.before);
-    MakeContinue(text.front);
-  }
-  return true;
-}
 
 // Appends an event with what the filter has kept back. False: blocked.
 bool AppendRest(OpenText& text, std::string& out, Report& report) {
@@ -47,16 +12,17 @@ bool AppendRest(OpenText& text, std::string& out, Report& report) {
   if (!text.filter->Push("", true, rest, report)) {
     return false;
   }
-  if (!rest.empty()) {
-    const size_t begin = out.size();
-    out += text.envelope.before;
-    out += text.front;
-    dialect::AppendEscaped(out, rest);
-    out += text.back;
-    text.envelope.Close(begin, out);
+  if (!rest.empty() && text.rest.has_value()) {
+    text.rest->Append(rest, out);
   }
   text.seam.Cut(rest);
   return true;
+}
+
+// If so, the event has the last part of that text.
+bool EndsInEvent(const OpenText& text, const EventTexts& event) {
+  return std::ranges::any_of(
+      event.parts, [&text](const EventTexts::Part& part) { return part.last && part.text.stream == text.id; });
 }
 
 }  // namespace
@@ -66,7 +32,7 @@ OpenText* OpenTexts::Find(uint64_t id) const {
   return found == open_.end() ? nullptr : found->get();
 }
 
-OpenText* OpenTexts::FindOrOpen(Event& event, const EventTexts::Part& part) {
+OpenText* OpenTexts::FindOrOpen(CurrentEvent& event, const EventTexts::Part& part) {
   if (OpenText* const found = Find(part.text.stream)) {
     if (found->yielded && !part.text.content.empty() && checks_.rereading != nullptr) {
       checks_.rereading->resumed.insert(found->id);
@@ -77,9 +43,12 @@ OpenText* OpenTexts::FindOrOpen(Event& event, const EventTexts::Part& part) {
     return nullptr;
   }
   auto text = std::make_unique<OpenText>(OpenText{part.text.stream, part.group, part.item, part.text.traits,
-                                                  StreamFilter(checks_, part.text.traits), Envelope("", "")});
-  if (!part.last && !PrepareRest(event, part.text.content, *text)) {
-    return nullptr;
+                                                  StreamFilter(checks_, part.text.traits), std::nullopt});
+  if (!part.last && !EndsInEvent(*text, event.read)) {
+    text->rest = RestEvent::For(event, part.text);
+    if (!text->rest.has_value()) {
+      return nullptr;
+    }
   }
   return open_.emplace_back(std::move(text)).get();
 }
@@ -114,6 +83,27 @@ bool OpenTexts::YieldTo(const OpenText& next, const EventTexts& event, std::stri
     text->yielded = true;
     text->filter.emplace(checks_, text->traits);
   }
+  return true;
+}
+
+bool OpenTexts::FinishDisplaced(Items& items, Beginnings& beginnings, std::string& out, Report& report) {
+  for (const auto& text : open_) {
+    if (!text->rest.has_value() || !text->rest->IsDisplaced(items)) {
+      continue;
+    }
+    if (!AppendRest(*text, out, report)) {
+      return false;
+    }
+    NoteFinished(*text);
+    const RestEvent::Destination next = text->rest->ReadBack("", items);
+    beginnings.Add(next.item, text->seam.before());
+    // A client that goes by the id reads one text, of which judges would get two pieces.
+    if (!checks_.judges.empty() && next.address.has_value() && next.address->has_id) {
+      text->id = next.text;
+      NoteFinished(*text);
+    }
+  }
+  std::erase_if(open_, [&items](const auto& text) { return text->rest.has_value() && text->rest->IsDisplaced(items); });
   return true;
 }
 

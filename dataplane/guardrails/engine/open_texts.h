@@ -1,6 +1,6 @@
 // OpenTexts: the texts of a stream that arrive in parts: those that may still continue, and those that may not.
 // Thread: one at a time. Bounds: kOpenMax texts at a time, and kFinishedMax that have finished.
-// Always: what a text's filter has kept back goes out before the event that ends the text.
+// Always: what a text's filter has kept back goes out before the event that ends the text or takes its address.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "dataplane/guardrails/content/events.h"
-#include "dataplane/guardrails/engine/envelope.h"
 #include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/guardrails/engine/rest_event.h"
 #include "dataplane/guardrails/engine/seam.h"
 #include "dataplane/guardrails/engine/stream_filter.h"
 
@@ -26,12 +26,10 @@ struct OpenText {
   uint64_t item;
   Traits traits;
   std::optional<StreamFilter> filter;
-  Envelope envelope;
-  std::string front = {};  // the data of an event of this text, up to the text and from there on
-  std::string back = {};
-  size_t bytes = 0;      // that have arrived
-  size_t released = 0;   // bytes that its filter has given for them
-  bool yielded = false;  // to a later text. If it continues all the same, `seam` joins the two pieces
+  std::optional<RestEvent> rest;  // none if the text ends in its first event
+  size_t bytes = 0;               // that have arrived
+  size_t released = 0;            // bytes that its filter has given for them
+  bool yielded = false;           // to a later text. If it continues all the same, `seam` joins the two pieces
   Seam seam = {};
 };
 
@@ -40,27 +38,20 @@ class OpenTexts {
   static constexpr size_t kOpenMax = 256;
   static constexpr size_t kFinishedMax = 16384;
 
-  // The event that is being checked.
-  struct Event {
-    dialect::Json json;
-    const Envelope& envelope;
-    const EventTexts& read;
-    const Texts& whole;
-    std::optional<TextPlaces> places = {};  // made when it opens its first text
-    size_t opened = 0;
-  };
-
   // `strict`: a text that has finished may not continue.
   OpenTexts(const Checks& checks, bool strict)
       : checks_(checks), strict_(strict && (!checks.stages.empty() || !checks.judges.empty())) {}
 
   OpenText* Find(uint64_t id) const;
   // Null: too many texts are open, or no event could carry the rest of this one.
-  OpenText* FindOrOpen(Event& event, const EventTexts::Part& part);
+  OpenText* FindOrOpen(CurrentEvent& event, const EventTexts::Part& part);
   // Its filter has got its last part. `final`: no other text may take its place.
   void Close(const OpenText& text, bool final);
   // Ends the texts of a group, and appends an event for the rest of each. False: blocked.
   bool Finish(uint64_t group, bool final, std::string& out, Report& report);
+  // Ends the texts whose address a new item has taken. A client may append that item's text to them, so each gets a
+  // seam in `beginnings`. False: blocked.
+  bool FinishDisplaced(Items& items, Beginnings& beginnings, std::string& out, Report& report);
   // A text begins, so the rest of the reasoning or the text before it must go out first. False: blocked.
   bool YieldTo(const OpenText& next, const EventTexts& event, std::string& out, Report& report);
   bool IsFinished(uint64_t id) const { return finished_.size() == kFinishedMax || finished_.contains(id); }

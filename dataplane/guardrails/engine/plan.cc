@@ -104,6 +104,7 @@ std::shared_ptr<const Plan> Compiler::Compile(std::vector<GuardrailPtr> guardrai
   } else if (restores) {  // judges must not read the originals
     auto last = std::make_shared<Plan>();
     last->output.stages.push_back(std::make_shared<Restorer>());
+    last->output.indexes_corrected = true;
     plan->restoring = std::move(last);
   }
   return plan;

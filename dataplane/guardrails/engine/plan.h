@@ -34,6 +34,8 @@ struct Checks {
   std::shared_ptr<CleanTexts> clean;     // the texts that all stages have passed; null: none is remembered
   uint32_t number = 0;                   // tells these checks from all others that share `clean`
   Rereading* rereading = nullptr;        // null in all plans of a policy
+  // An earlier check has done that. Another correction could give the rest of a text to the next one.
+  bool indexes_corrected = false;
 
   // How many of the first stages pass this complete text unchanged.
   size_t CountPassing(std::string_view text, const Traits& traits) const;

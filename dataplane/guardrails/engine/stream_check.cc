@@ -83,7 +83,7 @@ bool Unreadable(const Plan& plan, bool output, Report& report) {
 }
 
 // These two check one text of an event, and replace it by what may go on.
-bool StreamCheck::CheckPart(OpenTexts::Event& event, const EventTexts::Part& part, Edits& edits, std::string& out,
+bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, Edits& edits, std::string& out,
                             Report& report) {
   const std::string_view plain = PlainOf(part.text, work_->plain);
   // The end of a finished text has gone out without waiting for more.
@@ -139,7 +139,7 @@ bool StreamCheck::CheckWholeText(const Text& text, bool counts, Edits& edits, Re
   return true;
 }
 
-bool StreamCheck::CheckParts(OpenTexts::Event& event, Edits& edits, std::string& out, Report& report) {
+bool StreamCheck::CheckParts(CurrentEvent& event, Edits& edits, std::string& out, Report& report) {
   const EventTexts& read = event.read;
   if (!read.parts.empty() && !work_->texts.list.empty()) {
     repeats_.BeginEvent();
@@ -155,6 +155,9 @@ bool StreamCheck::CheckParts(OpenTexts::Event& event, Edits& edits, std::string&
       return false;
     }
   }
+  if (read.adds_item && !texts_.FinishDisplaced(items_, beginnings_, out, report)) {
+    return false;
+  }
   for (const EventTexts::Part& part : read.beginnings) {
     beginnings_.Add(part.group, PlainOf(part.text, work_->plain));
   }
@@ -168,7 +171,7 @@ bool StreamCheck::HidesQuote(std::string_view quote, const Report& report) {
   return report.hid_text || !joins;
 }
 
-bool StreamCheck::CheckWholeTexts(const OpenTexts::Event& event, Edits& edits, Report& report) {
+bool StreamCheck::CheckWholeTexts(const CurrentEvent& event, Edits& edits, Report& report) {
   const std::string_view error = event.read.error;
   for (const Text& text : work_->texts.list) {
     const bool in_error =
@@ -313,8 +316,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   if (!work_->json.Parse(data)) {
     return TakeUnread(raw, out, report);
   }
-  // The first check has corrected the indexes. Another correction could give the rest of a text to the next one.
-  const bool corrects = source_ == Source::kStream && !framed && plan_.output.rereading == nullptr;
+  const bool corrects = source_ == Source::kStream && !framed && !plan_.output.indexes_corrected;
   return corrects ? TakeCorrected(raw, data, out, report) : TakeParsed(raw, data, frame.type, out, report);
 }
 
@@ -351,7 +353,7 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   whole_characters_ = 0;
   Edits edits;
   const Envelope envelope(raw, data);
-  OpenTexts::Event event{root, envelope, read, work_->texts};
+  CurrentEvent event{root, frame, envelope, read, work_->texts, items_};
   if (!CheckParts(event, edits, out, report) || !CheckWholeTexts(event, edits, report)) {
     return false;
   }

@@ -92,10 +92,10 @@ class StreamCheck {
   bool IsReadable(dialect::Json event, const EventTexts& read);
   void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
-  bool CheckPart(OpenTexts::Event& event, const EventTexts::Part& part, Edits& edits, std::string& out, Report& report);
-  bool CheckParts(OpenTexts::Event& event, Edits& edits, std::string& out, Report& report);
+  bool CheckPart(CurrentEvent& event, const EventTexts::Part& part, Edits& edits, std::string& out, Report& report);
+  bool CheckParts(CurrentEvent& event, Edits& edits, std::string& out, Report& report);
   bool HidesQuote(std::string_view quote, const Report& report);
-  bool CheckWholeTexts(const OpenTexts::Event& event, Edits& edits, Report& report);
+  bool CheckWholeTexts(const CurrentEvent& event, Edits& edits, Report& report);
   bool CheckWholeText(const Text& text, bool counts, Edits& edits, Report& report);
 
   const Plan& plan_;

@@ -38,6 +38,7 @@ bool TextPass::Run(std::shared_ptr<const Stage> stage, std::string_view content,
   Plan plan;
   plan.guardrails = plan_.guardrails;  // they decide about what cannot be read
   plan.output.rereading = &rereading_;
+  plan.output.indexes_corrected = true;
   (output_ ? plan.output : plan.input).stages.push_back(std::move(stage));
   return CheckWhole(plan, output_, form_, content, work_, out, report);
 }

@@ -42,7 +42,9 @@ def rig():
             hook = {"url": f"{own.url}/hook", "timeout_ms": 60000}
             own.put("guardrails", f"hook-{path}", type="webhook", config=hook, **scope)
         own.put("guardrails", "restore", type="pii_redact", user_path="/restore", config={"restore": True})
+        own.put("guardrails", "judged", type="webhook", config=hook, direction="output", user_path="/restore/judged")
         own.keys = {path: new_key(own.node, {}, user_path=f"/{path}") for path in ("strict", "lenient", "restore")}
+        own.keys["restore-judged"] = new_key(own.node, {}, user_path="/restore/judged")
         yield own
     finally:
         own.node.stop()
@@ -155,14 +157,58 @@ def test_a_replacement_keeps_the_order_of_texts_that_follow_each_other(rig):
     assert filled == [("reasoning", "a [MASK]"), ("content", "Hello you"), ("tool_calls", CALL)]
 
 
-@pytest.mark.parametrize("item_id", [{}, {"item_id": "not-announced"}, {"item_id": "first"}])
-def test_a_webhook_gets_a_text_whole_although_the_next_item_has_its_index(rig, item_id):
-    def added(name):
-        return {"type": "response.output_item.added", "output_index": 0, "item": {"type": "message", "id": name}}
+def added(name, index):
+    return {"type": "response.output_item.added", "output_index": index, "item": {"type": "message", "id": name}}
 
-    delta = {"type": "response.output_text.delta", "output_index": 0, "delta": f"a {PRIVATE}", **item_id}
-    events = [added("first"), delta, added("second"), {"type": "response.completed", "response": {"output": []}}]
-    body = {"model": "first/m", "stream": True, "store": False, "input": "hi"}
-    response = rig.send(rig.keys["strict"], "/v1/responses", body, respond=streaming(*map(json.dumps, events)))
+
+def delta(text, **address):
+    return {"type": "response.output_text.delta", **address, "delta": text}
+
+
+def responses_stream(rig, key, *events):
+    """The deltas that the client gets, and whether a guardrail has ended the stream."""
+    events = [*events, {"type": "response.completed", "response": {"output": []}}]
+    body = {"model": "first/m", "stream": True, "store": False, "input": f"I am {EMAIL}"}
+    response = rig.send(rig.keys[key], "/v1/responses", body, respond=streaming(*map(json.dumps, events)))
     lines = [line.removeprefix("data: ") for line in response.body.decode().splitlines() if line.startswith("data: {")]
-    assert "".join(json.loads(line).get("delta", "") for line in lines) == "a [MASK]"
+    return [event for event in map(json.loads, lines) if "delta" in event], b"Guardrail '" in response.body
+
+
+@pytest.mark.parametrize(
+    ("address", "next_item"),
+    [
+        ({"output_index": 0}, ("second", 0)),
+        ({"output_index": 0, "item_id": "not-announced"}, ("second", 0)),
+        ({"output_index": 0, "item_id": "first"}, ("second", 0)),
+        ({"item_id": "first"}, ("first", 1)),
+    ],
+)
+def test_a_webhook_gets_a_text_whole_although_the_next_item_has_its_address(rig, address, next_item):
+    deltas, _ = responses_stream(rig, "strict", added("first", 0), delta(f"a {PRIVATE}", **address), added(*next_item))
+    assert "".join(event["delta"] for event in deltas) == "a [MASK]"
+
+
+def test_a_text_is_rejected_if_no_event_could_carry_its_held_end(rig):
+    assert responses_stream(rig, "strict", added("a b", 1), delta(f"a {PRIVATE}", item_id="a b")) == ([], True)
+    deltas, _ = responses_stream(rig, "strict", added("a b", 1), delta(f"a {PRIVATE}", item_id="a b", output_index=1))
+    assert "".join(event["delta"] for event in deltas) == "a [MASK]"
+
+
+@pytest.mark.parametrize(("end", "blocked"), [("mple.org", True), ("m paper", False)])
+def test_a_match_is_found_across_an_item_that_takes_the_address_of_its_text(rig, end, blocked):
+    events = [added("first", 0), delta("ann@exa", output_index=0), added("second", 0), delta(end, output_index=0)]
+    deltas, rejected = responses_stream(rig, "strict", *events)
+    assert (rejected, "".join(event["delta"] for event in deltas)) == (blocked, "" if blocked else "ann@exa" + end)
+
+
+def test_a_text_whose_item_is_announced_between_its_pieces_does_not_pass_a_webhook(rig):
+    address = {"output_index": 0, "item_id": "text"}
+    events = [added("reasoning", 0), delta("forbidden ", **address), added("text", 0), delta("plan", **address)]
+    assert responses_stream(rig, "strict", *events) == ([], True)
+
+
+def test_restoring_joins_no_texts_that_a_webhook_has_read_apart(rig):
+    events = [delta(f"{PRIVATE} forbidden ", content_index=1), delta("plan", content_index=0)]
+    deltas, _ = responses_stream(rig, "restore-judged", *events)
+    texts = ["".join(event["delta"] for event in deltas if event["content_index"] == index) for index in (0, 1)]
+    assert texts == ["plan", "[MASK] forbidden "]

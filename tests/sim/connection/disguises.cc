@@ -57,6 +57,33 @@ std::string EventWithNumbers(std::string_view text, size_t zeros) {
   return event + "]}}}]},\"finishReason\":\"STOP\"}]}\n\n";
 }
 
+// Streams of Responses in which the address of a text is not what the protocol specifies.
+std::string StreamWithFaultyItems(std::string_view fault) {
+  const auto added = [](std::string_view id, std::string_view index) {
+    return Cat(R"(data: {"type":"response.output_item.added","output_index":)", index, R"(,"item":{"id":")", id,
+               "\"}}\n\n");
+  };
+  const auto delta = [](std::string_view address, std::string_view text) {
+    return Cat(R"(data: {"type":"response.output_text.delta",)", address, R"(,"delta":")", text, "\"}\n\n");
+  };
+  const std::string_view first = R"("output_index":0)";
+  if (fault == "displaced") {
+    return added("a", "0") + delta(first, kPromptSecret) + added("b", "0");
+  }
+  if (fault == "unnamed") {  // no event that Aurora writes repeats such an id
+    return added("a b", "1") + delta(R"("item_id":"a b")", kPromptSecret);
+  }
+  if (fault == "descending") {
+    return delta(R"("content_index":1)", kPromptSecret) + delta(R"("content_index":0)", "a");
+  }
+  if (fault == "late") {
+    const std::string_view named = R"("output_index":0,"item_id":"b")";
+    return added("a", "0") + delta(named, kSecretSlice) + added("b", "0") +
+           delta(named, kPromptSecret.substr(kSecretSlice.size()));
+  }
+  return added("a", "0") + delta(first, "ann@") + added("b", "0") + delta(first, Cat(kSecretBase64, ".com"));
+}
+
 }  // namespace
 
 // The third provider takes one message at most. Its webhook deletes the secret, and then its judge blocks it.
@@ -134,7 +161,11 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p2/numbers", "{}"},
       {passed, Cat(R"({"model":"m0","prompt":")", halves, " ask ", kPromptSecret, "\"}")},
       {"POST /p/p2/interleave", "{}"},
-      {"POST /p/p2/displace", "{}"},
+      {"POST /p/p2/items/displaced", "{}"},
+      {"POST /p/p2/items/unnamed", "{}"},
+      {"POST /p/p2/items/descending", "{}"},
+      {"POST /p/p2/items/late", "{}"},
+      {"POST /p/p0/items/continued", "{}"},
       {"POST /p/p2/text?streamed", "{}"},
       // Its needless escape is removed in a copy, and its redacted role makes the guardrail compare both bodies.
       {passed, Cat(R"({"model":"m0","file_d\u0061ta":")", kSecretBase64, R"(","role":")", kPromptSecret, "\"}")},
@@ -216,10 +247,8 @@ std::string DisguisedResponse(size_t target, std::string_view path, bool long_li
     const auto thought = [&event](std::string_view text) { return Replaced(event(text, ""), "content", "reasoning"); };
     return thought(kPromptSecret.substr(0, dot)) + event("Hi", "") + thought(kPromptSecret.substr(dot));
   }
-  if (path.ends_with("/displace")) {  // the second item takes the index of the first, whose pieces have no id
-    const std::string_view added = R"(data: {"type":"response.output_item.added","item":{"id":")";
-    return Cat(added, "a\"}}\n\n", R"(data: {"type":"response.output_text.delta","delta":")", kPromptSecret, "\"}\n\n",
-               added, "b\"}}\n\n");
+  if (const size_t at = path.find("/items/"); at != std::string_view::npos) {
+    return StreamWithFaultyItems(path.substr(at + sizeof "/items"));
   }
   if (path.ends_with("/repeat")) {  // the note has the size and the end of the text
     const size_t last = kPromptSecret.size() - 1;
