@@ -213,10 +213,11 @@ void PlanFocus(Rng& rng, Scenario& scenario) {
   }
 }
 
-void PlanDisguises(Rng& rng, Scenario& scenario) {
+// Only ten of 1000 seeds get here, so `round` chooses what must occur in every combination.
+void PlanDisguises(uint64_t round, Rng& rng, Scenario& scenario) {
   scenario.focus = Focus::kDisguise;
-  scenario.exempts_model = Chance(rng, 50);
-  scenario.kernel.job_delay_max = Duration::Seconds(Pick<int64_t>(rng, {1, 200}));
+  scenario.exempts_model = round % 2 == 1;
+  scenario.kernel.job_delay_max = Duration::Seconds(round % 4 < 2 ? 1 : 200);
   scenario.kernel.socket_bytes = 65536;
   scenario.kernel.read_bytes_max = scenario.long_list ? 65536 : Pick<size_t>(rng, {8, 300, 65536});
   scenario.targets[0].guards = kRedacts | kRedactsInput;
@@ -255,7 +256,7 @@ Scenario::Scenario(uint64_t seed) {
   Rng rng(seed);
   if (seed % 100 == 7) {
     long_list = seed % 1000 == 7;
-    PlanDisguises(rng, *this);
+    PlanDisguises(seed / 100, rng, *this);
     return;
   }
   focus = Chance(rng, 76) ? Focus::kNone : Pick(rng, {Focus::kBackpressure, Focus::kFallback, Focus::kCancellation});
