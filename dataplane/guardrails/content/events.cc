@@ -219,6 +219,7 @@ void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out,
   if (type.ends_with(".delta") && (delta.is_string() || type.starts_with("response."))) {
     const uint64_t place = PlaceOfTyped(event, type, group);
     out.address = address;
+    out.label = items.LabelOf(event, PlaceOfTyped(event, type, 1));
     if (delta.is_string()) {
       const Traits traits{.json = type.find("arguments") != std::string_view::npos};
       out.parts.push_back(
@@ -332,10 +333,11 @@ void ReadConverse(Json event, std::string_view type, EventTexts& out, Texts& tex
 // An event can have several parts of a text that it ends. The rest of other texts goes out before the event, so nothing
 // of its own texts may be left.
 void MarkLastParts(EventTexts& out) {
-  const bool everything = std::ranges::find(out.ended, kEverything) != out.ended.end();
+  const std::set<uint64_t> ended(out.ended.begin(), out.ended.end());
   std::set<uint64_t> later;
   for (auto part = out.parts.rbegin(); part != out.parts.rend(); ++part) {
-    part->last = (part->last || everything) && (out.parts.size() == 1 || later.insert(part->text.stream).second);
+    const bool ends = part->last || ended.contains(kEverything) || ended.contains(part->group);
+    part->last = ends && (out.parts.size() == 1 || later.insert(part->text.stream).second);
   }
 }
 
@@ -392,7 +394,7 @@ void ReadEvent(Json event, std::string_view frame, Items& items, EventTexts& out
     out.unknown =
         !type.starts_with("response.") && !type.starts_with("conversation.") && out.parts.empty() && out.ended.empty();
   }
-  if (!out.ended.empty()) {
+  if (!out.ended.empty() && !out.parts.empty()) {
     MarkLastParts(out);
   }
 }

@@ -33,6 +33,7 @@ struct EventTexts {
   std::string_view error;        // the JSON of an error that the event reports
 
   std::optional<Items::Address> address;  // of a delta of Responses or Realtime
+  Label label;                            // of the same
   bool adds_item = false;                 // so an address may now lead to another item
 };
 

@@ -40,8 +40,19 @@ bool Items::Add(dialect::Json event) {
 
 Items::Address Items::AddressOf(dialect::Json event) {
   const uint64_t index = ItemIndexKey(event);
-  const std::string_view id = ItemIdOf(event);
-  return {PlaceBelow(event["output_index"] ? index : 1, id), index, !id.empty()};
+  return {PlaceBelow(event["output_index"] ? index : 1, ItemIdOf(event)), index};
+}
+
+Label Items::LabelOf(dialect::Json event, uint64_t kind) const {
+  const Address address = AddressOf(event);
+  const uint64_t id = PlaceBelow(1, ItemIdOf(event));
+  return {Find(address), kind, event["output_index"].Int().has_value() ? address.index : 0,
+          by_id_.contains(id) ? id : 0};
+}
+
+bool Label::MayBeConfusedWith(const Label& other) const {
+  const auto differ = [](uint64_t a, uint64_t b) { return a != 0 && b != 0 && a != b; };
+  return item != other.item && kind == other.kind && !differ(index, other.index) && !differ(id, other.id);
 }
 
 uint64_t Items::Find(const Address& address) const {

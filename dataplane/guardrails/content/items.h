@@ -12,6 +12,17 @@
 
 namespace aurora::guard {
 
+// What a delta itself says about its text, as hashes. 0: it does not say that.
+struct Label {
+  // Whether the two deltas are of different items only because of the events between them, which a client may ignore.
+  bool MayBeConfusedWith(const Label& other) const;
+
+  uint64_t item = 0;  // as Items::Find has it
+  uint64_t kind = 0;  // its type, and the indexes within the item
+  uint64_t index = 0;
+  uint64_t id = 0;  // of an item that was announced
+};
+
 class Items {
  public:
   static constexpr size_t kItemsMax = 16384;
@@ -20,7 +31,6 @@ class Items {
   struct Address {
     uint64_t id = 0;  // with the index, if the event has one
     uint64_t index = 0;
-    bool has_id = false;
   };
   static Address AddressOf(dialect::Json event);
 
@@ -28,6 +38,7 @@ class Items {
   bool Add(dialect::Json event);
   // The item with that id, or else the latest one with that index. Never 0.
   uint64_t Find(const Address& address) const;
+  Label LabelOf(dialect::Json event, uint64_t kind) const;
 
   // Begins another item at an index, which is a hash. False: there are too many items.
   bool Advance(uint64_t index);

@@ -42,8 +42,9 @@ OpenText* OpenTexts::FindOrOpen(CurrentEvent& event, const EventTexts::Part& par
   if (open_.size() == kOpenMax || (!part.last && ++event.opened > kOpenMax)) {
     return nullptr;
   }
-  auto text = std::make_unique<OpenText>(OpenText{part.text.stream, part.group, part.item, part.text.traits,
-                                                  StreamFilter(checks_, part.text.traits), std::nullopt});
+  auto text =
+      std::make_unique<OpenText>(OpenText{part.text.stream, part.group, part.item, event.read.label, part.text.traits,
+                                          StreamFilter(checks_, part.text.traits), std::nullopt});
   if (!part.last && !EndsInEvent(*text, event.read)) {
     text->rest = RestEvent::For(event, part.text);
     if (!text->rest.has_value()) {
@@ -86,25 +87,32 @@ bool OpenTexts::YieldTo(const OpenText& next, const EventTexts& event, std::stri
   return true;
 }
 
-bool OpenTexts::FinishDisplaced(Items& items, Beginnings& beginnings, std::string& out, Report& report) {
+bool OpenTexts::FinishDisplaced(const Items& items, std::string& out, Report& report) {
+  const auto is_displaced = [&items](const auto& text) {
+    return text->rest.has_value() && text->rest->IsDisplaced(items);
+  };
   for (const auto& text : open_) {
-    if (!text->rest.has_value() || !text->rest->IsDisplaced(items)) {
+    if (!is_displaced(text)) {
       continue;
     }
     if (!AppendRest(*text, out, report)) {
       return false;
     }
     NoteFinished(*text);
-    const RestEvent::Destination next = text->rest->ReadBack("", items);
-    beginnings.Add(next.item, text->seam.before());
-    // A client that goes by the id reads one text, of which judges would get two pieces.
-    if (!checks_.judges.empty() && next.address.has_value() && next.address->has_id) {
-      text->id = next.text;
-      NoteFinished(*text);
+    if (text->IsUnfinished() && displaced_.size() < kOpenMax) {
+      displaced_.push_back(text->label);
     }
   }
-  std::erase_if(open_, [&items](const auto& text) { return text->rest.has_value() && text->rest->IsDisplaced(items); });
+  std::erase_if(open_, is_displaced);
   return true;
+}
+
+bool OpenTexts::IsAmbiguous(const Label& label) const {
+  const auto confusable = [&label](const Label& other) { return label.MayBeConfusedWith(other); };
+  return strict_ && label.item != 0 &&
+         (displaced_.size() == kOpenMax || std::ranges::any_of(displaced_, confusable) ||
+          std::ranges::any_of(open_,
+                              [&](const auto& text) { return text->IsUnfinished() && confusable(text->label); }));
 }
 
 bool OpenTexts::Finish(uint64_t group, bool final, std::string& out, Report& report) {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "dataplane/guardrails/content/events.h"
@@ -20,16 +21,24 @@ namespace aurora::guard {
 
 struct OpenText {
   bool EndsWith(uint64_t ended) const { return ended == kEverything || ended == group || ended == item || ended == id; }
+  void Count(std::string_view part) {
+    bytes += part.size();
+    last_byte = part.empty() ? last_byte : part.back();
+  }
+  // The arguments of a call may be complete although no event has said so.
+  bool IsUnfinished() const { return bytes > 0 && !(traits.json && last_byte == '}'); }
 
   uint64_t id;
   uint64_t group;
   uint64_t item;
+  Label label;
   Traits traits;
   std::optional<StreamFilter> filter;
   std::optional<RestEvent> rest;  // none if the text ends in its first event
   size_t bytes = 0;               // that have arrived
   size_t released = 0;            // bytes that its filter has given for them
-  bool yielded = false;           // to a later text. If it continues all the same, `seam` joins the two pieces
+  char last_byte = 0;
+  bool yielded = false;  // to a later text. If it continues all the same, `seam` joins the two pieces
   Seam seam = {};
 };
 
@@ -49,9 +58,10 @@ class OpenTexts {
   void Close(const OpenText& text, bool final);
   // Ends the texts of a group, and appends an event for the rest of each. False: blocked.
   bool Finish(uint64_t group, bool final, std::string& out, Report& report);
-  // Ends the texts whose address a new item has taken. A client may append that item's text to them, so each gets a
-  // seam in `beginnings`. False: blocked.
-  bool FinishDisplaced(Items& items, Beginnings& beginnings, std::string& out, Report& report);
+  // The same for the texts whose address a new item has taken.
+  bool FinishDisplaced(const Items& items, std::string& out, Report& report);
+  // Whether a client could take a delta of one item for the continuation of an unfinished text of another.
+  bool IsAmbiguous(const Label& label) const;
   // A text begins, so the rest of the reasoning or the text before it must go out first. False: blocked.
   bool YieldTo(const OpenText& next, const EventTexts& event, std::string& out, Report& report);
   bool IsFinished(uint64_t id) const { return finished_.size() == kFinishedMax || finished_.contains(id); }
@@ -63,6 +73,7 @@ class OpenTexts {
   const bool strict_;
   std::vector<std::unique_ptr<OpenText>> open_;
   std::set<uint64_t> finished_;
+  std::vector<Label> displaced_;  // of unfinished texts; at most kOpenMax
 };
 
 }  // namespace aurora::guard

@@ -36,22 +36,21 @@ std::optional<RestEvent> RestEvent::For(CurrentEvent& event, const Text& text) {
     MakeContinue(rest.envelope_.before);
     MakeContinue(rest.front_);
   }
-  rest.first_ = rest.ReadBack(event.frame, event.items);
-  return rest.first_.text == text.stream ? std::optional(std::move(rest)) : std::nullopt;
+  return rest.ReadBack(event, text.stream) ? std::optional(std::move(rest)) : std::nullopt;
 }
 
-RestEvent::Destination RestEvent::ReadBack(std::string_view frame, Items& items) const {
+// False: a reader of the stream so far would not assign the event to this text.
+bool RestEvent::ReadBack(CurrentEvent& event, uint64_t text) {
   const std::string data = front_ + "x" + back_;
   dialect::JsonTree tree;
   EventTexts read;
   Texts whole;
   if (tree.Parse(data)) {
-    ReadEvent(tree.root(), frame, items, read, whole);
+    ReadEvent(tree.root(), event.frame, event.items, read, whole);
   }
-  if (read.parts.size() != 1) {
-    return {};
-  }
-  return {read.parts.front().text.stream, read.address.has_value() ? items.Find(*read.address) : 0, read.address};
+  address_ = read.address;
+  item_ = read.label.item;
+  return read.parts.size() == 1 && read.parts.front().text.stream == text;
 }
 
 void RestEvent::Append(std::string_view rest, std::string& out) const {

@@ -30,32 +30,23 @@ struct CurrentEvent {
 
 class RestEvent {
  public:
-  // Where a reader of the stream so far would put the event's text.
-  struct Destination {
-    uint64_t text = 0;  // 0: nowhere
-    uint64_t item = 0;
-    std::optional<Items::Address> address;
-  };
-
   // Nothing: no event could continue this text, for example because a part of its address looks like a text and so
   // may not be repeated.
   static std::optional<RestEvent> For(CurrentEvent& event, const Text& text);
 
   void Append(std::string_view rest, std::string& out) const;
   // Whether the address now leads to another item.
-  bool IsDisplaced(const Items& items) const {
-    return first_.address.has_value() && items.Find(*first_.address) != first_.item;
-  }
-  // `frame`: see ReadEvent.
-  Destination ReadBack(std::string_view frame, Items& items) const;
+  bool IsDisplaced(const Items& items) const { return address_.has_value() && items.Find(*address_) != item_; }
 
  private:
   explicit RestEvent(Envelope envelope) : envelope_(std::move(envelope)) {}
+  bool ReadBack(CurrentEvent& event, uint64_t text);
 
   Envelope envelope_;
   std::string front_;  // the data up to the text, and from there on
   std::string back_;
-  Destination first_;
+  std::optional<Items::Address> address_;
+  uint64_t item_ = 0;
 };
 
 }  // namespace aurora::guard

@@ -18,7 +18,6 @@ class Seam {
 
   // A piece has ended with this text.
   void Cut(std::string_view end);
-  std::string_view before() const { return before_; }
   bool open() const { return !before_.empty() && after_.size() < kSideBytes; }
   // Takes more of the next piece. False: the two together are treated differently from the two apart.
   bool Holds(const Checks& checks, std::string_view more);

@@ -87,7 +87,8 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
                             Report& report) {
   const std::string_view plain = PlainOf(part.text, work_->plain);
   // The end of a finished text has gone out without waiting for more.
-  if (!plain.empty() && texts_.IsFinished(part.text.stream) && !Unreadable(plan_, true, report)) {
+  if (!plain.empty() && (texts_.IsFinished(part.text.stream) || texts_.IsAmbiguous(event.read.label)) &&
+      !Unreadable(plan_, true, report)) {
     return false;
   }
   OpenText* const text = texts_.FindOrOpen(event, part);
@@ -103,7 +104,7 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
   const bool whole =
       text->bytes == 0 && part.text.traits.json && plain.starts_with('{') && dialect::JsonTree().Parse(plain);
   const bool ends = part.last || whole;
-  text->bytes += plain.size();
+  text->Count(plain);
   work_->checked.clear();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
       !text->filter->Push(plain, ends, work_->checked, report)) {
@@ -155,7 +156,7 @@ bool StreamCheck::CheckParts(CurrentEvent& event, Edits& edits, std::string& out
       return false;
     }
   }
-  if (read.adds_item && !texts_.FinishDisplaced(items_, beginnings_, out, report)) {
+  if (read.adds_item && !texts_.FinishDisplaced(items_, out, report)) {
     return false;
   }
   for (const EventTexts::Part& part : read.beginnings) {
@@ -243,7 +244,7 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
   const Text text{.content = content, .escaped = content.find('\\') != std::string_view::npos};
   const std::string_view plain = PlainOf(text, work_->plain);
   work_->checked.clear();
-  continued_->bytes += plain.size();
+  continued_->Count(plain);
   if (!CheckLength(plan_.output, plain, characters_, report) ||
       !continued_->filter->Push(plain, false, work_->checked, report)) {
     return false;

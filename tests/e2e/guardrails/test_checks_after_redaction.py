@@ -194,17 +194,46 @@ def test_a_text_is_rejected_if_no_event_could_carry_its_held_end(rig):
     assert "".join(event["delta"] for event in deltas) == "a [MASK]"
 
 
-@pytest.mark.parametrize(("end", "blocked"), [("mple.org", True), ("m paper", False)])
-def test_a_match_is_found_across_an_item_that_takes_the_address_of_its_text(rig, end, blocked):
-    events = [added("first", 0), delta("ann@exa", output_index=0), added("second", 0), delta(end, output_index=0)]
-    deltas, rejected = responses_stream(rig, "strict", *events)
-    assert (rejected, "".join(event["delta"] for event in deltas)) == (blocked, "" if blocked else "ann@exa" + end)
+CALL_ENDS = {**added("call", 0), "type": "response.output_item.done"}
 
 
-def test_a_text_whose_item_is_announced_between_its_pieces_does_not_pass_a_webhook(rig):
-    address = {"output_index": 0, "item_id": "text"}
-    events = [added("reasoning", 0), delta("forbidden ", **address), added("text", 0), delta("plan", **address)]
+@pytest.mark.parametrize(
+    ("first_id", "between", "second_id"),
+    [
+        (None, [added("call", 0)], None),
+        (None, [added("call", 0), CALL_ENDS], None),
+        (None, [added("call", 0), added("next", 0)], None),
+        ("first", [added("call", 0)], None),
+        ("late", [added("late", 0)], "late"),
+        ("unknown", [added("call", 0)], "unknown"),
+    ],
+)
+def test_a_delta_that_could_continue_the_text_of_another_item_is_rejected(rig, first_id, between, second_id):
+    first, second = ({"output_index": 0, **({"item_id": name} if name else {})} for name in (first_id, second_id))
+    events = [added("first", 0), delta("forbidden ", **first), *between, delta("plan", **second)]
     assert responses_stream(rig, "strict", *events) == ([], True)
+
+
+@pytest.mark.parametrize(
+    ("kinds", "pieces"),
+    [
+        (["reasoning_text", "output_text"], [["I ", "think"], ["Hello ", "you"]]),
+        (["function_call_arguments"] * 2, [['{"a"', ":1}"], ['{"b"', ":2}"]]),
+    ],
+)
+def test_items_that_all_have_one_index_pass_if_their_texts_cannot_be_confused(rig, kinds, pieces):
+    events = []
+    for number, (kind, parts) in enumerate(zip(kinds, pieces, strict=True)):
+        events.append(added(f"item{number}", 0))
+        events += [delta(part, output_index=0) | {"type": f"response.{kind}.delta"} for part in parts]
+    deltas, rejected = responses_stream(rig, "strict", *events)
+    assert not rejected and "".join(event["delta"] for event in deltas) == "".join(map("".join, pieces))
+
+
+def test_a_choice_that_occurs_twice_in_an_event_keeps_the_order_of_its_text(rig):
+    event = {"choices": [{"index": 0, "delta": {"content": "Hello dear world"}}, {"index": 0, "finish_reason": "stop"}]}
+    response = rig.send(rig.keys["strict"], "/p/first/other", {}, respond=streaming(json.dumps(event), "[DONE]"))
+    assert b'"Hello dear world"' in response.body
 
 
 def test_restoring_joins_no_texts_that_a_webhook_has_read_apart(rig):

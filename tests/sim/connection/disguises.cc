@@ -81,7 +81,9 @@ std::string StreamWithFaultyItems(std::string_view fault) {
     return added("a", "0") + delta(named, kSecretSlice) + added("b", "0") +
            delta(named, kPromptSecret.substr(kSecretSlice.size()));
   }
-  return added("a", "0") + delta(first, "ann@") + added("b", "0") + delta(first, Cat(kSecretBase64, ".com"));
+  const std::string_view begins = fault == "anonymous" ? R"("output_index":0,"item_id":"a")" : first;
+  return added("a", "0") + delta(begins, "ann@") + added("b", "0") + added("c", "0") +
+         delta(first, Cat(kSecretBase64, ".com"));
 }
 
 }  // namespace
@@ -166,6 +168,8 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p2/items/descending", "{}"},
       {"POST /p/p2/items/late", "{}"},
       {"POST /p/p0/items/continued", "{}"},
+      {"POST /p/p0/items/anonymous", "{}"},
+      {"POST /p/p2/twice", "{}"},
       {"POST /p/p2/text?streamed", "{}"},
       // Its needless escape is removed in a copy, and its redacted role makes the guardrail compare both bodies.
       {passed, Cat(R"({"model":"m0","file_d\u0061ta":")", kSecretBase64, R"(","role":")", kPromptSecret, "\"}")},
@@ -249,6 +253,9 @@ std::string DisguisedResponse(size_t target, std::string_view path, bool long_li
   }
   if (const size_t at = path.find("/items/"); at != std::string_view::npos) {
     return StreamWithFaultyItems(path.substr(at + sizeof "/items"));
+  }
+  if (path.ends_with("/twice")) {  // the second element ends the text of the first
+    return Replaced(event(kPromptSecret, ""), "}}]", R"(}},{"index":0,"finish_reason":"stop"}])");
   }
   if (path.ends_with("/repeat")) {  // the note has the size and the end of the text
     const size_t last = kPromptSecret.size() - 1;
