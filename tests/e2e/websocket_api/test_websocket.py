@@ -322,6 +322,17 @@ def test_the_handshake_falls_back_and_reaches_azure(gateway, voice):
     assert status_of(gateway, new_key(gateway), "/v1/realtime?call_id=1") == 400
 
 
+def test_a_workflow_can_turn_the_fallback_of_the_handshake_off(gateway, voice):
+    targets = [{"model": "down/gpt-realtime"}, {"model": "azure/gpt-realtime", "order": 1}]
+    write(gateway, "aliases/only-first", {"targets": targets})
+    write(gateway, "workflows/%2F%23%2Fno-fallback", {"features": {"fallback": False}})
+    before = len(voice.requests)
+    assert status_of(gateway, new_key(gateway, user_path="/no-fallback"), "/v1/realtime?model=only-first") == 502
+    assert len(voice.requests) == before
+    with session(gateway, new_key(gateway), "/v1/realtime?model=only-first") as ws:
+        assert speak(ws)["type"] == "response.done"
+
+
 def test_a_spent_budget_ends_a_voice_session(gateway, voice):
     write(gateway, "budgets/path:/talkers@month", {"limit_usd": 0.05})
     key = new_key(gateway, user_path="/talkers", rate_limits={"concurrent_requests": 1})

@@ -62,6 +62,17 @@ std::string_view DefaultTranscriber(const admission::Admission& admission, const
   return "";
 }
 
+// Null: none applies.
+const guard::Workflow* WorkflowOf(const admission::Admission& admission, const routing::Candidate& target,
+                                  std::string_view model) {
+  const model::Catalog& catalog = admission.catalog();
+  if (catalog.guards == nullptr) {
+    return nullptr;
+  }
+  const std::string_view name = routing::ModelName(catalog, target, model);
+  return catalog.guards->Find(admission.key().user_path, catalog.providers[target.provider].name, name).workflow;
+}
+
 std::string PathAt(const model::Provider& provider, std::string_view model, bool only_transcribes) {
   const provider::TypeInfo& type = provider::InfoOf(provider.type);
   std::string path = provider.base_path;
@@ -133,13 +144,7 @@ Rejected RealtimeSession::Admit(const http::Head& head) {
 }
 
 admission::Demand RealtimeSession::Demand(routes::Metering metering) const {
-  const model::Catalog& catalog = admission().catalog();
-  const std::string_view name = routing::ModelName(catalog, attempts_.target(), model_);
-  const guard::Workflow* const workflow =
-      catalog.guards == nullptr
-          ? nullptr
-          : catalog.guards->Find(admission().key().user_path, catalog.providers[attempts_.target().provider].name, name)
-                .workflow;
+  const guard::Workflow* const workflow = WorkflowOf(admission(), attempts_.target(), model_);
   return {.target = attempts_.target(),
           .model = model_,
           .metering = metering,
@@ -163,6 +168,10 @@ void RealtimeSession::Reserve(Outbox& out) {
 }
 
 void RealtimeSession::StartAttempt(Outbox& out) {
+  if (const guard::Workflow* const workflow = WorkflowOf(admission(), attempts_.target(), model_);
+      workflow != nullptr && !workflow->fallback) {
+    attempts_.DisableFallback();
+  }
   attempts_.Start(true, "", model_);
   const model::Provider& provider = *attempts_.provider();
   usage().provider = provider.name;
