@@ -339,12 +339,12 @@ TEST_CASE("a peer that does not read costs its queue and is parted from as slow"
     }
   };
   c.on_writable = [&](std::string_view) { pump(); };
+  const Instant start = uv::Loop::Now();  // the limit already runs while the second half of the queue fills
   pump();
-  const Instant full = uv::Loop::Now();
   REQUIRE(RunUntil(loop, [&] { return c.downs.size() == 1; }));
   CHECK(c.downs[0].reason == streams::ByeReason::kSlow);
-  CHECK(uv::Loop::Now() - full >= Duration::Millis(1500));
-  CHECK(uv::Loop::Now() - full < Duration::Seconds(6));
+  CHECK(uv::Loop::Now() - start >= Duration::Millis(1500));
+  CHECK(uv::Loop::Now() - start < Duration::Seconds(6));
   CHECK(RunUntil(loop, [&] { return c.replicate->stream_count() == 0; }));
   enough.set_value();
 }

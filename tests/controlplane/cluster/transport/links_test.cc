@@ -71,14 +71,13 @@ TEST_CASE("a heartbeat comes with the link, at once on a change and else with th
   CHECK(uv::Loop::Now() - b.PeerOf(a).heartbeat_at < Duration::Seconds(5));
 
   heartbeat.set_role("active");
-  Instant asked = uv::Loop::Now();
+  const Instant asked = uv::Loop::Now();
   a.links->Broadcast(heartbeat);
   REQUIRE(RunUntil(loop, [&] { return last()->role() == "active"; }));
   CHECK(uv::Loop::Now() - asked < Duration::Millis(1000));
 
   // Gauges do not hurry.
   const uint64_t sequence = last()->sequence();
-  asked = uv::Loop::Now();
   heartbeat.set_load(17);
   a.links->Broadcast(heartbeat);
   REQUIRE(RunUntil(loop, [&] { return last()->load() == 17; }));
