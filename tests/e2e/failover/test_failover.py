@@ -219,7 +219,7 @@ def test_rolling_restart_under_load_fails_nothing(well):
                 node.spawn(name)
             node.wait_ready(60)
             restarts.append((node.proxy, began, time.monotonic()))
-            well.leader()
+            well.await_successors()
     # A client of the node that restarts is moved by whoever is in front; to all others nothing happened.
     def away(s):
         return any(s.target == target and began - 0.05 <= s.began <= ended for target, began, ended in restarts)

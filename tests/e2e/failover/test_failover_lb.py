@@ -102,6 +102,7 @@ def test_a_rolling_restart_through_a_load_balancer_fails_nothing(cluster, balanc
             for name in ("dataplane", "controlplane"):
                 node.children.pop(name).wait(60)
             cluster.revive()
+            cluster.await_successors()
     print(f"{balancer.kind}: {len(load.good())} answered, {len(load.bad())} failed, {load.whole} streams whole, {len(load.cut)} cut")
     assert load.bad() == [] and load.cut == []
     assert 1 <= cluster.handovers() - before <= 2

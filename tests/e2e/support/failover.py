@@ -110,6 +110,12 @@ class ActivePassive(Cluster):
         """How often a node gave up leadership by itself. Terms count more: a busy machine may lose a lease as well."""
         return sum(self.events(n).count("failover_released") for n in self.nodes)
 
+    def await_successors(self):
+        """Until the leader could hand over to any voter. It learns a moment after a restarted node that this is ready."""
+        def able():
+            return all(v["able"] for v in json.loads(self.leader().ctl("voters", "list").stdout)["voters"])
+        until(able, self.picture("every voter could take over"), 30)
+
     def revive(self):
         """Starts what does not run and waits until it counts again."""
         for node in self.nodes:
