@@ -191,7 +191,7 @@ class BodyCheck {
     if (!Filter(checks_, text.traits, passing).Push(plain, true, work_.checked, report_)) {
       return false;
     }
-    if (!output_ && text.sealed) {
+    if (!output_ && text.sealed && (report_.keeps_signed || text.wrapped)) {
       return CheckUnredacted(plain, text.traits, passing + 1);
     }
     if (work_.checked != plain) {

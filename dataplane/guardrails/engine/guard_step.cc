@@ -62,6 +62,7 @@ int64_t ChoicesOf(const steps::Request& request) {
 steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
   const Plan& plan = setting_.plan;
   inspection_.report().tenant = tenant_ = request.key->id;
+  inspection_.report().keeps_signed = request.route->handling != routes::Handling::kMcp;
   if (!plan.missing.empty()) {
     work.error = {503, "guardrail_missing",
                   work.arena.Copy("The workflow of this request needs the guardrail '" + plan.missing +

@@ -40,6 +40,15 @@ def test_calls_with_different_guardrails_never_share_an_id(rig, name, workflows)
     assert send(client, id='é"=', method="tools/call", params={"name": "wait"}).last()["id"] == 'é"='
 
 
+@pytest.mark.parametrize("padding", [0, 200_000], ids=["on the loop", "as a job"])
+def test_a_signature_exempts_no_text_from_redaction(rig, padding):
+    server, client = guarded(rig, f"signed{padding}", {"": ON})
+    block = {"type": "thinking", "thinking": "ask ann@example.org" + " word" * padding, "signature": "abc"}
+    assert "result" in send(client, id=1, method="tools/call", params={"name": "echo", "content": [block]}).last()
+    [(_, received)] = server.of("tools/call")
+    assert received["params"]["content"] == [{**block, "thinking": "ask [EMAIL]" + " word" * padding}]
+
+
 def test_a_reply_passes_the_guardrails_of_the_tool_that_asked(rig):
     server, client = guarded(rig, "asks", {"": OFF, "wait": ON})
     server.questions = [{"id": 0, "method": "elicitation/create", "params": {"message": "Who?"}}]
