@@ -219,7 +219,7 @@ void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out,
   if (type.ends_with(".delta") && (delta.is_string() || type.starts_with("response."))) {
     const uint64_t place = PlaceOfTyped(event, type, group);
     out.address = address;
-    out.label = items.LabelOf(event, PlaceOfTyped(event, type, 1));
+    out.label = items.LabelOf(event, address, PlaceOfTyped(event, type, 1));
     if (delta.is_string()) {
       const Traits traits{.json = type.find("arguments") != std::string_view::npos};
       out.parts.push_back(

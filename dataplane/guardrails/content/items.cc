@@ -43,8 +43,7 @@ Items::Address Items::AddressOf(dialect::Json event) {
   return {PlaceBelow(event["output_index"] ? index : 1, ItemIdOf(event)), index};
 }
 
-Label Items::LabelOf(dialect::Json event, uint64_t kind) const {
-  const Address address = AddressOf(event);
+Label Items::LabelOf(dialect::Json event, const Address& address, uint64_t kind) const {
   const uint64_t id = PlaceBelow(1, ItemIdOf(event));
   return {Find(address), kind, event["output_index"].Int().has_value() ? address.index : 0,
           by_id_.contains(id) ? id : 0};

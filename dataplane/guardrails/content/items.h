@@ -38,7 +38,7 @@ class Items {
   bool Add(dialect::Json event);
   // The item with that id, or else the latest one with that index. Never 0.
   uint64_t Find(const Address& address) const;
-  Label LabelOf(dialect::Json event, uint64_t kind) const;
+  Label LabelOf(dialect::Json event, const Address& address, uint64_t kind) const;
 
   // Begins another item at an index, which is a hash. False: there are too many items.
   bool Advance(uint64_t index);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "shared/base/check.h"
+
 namespace aurora::guard {
 namespace {
 
@@ -12,6 +14,7 @@ bool AppendRest(OpenText& text, std::string& out, Report& report) {
   if (!text.filter->Push("", true, rest, report)) {
     return false;
   }
+  AURORA_DCHECK(rest.empty() || text.rest.has_value());  // a text without one ends in the event that opens it
   if (!rest.empty() && text.rest.has_value()) {
     text.rest->Append(rest, out);
   }
