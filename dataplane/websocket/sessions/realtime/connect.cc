@@ -62,15 +62,10 @@ std::string_view DefaultTranscriber(const admission::Admission& admission, const
   return "";
 }
 
-// Null: none applies.
-const guard::Workflow* WorkflowOf(const admission::Admission& admission, const routing::Candidate& target,
+const guard::Workflow* WorkflowAt(const admission::Admission& admission, const routing::Candidate& target,
                                   std::string_view model) {
   const model::Catalog& catalog = admission.catalog();
-  if (catalog.guards == nullptr) {
-    return nullptr;
-  }
-  const std::string_view name = routing::ModelName(catalog, target, model);
-  return catalog.guards->Find(admission.key().user_path, catalog.providers[target.provider].name, name).workflow;
+  return WorkflowOf(admission, catalog.providers[target.provider].name, routing::ModelName(catalog, target, model));
 }
 
 std::string PathAt(const model::Provider& provider, std::string_view model, bool only_transcribes) {
@@ -144,7 +139,7 @@ Rejected RealtimeSession::Admit(const http::Head& head) {
 }
 
 admission::Demand RealtimeSession::Demand(routes::Metering metering) const {
-  const guard::Workflow* const workflow = WorkflowOf(admission(), attempts_.target(), model_);
+  const guard::Workflow* const workflow = WorkflowAt(admission(), attempts_.target(), model_);
   return {.target = attempts_.target(),
           .model = model_,
           .metering = metering,
@@ -168,7 +163,7 @@ void RealtimeSession::Reserve(Outbox& out) {
 }
 
 void RealtimeSession::StartAttempt(Outbox& out) {
-  if (const guard::Workflow* const workflow = WorkflowOf(admission(), attempts_.target(), model_);
+  if (const guard::Workflow* const workflow = WorkflowAt(admission(), attempts_.target(), model_);
       workflow != nullptr && !workflow->fallback) {
     attempts_.DisableFallback();
   }

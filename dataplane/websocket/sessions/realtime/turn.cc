@@ -42,6 +42,12 @@ model::TokenCounts ReadUsage(dialect::Json usage) {
 
 }  // namespace
 
+const guard::Workflow* WorkflowOf(const admission::Admission& admission, std::string_view provider,
+                                  std::string_view model) {
+  const guard::Policy* const guards = admission.catalog().guards.get();
+  return guards == nullptr ? nullptr : guards->Find(admission.key().user_path, provider, model).workflow;
+}
+
 admission::Rejected Turn::Begin(const admission::Admission& session, const model::UsageRecord& record, uint64_t number,
                                 std::string_view model) {
   constexpr size_t kSessionIdBytesMax = 52;
@@ -62,11 +68,9 @@ admission::Rejected Turn::Begin(const admission::Admission& session, const model
   own.status = 200;
   own.attempts = 1;
   admission::Rejected rejected = admission_.Resume(session);
-  if (const guard::Policy* const guards = admission_.catalog().guards.get(); guards != nullptr) {
-    const guard::Workflow* const workflow =
-        guards->Find(admission_.key().user_path, own.provider.view(), model).workflow;
-    own.metered = workflow == nullptr || workflow->usage;
-    budgets_ = workflow == nullptr || workflow->budget;
+  if (const guard::Workflow* const workflow = WorkflowOf(admission_, own.provider.view(), model)) {
+    own.metered = workflow->usage;
+    budgets_ = workflow->budget;
   }
   return rejected;
 }

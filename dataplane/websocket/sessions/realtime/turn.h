@@ -11,7 +11,15 @@
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/settlement/settlement.h"
 
+namespace aurora::guard {
+struct Workflow;
+}
+
 namespace aurora::websocket {
+
+// Null: none applies.
+const guard::Workflow* WorkflowOf(const admission::Admission& admission, std::string_view provider,
+                                  std::string_view model);
 
 // The bytes that have passed, for a turn that ends without a report of its usage.
 struct Volume {
