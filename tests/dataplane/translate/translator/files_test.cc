@@ -1,6 +1,7 @@
 // Files that a request names by address, for providers that take only their bytes.
 #include "dataplane/translate/translator/files.h"
 
+#include "dataplane/translate/translator/translate_job.h"
 #include "tests/dataplane/translate/translator/exchange.h"
 #include "tests/support/test.h"
 
@@ -63,6 +64,22 @@ TEST_CASE("a picture by address waits for its bytes only where the provider need
     CHECK(sent.find(row.expected) != std::string::npos);
     CHECK(sent.find("a.test") == std::string::npos);
   }
+}
+
+TEST_CASE("a job owns the files of its request until its result is taken", "[dialect]") {
+  Workspace workspace;
+  Files files = {{.address = "https://a.test/b", .image = true, .media_type = "image/png", .data = "iVBORw0KGgo="}};
+  translation::Task task;
+  task.files = &files;
+  const bool taken = GENERATE(true, false);
+  {
+    exchange::TranslateJob job(task, "", workspace);
+    CHECK(files.empty());  // so that another attempt can fetch into them while a cancelled job still runs
+    if (taken) {
+      (void)job.Take();
+    }
+  }
+  CHECK(BytesOf(files) == (taken ? 12 : 0));
 }
 
 TEST_CASE("a Messages request to Claude on Vertex AI keeps everything but the addresses", "[dialect]") {
