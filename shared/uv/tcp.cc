@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <cstddef>
@@ -13,13 +14,33 @@
 namespace aurora::uv {
 namespace {
 
+// To join a few small slices costs less than the kernel's checks of each.
+ssize_t Send(int fd, std::span<const iovec> slices) {
+  constexpr size_t kJoinedBytesMax = 2048;
+  if (slices.size() == 1) {
+    return ::send(fd, slices[0].iov_base, slices[0].iov_len, MSG_NOSIGNAL);
+  }
+  size_t bytes = 0;
+  for (const iovec& slice : slices) {
+    bytes += slice.iov_len;
+  }
+  if (bytes > kJoinedBytesMax) {
+    msghdr message{};
+    message.msg_iov = const_cast<iovec*>(slices.data());
+    message.msg_iovlen = std::min<size_t>(slices.size(), IOV_MAX);
+    return ::sendmsg(fd, &message, MSG_NOSIGNAL);
+  }
+  std::array<char, kJoinedBytesMax> joined;
+  char* end = joined.data();
+  for (const iovec& slice : slices) {
+    end = std::copy_n(static_cast<const char*>(slice.iov_base), slice.iov_len, end);
+  }
+  return ::send(fd, joined.data(), bytes, MSG_NOSIGNAL);
+}
+
 // As uv_try_write, whose write and writev reach the socket through the kernel's layer for files (ADR 0022).
 ssize_t SendSlices(int fd, std::span<const iovec> slices) {
-  msghdr message{};
-  message.msg_iov = const_cast<iovec*>(slices.data());
-  message.msg_iovlen = std::min<size_t>(slices.size(), IOV_MAX);
-  const ssize_t sent = slices.size() == 1 ? ::send(fd, slices[0].iov_base, slices[0].iov_len, MSG_NOSIGNAL)
-                                          : ::sendmsg(fd, &message, MSG_NOSIGNAL);
+  const ssize_t sent = Send(fd, slices);
   if (sent >= 0) {
     return sent;
   }

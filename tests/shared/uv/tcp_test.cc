@@ -117,6 +117,18 @@ TEST_CASE("TryWrite gathers slices and never overtakes queued writes", "[uv]") {
   CHECK(pair.client.drained == 1);
 }
 
+TEST_CASE("TryWrite sends the same bytes whether or not it joins the slices", "[uv]") {
+  Loop loop;
+  Pair pair(loop);
+  std::string body(GENERATE(0U, 2043U, 2044U, 2045U, 9000U), 'x');
+  const std::array<iovec, 4> slices{iovec{const_cast<char*>("ab"), 2}, iovec{nullptr, 0},
+                                    iovec{body.data(), body.size()}, iovec{const_cast<char*>("cd"), 2}};
+  REQUIRE(pair.client.stream->TryWrite(slices) == static_cast<ssize_t>(body.size() + 4));
+  pair.server().stream->StartRead();
+  REQUIRE(RunUntil(loop, [&] { return pair.server().received.size() >= body.size() + 4; }));
+  CHECK(pair.server().received == "ab" + body + "cd");
+}
+
 TEST_CASE("a stream in shutdown says end of file to its peer and still reads", "[uv]") {
   Loop loop;
   Pair pair(loop);
