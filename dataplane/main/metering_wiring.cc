@@ -10,7 +10,9 @@ namespace aurora::server {
 
 void MeteringWiring::Wire(Worker::Options& worker) {
   rings_.push_back(std::make_unique<metering::UsageRing>());
-  worker.usage = [ring = rings_.back().get()](const model::UsageRecord& record) { return ring->Push(record); };
+  worker.usage = [ring = rings_.back().get()](const model::UsageRecord& record) {
+    return metering::PushUsage(*ring, record);
+  };
   worker.texts = {[this](model::KeptText text) { writer_->SaveText(std::move(text)); },
                   static_cast<size_t>(config_.server.audit_body_max_bytes)};
 }

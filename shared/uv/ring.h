@@ -33,10 +33,11 @@ class Ring {
     }
     slots_[tail % kCapacity] = std::forward<U>(value);
     tail_.store(tail + 1, std::memory_order_release);
-    // The next slot was last used a whole round ago, so it has left the cache.
+    // The next slot was last used a whole round ago, so it has left the cache. The first level would lose it again
+    // before the next Push.
     const auto* const next = reinterpret_cast<const char*>(&slots_[(tail + 1) % kCapacity]);
     for (size_t at = 0; at < sizeof(T); at += 64) {
-      __builtin_prefetch(next + at, 1);
+      __builtin_prefetch(next + at, 1, 2);
     }
     return true;
   }

@@ -42,6 +42,8 @@ endif()
 # For tools/cmake/hot_functions.txt, and so that position-independent code may inline the functions of its own unit.
 if(NOT AURORA_SANITIZE)
   set(AURORA_LAYOUT_FLAGS -ffunction-sections -fno-semantic-interposition)
+  # A request runs most of its code once, from cold caches, so padding and jump stubs cost more than they save.
+  list(APPEND AURORA_LAYOUT_FLAGS -fno-plt -falign-functions=1 $<$<CXX_COMPILER_ID:GNU>:-falign-jumps=1>)
 endif()
 
 # g++ otherwise collects its garbage from 128 MiB on, which nearly every unit reaches. The code is the same.

@@ -1,4 +1,4 @@
-// UsageRing: passes finished requests from one event loop to the metering writer (shared/uv/ring.h), about 2 MiB.
+// UsageRing: passes finished requests from one event loop to the metering writer (shared/uv/ring.h), about 5 MiB.
 #pragma once
 
 #include "dataplane/base/types/usage_record.h"
@@ -7,5 +7,8 @@
 namespace aurora::metering {
 
 using UsageRing = uv::Ring<model::UsageRecord, 4096>;
+
+// Not inline, so that this step of every request is optimized whichever module calls it.
+bool PushUsage(UsageRing& ring, const model::UsageRecord& record);
 
 }  // namespace aurora::metering
