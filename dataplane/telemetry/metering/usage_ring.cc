@@ -2,6 +2,8 @@
 
 namespace aurora::metering {
 
-bool PushUsage(UsageRing& ring, const model::UsageRecord& record) { return ring.Push(record); }
+bool PushUsage(UsageRing& ring, const model::UsageRecord& record) {
+  return ring.Push(record);
+}
 
 }  // namespace aurora::metering
