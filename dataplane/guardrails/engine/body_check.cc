@@ -191,7 +191,7 @@ class BodyCheck {
     if (!Filter(checks_, text.traits, passing).Push(plain, true, work_.checked, report_)) {
       return false;
     }
-    if (!output_ && text.sealed && (report_.keeps_signed || text.wrapped)) {
+    if (!output_ && text.sealed) {
       return CheckUnredacted(plain, text.traits, passing + 1);
     }
     if (work_.checked != plain) {
@@ -347,6 +347,9 @@ bool FindContentTexts(bool output, Form form, std::string_view content, dialect:
   if (root) {
     const bool file = form == Form::kFile || (form == Form::kStored && !root.is_object());
     file ? FindJsonFileTexts(root, out) : FindTexts(root, output, out);
+    if (form == Form::kMcp) {
+      std::ranges::for_each(out.list, [](Text& text) { text.sealed = false; });
+    }
     return true;
   }
   if (form == Form::kText) {

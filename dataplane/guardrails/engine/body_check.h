@@ -12,6 +12,7 @@ namespace aurora::guard {
 
 enum class Form : uint8_t {
   kBody,    // JSON, a form or a file
+  kMcp,     // a message to an MCP server, which verifies no signature, so reasoning is a text like any other
   kStored,  // the same for a stored object or a download, which may be any text, or media
   kFile,    // the content of a file, whose JSON belongs to no protocol
   kStream,  // all events of an answer

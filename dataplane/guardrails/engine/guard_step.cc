@@ -62,7 +62,6 @@ int64_t ChoicesOf(const steps::Request& request) {
 steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
   const Plan& plan = setting_.plan;
   inspection_.report().tenant = tenant_ = request.key->id;
-  inspection_.report().keeps_signed = request.route->handling != routes::Handling::kMcp;
   if (!plan.missing.empty()) {
     work.error = {503, "guardrail_missing",
                   work.arena.Copy("The workflow of this request needs the guardrail '" + plan.missing +
@@ -78,7 +77,8 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
   if (request.body.empty() || (plan.input.empty() && plan.prompts.empty() && plan.prompts_of_models.empty())) {
     return steps::Verdict::kPass;
   }
-  return inspection_.Begin({.route = &request.rules(),
+  return inspection_.Begin({.form = request.route->handling == routes::Handling::kMcp ? Form::kMcp : Form::kBody,
+                            .route = &request.rules(),
                             .dialect_there = request.dialect_there,
                             .user_path = setting_.user_path,
                             .takes_edits = request.takes_edits},

@@ -81,7 +81,6 @@ struct Report {
   bool may_be_reshaped = false;        // a replaced text is no mere prose (dataplane/guardrails/engine/structure.h)
   bool plain_text = false;             // the response was read as one text, not as JSON or as its lines
   bool hid_text = false;               // a stage has, which restoring does not
-  bool keeps_signed = true;            // the request goes to a provider, which rejects modified reasoning
   const Guardrail* skipped = nullptr;  // could not check, and lets such texts pass
   const Guardrail* blocked = nullptr;
   bool failed = false;  // with `blocked`: the text could not be checked

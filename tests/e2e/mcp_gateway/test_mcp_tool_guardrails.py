@@ -1,10 +1,12 @@
 """Guardrails that differ between the tools of one session. Each message goes to the next node."""
 
+import base64
 import json
 
 import pytest
 from support.mcp_peers import LEGACY
 from support.node import until
+from support.upstream import Upstream
 
 from mcp_gateway import test_mcp
 from mcp_gateway.test_mcp import write
@@ -40,13 +42,29 @@ def test_calls_with_different_guardrails_never_share_an_id(rig, name, workflows)
     assert send(client, id='é"=', method="tools/call", params={"name": "wait"}).last()["id"] == 'é"='
 
 
-@pytest.mark.parametrize("padding", [0, 200_000], ids=["on the loop", "as a job"])
-def test_a_signature_exempts_no_text_from_redaction(rig, padding):
-    server, client = guarded(rig, f"signed{padding}", {"": ON})
-    block = {"type": "thinking", "thinking": "ask ann@example.org" + " word" * padding, "signature": "abc"}
-    assert "result" in send(client, id=1, method="tools/call", params={"name": "echo", "content": [block]}).last()
+@pytest.mark.parametrize("padding", [0, 40_000], ids=["on the loop", "as a job"])
+@pytest.mark.parametrize("kind", ["pii", "webhook"])
+def test_a_signature_exempts_no_text_from_redaction(rig, kind, padding):
+    def replace(connection):
+        texts = json.loads(connection.read_body(connection.read_head()))["texts"]
+        reply = {"action": "replace", "texts": [text.replace("ann@example.org", "[EMAIL]") for text in texts]}
+        connection.answer(json.dumps(reply), headers="connection: close\r\n")
+
+    hook = Upstream(replace)
+    try:
+        config = {"url": f"http://{hook.host}:{hook.port}/"}
+        write(rig.node, "guardrails/webhook", {"type": "webhook", "direction": "input", "config": config})
+        server, client = guarded(rig, f"signed-{kind}{padding}", {"": {"guardrails": [{"ref": kind, "step": 1}]}})
+        copy = base64.b64encode(b"aurora-1\nx\nr\nsig\nann@example.org\n").decode()  # as a translation signs
+        thought = {"type": "thinking", "thinking": "ask ann@example.org" + " word" * padding}
+        content = [{**thought, "signature": signature} for signature in ("abc", copy)]
+        assert "result" in send(client, id=1, method="tools/call", params={"name": "echo", "content": content}).last()
+    finally:
+        hook.stop()
     [(_, received)] = server.of("tools/call")
-    assert received["params"]["content"] == [{**block, "thinking": "ask [EMAIL]" + " word" * padding}]
+    blocks = received["params"]["content"]
+    assert [block["thinking"] for block in blocks] == ["ask [EMAIL]" + " word" * padding] * 2
+    assert b"[EMAIL]" in base64.b64decode(blocks[1]["signature"])
 
 
 def test_a_reply_passes_the_guardrails_of_the_tool_that_asked(rig):

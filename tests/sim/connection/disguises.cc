@@ -181,6 +181,8 @@ std::vector<Disguise> Disguises() {
       {"POST /mcp/tools",
        Cat(call, R"("arguments":{"u":"data:text/plain;name=)", kSecretCard, ";base64,", kSecretBase64, "\"}}}")},
       {"POST /mcp/tools", R"({"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"a"}})"},
+      {"POST /mcp/tools", Cat(Replaced(call, R"("a")", R"("unjudged")"), R"("content":[{"type":"thinking",)",
+                              R"("signature":"abc","thinking":")", kPromptSecret, "\"}]}}")},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
