@@ -56,6 +56,11 @@ class Targets {
   // These give up the current target or credential for this request.
   void MoveTo(uint32_t target);
   void LeaveCredential(AttemptFailure failure, int credential);
+  // Also those that were passed over for a cooldown or for lack of room.
+  void LeaveOthers() {
+    route_.count = current_ + 1U;
+    spent_ |= static_cast<uint8_t>((1U << current_) - 1);
+  }
   // Its credentials may be tried again, after their cooldown.
   void Requeue() { tried_ = 0; }
 

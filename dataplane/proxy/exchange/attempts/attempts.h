@@ -57,8 +57,8 @@ class Attempts {
   void SetClientPath() { routed_ = false; }
   // Before the first attempt.
   routing::Route& mutable_route() { return targets_.route(); }
-  // No target after the current one is tried.
-  void DisableFallback() { targets_.route().count = targets_.current() + 1U; }
+  // No other target than the current one is tried.
+  void DisableFallback() { targets_.LeaveOthers(); }
 
   // Begins the next attempt. `conversation` is the body of a conversation, which keeps its credential.
   void Start(bool stream, std::string_view conversation, std::string_view asked = {}) {

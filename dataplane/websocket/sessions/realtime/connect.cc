@@ -163,11 +163,15 @@ void RealtimeSession::Reserve(Outbox& out) {
 }
 
 void RealtimeSession::StartAttempt(Outbox& out) {
-  if (const guard::Workflow* const workflow = WorkflowAt(admission(), attempts_.target(), model_);
-      workflow != nullptr && !workflow->fallback) {
-    attempts_.DisableFallback();
-  }
+  const auto obey_workflow = [this] {
+    const guard::Workflow* const workflow = WorkflowAt(admission(), attempts_.target(), model_);
+    if (workflow != nullptr && !workflow->fallback) {
+      attempts_.DisableFallback();
+    }
+  };
+  obey_workflow();
   attempts_.Start(true, "", model_);
+  obey_workflow();  // Start may have passed over that target
   const model::Provider& provider = *attempts_.provider();
   usage().provider = provider.name;
   usage().provider_slot = provider.slot;
