@@ -68,6 +68,14 @@ const guard::Workflow* WorkflowAt(const admission::Admission& admission, const r
   return WorkflowOf(admission, catalog.providers[target.provider].name, routing::ModelName(catalog, target, model));
 }
 
+// Before and after each step that may pass over the current target: the check of budgets, and the choice by health.
+void ObeyFallbackSwitch(const admission::Admission& admission, exchange::Attempts& attempts, std::string_view model) {
+  const guard::Workflow* const workflow = WorkflowAt(admission, attempts.target(), model);
+  if (workflow != nullptr && !workflow->fallback) {
+    attempts.DisableFallback();
+  }
+}
+
 std::string PathAt(const model::Provider& provider, std::string_view model, bool only_transcribes) {
   const provider::TypeInfo& type = provider::InfoOf(provider.type);
   std::string path = provider.base_path;
@@ -133,6 +141,7 @@ Rejected RealtimeSession::Admit(const http::Head& head) {
           admission().needs_prices() ? admission().CheckPrices(targets, {}, model_, record()) : Rejected()) {
     return rejected;
   }
+  ObeyFallbackSwitch(admission(), attempts_, model_);
   admission::Demand demand = Demand(routes::Metering::kReported);
   demand.route = &targets;
   return admission().has_limits() ? admission().Precheck(demand, settlement().reservation(), usage()) : std::nullopt;
@@ -163,15 +172,9 @@ void RealtimeSession::Reserve(Outbox& out) {
 }
 
 void RealtimeSession::StartAttempt(Outbox& out) {
-  const auto obey_workflow = [this] {
-    const guard::Workflow* const workflow = WorkflowAt(admission(), attempts_.target(), model_);
-    if (workflow != nullptr && !workflow->fallback) {
-      attempts_.DisableFallback();
-    }
-  };
-  obey_workflow();
+  ObeyFallbackSwitch(admission(), attempts_, model_);
   attempts_.Start(true, "", model_);
-  obey_workflow();  // Start may have passed over that target
+  ObeyFallbackSwitch(admission(), attempts_, model_);
   const model::Provider& provider = *attempts_.provider();
   usage().provider = provider.name;
   usage().provider_slot = provider.slot;
