@@ -68,7 +68,8 @@ TEST_CASE("a picture by address waits for its bytes only where the provider need
 
 TEST_CASE("a job owns the files of its request until its result is taken", "[dialect]") {
   Workspace workspace;
-  Files files = {{.address = "https://a.test/b", .image = true, .media_type = "image/png", .data = "iVBORw0KGgo="}};
+  Files files(1);
+  Arrive(files, "image/png", "iVBORw0KGgo=");
   translation::Task task;
   task.files = &files;
   const bool taken = GENERATE(true, false);
