@@ -120,12 +120,11 @@ bool StoredObjects::Respond(const std::string& method, const std::string& reques
   if (method != ObjectLedger::kClaimQuestion || !claim.ParseFromString(request)) {
     return false;
   }
-  ledger_.Grant(claim,
-                [to = std::make_shared<admin::Reply<std::string>>(std::move(reply))](ObjectLedger::Result result) {
-                  v1::LedgerResponse response;
-                  response.set_result(result);
-                  (*to)(response.SerializeAsString());
-                });
+  ledger_.Grant(claim, [reply](ObjectLedger::Result result) {
+    v1::LedgerResponse response;
+    response.set_result(result);
+    reply(response.SerializeAsString());
+  });
   return true;
 }
 

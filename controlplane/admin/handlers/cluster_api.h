@@ -12,6 +12,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "aurora/v1/admin.pb.h"
+#include "controlplane/admin/handlers/reply.h"
 #include "shared/base/time.h"
 
 namespace aurora::admin {
@@ -29,9 +30,6 @@ inline constexpr std::string_view kLeafCall = "LeafCall";
 
 class ClusterApi {
  public:
-  template <class Response>
-  using ClusterReply = absl::AnyInvocable<void(absl::StatusOr<Response>)>;
-
   virtual ~ClusterApi() = default;
   // Asks other nodes for what only they know. `node_id`: "" = all. An error stands for each that does not answer.
   virtual void AskPeers(const std::string& node_id, const std::string& method, const std::string& request,
@@ -49,46 +47,46 @@ class ClusterApi {
   // The same for all versions before 0.3.0, which ignore Capacity, queues, pools and hedging.
   virtual std::vector<std::string> MembersWithoutCapacity() const { return {}; }
   // On a leaf: has a hub carry out an encoded v1::LeafCall. It is never sent twice.
-  virtual void CallHub(const std::string& call, ClusterReply<std::string> reply) = 0;
+  virtual void CallHub(const std::string& call, Reply<std::string> reply) = 0;
   // Who answers such questions here. Call it once, before the first stream comes up.
   virtual void SetAnswerer(PeerAnswerer answerer) = 0;
-  virtual void Status(ClusterReply<v1::GetClusterStatusResponse> reply) = 0;
-  virtual void Nodes(ClusterReply<v1::ListNodesResponse> reply) = 0;
+  virtual void Status(Reply<v1::GetClusterStatusResponse> reply) = 0;
+  virtual void Nodes(Reply<v1::ListNodesResponse> reply) = 0;
   // The ids of the nodes that may serve requests now, this one included. A leaf knows them without asking a hub.
-  virtual void LiveNodes(ClusterReply<std::vector<std::string>> reply) = 0;
-  virtual void SyncStatus(ClusterReply<v1::GetSyncStatusResponse> reply) = 0;
+  virtual void LiveNodes(Reply<std::vector<std::string>> reply) = 0;
+  virtual void SyncStatus(Reply<v1::GetSyncStatusResponse> reply) = 0;
   // The rows of a backup were merged. A mark then keeps this node from admitting requests at its next start. It is
   // dropped once the node has caught up with all members in this start.
   virtual void Restored() = 0;
-  virtual void VerifySync(bool repair, Duration timeout, ClusterReply<v1::VerifySyncResponse> reply) = 0;
+  virtual void VerifySync(bool repair, Duration timeout, Reply<v1::VerifySyncResponse> reply) = 0;
   virtual void Remove(const std::string& actor, const std::string& node_id,
-                      ClusterReply<v1::RemoveNodeResponse> reply) = 0;
-  virtual void Keys(ClusterReply<v1::ListGossipKeysResponse> reply) = 0;
+                      Reply<v1::RemoveNodeResponse> reply) = 0;
+  virtual void Keys(Reply<v1::ListGossipKeysResponse> reply) = 0;
   virtual void InstallKey(const std::string& actor, const std::string& key_base64,
-                          ClusterReply<v1::InstallGossipKeyResponse> reply) = 0;
+                          Reply<v1::InstallGossipKeyResponse> reply) = 0;
   virtual void UseKey(const std::string& actor, const std::string& fingerprint,
-                      ClusterReply<v1::UseGossipKeyResponse> reply) = 0;
+                      Reply<v1::UseGossipKeyResponse> reply) = 0;
   virtual void RemoveKey(const std::string& actor, const std::string& fingerprint,
-                         ClusterReply<v1::RemoveGossipKeyResponse> reply) = 0;
+                         Reply<v1::RemoveGossipKeyResponse> reply) = 0;
   virtual void CreateToken(const std::string& actor, const v1::CreateJoinTokenRequest& request,
-                           ClusterReply<v1::CreateJoinTokenResponse> reply) = 0;
-  virtual void Tokens(ClusterReply<v1::ListJoinTokensResponse> reply) = 0;
+                           Reply<v1::CreateJoinTokenResponse> reply) = 0;
+  virtual void Tokens(Reply<v1::ListJoinTokensResponse> reply) = 0;
   virtual void RevokeToken(const std::string& actor, const std::string& id,
-                           ClusterReply<v1::RevokeJoinTokenResponse> reply) = 0;
-  virtual void FailoverStatus(ClusterReply<v1::GetFailoverStatusResponse> reply) = 0;
+                           Reply<v1::RevokeJoinTokenResponse> reply) = 0;
+  virtual void FailoverStatus(Reply<v1::GetFailoverStatusResponse> reply) = 0;
   // The reply comes when another node is active or the request's timeout has passed.
   virtual void Transfer(const std::string& actor, const v1::TransferLeadershipRequest& request,
-                        ClusterReply<v1::TransferLeadershipResponse> reply) = 0;
+                        Reply<v1::TransferLeadershipResponse> reply) = 0;
   virtual void Drain(const std::string& actor, const std::string& node_id,
-                     ClusterReply<v1::DrainNodeResponse> reply) = 0;
+                     Reply<v1::DrainNodeResponse> reply) = 0;
   virtual void Undrain(const std::string& actor, const std::string& node_id,
-                       ClusterReply<v1::UndrainNodeResponse> reply) = 0;
+                       Reply<v1::UndrainNodeResponse> reply) = 0;
   virtual void AddVoters(const std::string& actor, const v1::AddVotersRequest& request,
-                         ClusterReply<v1::AddVotersResponse> reply) = 0;
+                         Reply<v1::AddVotersResponse> reply) = 0;
   virtual void RemoveVoters(const std::string& actor, const v1::RemoveVotersRequest& request,
-                            ClusterReply<v1::RemoveVotersResponse> reply) = 0;
+                            Reply<v1::RemoveVotersResponse> reply) = 0;
   virtual void UnsafeRecover(const std::string& actor, const v1::UnsafeRecoverRequest& request,
-                             ClusterReply<v1::UnsafeRecoverResponse> reply) = 0;
+                             Reply<v1::UnsafeRecoverResponse> reply) = 0;
 };
 
 }  // namespace aurora::admin

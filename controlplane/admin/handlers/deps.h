@@ -1,4 +1,4 @@
-// What all handlers of the admin API share: the type of a reply, and the parts of the node that they use.
+// The parts of the node that the handlers of the admin API use.
 // Thread: any. Requires: everything that Deps points to outlives the replies.
 #pragma once
 
@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "aurora/v1/admin.pb.h"
+#include "controlplane/admin/handlers/reply.h"
 #include "controlplane/policy/backup/backup_thread.h"
 #include "controlplane/policy/kinds/resolve.h"
 #include "controlplane/policy/store/store.h"
@@ -22,9 +22,6 @@ class Worker;
 }
 
 namespace aurora::admin {
-
-template <class Response>
-using Reply = absl::AnyInvocable<void(absl::StatusOr<Response>)>;
 
 // Finds out which members enforce a write. The control loop answers from the role page and the peers
 // (controlplane/cluster/policy_sync).

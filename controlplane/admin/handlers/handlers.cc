@@ -66,6 +66,28 @@ absl::StatusOr<Page> PageOf(int page_size, const std::string& page_token) {
               page_token};
 }
 
+void RunOnStore(store::Store& store, std::unique_ptr<StoreQuery> query) {
+  const std::shared_ptr<StoreQuery> shared = std::move(query);
+  store.Read([shared](store::Reader& reader) { return shared->Run(reader); },
+             [shared](const absl::Status& status) { shared->Done(status); });
+}
+
+void AwaitEnforcement(const Enforcement& enforcement, const store::Entry& entry, const v1::WriteOptions& options,
+                      v1::WaitFor wait_default, std::function<void(v1::Propagation)> done) {
+  const v1::WaitFor wait = options.wait() == v1::WAIT_FOR_UNSPECIFIED ? wait_default : options.wait();
+  Duration timeout;
+  if (wait == v1::WAIT_FOR_ALL) {
+    timeout = Duration::Millis(options.timeout_ms() == 0 ? kWaitMsDefault : options.timeout_ms());
+  }
+  auto report = [&enforcement, row = Enforcement::Written{entry.kind, entry.id, entry.seq}, timeout,
+                 done = std::move(done)]() mutable { enforcement.report(row, timeout, std::move(done)); };
+  if (timeout == Duration() && enforcement.here) {
+    enforcement.here(entry.seq, kWaitHere, std::move(report));
+  } else {
+    report();
+  }
+}
+
 Handlers::Handlers(Deps deps)
     : deps_(std::move(deps)),
       worker_(std::make_unique<traffic::Worker>(kQuestionsWaiting)),
@@ -172,16 +194,14 @@ void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest&, Reply<v1:
     return;
   }
   if (deps_.references != nullptr) {
-    reply = [references = deps_.references,
-             reply = std::make_shared<Reply<v1::GetNodeStatusResponse>>(std::move(reply))](
-                absl::StatusOr<v1::GetNodeStatusResponse> status) {
+    reply = [references = deps_.references, reply](absl::StatusOr<v1::GetNodeStatusResponse> status) {
       if (!status.ok()) {
-        (*reply)(std::move(status));
+        reply(std::move(status));
         return;
       }
       references->LookAtAll([reply, status = *std::move(status)](const std::vector<std::string>& warnings) mutable {
         status.mutable_warnings()->Add(warnings.begin(), warnings.end());
-        (*reply)(std::move(status));
+        reply(std::move(status));
       });
     };
   }

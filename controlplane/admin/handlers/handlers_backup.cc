@@ -108,11 +108,10 @@ void BackupCalls::Create(const Caller& c, const std::string& name, bool schedule
         static_cast<uint64_t>(storage.traffic_max_bytes) + static_cast<uint64_t>(storage.audit_max_bytes);
     request.keep = storage.backup_keep;
   }
-  auto shared = std::make_shared<Reply<v1::CreateBackupResponse>>(std::move(reply));
   deps_.backups->Create(std::move(request),
-                        [shared, c, name, store = deps_.store](const absl::StatusOr<backup::BackupInfo>& made) {
+                        [reply, c, name, store = deps_.store](const absl::StatusOr<backup::BackupInfo>& made) {
                           if (!made.ok()) {
-                            (*shared)(Failed(*store, "backup_failed", "making", name, made.status()));
+                            reply(Failed(*store, "backup_failed", "making", name, made.status()));
                             return;
                           }
                           Tell(*store, !made->contents.lacks.empty(), "backup_created",
@@ -120,20 +119,19 @@ void BackupCalls::Create(const Caller& c, const std::string& name, bool schedule
                           v1::CreateBackupResponse response;
                           Fill(name, *made, response.mutable_backup());
                           AnswerAfter<v1::CreateBackupResponse>(*store, Audit(c, "create", name, Numbers(*made)),
-                                                                std::move(*shared), std::move(response));
+                                                                reply, std::move(response));
                         });
 }
 
 void BackupCalls::Handle(const Caller&, const v1::ListBackupsRequest&, Reply<v1::ListBackupsResponse> reply) {
-  auto shared = std::make_shared<Reply<v1::ListBackupsResponse>>(std::move(reply));
-  traffic::Worker::Task task = [shared, dir = deps_.backup_dir](bool run) {
+  traffic::Worker::Task task = [reply, dir = deps_.backup_dir](bool run) {
     if (!run) {
-      (*shared)(Unavailable("this node is stopping"));
+      reply(Unavailable("this node is stopping"));
       return;
     }
     const auto files = backup::ListBackups(dir);
     if (!files.ok()) {
-      (*shared)(files.status());
+      reply(files.status());
       return;
     }
     v1::ListBackupsResponse response;
@@ -142,10 +140,10 @@ void BackupCalls::Handle(const Caller&, const v1::ListBackupsRequest&, Reply<v1:
       Fill(file.name, file.info, out);
       out->set_problem(file.problem);
     }
-    (*shared)(std::move(response));
+    reply(std::move(response));
   };
   if (!worker_.Post(task)) {
-    (*shared)(ResourceExhausted("too many queries are queued; try again"));
+    reply(ResourceExhausted("too many queries are queued; try again"));
   }
 }
 
@@ -154,17 +152,16 @@ void BackupCalls::Handle(const Caller&, const v1::VerifyBackupRequest& r, Reply<
     reply(std::move(wrong));
     return;
   }
-  auto shared = std::make_shared<Reply<v1::VerifyBackupResponse>>(std::move(reply));
   deps_.backups->Verify(
       backup::BackupPath(deps_.backup_dir, r.name()),
-      [shared, name = r.name(), store = deps_.store](const absl::StatusOr<backup::BackupInfo>& info) {
+      [reply, name = r.name(), store = deps_.store](const absl::StatusOr<backup::BackupInfo>& info) {
         if (!info.ok()) {
-          (*shared)(Failed(*store, "backup_damaged", "verifying", name, info.status()));
+          reply(Failed(*store, "backup_damaged", "verifying", name, info.status()));
           return;
         }
         v1::VerifyBackupResponse response;
         Fill(name, *info, response.mutable_backup());
-        (*shared)(std::move(response));
+        reply(std::move(response));
       });
 }
 
@@ -173,16 +170,15 @@ void BackupCalls::Handle(const Caller& c, const v1::DeleteBackupRequest& r, Repl
     reply(std::move(wrong));
     return;
   }
-  auto shared = std::make_shared<Reply<v1::DeleteBackupResponse>>(std::move(reply));
   deps_.backups->Delete(backup::BackupPath(deps_.backup_dir, r.name()),
-                        [shared, c, name = r.name(), store = deps_.store](const absl::Status& gone) {
+                        [reply, c, name = r.name(), store = deps_.store](const absl::Status& gone) {
                           if (!gone.ok()) {
-                            (*shared)(Failed(*store, "backup_delete_failed", "deleting", name, gone));
+                            reply(Failed(*store, "backup_delete_failed", "deleting", name, gone));
                             return;
                           }
                           Tell(*store, false, "backup_deleted", "backup " + name + " was deleted by " + c.actor);
                           AnswerAfter<v1::DeleteBackupResponse>(*store, Audit(c, "delete", name, ""),
-                                                                std::move(*shared), v1::DeleteBackupResponse());
+                                                                reply, v1::DeleteBackupResponse());
                         });
 }
 
@@ -192,14 +188,13 @@ void BackupCalls::Handle(const Caller& c, const v1::DownloadBackupRequest& r, Re
     reply(std::move(wrong));
     return;
   }
-  auto shared = std::make_shared<Reply<v1::DownloadBackupResponse>>(std::move(reply));
-  traffic::Worker::Task task = [shared, c, r, dir = deps_.backup_dir, store = deps_.store](bool run) {
+  traffic::Worker::Task task = [reply, c, r, dir = deps_.backup_dir, store = deps_.store](bool run) {
     absl::StatusOr<backup::BackupChunk> chunk = Unavailable("this node is stopping");
     if (run) {
       chunk = backup::ReadBackupChunk(backup::BackupPath(dir, r.name()), r.offset());
     }
     if (!chunk.ok()) {
-      (*shared)(absl::IsNotFound(chunk.status()) ? NotFound("no backup \"" + r.name() + "\"") : chunk.status());
+      reply(absl::IsNotFound(chunk.status()) ? NotFound("no backup \"" + r.name() + "\"") : chunk.status());
       return;
     }
     const std::string range = std::to_string(chunk->data.size()) + " bytes at offset " + std::to_string(r.offset());
@@ -207,11 +202,11 @@ void BackupCalls::Handle(const Caller& c, const v1::DownloadBackupRequest& r, Re
     response.set_data(std::move(chunk->data));
     response.set_size(chunk->size);
     response.set_etag(std::move(chunk->etag));
-    AnswerAfter<v1::DownloadBackupResponse>(*store, Audit(c, "download", r.name(), range), std::move(*shared),
+    AnswerAfter<v1::DownloadBackupResponse>(*store, Audit(c, "download", r.name(), range), reply,
                                             std::move(response));
   };
   if (!worker_.Post(task)) {
-    (*shared)(ResourceExhausted("too many admin requests are queued; try again"));
+    reply(ResourceExhausted("too many admin requests are queued; try again"));
   }
 }
 
@@ -220,7 +215,6 @@ void BackupCalls::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Rep
     reply(std::move(wrong));
     return;
   }
-  auto shared = std::make_shared<Reply<v1::RestoreBackupResponse>>(std::move(reply));
   backup::RestoreRequest request{backup::BackupPath(deps_.backup_dir, r.name()), r.new_cluster(),
                                 Audit(c, "restore", r.name(), r.new_cluster() ? "for a new cluster" : "")};
   request.merge_records = [this, path = request.path](const auto& records) -> absl::StatusOr<backup::Added> {
@@ -230,11 +224,11 @@ void BackupCalls::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Rep
     ClusterNodes nodes(deps_, own_);
     return backup::RestoreRecords(nodes, records);
   };
-  deps_.backups->Restore(std::move(request), [shared, name = r.name(), store = deps_.store, cluster = deps_.cluster,
+  deps_.backups->Restore(std::move(request), [reply, name = r.name(), store = deps_.store, cluster = deps_.cluster,
                                               fresh = r.new_cluster()](
                                                  const absl::StatusOr<backup::RestoreResult>& restored) {
     if (!restored.ok()) {
-      (*shared)(Failed(*store, "backup_restore_failed", "restoring", name, restored.status()));
+      reply(Failed(*store, "backup_restore_failed", "restoring", name, restored.status()));
       return;
     }
     Tell(*store, false, "backup_restored",
@@ -252,7 +246,7 @@ void BackupCalls::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Rep
     response.set_conflicts(static_cast<int64_t>(restored->conflicts));
     response.set_usage_requests_added(restored->added.usage_requests);
     response.set_audit_entries_added(restored->added.audit_entries);
-    (*shared)(std::move(response));
+    reply(std::move(response));
   });
 }
 

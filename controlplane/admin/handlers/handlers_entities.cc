@@ -391,19 +391,18 @@ void PolicyCalls::Handle(const Caller& c, const v1::DeleteEntityRequest& r, Repl
     DeleteVersion(deps_, c, r, std::move(reply));
     return;
   }
-  auto shared = std::make_shared<Reply<v1::DeleteEntityResponse>>(std::move(reply));
   auto id = std::make_shared<std::string>();
   deps_.store->Read(
       [kind = *kind, name = r.name(), id](store::Reader& reader) -> absl::Status {
         AURORA_ASSIGN_OR_RETURN(*id, IdToDelete(reader, *kind, name));
         return absl::OkStatus();
       },
-      [this, c, r, shared, id](absl::Status found) {
+      [this, c, r, reply, id](absl::Status found) {
         if (!found.ok()) {
-          (*shared)(std::move(found));
+          reply(std::move(found));
           return;
         }
-        DeleteRow<v1::DeleteEntityResponse>(deps_, c, r.kind(), *id, r.options(), std::move(*shared));
+        DeleteRow<v1::DeleteEntityResponse>(deps_, c, r.kind(), *id, r.options(), reply);
       });
 }
 

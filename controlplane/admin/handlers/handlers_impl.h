@@ -38,23 +38,27 @@ absl::StatusOr<Proto> DecodeStored(std::string_view bytes) {
   return proto;
 }
 
+class StoreQuery {
+ public:
+  virtual ~StoreQuery() = default;
+  virtual absl::Status Run(store::Reader& reader) = 0;
+  virtual void Done(const absl::Status& status) = 0;
+};
+void RunOnStore(store::Store& store, std::unique_ptr<StoreQuery> query);
+
 // Runs `read` on the store thread and replies with its result.
 template <class Response, class Read>
 void ReplyFromStore(store::Store& store, Reply<Response> reply, Read read) {
-  struct Job {
+  struct Query final : StoreQuery {
+    Query(Reply<Response>&& to, Read&& from) : reply(std::move(to)), read(std::move(from)) {}
+    absl::Status Run(store::Reader& reader) override { return read(reader, &response); }
+    void Done(const absl::Status& status) override { status.ok() ? reply(std::move(response)) : reply(status); }
+
     Reply<Response> reply;
+    Read read;
     Response response;
   };
-  auto job = std::make_shared<Job>(Job{std::move(reply), {}});
-  store.Read(
-      [job, read](store::Reader& reader) -> absl::Status { return read(reader, &job->response); },
-      [job](absl::Status status) {
-        if (status.ok()) {
-          job->reply(std::move(job->response));
-        } else {
-          job->reply(status);
-        }
-      });
+  RunOnStore(store, std::unique_ptr<StoreQuery>(new Query(std::move(reply), std::move(read))));
 }
 
 inline absl::Status CheckOptions(const v1::WriteOptions& options) {
@@ -65,28 +69,19 @@ inline absl::Status CheckOptions(const v1::WriteOptions& options) {
   return absl::OkStatus();
 }
 
-// Answers a write of `entry` with the propagation that `options` ask for, and in any case once this node enforces it: a
-// new key works when its creation is answered.
+// Waits for the propagation of `entry` that `options` ask for, and in any case until this node enforces it: a new key
+// works when its creation is answered.
+void AwaitEnforcement(const Enforcement& enforcement, const store::Entry& entry, const v1::WriteOptions& options,
+                      v1::WaitFor wait_default, std::function<void(v1::Propagation)> done);
+
 template <class Response>
 void ReplyEnforced(const Enforcement& enforcement, const store::Entry& entry, const v1::WriteOptions& options,
-                   v1::WaitFor wait_default, Response response, std::shared_ptr<Reply<Response>> reply) {
-  const v1::WaitFor wait = options.wait() == v1::WAIT_FOR_UNSPECIFIED ? wait_default : options.wait();
-  Duration timeout;
-  if (wait == v1::WAIT_FOR_ALL) {
-    timeout = Duration::Millis(options.timeout_ms() == 0 ? kWaitMsDefault : options.timeout_ms());
-  }
-  auto kept = std::make_shared<Response>(std::move(response));
-  auto report = [&enforcement, row = Enforcement::Written{entry.kind, entry.id, entry.seq}, timeout, reply, kept] {
-    enforcement.report(row, timeout, [reply, kept](v1::Propagation propagation) {
-      *kept->mutable_propagation() = std::move(propagation);
-      (*reply)(std::move(*kept));
-    });
-  };
-  if (timeout == Duration() && enforcement.here) {
-    enforcement.here(entry.seq, kWaitHere, std::move(report));
-  } else {
-    report();
-  }
+                   v1::WaitFor wait_default, Response response, const Reply<Response>& reply) {
+  AwaitEnforcement(enforcement, entry, options, wait_default,
+                   [reply, response = std::move(response)](v1::Propagation propagation) mutable {
+                     *response.mutable_propagation() = std::move(propagation);
+                     reply(std::move(response));
+                   });
 }
 
 // Calls `then` with the answer, to which the warnings of the written row were added.
@@ -94,13 +89,12 @@ template <class Response, class Then>
 void AddWarnings(const Deps& deps, const store::Entry& entry, Response response, Then then) {
   if constexpr (requires { response.add_warnings(""); }) {
     if (deps.references != nullptr && entry.resolved.has_value() && MayWarn(entry.kind, *entry.resolved)) {
-      auto kept = std::make_shared<Response>(std::move(response));
       deps.references->Look({{entry.kind, entry.id, entry.resolved}},
-                            [kept, then](const ReferenceFinder::Lists& lists) mutable {
+                            [response = std::move(response), then](const ReferenceFinder::Lists& lists) mutable {
                               for (const std::string& warning : lists.front()) {
-                                kept->add_warnings(warning);
+                                response.add_warnings(warning);
                               }
-                              then(std::move(*kept));
+                              then(std::move(response));
                             });
       return;
     }
@@ -117,24 +111,23 @@ void ReplyToWrite(const Deps& deps, const Caller& caller, store::WriteRequest re
     reply(std::move(status));
     return;
   }
-  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
   const std::string kind = request.kind;
   const std::string id = request.id;
   request = WithPrecondition(deps.entity_kinds, caller, kind, id, std::move(request));
-  deps.store->Submit(std::move(request), [shared, fill, options, wait_default,
+  deps.store->Submit(std::move(request), [reply, fill, options, wait_default,
                                           &deps](absl::StatusOr<store::WriteResult> result) {
     if (!result.ok()) {
-      (*shared)(result.status());
+      reply(result.status());
       return;
     }
     Response response;
     if (absl::Status status = fill(*result, &response); !status.ok()) {
-      (*shared)(status);
+      reply(status);
       return;
     }
     AddWarnings(deps, result->entry, std::move(response),
-                [&deps, entry = result->entry, options, wait_default, shared](Response answer) {
-                  ReplyEnforced(deps.enforcement, entry, options, wait_default, std::move(answer), shared);
+                [&deps, entry = result->entry, options, wait_default, reply](Response answer) {
+                  ReplyEnforced(deps.enforcement, entry, options, wait_default, std::move(answer), reply);
                 });
   });
 }

@@ -107,11 +107,10 @@ void ClusterCalls::Handle(const Caller& c, const v1::VerifySyncRequest& r, Reply
                               std::move(reply));
     return;
   }
-  auto shared = std::make_shared<Reply<v1::VerifySyncResponse>>(std::move(reply));
   store::Check(*deps_.store, r.repair(),
-               [shared, node_id = deps_.config->cluster.node_id](absl::StatusOr<store::CheckReport> report) {
+               [reply, node_id = deps_.config->cluster.node_id](absl::StatusOr<store::CheckReport> report) {
                  if (!report.ok()) {
-                   (*shared)(report.status());
+                   reply(report.status());
                    return;
                  }
                  v1::VerifySyncResponse out;
@@ -122,7 +121,7 @@ void ClusterCalls::Handle(const Caller& c, const v1::VerifySyncRequest& r, Reply
                  store::ToProto(*report, node->mutable_check());
                  out.set_good(report->wrong == report->repaired);
                  out.set_complete(true);
-                 (*shared)(std::move(out));
+                 reply(std::move(out));
                });
 }
 

@@ -107,7 +107,7 @@ struct Version {
 // Finds `name` on the store thread, then deactivates the version. `then` receives both and the result of the write.
 template <class Response, class Then>
 void FindAndDeactivate(const Deps& deps, const Caller& caller, const std::string& name,
-                       std::shared_ptr<Reply<Response>> reply, Then then) {
+                       Reply<Response> reply, Then then) {
   auto version = std::make_shared<Version>();
   deps.store->Read(
       [name, version](store::Reader& reader) -> absl::Status {
@@ -118,7 +118,7 @@ void FindAndDeactivate(const Deps& deps, const Caller& caller, const std::string
       },
       [&deps, caller, version, reply, then](absl::Status found) {
         if (!found.ok()) {
-          (*reply)(std::move(found));
+          reply(std::move(found));
           return;
         }
         store::WriteRequest request = DeactivateWrite(caller, WorkflowRules::Id(version->spec), version->id);
@@ -126,7 +126,7 @@ void FindAndDeactivate(const Deps& deps, const Caller& caller, const std::string
                                             std::move(request)),
                            [version, reply, then](absl::StatusOr<store::WriteResult> result) {
                              if (!result.ok()) {
-                               (*reply)(result.status());
+                               reply(result.status());
                                return;
                              }
                              then(*version, *result);
@@ -164,7 +164,6 @@ store::WriteRequest VersionWrite(const Caller& caller, std::shared_ptr<PutState>
 void PutVersion(const Deps& deps, const Caller& caller, const v1::PutEntityRequest& r,
                 std::shared_ptr<PutState> state, Reply<v1::PutEntityResponse> reply) {
   using Response = v1::PutEntityResponse;
-  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
   store::WriteRequest request =
       WithPrecondition(deps.entity_kinds, caller, std::string(schema::kWorkflow), state->kind->id(*state->entity),
                        VersionWrite(caller, state, deps.unix_ms()));
@@ -179,21 +178,21 @@ void PutVersion(const Deps& deps, const Caller& caller, const v1::PutEntityReque
     }
     return absl::OkStatus();
   };
-  deps.store->Submit(std::move(request), [&deps, r, state, shared,
+  deps.store->Submit(std::move(request), [&deps, r, state, reply,
                                           answer](absl::StatusOr<store::WriteResult> written) {
     if (!written.ok()) {
-      (*shared)(written.status());
+      reply(written.status());
       return;
     }
     const store::Entry& entry = state->same ? *state->same : written->entry;
     Response response;
     if (absl::Status status = answer(entry, written->changed, &response); !status.ok()) {
-      (*shared)(std::move(status));
+      reply(std::move(status));
       return;
     }
     AddWarnings(deps, entry, std::move(response),
-                [&deps, last = written->followed.value_or(entry), options = r.options(), shared](Response complete) {
-                  ReplyEnforced(deps.enforcement, last, options, v1::WAIT_FOR_LOCAL, std::move(complete), shared);
+                [&deps, last = written->followed.value_or(entry), options = r.options(), reply](Response complete) {
+                  ReplyEnforced(deps.enforcement, last, options, v1::WAIT_FOR_LOCAL, std::move(complete), reply);
                 });
   });
 }
@@ -201,25 +200,23 @@ void PutVersion(const Deps& deps, const Caller& caller, const v1::PutEntityReque
 void DeactivateVersion(const Deps& deps, const Caller& caller, const v1::DeactivateEntityRequest& r,
                        Reply<v1::DeactivateEntityResponse> reply) {
   using Response = v1::DeactivateEntityResponse;
-  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
-  FindAndDeactivate(deps, caller, r.name(), shared,
-                    [&deps, options = r.options(), shared](const Version& v, const store::WriteResult& result) {
+  FindAndDeactivate(deps, caller, r.name(), reply,
+                    [&deps, options = r.options(), reply](const Version& v, const store::WriteResult& result) {
                       Response response;
                       response.set_entity(EntityJson(Shown(v.spec, v.id, false)));
                       ReplyEnforced(deps.enforcement, result.entry, options, v1::WAIT_FOR_ALL,
-                                    std::move(response), shared);
+                                    std::move(response), reply);
                     });
 }
 
 void DeleteVersion(const Deps& deps, const Caller& caller, const v1::DeleteEntityRequest& r,
                    Reply<v1::DeleteEntityResponse> reply) {
   using Response = v1::DeleteEntityResponse;
-  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
-  FindAndDeactivate(deps, caller, r.name(), shared,
-                    [&deps, caller, r, shared](const Version& v, const store::WriteResult&) {
+  FindAndDeactivate(deps, caller, r.name(), reply,
+                    [&deps, caller, r, reply](const Version& v, const store::WriteResult&) {
                       Caller checked = caller;  // the deactivation has met the condition, and changed the tag
                       checked.if_match.clear();
-                      DeleteRow<Response>(deps, checked, r.kind(), v.id, r.options(), std::move(*shared));
+                      DeleteRow<Response>(deps, checked, r.kind(), v.id, r.options(), reply);
                     });
 }
 

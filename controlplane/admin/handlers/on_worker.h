@@ -14,16 +14,15 @@ namespace aurora::admin {
 // `ask`: absl::StatusOr<Response>().
 template <class Response, class Ask>
 void OnWorker(traffic::Worker& worker, Reply<Response> reply, Ask ask) {
-  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
-  traffic::Worker::Task task = [shared, ask = std::move(ask)](bool run) mutable {
+  traffic::Worker::Task task = [reply, ask = std::move(ask)](bool run) mutable {
     absl::StatusOr<Response> answer = run ? ask() : absl::StatusOr<Response>(Unavailable("this node is stopping"));
     if (absl::IsDeadlineExceeded(answer.status())) {
       answer = ResourceExhausted("the query takes too long; use a shorter time range");
     }
-    (*shared)(std::move(answer));
+    reply(std::move(answer));
   };
   if (!worker.Post(task)) {
-    (*shared)(ResourceExhausted("too many queries are queued; try again"));
+    reply(ResourceExhausted("too many queries are queued; try again"));
   }
 }
 

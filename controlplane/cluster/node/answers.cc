@@ -7,12 +7,8 @@
 
 namespace aurora::cluster {
 
-void ClusterImpl::VerifySync(bool repair, Duration timeout, ClusterReply<v1::VerifySyncResponse> reply) {
-  OnLoopLater(std::move(reply), [this, repair, timeout](auto shared) {
-    node_.sync->Verify(repair, timeout, [shared](absl::StatusOr<v1::VerifySyncResponse> response) {
-      (*shared)(std::move(response));
-    });
-  });
+void ClusterImpl::VerifySync(bool repair, Duration timeout, admin::Reply<v1::VerifySyncResponse> reply) {
+  OnLoopLater(reply, [this, repair, timeout, reply] { node_.sync->Verify(repair, timeout, reply); });
 }
 
 // Writes run in order, so this one ends after those of the change. It repeats them to learn whether they succeed.
@@ -33,8 +29,8 @@ void ClusterImpl::AfterStored(std::function<void(const absl::Status&)> done) {
 }
 
 void ClusterImpl::Remove(const std::string& actor, const std::string& node_id,
-                         ClusterReply<v1::RemoveNodeResponse> reply) {
-  ChangeOnLoop(std::move(reply), [this, actor, node_id]() -> absl::StatusOr<v1::RemoveNodeResponse> {
+                         admin::Reply<v1::RemoveNodeResponse> reply) {
+  ChangeOnLoop(reply, [this, actor, node_id]() -> absl::StatusOr<v1::RemoveNodeResponse> {
     roster::RemoveResult result = roster::RemoveResult::kUnknown;
     roster_driver_.Step(
         [&](Instant now, int64_t wall, auto& out) { result = node_.roster->Remove(now, wall, node_id, out); });
@@ -64,108 +60,99 @@ void ClusterImpl::Remove(const std::string& actor, const std::string& node_id,
   });
 }
 
-void ClusterImpl::Status(ClusterReply<v1::GetClusterStatusResponse> reply) {
-  OnLoopLater(std::move(reply), [this](const auto& shared) { status_.ReplyStatus(shared); });
+void ClusterImpl::Status(admin::Reply<v1::GetClusterStatusResponse> reply) {
+  OnLoopLater(reply, [this, reply] { status_.ReplyStatus(reply); });
 }
 
-void ClusterImpl::Nodes(ClusterReply<v1::ListNodesResponse> reply) {
-  OnLoopLater(std::move(reply), [this](const auto& shared) { status_.ReplyNodes(shared); });
+void ClusterImpl::Nodes(admin::Reply<v1::ListNodesResponse> reply) {
+  OnLoopLater(reply, [this, reply] { status_.ReplyNodes(reply); });
 }
 
-void ClusterImpl::LiveNodes(ClusterReply<std::vector<std::string>> reply) {
-  OnLoop(std::move(reply), [this] { return status_.LiveNodeIds(); });
+void ClusterImpl::LiveNodes(admin::Reply<std::vector<std::string>> reply) {
+  OnLoop(reply, [this] { return status_.LiveNodeIds(); });
 }
 
-void ClusterImpl::SyncStatus(ClusterReply<v1::GetSyncStatusResponse> reply) {
-  OnLoop(std::move(reply), [this] { return status_.OwnSyncStatus(); });
+void ClusterImpl::SyncStatus(admin::Reply<v1::GetSyncStatusResponse> reply) {
+  OnLoop(reply, [this] { return status_.OwnSyncStatus(); });
 }
 
-void ClusterImpl::Keys(ClusterReply<v1::ListGossipKeysResponse> reply) {
-  OnLoop(std::move(reply), [this] { return keys_.ListKeys(); });
+void ClusterImpl::Keys(admin::Reply<v1::ListGossipKeysResponse> reply) {
+  OnLoop(reply, [this] { return keys_.ListKeys(); });
 }
 
 void ClusterImpl::InstallKey(const std::string& actor, const std::string& key_base64,
-                             ClusterReply<v1::InstallGossipKeyResponse> reply) {
-  ChangeOnLoop(std::move(reply), [this, actor, key_base64] { return keys_.Install(actor, key_base64); });
+                             admin::Reply<v1::InstallGossipKeyResponse> reply) {
+  ChangeOnLoop(reply, [this, actor, key_base64] { return keys_.Install(actor, key_base64); });
 }
 
 void ClusterImpl::UseKey(const std::string& actor, const std::string& fingerprint,
-                         ClusterReply<v1::UseGossipKeyResponse> reply) {
-  ChangeOnLoop(std::move(reply), [this, actor, fingerprint] { return keys_.Use(actor, fingerprint); });
+                         admin::Reply<v1::UseGossipKeyResponse> reply) {
+  ChangeOnLoop(reply, [this, actor, fingerprint] { return keys_.Use(actor, fingerprint); });
 }
 
 void ClusterImpl::RemoveKey(const std::string& actor, const std::string& fingerprint,
-                            ClusterReply<v1::RemoveGossipKeyResponse> reply) {
-  ChangeOnLoop(std::move(reply), [this, actor, fingerprint] { return keys_.Discard(actor, fingerprint); });
+                            admin::Reply<v1::RemoveGossipKeyResponse> reply) {
+  ChangeOnLoop(reply, [this, actor, fingerprint] { return keys_.Discard(actor, fingerprint); });
 }
 
 void ClusterImpl::CreateToken(const std::string& actor, const v1::CreateJoinTokenRequest& request,
-                              ClusterReply<v1::CreateJoinTokenResponse> reply) {
-  ChangeOnLoop(std::move(reply), [this, actor, request] { return join_auth_.Create(actor, request); });
+                              admin::Reply<v1::CreateJoinTokenResponse> reply) {
+  ChangeOnLoop(reply, [this, actor, request] { return join_auth_.Create(actor, request); });
 }
 
-void ClusterImpl::Tokens(ClusterReply<v1::ListJoinTokensResponse> reply) {
-  OnLoop(std::move(reply), [this] { return join_auth_.ListTokens(); });
+void ClusterImpl::Tokens(admin::Reply<v1::ListJoinTokensResponse> reply) {
+  OnLoop(reply, [this] { return join_auth_.ListTokens(); });
 }
 
 void ClusterImpl::RevokeToken(const std::string& actor, const std::string& id,
-                              ClusterReply<v1::RevokeJoinTokenResponse> reply) {
-  ChangeOnLoop(std::move(reply), [this, actor, id] { return join_auth_.Revoke(actor, id); });
+                              admin::Reply<v1::RevokeJoinTokenResponse> reply) {
+  ChangeOnLoop(reply, [this, actor, id] { return join_auth_.Revoke(actor, id); });
 }
 
-void ClusterImpl::FailoverStatus(ClusterReply<v1::GetFailoverStatusResponse> reply) {
-  OnLoop(std::move(reply), [this] { return failover_report_.Describe(); });
+void ClusterImpl::FailoverStatus(admin::Reply<v1::GetFailoverStatusResponse> reply) {
+  OnLoop(reply, [this] { return failover_report_.Describe(); });
 }
 
 void ClusterImpl::Transfer(const std::string& actor, const v1::TransferLeadershipRequest& request,
-                           ClusterReply<v1::TransferLeadershipResponse> reply) {
-  OnLoopLater(std::move(reply),
-              [this, actor, request](const auto& shared) { commands_.BeginTransfer(actor, request, shared); });
+                           admin::Reply<v1::TransferLeadershipResponse> reply) {
+  OnLoopLater(reply, [this, actor, request, reply] { commands_.BeginTransfer(actor, request, reply); });
 }
 
 void ClusterImpl::UnsafeRecover(const std::string& actor, const v1::UnsafeRecoverRequest& request,
-                                ClusterReply<v1::UnsafeRecoverResponse> reply) {
-  OnLoop(std::move(reply), [this, actor, request] { return commands_.Recover(actor, request); });
+                                admin::Reply<v1::UnsafeRecoverResponse> reply) {
+  OnLoop(reply, [this, actor, request] { return commands_.Recover(actor, request); });
 }
 
-void ClusterImpl::CallHub(const std::string& call, ClusterReply<std::string> reply) {
-  OnLoopLater(std::move(reply), [this, call](const auto& shared) { questions_.CallOwnHub(call, shared); });
+void ClusterImpl::CallHub(const std::string& call, admin::Reply<std::string> reply) {
+  OnLoopLater(reply, [this, call, reply] { questions_.CallOwnHub(call, reply); });
 }
 
 void ClusterImpl::Drain(const std::string& actor, const std::string& node_id,
-                        ClusterReply<v1::DrainNodeResponse> reply) {
-  OnLoopLater(std::move(reply),
-              [this, actor, node_id](const auto& shared) { commands_.BeginDrain(actor, node_id, shared); });
+                        admin::Reply<v1::DrainNodeResponse> reply) {
+  OnLoopLater(reply, [this, actor, node_id, reply] { commands_.BeginDrain(actor, node_id, reply); });
 }
 
 void ClusterImpl::Undrain(const std::string& actor, const std::string& node_id,
-                          ClusterReply<v1::UndrainNodeResponse> reply) {
-  OnLoopLater(std::move(reply),
-              [this, actor, node_id](const auto& shared) { commands_.BeginUndrain(actor, node_id, shared); });
+                          admin::Reply<v1::UndrainNodeResponse> reply) {
+  OnLoopLater(reply, [this, actor, node_id, reply] { commands_.BeginUndrain(actor, node_id, reply); });
 }
 
 void ClusterImpl::AddVoters(const std::string& actor, const v1::AddVotersRequest& request,
-                            ClusterReply<v1::AddVotersResponse> reply) {
-  OnLoopLater(std::move(reply),
-              [this, actor, request](const auto& shared) { commands_.BeginAddVoters(actor, request, shared); });
+                            admin::Reply<v1::AddVotersResponse> reply) {
+  OnLoopLater(reply, [this, actor, request, reply] { commands_.BeginAddVoters(actor, request, reply); });
 }
 
 void ClusterImpl::RemoveVoters(const std::string& actor, const v1::RemoveVotersRequest& request,
-                               ClusterReply<v1::RemoveVotersResponse> reply) {
-  OnLoopLater(std::move(reply),
-              [this, actor, request](const auto& shared) { commands_.BeginRemoveVoters(actor, request, shared); });
+                               admin::Reply<v1::RemoveVotersResponse> reply) {
+  OnLoopLater(reply, [this, actor, request, reply] { commands_.BeginRemoveVoters(actor, request, reply); });
 }
 
 void ClusterImpl::Ask(Group group, const std::string& node_id, const std::string& method, const std::string& request,
                       Duration within, absl::AnyInvocable<void(admin::PeerAnswers)> done) {
-  const auto ask = [this, group, node_id, method, request, within](const auto& shared) {
-    questions_.AskNodes(group, node_id, method, request, within, shared);
+  const admin::Reply<admin::PeerAnswers> reply = [done = std::move(done)](auto answers) mutable {
+    done(answers.ok() ? *std::move(answers) : admin::PeerAnswers());
   };
-  OnLoopLater<admin::PeerAnswers>(
-      [done = std::move(done)](absl::StatusOr<admin::PeerAnswers> answers) mutable {
-        done(answers.ok() ? *std::move(answers) : admin::PeerAnswers());
-      },
-      ask);
+  OnLoopLater(reply, [=, this] { questions_.AskNodes(group, node_id, method, request, within, reply); });
 }
 
 }  // namespace aurora::cluster

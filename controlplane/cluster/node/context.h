@@ -19,10 +19,6 @@
 
 namespace aurora::cluster {
 
-// The reply to an admin call that has reached the control loop. It must run exactly once.
-template <class Response>
-using SharedReply = std::shared_ptr<admin::ClusterApi::ClusterReply<Response>>;
-
 // Unix milliseconds.
 int64_t WallMs();
 bool IsWildcard(const std::string& host);

@@ -142,13 +142,13 @@ absl::StatusOr<Uid> FailoverCommands::UidOf(const std::string& node_id) const {
 }
 
 void FailoverCommands::BeginTransfer(const std::string& actor, const v1::TransferLeadershipRequest& request,
-                                     const SharedReply<v1::TransferLeadershipResponse>& shared) {
+                                     const admin::Reply<v1::TransferLeadershipResponse>& reply) {
   Switch asked;
   asked.target = request.node_id();
   asked.began = uv::Loop::Now();
   const Duration wait = request.timeout_ms() <= 0 ? kTransferWait : Duration::Millis(request.timeout_ms());
   asked.until = asked.began + std::min(wait, kTransferWaitMax);
-  asked.reply = [shared](absl::StatusOr<v1::TransferLeadershipResponse> result) { (*shared)(std::move(result)); };
+  asked.reply = reply;
   v1::FailoverCommand command;
   command.set_action(v1::FailoverCommand::ACTION_TRANSFER);
   command.set_node_id(request.node_id());
@@ -202,46 +202,46 @@ void FailoverCommands::LookAtSwitches() {
 
 template <class Response>
 void FailoverCommands::DrainOrNot(bool drain, const std::string& actor, const std::string& node_id,
-                                  const SharedReply<Response>& shared) {
+                                  const admin::Reply<Response>& reply) {
   const absl::StatusOr<Uid> uid = UidOf(node_id);
   if (!uid.ok() && role_.directory().Find(node_id) != nullptr) {  // a leaf never leads, so there is nothing to change
     Response unchanged;
     unchanged.set_node_id(node_id);
-    (*shared)(std::move(unchanged));
+    reply(std::move(unchanged));
     return;
   }
   if (!uid.ok()) {
-    (*shared)(uid.status());
+    reply(uid.status());
     return;
   }
   v1::FailoverCommand command;
   command.set_action(drain ? v1::FailoverCommand::ACTION_DRAIN : v1::FailoverCommand::ACTION_UNDRAIN);
   command.set_actor(actor);
-  const auto done = [this, shared, drain, uid = *uid](const absl::Status& status, const Uid& leader) {
+  const auto done = [this, reply, drain, uid = *uid](const absl::Status& status, const Uid& leader) {
     Response out;
     out.set_node_id(node_.NodeIdOf(uid));
     if (!status.ok()) {
-      (*shared)(status);
+      reply(status);
     } else if (drain && uid == leader) {
       // The operator's next command needs the successor. The node is drained even if there is none in time.
       const Instant now = uv::Loop::Now();
-      switches_.push_back({uid, "", now, now + kSettledWithin, [shared, out](const auto&) { (*shared)(out); }});
+      switches_.push_back({uid, "", now, now + kSettledWithin, [reply, out](const auto&) { reply(out); }});
       LookAtSwitches();
     } else {
-      (*shared)(std::move(out));
+      reply(std::move(out));
     }
   };
   Deliver({*uid, std::move(command), uv::Loop::Now() + kSettledWithin, IsUnsettled, done});
 }
 
 void FailoverCommands::BeginDrain(const std::string& actor, const std::string& node_id,
-                                  const SharedReply<v1::DrainNodeResponse>& shared) {
-  DrainOrNot(true, actor, node_id, shared);
+                                  const admin::Reply<v1::DrainNodeResponse>& reply) {
+  DrainOrNot(true, actor, node_id, reply);
 }
 
 void FailoverCommands::BeginUndrain(const std::string& actor, const std::string& node_id,
-                                    const SharedReply<v1::UndrainNodeResponse>& shared) {
-  DrainOrNot(false, actor, node_id, shared);
+                                    const admin::Reply<v1::UndrainNodeResponse>& reply) {
+  DrainOrNot(false, actor, node_id, reply);
 }
 
 void FailoverCommands::LookAtVoterChanges() {
@@ -265,14 +265,14 @@ void FailoverCommands::LookAtVoterChanges() {
 
 template <class Response>
 void FailoverCommands::ChangeVoters(bool add, const std::string& actor, const std::vector<std::string>& pair,
-                                    const SharedReply<Response>& shared) {
+                                    const admin::Reply<Response>& reply) {
   if (pair.size() != 2 || pair[0].empty() || pair[1].empty() || pair[0] == pair[1]) {
-    (*shared)(InvalidArgument("node_ids: must be two different nodes, so that the number of voters stays odd"));
+    reply(InvalidArgument("node_ids: must be two different nodes, so that the number of voters stays odd"));
     return;
   }
   const auto leaf = std::ranges::find_if(pair, [this](const auto& id) { return role_.IsFixedLeaf(id); });
   if (add && leaf != pair.end()) {
-    (*shared)(FailedPrecondition("node \"" + *leaf + "\" has cluster.hub = never, and a leaf cannot vote"));
+    reply(FailedPrecondition("node \"" + *leaf + "\" has cluster.hub = never, and a leaf cannot vote"));
     return;
   }
   const bool promotes = add && std::ranges::count_if(pair, [this](auto& id) { return RequestPromotion(id); }) > 0;
@@ -282,15 +282,15 @@ void FailoverCommands::ChangeVoters(bool add, const std::string& actor, const st
   command.set_node_id(pair[0]);
   command.set_other_node_id(pair[1]);
   command.set_actor(actor);
-  const auto done = [this, shared, add, pair](const absl::Status& status, const Uid&) {
+  const auto done = [this, reply, add, pair](const absl::Status& status, const Uid&) {
     if (!status.ok()) {
-      (*shared)(status);
+      reply(status);
       return;
     }
-    voter_changes_.push_back({add, pair, uv::Loop::Now() + kVotersKnownWithin, [this, shared] {
+    voter_changes_.push_back({add, pair, uv::Loop::Now() + kVotersKnownWithin, [this, reply] {
                                 Response out;
                                 failover_report_.AddVotersTo(node_.failover->View(), out.mutable_voters());
-                                (*shared)(std::move(out));
+                                reply(std::move(out));
                               }});
     LookAtVoterChanges();
   };
@@ -298,13 +298,13 @@ void FailoverCommands::ChangeVoters(bool add, const std::string& actor, const st
 }
 
 void FailoverCommands::BeginAddVoters(const std::string& actor, const v1::AddVotersRequest& request,
-                                      const SharedReply<v1::AddVotersResponse>& shared) {
-  ChangeVoters(true, actor, {request.node_ids().begin(), request.node_ids().end()}, shared);
+                                      const admin::Reply<v1::AddVotersResponse>& reply) {
+  ChangeVoters(true, actor, {request.node_ids().begin(), request.node_ids().end()}, reply);
 }
 
 void FailoverCommands::BeginRemoveVoters(const std::string& actor, const v1::RemoveVotersRequest& request,
-                                         const SharedReply<v1::RemoveVotersResponse>& shared) {
-  ChangeVoters(false, actor, {request.node_ids().begin(), request.node_ids().end()}, shared);
+                                         const admin::Reply<v1::RemoveVotersResponse>& reply) {
+  ChangeVoters(false, actor, {request.node_ids().begin(), request.node_ids().end()}, reply);
 }
 
 absl::StatusOr<v1::UnsafeRecoverResponse> FailoverCommands::Recover(const std::string& actor,

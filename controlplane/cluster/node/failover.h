@@ -30,16 +30,16 @@ class FailoverCommands {
 
   void OnCommand(const streams::PeerState& from, const v1::FailoverCommand& command);
   void BeginTransfer(const std::string& actor, const v1::TransferLeadershipRequest& request,
-                     const SharedReply<v1::TransferLeadershipResponse>& shared);
+                     const admin::Reply<v1::TransferLeadershipResponse>& reply);
   void AnswerOperators();
   void BeginDrain(const std::string& actor, const std::string& node_id,
-                  const SharedReply<v1::DrainNodeResponse>& shared);
+                  const admin::Reply<v1::DrainNodeResponse>& reply);
   void BeginUndrain(const std::string& actor, const std::string& node_id,
-                    const SharedReply<v1::UndrainNodeResponse>& shared);
+                    const admin::Reply<v1::UndrainNodeResponse>& reply);
   void BeginAddVoters(const std::string& actor, const v1::AddVotersRequest& request,
-                      const SharedReply<v1::AddVotersResponse>& shared);
+                      const admin::Reply<v1::AddVotersResponse>& reply);
   void BeginRemoveVoters(const std::string& actor, const v1::RemoveVotersRequest& request,
-                         const SharedReply<v1::RemoveVotersResponse>& shared);
+                         const admin::Reply<v1::RemoveVotersResponse>& reply);
   absl::StatusOr<v1::UnsafeRecoverResponse> Recover(const std::string& actor, const v1::UnsafeRecoverRequest& request);
   void PromoteVoters();
   void RetryCommands();
@@ -80,11 +80,11 @@ class FailoverCommands {
   void LookAtSwitches();
   template <class Response>
   void DrainOrNot(bool drain, const std::string& actor, const std::string& node_id,
-                  const SharedReply<Response>& shared);
+                  const admin::Reply<Response>& reply);
   void LookAtVoterChanges();
   template <class Response>
   void ChangeVoters(bool add, const std::string& actor, const std::vector<std::string>& pair,
-                    const SharedReply<Response>& shared);
+                    const admin::Reply<Response>& reply);
   bool RequestPromotion(const std::string& node_id);
   void Deliver(const Delivery& delivery);
 

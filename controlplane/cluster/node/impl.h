@@ -45,12 +45,12 @@ class ClusterImpl final : public Cluster {
     questions_.ReportRow(std::move(row), timeout, std::move(done));
   }
 
-  void Status(ClusterReply<v1::GetClusterStatusResponse> reply) override;
-  void Nodes(ClusterReply<v1::ListNodesResponse> reply) override;
-  void LiveNodes(ClusterReply<std::vector<std::string>> reply) override;
+  void Status(admin::Reply<v1::GetClusterStatusResponse> reply) override;
+  void Nodes(admin::Reply<v1::ListNodesResponse> reply) override;
+  void LiveNodes(admin::Reply<std::vector<std::string>> reply) override;
   void Restored() override { node_.sync->Restored(); }
-  void SyncStatus(ClusterReply<v1::GetSyncStatusResponse> reply) override;
-  void VerifySync(bool repair, Duration timeout, ClusterReply<v1::VerifySyncResponse> reply) override;
+  void SyncStatus(admin::Reply<v1::GetSyncStatusResponse> reply) override;
+  void VerifySync(bool repair, Duration timeout, admin::Reply<v1::VerifySyncResponse> reply) override;
   void AskPeers(const std::string& node_id, const std::string& method, const std::string& request, Duration within,
                 absl::AnyInvocable<void(admin::PeerAnswers)> done) override {
     Ask(Group::kAll, node_id, method, request, within, std::move(done));
@@ -62,34 +62,34 @@ class ClusterImpl final : public Cluster {
   bool IsLeaf() const override { return role_.leaf(); }
   std::vector<std::string> OlderMembers() const override { return role_.OlderMembers(); }
   std::vector<std::string> MembersWithoutCapacity() const override { return role_.MembersWithoutCapacity(); }
-  void CallHub(const std::string& call, ClusterReply<std::string> reply) override;
+  void CallHub(const std::string& call, admin::Reply<std::string> reply) override;
   void SetAnswerer(admin::PeerAnswerer answerer) override { questions_.AnswerWith(std::move(answerer)); }
   void Remove(const std::string& actor, const std::string& node_id,
-              ClusterReply<v1::RemoveNodeResponse> reply) override;
-  void Keys(ClusterReply<v1::ListGossipKeysResponse> reply) override;
+              admin::Reply<v1::RemoveNodeResponse> reply) override;
+  void Keys(admin::Reply<v1::ListGossipKeysResponse> reply) override;
   void InstallKey(const std::string& actor, const std::string& key_base64,
-                  ClusterReply<v1::InstallGossipKeyResponse> reply) override;
+                  admin::Reply<v1::InstallGossipKeyResponse> reply) override;
   void UseKey(const std::string& actor, const std::string& fingerprint,
-              ClusterReply<v1::UseGossipKeyResponse> reply) override;
+              admin::Reply<v1::UseGossipKeyResponse> reply) override;
   void RemoveKey(const std::string& actor, const std::string& fingerprint,
-                 ClusterReply<v1::RemoveGossipKeyResponse> reply) override;
+                 admin::Reply<v1::RemoveGossipKeyResponse> reply) override;
   void CreateToken(const std::string& actor, const v1::CreateJoinTokenRequest& request,
-                   ClusterReply<v1::CreateJoinTokenResponse> reply) override;
-  void Tokens(ClusterReply<v1::ListJoinTokensResponse> reply) override;
+                   admin::Reply<v1::CreateJoinTokenResponse> reply) override;
+  void Tokens(admin::Reply<v1::ListJoinTokensResponse> reply) override;
   void RevokeToken(const std::string& actor, const std::string& id,
-                   ClusterReply<v1::RevokeJoinTokenResponse> reply) override;
-  void FailoverStatus(ClusterReply<v1::GetFailoverStatusResponse> reply) override;
+                   admin::Reply<v1::RevokeJoinTokenResponse> reply) override;
+  void FailoverStatus(admin::Reply<v1::GetFailoverStatusResponse> reply) override;
   void Transfer(const std::string& actor, const v1::TransferLeadershipRequest& request,
-                ClusterReply<v1::TransferLeadershipResponse> reply) override;
-  void Drain(const std::string& actor, const std::string& node_id, ClusterReply<v1::DrainNodeResponse> reply) override;
+                admin::Reply<v1::TransferLeadershipResponse> reply) override;
+  void Drain(const std::string& actor, const std::string& node_id, admin::Reply<v1::DrainNodeResponse> reply) override;
   void Undrain(const std::string& actor, const std::string& node_id,
-               ClusterReply<v1::UndrainNodeResponse> reply) override;
+               admin::Reply<v1::UndrainNodeResponse> reply) override;
   void AddVoters(const std::string& actor, const v1::AddVotersRequest& request,
-                 ClusterReply<v1::AddVotersResponse> reply) override;
+                 admin::Reply<v1::AddVotersResponse> reply) override;
   void RemoveVoters(const std::string& actor, const v1::RemoveVotersRequest& request,
-                    ClusterReply<v1::RemoveVotersResponse> reply) override;
+                    admin::Reply<v1::RemoveVotersResponse> reply) override;
   void UnsafeRecover(const std::string& actor, const v1::UnsafeRecoverRequest& request,
-                     ClusterReply<v1::UnsafeRecoverResponse> reply) override;
+                     admin::Reply<v1::UnsafeRecoverResponse> reply) override;
 
  private:
   // Streams of each kind. The roster has the exact limits; the rest is for streams that are not accepted yet.
@@ -113,31 +113,29 @@ class ClusterImpl final : public Cluster {
   // answers.cc
   void Ask(Group group, const std::string& node_id, const std::string& method, const std::string& request,
            Duration within, absl::AnyInvocable<void(admin::PeerAnswers)> done);
-  // Runs `ask` on the control loop and passes it the reply function. Replies Unavailable if the loop takes no more
-  // work.
+  // Runs `task`, which must call `reply`, on the control loop. Replies Unavailable if the loop takes no more work.
   template <class Response, class F>
-  void OnLoopLater(ClusterReply<Response> reply, F ask) {
-    auto shared = std::make_shared<ClusterReply<Response>>(std::move(reply));
-    if (!node_.deps.mailbox->Post([shared, ask = std::move(ask)]() mutable { ask(shared); })) {
-      (*shared)(Unavailable("the control loop is stopping or overloaded; try again"));
+  void OnLoopLater(const admin::Reply<Response>& reply, F task) {
+    if (!node_.deps.mailbox->Post(std::move(task))) {
+      reply(Unavailable("the control loop is stopping or overloaded; try again"));
     }
   }
   // The same for questions that are answered at once.
   template <class Response, class F>
-  void OnLoop(ClusterReply<Response> reply, F answer) {
-    OnLoopLater(std::move(reply), [answer = std::move(answer)](const auto& shared) mutable { (*shared)(answer()); });
+  void OnLoop(const admin::Reply<Response>& reply, F answer) {
+    OnLoopLater(reply, [reply, answer = std::move(answer)]() mutable { reply(answer()); });
   }
   // The same for changes to election.db: the reply waits until the change is on disk.
   template <class Response, class F>
-  void ChangeOnLoop(ClusterReply<Response> reply, F change) {
-    OnLoopLater(std::move(reply), [this, change = std::move(change)](const auto& shared) mutable {
+  void ChangeOnLoop(const admin::Reply<Response>& reply, F change) {
+    OnLoopLater(reply, [this, reply, change = std::move(change)]() mutable {
       absl::StatusOr<Response> response = change();
       if (!response.ok()) {
-        (*shared)(std::move(response));
+        reply(std::move(response));
         return;
       }
-      AfterStored([shared, response = std::move(response)](const absl::Status& stored) {
-        (*shared)(stored.ok() ? response : stored);
+      AfterStored([reply, response = std::move(response)](const absl::Status& stored) {
+        reply(stored.ok() ? response : stored);
       });
     });
   }

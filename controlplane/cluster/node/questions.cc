@@ -30,7 +30,7 @@ Answer Decrypted(const crypto::Secret& key, std::string_view sealed, std::string
 }
 
 template <class Message>
-admin::ClusterApi::ClusterReply<Message> Encoding(Respond respond) {
+admin::Reply<Message> Encoding(Respond respond) {
   return [respond = std::move(respond)](const absl::StatusOr<Message>& message) mutable {
     respond(message.ok() ? Answer(message->SerializeAsString()) : message.status());
   };
@@ -120,16 +120,16 @@ std::vector<std::string> Questions::RoutedNodes(Group group, const std::string& 
 }
 
 void Questions::AskNodes(Group group, const std::string& node_id, const std::string& method, const std::string& request,
-                         Duration within, const SharedReply<admin::PeerAnswers>& shared) {
+                         Duration within, const admin::Reply<admin::PeerAnswers>& reply) {
   std::vector<std::string> routed = RoutedNodes(group, node_id);
   // Both parts run at the same time; the one that ends second replies.
-  const auto join = [shared, first = std::make_shared<std::optional<admin::PeerAnswers>>()](admin::PeerAnswers part) {
+  const auto join = [reply, first = std::make_shared<std::optional<admin::PeerAnswers>>()](admin::PeerAnswers part) {
     if (!first->has_value()) {
       *first = std::move(part);
       return;
     }
     std::ranges::move(**first, std::back_inserter(part));
-    (*shared)(std::move(part));
+    reply(std::move(part));
   };
   if (role_.leaf()) {
     join({});
@@ -154,25 +154,25 @@ void Questions::AskOwnHub(const std::string& method, const std::string& request,
   }
 }
 
-void Questions::CallOwnHub(const std::string& call, const SharedReply<std::string>& shared) {
+void Questions::CallOwnHub(const std::string& call, const admin::Reply<std::string>& reply) {
   const std::vector<const streams::PeerState*> hubs =
       role_.leaf() ? role_.CaughtUpHubs() : decltype(role_.CaughtUpHubs())();
   if (hubs.empty()) {
-    (*shared)(Unavailable("this node is a leaf and is connected to no hub; try again, or call a hub"));
+    reply(Unavailable("this node is a leaf and is connected to no hub; try again, or call a hub"));
     return;
   }
   const crypto::Secret key = hubs.front()->introduction.session;
   const Answer sealed = crypto::Seal(key.Reveal(), call, kCallAad);
   if (!sealed.ok()) {
-    (*shared)(sealed.status());
+    reply(sealed.status());
     return;
   }
   const std::string hub_id = hubs.front()->node_id;
   router_->Ask(hub_id, std::string(admin::kLeafCall), node_.deps.node_uid + *sealed, kCallWithin,
-               [shared, key, hub_id](const Answer& answer) {
-                 (*shared)(answer.ok()                            ? Decrypted(key, *answer, kResponseAad)
-                           : absl::IsUnavailable(answer.status()) ? WithContext("hub " + hub_id, answer.status())
-                                                                  : answer.status());
+               [reply, key, hub_id](const Answer& answer) {
+                 reply(answer.ok()                            ? Decrypted(key, *answer, kResponseAad)
+                       : absl::IsUnavailable(answer.status()) ? WithContext("hub " + hub_id, answer.status())
+                                                              : answer.status());
                });
 }
 

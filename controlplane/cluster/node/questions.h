@@ -33,9 +33,9 @@ class Questions {
   void AnswerWith(admin::PeerAnswerer answerer);
   std::vector<std::string> RoutedNodes(Group group, const std::string& node_id) const;
   void AskNodes(Group group, const std::string& node_id, const std::string& method, const std::string& request,
-                Duration within, const SharedReply<admin::PeerAnswers>& shared);
+                Duration within, const admin::Reply<admin::PeerAnswers>& reply);
   void AskOwnHub(const std::string& method, const std::string& request, Duration within, Respond done);
-  void CallOwnHub(const std::string& call, const SharedReply<std::string>& shared);
+  void CallOwnHub(const std::string& call, const admin::Reply<std::string>& reply);
   void ReportRow(const replication::RowRef& row, Duration timeout, std::function<void(v1::Propagation)> done);
   void Stop() { leaf_waits_->Stop(); }
   Router& router() { return *router_; }

@@ -112,25 +112,25 @@ v1::ListNodesResponse StatusReport::OwnNodes() const {
 }
 
 // A leaf knows only its own hubs, so it asks one. Without a response it shows what it knows.
-void StatusReport::ReplyStatus(const SharedReply<v1::GetClusterStatusResponse>& shared) {
+void StatusReport::ReplyStatus(const admin::Reply<v1::GetClusterStatusResponse>& reply) {
   if (!role_.leaf()) {
-    (*shared)(OwnStatus());
+    reply(OwnStatus());
     return;
   }
-  questions_.AskOwnHub(std::string(kStatusQuestion), "", kHubShowsWithin, [this, shared](const auto& bytes) {
+  questions_.AskOwnHub(std::string(kStatusQuestion), "", kHubShowsWithin, [this, reply](const auto& bytes) {
     v1::GetClusterStatusResponse of_hub;
-    (*shared)(bytes.ok() && of_hub.ParseFromString(*bytes) ? LeafStatus(OwnStatus(), of_hub) : OwnStatus());
+    reply(bytes.ok() && of_hub.ParseFromString(*bytes) ? LeafStatus(OwnStatus(), of_hub) : OwnStatus());
   });
 }
 
-void StatusReport::ReplyNodes(const SharedReply<v1::ListNodesResponse>& shared) {
+void StatusReport::ReplyNodes(const admin::Reply<v1::ListNodesResponse>& reply) {
   if (!role_.leaf()) {
-    (*shared)(OwnNodes());
+    reply(OwnNodes());
     return;
   }
-  questions_.AskOwnHub(std::string(kNodesQuestion), "", kHubShowsWithin, [this, shared](const auto& bytes) {
+  questions_.AskOwnHub(std::string(kNodesQuestion), "", kHubShowsWithin, [this, reply](const auto& bytes) {
     v1::ListNodesResponse of_hub;
-    (*shared)(bytes.ok() && of_hub.ParseFromString(*bytes) ? of_hub : OwnNodes());
+    reply(bytes.ok() && of_hub.ParseFromString(*bytes) ? of_hub : OwnNodes());
   });
 }
 

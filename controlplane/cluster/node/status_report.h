@@ -26,8 +26,8 @@ class StatusReport {
         questions_(questions),
         failover_report_(failover_report) {}
 
-  void ReplyStatus(const SharedReply<v1::GetClusterStatusResponse>& shared);
-  void ReplyNodes(const SharedReply<v1::ListNodesResponse>& shared);
+  void ReplyStatus(const admin::Reply<v1::GetClusterStatusResponse>& reply);
+  void ReplyNodes(const admin::Reply<v1::ListNodesResponse>& reply);
   absl::StatusOr<std::vector<std::string>> LiveNodeIds();
   absl::StatusOr<v1::GetSyncStatusResponse> OwnSyncStatus();
 

@@ -64,11 +64,10 @@ bool Service::AnswerPeer(const std::string& method, const std::string& request, 
     return false;
   }
   ++running_;
-  server_.OnPeerMessage(
-      request, [this, to = std::make_shared<admin::Reply<std::string>>(std::move(reply))](const std::string& answer) {
-        (*to)(answer);
-        EndRequest();
-      });
+  server_.OnPeerMessage(request, [this, reply](const std::string& answer) {
+    reply(answer);
+    EndRequest();
+  });
   return true;
 }
 

@@ -245,22 +245,20 @@ bool Sender::Respond(const std::string& method, const std::string& request, admi
   if (method != kSyncQuestion || !theirs.ParseFromString(request)) {
     return false;
   }
-  const auto respond = std::make_shared<admin::Reply<std::string>>(std::move(reply));
-  const bool posted = mailbox_.Post([this, respond, deliveries = Decode(theirs)] {
+  const bool posted = mailbox_.Post([this, reply, deliveries = Decode(theirs)] {
     unsaved_ = queue_.Merge(deliveries) || unsaved_;
     Trim();
     v1::WebhookQueue ours = Encode(queue_.deliveries());
     ours.set_can_send(CanSend());
-    (*respond)(ours.SerializeAsString());
+    reply(ours.SerializeAsString());
   });
   if (!posted) {
-    (*respond)(Unavailable("it is stopping or overloaded"));
+    reply(Unavailable("it is stopping or overloaded"));
   }
   return true;
 }
 
 void Sender::Test(const std::string& name, admin::Reply<v1::TestWebhookResponse> reply) {
-  const auto respond = std::make_shared<admin::Reply<v1::TestWebhookResponse>>(std::move(reply));
   const auto webhook = std::make_shared<v1::WebhookSpec>();
   const auto read = [name, webhook](store::Reader& reader) {
     const absl::StatusOr<store::Entry> row = reader.Get(schema::kWebhook, name);
@@ -268,21 +266,21 @@ void Sender::Test(const std::string& name, admin::Reply<v1::TestWebhookResponse>
                ? absl::OkStatus()
                : NotFound("no Webhook \"" + name.substr(0, 200) + "\"");
   };
-  const auto send = [this, respond, webhook] {
+  const auto send = [this, reply, webhook] {
     const int64_t began_ms = deps_.unix_ms();
     const Event event{EventIdOf(crypto::UuidV4()), began_ms, "test", "info", "This is a test event.", node_id()};
-    Request(*webhook, event, [this, respond, began_ms](const Outcome& outcome) {
+    Request(*webhook, event, [this, reply, began_ms](const Outcome& outcome) {
       v1::TestWebhookResponse response;
       response.set_delivered(outcome.error.empty());
       response.set_status(outcome.status);
       response.set_error(outcome.error);
       response.set_took_ms(deps_.unix_ms() - began_ms);
-      (*respond)(std::move(response));
+      reply(std::move(response));
     });
   };
-  deps_.store->Read(read, [this, respond, send](const absl::Status& status) {
+  deps_.store->Read(read, [this, reply, send](const absl::Status& status) {
     if (!status.ok() || !mailbox_.Post(send)) {
-      (*respond)(status.ok() ? Unavailable("this node is stopping or overloaded") : status);
+      reply(status.ok() ? Unavailable("this node is stopping or overloaded") : status);
     }
   });
 }

@@ -54,7 +54,6 @@ absl::StatusOr<store::Entry> FindToken(store::Reader& reader, const std::string&
 // Calls then(id) on the store's thread. An error answers the request.
 template <class Response, class Then>
 void WithTokenId(const Deps& deps, const std::string& text, Reply<Response> reply, Then then) {
-  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
   auto id = std::make_shared<std::string>();
   deps.store->Read(
       [id, text](store::Reader& reader) -> absl::Status {
@@ -62,8 +61,8 @@ void WithTokenId(const Deps& deps, const std::string& text, Reply<Response> repl
         *id = entry.id;
         return absl::OkStatus();
       },
-      [id, shared, then = std::move(then)](absl::Status found) {
-        found.ok() ? then(*id, std::move(*shared)) : (*shared)(std::move(found));
+      [id, reply, then = std::move(then)](absl::Status found) {
+        found.ok() ? then(*id, reply) : reply(std::move(found));
       });
 }
 

@@ -29,11 +29,8 @@ Reply<Response> WithCopies(traffic::Worker& worker, Reply<Response> reply, Add a
 // answer finds the entry of that call. A log that can no longer be written can still be read.
 template <class Response, class Ask>
 void AfterWrites(store::Store& store, traffic::Worker& worker, Reply<Response> reply, Ask ask) {
-  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
   store.Read([](store::Reader&) { return absl::OkStatus(); },
-             [&worker, shared, ask = std::move(ask)](const absl::Status&) {
-               OnWorker<Response>(worker, std::move(*shared), ask);
-             });
+             [&worker, reply, ask = std::move(ask)](const absl::Status&) { OnWorker<Response>(worker, reply, ask); });
 }
 
 }  // namespace aurora::admin

@@ -263,18 +263,17 @@ void AuditCalls::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1
   using Response = v1::VerifyAuditResponse;
   auto survey = std::make_shared<AuditSurvey>();
   survey->selected = r.node_id();
-  auto finish = std::make_shared<Reply<Response>>(
+  const Reply<Response> finish =
       WithCopies(worker_, std::move(reply), [this, survey](Response* all) -> absl::StatusOr<bool> {
         AURORA_ASSIGN_OR_RETURN(const bool any, VerifyGone(chores_.audit(), *survey, all));
         Conclude(*survey, all);
         return any;
-      }));
+      });
   const auto check = [this, survey, finish] {
     Everywhere<v1::CheckAuditRequest, Response>(
         {deps_, worker_}, "CheckAudit", survey->RequestForMembers(),
         [this](const auto& own, auto done) { Own(own, std::move(done)); },
-        [](const Response& part, Response* all) { all->mutable_logs()->MergeFrom(part.logs()); },
-        [finish](absl::StatusOr<Response> answer) { (*finish)(std::move(answer)); });
+        [](const Response& part, Response* all) { all->mutable_logs()->MergeFrom(part.logs()); }, finish);
   };
   if (deps_.cluster == nullptr) {
     check();

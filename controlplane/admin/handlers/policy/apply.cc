@@ -140,9 +140,9 @@ absl::Status AddPrecondition(const Deps& deps, Job& job) {
 }
 
 // The rows as they would be, with their warnings.
-void Finish(const Deps& deps, const std::shared_ptr<Job>& job, const std::shared_ptr<Reply<v1::ApplyResponse>>& reply) {
+void Finish(const Deps& deps, const std::shared_ptr<Job>& job, const Reply<v1::ApplyResponse>& reply) {
   if (job->request.dry_run() || !job->last.has_value()) {
-    (*reply)(std::move(job->response));
+    reply(std::move(job->response));
     return;
   }
   ReplyEnforced(deps.enforcement, *job->last, job->request.options(), v1::WAIT_FOR_LOCAL, std::move(job->response),
@@ -177,16 +177,15 @@ void PolicyCalls::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::A
   if (!r.dry_run()) {
     reply = deps_.budgets->AfterApply(std::move(reply));
   }
-  auto shared = std::make_shared<Reply<v1::ApplyResponse>>(std::move(reply));
   deps_.store->Transact(
       [this, job](const store::Transaction& tx) { return WriteAll(deps_, tx, *job); },
-      [this, job, shared](absl::Status written) {
+      [this, job, reply](absl::Status written) {
         if (!written.ok() && !(job->request.dry_run() && absl::IsCancelled(written))) {
-          (*shared)(std::move(written));
+          reply(std::move(written));
           return;
         }
         if (deps_.references == nullptr) {
-          Finish(deps_, job, shared);
+          Finish(deps_, job, reply);
           return;
         }
         std::vector<ReferenceFinder::Row> rows;
@@ -197,13 +196,13 @@ void PolicyCalls::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::A
         for (int i = static_cast<int>(job->rows.size()); i < job->response.documents_size(); ++i) {
           rows.push_back({job->response.documents(i).kind(), job->response.documents(i).name(), std::nullopt});
         }
-        deps_.references->Look(std::move(rows), [this, job, shared](const ReferenceFinder::Lists& lists) {
+        deps_.references->Look(std::move(rows), [this, job, reply](const ReferenceFinder::Lists& lists) {
           for (size_t i = 0; i < lists.size(); ++i) {
             for (const std::string& warning : lists[i]) {
               job->response.mutable_documents(static_cast<int>(i))->add_warnings(warning);
             }
           }
-          Finish(deps_, job, shared);
+          Finish(deps_, job, reply);
         });
       });
 }

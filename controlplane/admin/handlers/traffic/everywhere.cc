@@ -92,9 +92,8 @@ void Handlers::AnswerPeer(const std::string& method, const std::string& request,
 }
 
 void Handlers::TakeOver(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> reply) {
-  const auto shared = std::make_shared<Reply<v1::HandoverResponse>>(std::move(reply));
-  chores_->TakeOver(r.node_id(), [shared](const absl::Status& status) {
-    status.ok() ? (*shared)(v1::HandoverResponse()) : (*shared)(status);
+  chores_->TakeOver(r.node_id(), [reply](const absl::Status& status) {
+    status.ok() ? reply(v1::HandoverResponse()) : reply(status);
   });
 }
 
@@ -112,12 +111,10 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListUsageRequest& r, Reply<
     ListEverywhere(*request, page->size, std::move(reply));
     return;
   }
-  deps_.store->Read(
-      [request](store::Reader& reader) { return FindSearchedKeys(reader, request.get()); },
-      [this, request, size = page->size,
-       shared = std::make_shared<Reply<v1::ListUsageResponse>>(std::move(reply))](const absl::Status& status) {
-        status.ok() ? ListEverywhere(*request, size, std::move(*shared)) : (*shared)(status);
-      });
+  deps_.store->Read([request](store::Reader& reader) { return FindSearchedKeys(reader, request.get()); },
+                    [this, request, size = page->size, reply](const absl::Status& status) {
+                      status.ok() ? ListEverywhere(*request, size, reply) : reply(status);
+                    });
 }
 
 void TrafficCalls::ListEverywhere(const v1::ListUsageRequest& r, size_t page_size, Reply<v1::ListUsageResponse> reply) {

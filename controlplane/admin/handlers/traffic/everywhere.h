@@ -74,13 +74,12 @@ struct Question {
 
 // Joins the answers of the other nodes to `all`, on the worker's thread, as they may be large.
 template <class Response, class Merge>
-void AskOthers(const Asker& asker, const Question& question, Merge merge, Response all,
-               std::shared_ptr<Reply<Response>> reply) {
+void AskOthers(const Asker& asker, const Question& question, Merge merge, Response all, Reply<Response> reply) {
   auto joined = std::make_shared<Response>(std::move(all));
   asker.deps.cluster->AskPeers(
       question.node_id, question.method, question.request, kPeersAnswerWithin, [=](PeerAnswers answers) {
         if (answers.empty() && !question.node_id.empty()) {
-          (*reply)(question.Unknown());
+          reply(question.Unknown());
           return;
         }
         const auto kept = std::make_shared<PeerAnswers>(std::move(answers));
@@ -88,10 +87,10 @@ void AskOthers(const Asker& asker, const Question& question, Merge merge, Respon
           if (run) {
             Join(*kept, merge, joined.get());
           }
-          (*reply)(run ? absl::StatusOr<Response>(std::move(*joined)) : Unavailable("this node is stopping"));
+          reply(run ? absl::StatusOr<Response>(std::move(*joined)) : Unavailable("this node is stopping"));
         };
         if (!asker.worker.Post(task)) {
-          (*reply)(ResourceExhausted("usage: too many queries are queued; try again"));
+          reply(ResourceExhausted("usage: too many queries are queued; try again"));
         }
       });
 }
@@ -103,13 +102,12 @@ void Everywhere(const Asker& asker, const std::string& method, const Request& re
   const std::string self = asker.deps.config->cluster.node_id;
   const Question question{request.node_id(), method, request.SerializeAsString()};
   const bool here = question.node_id.empty() || question.node_id == self;
-  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
   if (!here && asker.deps.cluster == nullptr) {
-    (*shared)(question.Unknown());
+    reply(question.Unknown());
     return;
   }
   if (!here) {
-    AskOthers(asker, question, merge, Response(), shared);
+    AskOthers(asker, question, merge, Response(), reply);
     return;
   }
   const bool alone = asker.deps.cluster == nullptr || !question.node_id.empty();
@@ -118,9 +116,9 @@ void Everywhere(const Asker& asker, const std::string& method, const Request& re
       AddPart(self, absl::OkStatus(), &*answer);
     }
     if (alone || !answer.ok()) {
-      (*shared)(std::move(answer));
+      reply(std::move(answer));
     } else {
-      AskOthers(asker, question, merge, *std::move(answer), shared);
+      AskOthers(asker, question, merge, *std::move(answer), reply);
     }
   });
 }

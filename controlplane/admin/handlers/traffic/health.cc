@@ -113,18 +113,17 @@ void AddHealth(const ClusterHealth& health, v1::ListServedModelsResponse* out) {
 }  // namespace
 
 void TrafficCalls::FindHealth(bool models, Reply<ClusterHealth> reply) {
-  const auto shared = std::make_shared<Reply<ClusterHealth>>(std::move(reply));
   const auto health = std::make_shared<ClusterHealth>();
-  const auto with_circuits = [this, shared, health](PeerAnswers answers) {
-    OnWorker(worker_, std::move(*shared), [this, health, answers = std::move(answers)] {
+  const auto with_circuits = [this, reply, health](PeerAnswers answers) {
+    OnWorker(worker_, reply, [this, health, answers = std::move(answers)] {
       Judge(deps_.config->cluster.node_id, answers, health.get());
       return absl::StatusOr<ClusterHealth>(std::move(*health));
     });
   };
-  const auto with_attempts = [this, shared, health,
+  const auto with_attempts = [this, reply, health,
                               with_circuits](const absl::StatusOr<UsageKeeper::SharedReport>& report) {
     if (!report.ok()) {
-      (*shared)(report.status());
+      reply(report.status());
       return;
     }
     health->attempts = (*report)->groups;
@@ -138,9 +137,9 @@ void TrafficCalls::FindHealth(bool models, Reply<ClusterHealth> reply) {
   };
   v1::GetProviderStatusRequest own;
   own.set_models(models);
-  Handle({}, own, [this, shared, health, with_attempts](absl::StatusOr<v1::GetProviderStatusResponse> status) {
+  Handle({}, own, [this, reply, health, with_attempts](absl::StatusOr<v1::GetProviderStatusResponse> status) {
     if (!status.ok()) {
-      (*shared)(status.status());
+      reply(status.status());
       return;
     }
     v1::GetUsageSummaryRequest recent;

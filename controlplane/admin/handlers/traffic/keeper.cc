@@ -381,16 +381,15 @@ void UsageKeeper::Compute(v1::GetUsageSummaryRequest request, const ReportOption
     return;
   }
   using Begun = std::shared_ptr<traffic::Summary>;
-  const auto shared = std::make_shared<Reply<traffic::Report>>(std::move(reply));
-  const auto finish = [this, shared, node_id = request.node_id()](const Begun& summary, PeerAnswers answers) {
-    OnWorker(queries_, std::move(*shared), [this, summary, node_id, answers = std::move(answers)]() mutable {
+  const auto finish = [this, reply, node_id = request.node_id()](const Begun& summary, PeerAnswers answers) {
+    OnWorker(queries_, reply, [this, summary, node_id, answers = std::move(answers)]() mutable {
       return Finish(*summary, node_id, std::move(answers));
     });
   };
   const bool alone = deps().cluster == nullptr || request.node_id() == deps().config->cluster.node_id;
-  Reply<Begun> ask = [this, shared, finish, alone, node_id = request.node_id()](absl::StatusOr<Begun> summary) {
+  Reply<Begun> ask = [this, reply, finish, alone, node_id = request.node_id()](absl::StatusOr<Begun> summary) {
     if (!summary.ok()) {
-      (*shared)(summary.status());
+      reply(summary.status());
     } else if (alone) {
       finish(*summary, {});
     } else {

@@ -74,9 +74,9 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply
   }
   const bool arranged = !r.search().empty() || !r.sort().empty() || r.page_size() != 0 || !r.page_token().empty();
   Reply<Limits> named = [store = deps_.store, c, of_all = r.auth_key().empty(), arranged, query = QueryOf(r),
-                         reply = std::make_shared<Reply<Limits>>(std::move(reply))](absl::StatusOr<Limits> answer) {
+                         reply](absl::StatusOr<Limits> answer) {
     if (!answer.ok()) {
-      (*reply)(answer.status());
+      reply(answer.status());
       return;
     }
     auto limits = std::make_shared<Limits>(*std::move(answer));
@@ -85,7 +85,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply
           AURORA_RETURN_IF_ERROR(Finish(c, reader, of_all, limits.get()));
           return arranged ? Arrange(query, limits.get()) : absl::OkStatus();
         },
-        [limits, reply](const absl::Status& status) { status.ok() ? (*reply)(std::move(*limits)) : (*reply)(status); });
+        [limits, reply](const absl::Status& status) { status.ok() ? reply(std::move(*limits)) : reply(status); });
   };
   FindKeyId(
       *deps_.store, c, r.auth_key(),

@@ -33,16 +33,15 @@ class PersonFallback {
     if (person.empty()) {
       return reply;
     }
-    const auto shared = std::make_shared<Reply<Response>>(std::move(reply));
     return [=, *this](absl::StatusOr<Response> response) {
       if (!response.ok() || !is_empty(*response)) {
-        (*shared)(std::move(response));
+        reply(std::move(response));
         return;
       }
       IsPathInUse(store_, usage_, request.filter().user_path(), [=, &calls = calls_](bool in_use) {
         Request again = request;
         again.mutable_filter()->set_user_path(person);
-        in_use ? (*shared)(response) : calls.Handle(caller, again, std::move(*shared));
+        in_use ? reply(response) : calls.Handle(caller, again, reply);
       });
     };
   }

@@ -61,16 +61,15 @@ void TrafficCalls::Handle(const Caller&, const v1::GetProviderStatusRequest& r, 
     HandleForCluster(r, std::move(reply));
     return;
   }
-  const auto shared = std::make_shared<Reply<Status>>(std::move(reply));
   // Runs on the store's thread first, then on the worker's.
   ReplyFromStore<Status>(
       *deps_.store,
-      [this, shared, models = r.models()](absl::StatusOr<Status> stored) {
+      [this, reply, models = r.models()](absl::StatusOr<Status> stored) {
         if (!stored.ok()) {
-          (*shared)(stored.status());
+          reply(stored.status());
           return;
         }
-        OnWorker<Status>(worker_, std::move(*shared),
+        OnWorker<Status>(worker_, reply,
                          [path = deps_.traffic_path, listen = deps_.config->metrics.dataplane_listen, models,
                           out = *std::move(stored)]() mutable -> absl::StatusOr<Status> {
                            AURORA_RETURN_IF_ERROR(traffic::FillDiscovered(path, &out));
