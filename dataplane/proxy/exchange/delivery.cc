@@ -200,7 +200,7 @@ Ended Delivery::OnRelayed(ResponseRelay::Result result, Outbox& out) {
 Ended Delivery::FitMemory() {
   constexpr uint64_t kResponseCopies = 4;  // in a buffer that grows, for the filters, and in the socket's write queue
   const uint64_t held = s_.attempt->relay.held_bytes();
-  const uint64_t kept = s_.filters.held_bytes() + (s_.workflows == nullptr ? 0 : s_.workflows->body.size());
+  const uint64_t kept = s_.filters.held_bytes() + (s_.workflows == nullptr ? 0 : s_.workflows->bytes());
   const uint64_t total = State::kRequestCopies * s_.request.all().size() + kept + kResponseCopies * held;
   s_.lease.Open(s_.context.bodies, admission::ShareOf(s_.admission.key_hash()));
   const memory::Grant grant = s_.lease.Resize(total <= memory::kUncountedBytes ? 0 : total);

@@ -232,7 +232,8 @@ void Exchange::ShutDown(Outbox& out) {
 
 void Exchange::CloseAfterResponse() { state_->client.Drain(); }
 std::string_view Exchange::held_body() const {
-  return state_->workflows == nullptr ? state_->request.body() : state_->workflows->body.view();
+  const State::Workflows* const kept = state_->workflows.get();
+  return kept == nullptr ? state_->request.body() : (kept->received.empty() ? kept->body : kept->received).view();
 }
 bool Exchange::inflated() const { return state_->request.compressed(); }
 const model::SecretHash& Exchange::key_hash() const { return state_->admission.key_hash(); }

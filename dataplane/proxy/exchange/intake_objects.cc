@@ -22,6 +22,9 @@ Ended OnObjectsChecked(State& s, objects::ObjectCheck& check, Outbox& out) {
   if (!check.unsealed.body.has_value()) {
     return Workflow(s).Begin(out);
   }
+  if (s.context.gate != nullptr) {
+    s.KeepRequest(&State::Workflows::received);
+  }
   s.request.ReplaceBody(*check.unsealed.body);
   return Intake(s).Rescan(&Workflow::Begin, out);
 }

@@ -29,9 +29,16 @@ Ended State::Offload(std::shared_ptr<steps::Job> job, std::function<Ended(Outbox
   return Await(Phase::kOffload, {.timeout = kOffloadTimeMax, .job = std::move(job)}, std::move(resume), out);
 }
 
+void State::KeepRequest(memory::BodyBuffer Workflows::*copy) {
+  if (workflows == nullptr) {
+    workflows = std::make_unique<Workflows>();
+  }
+  (*workflows.*copy).Append(*context.buffers, request.body());
+}
+
 Rejected State::FitMemory(uint64_t bytes) {
   const uint64_t size = request.all().size();
-  const uint64_t own = size + request.file_bytes() + (workflows == nullptr ? 0 : workflows->body.size());
+  const uint64_t own = size + request.file_bytes() + (workflows == nullptr ? 0 : workflows->bytes());
   const uint64_t total = std::max(kRequestCopies * size, own + filters.held_bytes() + bytes);
   if (total <= std::max(lease.bytes(), kRequestCopies * memory::kUncountedBytes)) {
     return std::nullopt;

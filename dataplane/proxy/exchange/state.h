@@ -59,11 +59,14 @@ struct Hedge {
 struct State {
   // Kept if the targets of a request have different workflows, or if another node may have to start again.
   struct Workflows {
-    memory::BodyBuffer body;        // as the client sent it
+    size_t bytes() const { return body.size() + received.size(); }
+
+    memory::BodyBuffer body;        // as the first workflow got it
+    memory::BodyBuffer received;    // as the client sent it, if that differs: with the ids that name their owner
     const void* applied = nullptr;  // the workflow whose filters have run
     bool budget = false;            // at least one of them has budgets on
     bool switched = false;          // the first one has been replaced
-    bool differ = true;
+    bool differ = false;
   };
   // What follows a reply. Status 0: none came in time.
   using Then = std::function<Ended(int status, std::string_view body, Outbox& out)>;
@@ -87,6 +90,8 @@ struct State {
   Ended Offload(std::shared_ptr<steps::Job> job, std::function<Ended(Outbox& out)> then, Outbox& out);
   // Counts the request, its filters and `bytes` against the budget for bodies in flight.
   Rejected FitMemory(uint64_t bytes);
+  // Copies the request into a member of `workflows`.
+  void KeepRequest(memory::BodyBuffer Workflows::*copy);
   // The client of a stream gets comments while it waits.
   void KeepAlive() {
     if (request.stream() && client.keepalive_at() == Instant::Never() && !client.old_client()) {

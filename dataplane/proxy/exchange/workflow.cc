@@ -41,8 +41,8 @@ Ended Workflow::Begin(Outbox& out) {
     differ = differ || own.id != first.id;
   }
   if (differ) {
-    s_.workflows = std::make_unique<State::Workflows>();
-    s_.workflows->body.Append(*s_.context.buffers, s_.request.body());
+    s_.KeepRequest(&State::Workflows::body);
+    s_.workflows->differ = true;
     s_.workflows->applied = first.id;
     s_.workflows->budget = first.budget;
   }
@@ -107,9 +107,7 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
   }
   const bool replaces = result.verdict == steps::Verdict::kReplace;
   if (replaces && s_.context.gate != nullptr && s_.workflows == nullptr) {
-    s_.workflows = std::make_unique<State::Workflows>();
-    s_.workflows->body.Append(*s_.context.buffers, s_.request.body());
-    s_.workflows->differ = false;
+    s_.KeepRequest(&State::Workflows::body);
   }
   if (replaces) {
     result.edits.empty() ? s_.request.ReplaceBody(result.text) : s_.request.EditBody(result.edits);
