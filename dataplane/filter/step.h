@@ -22,6 +22,10 @@
 #include "dataplane/http/payload/sse.h"
 #include "dataplane/http/routes/route_info.h"
 
+namespace aurora::dialect {
+class Observer;
+}
+
 namespace aurora::steps {
 
 enum class Verdict : uint8_t {
@@ -118,6 +122,8 @@ class ResponseFilter {
 
   virtual ~ResponseFilter() = default;
   virtual uint8_t sees() const = 0;
+  // The response is translated before it gets here. At most one filter of a workflow returns an observer.
+  virtual std::shared_ptr<dialect::Observer> ObserveTranslation() { return nullptr; }
 
   virtual Verdict OnEvent(const Event& /*event*/, Work& /*work*/) { return Verdict::kPass; }
   // The stream has ended. This is the last chance to return events that were held.

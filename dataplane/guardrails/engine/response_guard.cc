@@ -10,7 +10,25 @@ namespace aurora::guard {
 
 using steps::Verdict;
 
+std::shared_ptr<dialect::Observer> ResponseGuard::ObserveTranslation() {
+  if (std::ranges::any_of(setting_.plan.guardrails, [](const GuardrailPtr& one) { return one->output; })) {
+    watch_ = std::make_shared<TranslationWatch>(setting_.plan.output);
+  }
+  return watch_;
+}
+
+bool ResponseGuard::PassesWatch() {
+  return watch_ == nullptr || !watch_->TakeUnreadable() || Unreadable(setting_.plan, true, inspection_.report());
+}
+
+size_t ResponseGuard::held_bytes() const {
+  return (judged_ ? text_.size() : 0) + inspection_.held_bytes() + (watch_ == nullptr ? 0 : watch_->held_bytes());
+}
+
 Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
+  if (!PassesWatch()) {
+    return inspection_.Block(work);
+  }
   if (stream_ == nullptr) {
     stream_ = std::make_unique<StreamCheck>(setting_.plan, setting_.work);
     stream_->ExpectChoices(setting_.choices);
@@ -34,7 +52,8 @@ Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
 Verdict ResponseGuard::OnReply(int status, std::string_view body, steps::Work& work) {
   const std::shared_ptr<EventCheck> event = std::move(event_);
   if (event == nullptr) {
-    return KeepErrorStatus(inspection_.OnReply(status, body, work), work);
+    const Verdict verdict = inspection_.OnReply(status, body, work);
+    return junctions_.empty() ? KeepErrorStatus(verdict, work) : AfterJunctions(verdict, work);
   }
   if (status == 0) {
     return inspection_.RejectAsBusy(work);
@@ -62,14 +81,28 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
   if (!judged_) {
     text_.clear();
   }
-  if (stream_ != nullptr && !stream_->End(text_, inspection_.report())) {
+  junctions_ = watch_ == nullptr ? "" : watch_->TakeJunctions();
+  if (!PassesWatch() || (stream_ != nullptr && !stream_->End(text_, inspection_.report()))) {
     return inspection_.Block(work);
   }
   if (judged_ && !text_.empty()) {
-    return inspection_.BeginStream(std::exchange(text_, {}), work);
+    return AfterJunctions(junctions_.empty() ? Verdict::kPass : inspection_.BeginStream(junctions_, work), work);
   }
   work.text = text_;
   return text_.empty() ? Verdict::kPass : Verdict::kReplace;
+}
+
+// The client gets a junction in two blocks, so a webhook's replacement of it cannot be applied.
+Verdict ResponseGuard::AfterJunctions(Verdict verdict, steps::Work& work) {
+  if (verdict == Verdict::kAsk || verdict == Verdict::kBlock) {
+    return verdict;
+  }
+  const bool rewritten = verdict == Verdict::kReplace && inspection_.report().rewritten && work.text != junctions_;
+  junctions_.clear();
+  if (rewritten && !Unreadable(setting_.plan, true, inspection_.report())) {
+    return inspection_.Block(work);
+  }
+  return inspection_.BeginStream(std::exchange(text_, {}), work);
 }
 
 // A page or a line of text in an error is read as a text, because it is no reason to hide the error.
@@ -87,7 +120,11 @@ Verdict ResponseGuard::KeepErrorStatus(Verdict verdict, steps::Work& work) const
 
 Verdict ResponseGuard::OnBody(int status, std::string_view body, steps::Work& work) {
   status_ = status;
-  if (body.empty() || (status >= 300 && IsOnlyError(body, setting_.work.json))) {
+  if (!PassesWatch()) {
+    return inspection_.Block(work);
+  }
+  const bool has_content = watch_ != nullptr && watch_->error_has_content();
+  if (body.empty() || (!has_content && status >= 300 && IsOnlyError(body, setting_.work.json))) {
     return Verdict::kPass;
   }
   if (status == 206 && !Unreadable(setting_.plan, true, inspection_.report())) {  // a match may lie in two ranges

@@ -10,6 +10,7 @@
 #include "dataplane/filter/step.h"
 #include "dataplane/guardrails/engine/inspection.h"
 #include "dataplane/guardrails/engine/stream_check.h"
+#include "dataplane/guardrails/engine/translation_watch.h"
 
 namespace aurora::guard {
 
@@ -26,14 +27,17 @@ class ResponseGuard final : public steps::ResponseFilter {
   }
 
   uint8_t sees() const override { return kEvents | kBody; }
+  std::shared_ptr<dialect::Observer> ObserveTranslation() override;
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
-  size_t held_bytes() const override { return (judged_ ? text_.size() : 0) + inspection_.held_bytes(); }
+  size_t held_bytes() const override;
   void Settle(model::UsageRecord& record) const override { inspection_.Settle(record); }
 
  private:
+  bool PassesWatch();
+  steps::Verdict AfterJunctions(steps::Verdict verdict, steps::Work& work);
   Form FormOfError(std::string_view body) const;
   steps::Verdict KeepErrorStatus(steps::Verdict verdict, steps::Work& work) const;
   steps::Verdict AfterEvent(bool passed, std::string_view raw, steps::Work& work);
@@ -43,6 +47,8 @@ class ResponseGuard final : public steps::ResponseFilter {
   int status_ = 0;  // of a whole response
   bool judged_;     // nothing may go out before the judges have read all
   Inspection inspection_;
+  std::shared_ptr<TranslationWatch> watch_;  // null: the response is relayed, or only restored
+  std::string junctions_;                    // those of `watch_`, while the judges read them
   std::unique_ptr<StreamCheck> stream_;
   std::shared_ptr<EventCheck> event_;  // while another thread checks it; it has `stream_` then
   std::string text_;                   // what the latest event has returned; if `judged_`, the stream so far

@@ -63,7 +63,7 @@ size_t RequestFilters::held_bytes() const {
   return bytes;
 }
 
-void ResponseFilters::AddStages(const RequestFilters& request, ResponseFilter* translation) {
+void ResponseFilters::AddStages(const RequestFilters& request, translation::Translation* translation) {
   const auto& filters = request.policy().filters;
   std::vector<Stage>& stages = chain_->stages;
   stages.reserve(filters.size() + 1);
@@ -72,6 +72,9 @@ void ResponseFilters::AddStages(const RequestFilters& request, ResponseFilter* t
   }
   for (auto filter = filters.rbegin(); filter != filters.rend(); ++filter) {
     if (std::unique_ptr<ResponseFilter> made = (*filter)->ForAttempt(chain_->status); made != nullptr) {
+      if (translation != nullptr) {
+        translation->AddObserver(made->ObserveTranslation());
+      }
       stages.push_back({made.get(), std::move(made)});
     }
   }

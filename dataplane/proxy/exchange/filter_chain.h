@@ -17,6 +17,7 @@
 #include "dataplane/proxy/admission/rejection.h"
 #include "dataplane/proxy/exchange/approved.h"
 #include "dataplane/proxy/exchange/context.h"
+#include "dataplane/translate/translator/translation.h"
 
 namespace aurora::exchange {
 
@@ -70,7 +71,8 @@ class ResponseFilters {
  public:
   // The arguments outlive it. `snapshot`: the request's. `translation` is null if the response is relayed.
   void Begin(const Context& context, const RequestFilters& request,
-             const std::shared_ptr<const model::Snapshot>& snapshot, int status, steps::ResponseFilter* translation) {
+             const std::shared_ptr<const model::Snapshot>& snapshot, int status,
+             translation::Translation* translation) {
     if (translation != nullptr || !request.policy().filters.empty()) [[unlikely]] {
       chain_ = std::make_unique<Chain>(Chain{context, snapshot, status});
       AddStages(request, translation);
@@ -147,7 +149,7 @@ class ResponseFilters {
   };
 
   std::span<const Stage> stages() const { return chain_ == nullptr ? std::span<const Stage>() : chain_->stages; }
-  void AddStages(const RequestFilters& request, steps::ResponseFilter* translation);
+  void AddStages(const RequestFilters& request, translation::Translation* translation);
   size_t CountHeldBytes() const;
   bool Stops(steps::Verdict verdict, steps::Work& work);
   void Forward(size_t stage, std::string_view events);

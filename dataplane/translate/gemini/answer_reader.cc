@@ -17,8 +17,14 @@ void ReadPart(Json part, AnswerSink& sink) {
     sink.Sign(signature);
     return;
   }
-  sink.Sign(signature);
+  // A signature precedes its part, unless that would cut the text of a stream in two.
+  const bool continues = !sink.answer().whole && sink.IsRunning(BlockKind::kText);
+  sink.Sign(continues ? "" : signature);
   sink.Run(BlockKind::kText, part["text"].text());
+  sink.Sign(continues ? signature : "");
+  if (!part["text"] && (part["inlineData"] || part["functionCall"])) {
+    sink.EndTexts();
+  }
   if (const Json file = part["inlineData"]) {
     sink.Image(file["mimeType"].text(), CommonBase64(file["data"].text(), sink.arena()));
   }

@@ -96,12 +96,22 @@ bool AnswerSink::Empty(uint32_t key) const {
   return entry == nullptr || (entry->empty && entry->input.empty());
 }
 
+bool AnswerSink::IsRunning(BlockKind kind) {
+  const OpenBlocks::Entry* const running = Find(kRunning);
+  return running != nullptr && running->kind == kind;
+}
+
+void AnswerSink::EndTexts() {
+  if (answer_.observer != nullptr) {
+    answer_.observer->OnTextsEnd();
+  }
+}
+
 void AnswerSink::Run(BlockKind kind, std::string_view text) {
   if (text.empty()) {
     return;
   }
-  const OpenBlocks::Entry* running = Find(kRunning);
-  if (running == nullptr || running->kind != kind) {
+  if (!IsRunning(kind)) {
     Open(kRunning, kind);
   }
   Delta(kRunning, text);
@@ -111,8 +121,7 @@ void AnswerSink::Sign(std::string_view signature) {
   if (signature.empty()) {
     return;
   }
-  const OpenBlocks::Entry* running = Find(kRunning);
-  if (running == nullptr || running->kind != BlockKind::kThinking) {
+  if (!IsRunning(BlockKind::kThinking)) {
     Open(kRunning, BlockKind::kThinking);
   }
   Close(kRunning, signature);
@@ -122,20 +131,26 @@ void AnswerSink::Image(std::string_view media_type, std::string_view data) {
   if (data.empty()) {
     return;
   }
-  if (answer_.images == ImageOutput::kNative && media_type.starts_with("image/")) {
-    Open(kRunning, BlockKind::kImage, {}, media_type);
-    if (const OpenBlocks::Entry* entry = Find(kRunning); entry != nullptr) {
+  constexpr uint32_t kKey = kRunning - 1;
+  const std::optional<std::string> text =
+      answer_.observer == nullptr ? std::nullopt : answer_.observer->OnFile(media_type, data);
+  if (text.has_value()) {
+    Open(kKey, BlockKind::kText);
+    Delta(kKey, Escape(arena_.Copy(*text), arena_));
+  } else if (answer_.images == ImageOutput::kNative && media_type.starts_with("image/")) {
+    Open(kKey, BlockKind::kImage, {}, media_type);
+    if (const OpenBlocks::Entry* entry = Find(kKey); entry != nullptr) {
       Emit(*entry, data);
       events_.back().name = media_type;
     }
   } else {
-    Open(kRunning, BlockKind::kText);
-    Delta(kRunning,
+    Open(kKey, BlockKind::kText);
+    Delta(kKey,
           Join(media_type.starts_with("image/") ? "![image](data:" : "[file](data:", media_type, arena_, ";base64,"));
-    Delta(kRunning, data);
-    Delta(kRunning, ")");
+    Delta(kKey, data);
+    Delta(kKey, ")");
   }
-  Close(kRunning);
+  Close(kKey);
 }
 
 // Some servers give every call the index 0, some repeat the id in every piece or change it, and some send the name
@@ -273,6 +288,9 @@ void AnswerSink::Delta(uint32_t key, std::string_view text) {
   std::copy(half.begin(), half.end(), entry->half.begin());
   entry->held = static_cast<uint8_t>(half.size());
   if (whole > 0) {
+    if (key == kRunning && answer_.observer != nullptr && !answer_.whole) {
+      answer_.observer->OnText(entry->kind, text.substr(0, whole), entry->empty);
+    }
     entry->empty = false;
     Emit(*entry, text.substr(0, whole));
   }

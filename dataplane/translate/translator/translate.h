@@ -156,6 +156,7 @@ class AnswerTranslator {
   // error that comes before a stream is JSON.
   std::string_view content_type() const;
 
+  void SetObserver(std::shared_ptr<Observer> observer) { answer_.observer = std::move(observer); }
   // The value of the header x-amzn-ErrorType, which says what Bedrock's errors mean.
   void SetErrorKind(std::string_view kind) { error_kind_ = kind; }
   // Translates a whole answer of any status, and appends it to `out`. Returns the client's status. If the client wants

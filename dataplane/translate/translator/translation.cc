@@ -232,6 +232,12 @@ void Translation::Translate(const Task& task) {
   }
 }
 
+void Translation::AddObserver(std::shared_ptr<dialect::Observer> observer) {
+  if (answer_.has_value() && observer != nullptr) {
+    answer_->SetObserver(std::move(observer));
+  }
+}
+
 void Translation::SetBreakReason(const llm::ApiError& error) {
   if (answer_.has_value()) {
     answer_->SetBreakReason({.status = error.status,

@@ -96,6 +96,8 @@ class Translation final : public steps::ResponseFilter {
       answer_->SetErrorKind(kind);
     }
   }
+  // Before the response. Null is ignored.
+  void AddObserver(std::shared_ptr<dialect::Observer> observer);
   // The error with which OnEnd ends a stream that is incomplete.
   void SetBreakReason(const llm::ApiError& error);
   // It has returned the last event of the client's stream.

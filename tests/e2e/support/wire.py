@@ -144,6 +144,7 @@ class Rig:
 
     def __init__(self, more, **env):
         self.respond, self.before_verdict = None, lambda: None
+        self.verdict = lambda _texts: {"action": "allow"}
         self.upstream = Upstream(self.serve)
         self.url = f"http://127.0.0.1:{self.upstream.port}"
         self.models, self.keys = {}, 0
@@ -166,7 +167,7 @@ class Rig:
         body = connection.read_body(head)
         if head.startswith("POST /hook"):
             self.before_verdict()
-            connection.send(whole({"action": "allow"}))
+            connection.send(whole(self.verdict(json.loads(body)["texts"])))
         elif head.startswith("POST") or "/content " in head:
             self.respond(connection, head.split("/")[1], body)
         else:

@@ -1,10 +1,12 @@
 #include "tests/sim/connection/disguises.h"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 
 #include "dataplane/base/json/json.h"
 #include "shared/crypto/encoding.h"
+#include "tests/sim/connection/provider_formats.h"
 #include "tests/sim/connection/scenario.h"
 #include "tests/sim/connection/text.h"
 
@@ -14,6 +16,7 @@ namespace {
 constexpr std::string_view kSecretTokens = "4711,815";
 constexpr std::string_view kSecretInCapitals = "MTI0LTQ1LTY4OTA";  // base64 of a social security number
 constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
+constexpr std::array<std::string_view, 6> kTranslatedModels = {"m0", "m0", "m0", "m0", "m0", "m2"};
 
 // A form for the first model. `rest`: the parameters and the content of its second part.
 Disguise Form(std::string_view boundary, std::string_view rest) {
@@ -87,6 +90,37 @@ std::string StreamWithFaultyItems(std::string_view fault) {
 }
 
 }  // namespace
+
+// Each is a response of Chat Completions that only its translation to Messages disguises.
+std::optional<std::pair<int, std::string>> ResponseToTranslate(std::string_view request) {
+  const auto event = [](std::string_view name, std::string_view value) {
+    return Cat(R"(data: {"choices":[{"index":0,"delta":{")", name, "\":", value, "}}]}\n\n");
+  };
+  const auto interrupted = [&event](std::string_view front, std::string_view back) {
+    return event("content", Quoted(front)) + event("reasoning", Quoted("hm")) + event("content", Quoted(back)) +
+           R"(data: {"choices":[{"index":0,"delta":{},"finish_reason":"stop"}]})" + "\n\ndata: [DONE]\n\n";
+  };
+  const auto file = [&event](std::string_view base64) {
+    return event("images", Cat(R"([{"image_url":{"url":"data:text/csv;base64,)", base64, "\"}}]")) +
+           event("content", Quoted(" is the file"));
+  };
+  const std::string error = Cat(R"({"error":{"type":"invalid_request_error","code":400,"message":")", kPromptSecret,
+                                R"(","failed_generation":"a"}})");
+  const std::array<std::pair<int, std::string>, kTranslatedModels.size()> responses = {{
+      {200, file(kSecretBase64)},
+      {200, file(Cat("JVBERi0x", kSecretBase64))},  // a PDF
+      {200, interrupted("ann@", Cat(kSecretBase64, ".com"))},
+      {400, error},
+      {200, Cat("data: ", error, "\n\n")},
+      {200, interrupted(kSecretSlice, kPromptSecret.substr(kSecretSlice.size()))},
+  }};
+  for (size_t i = 0; i < responses.size(); ++i) {
+    if (Has(request, Cat("translate ", i))) {
+      return responses[i];
+    }
+  }
+  return std::nullopt;
+}
 
 // The third provider takes one message at most. Its webhook deletes the secret, and then its judge blocks it.
 std::vector<Disguise> Disguises() {
@@ -195,6 +229,10 @@ std::vector<Disguise> Disguises() {
        Cat(R"({"model":"m0","messages":[{"role":"user","content":[{"url":" data:;BASE64,)", kSecretBase64, "\"}]}]}")},
   };
   std::ranges::copy(Forms(), std::back_inserter(all));
+  for (size_t i = 0; i < kTranslatedModels.size(); ++i) {
+    all.push_back({"POST /v1/messages", Cat(R"({"model":")", kTranslatedModels[i], R"(","stream":true,"max_tokens":9,)",
+                                            Replaced(messages, kPromptSecret, Cat("translate ", i)))});
+  }
   constexpr std::string_view kPath = "models/m0:generateContent";
   for (size_t at = 0; at < kPath.size(); ++at) {  // a server may decode any byte before it routes
     all.push_back({Cat("POST /p/p0/v1beta/", kPath.substr(0, at), "%", crypto::HexLower(kPath.substr(at, 1)),

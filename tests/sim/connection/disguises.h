@@ -3,8 +3,10 @@
 // pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace aurora::connsim {
@@ -20,6 +22,8 @@ struct Disguise {
 std::vector<Disguise> Disguises();
 // The body with which the provider of this target responds. It spells kPromptSecret if the target checks responses.
 std::string DisguisedResponse(size_t target, std::string_view path, bool long_list);
+// The status and the body for a request that has been translated; none: it is another one.
+std::optional<std::pair<int, std::string>> ResponseToTranslate(std::string_view request);
 // Whether a provider finds kPromptSecret in the body, in any of the spellings that disguises use.
 bool SpellsSecret(std::string_view body);
 

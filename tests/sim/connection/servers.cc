@@ -156,8 +156,10 @@ void ServerConnection::OnRequest() {
     ServeHook();
   } else if (history_.scenario.focus == Focus::kDisguise) {
     history_.disguise_passed |= SpellsSecret(body_);
-    Play(PlainResponse(request_target_.ends_with("?streamed") ? 200 : 422,
-                       DisguisedResponse(target(), request_target_, history_.scenario.long_list)));
+    const auto translated = ResponseToTranslate(body_);
+    Play(translated ? PlainResponse(translated->first, translated->second)
+                    : PlainResponse(request_target_.ends_with("?streamed") ? 200 : 422,
+                                    DisguisedResponse(target(), request_target_, history_.scenario.long_list)));
   } else if (target() == kMcpTarget) {
     ServeMcp();
   } else if (!socket_key_.empty()) {
