@@ -1,4 +1,4 @@
-import shutil, signal
+import gc, shutil, signal
 
 import pytest
 from support.browser import Browser, balancer_of
@@ -12,6 +12,16 @@ LONG_FILES = ["test_cluster_netns.py", "test_dashboard.py", "test_failover.py", 
               "test_backup.py", "test_dashboard_operator.py", "test_cluster.py", "test_dashboard_policy.py",
               "test_cluster_peers.py", "test_new_user.py", "test_failover_lb.py", "test_sync_scale.py", "test_joining.py",
               "test_sync.py", "test_settings.py", "test_rotation.py"]
+
+
+def pytest_collection():
+    gc.disable()
+
+
+def pytest_collection_finish():
+    """The SDKs' types live to the end. Each full collection would visit them all."""
+    gc.freeze()
+    gc.enable()
 
 
 def pytest_collection_modifyitems(items):

@@ -6,7 +6,7 @@ from support.node import free_address
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 JS = os.path.join(HERE, "../../../build/e2e-js")
-CHROMIUM = shutil.which("chromium")
+CHROMIUM = shutil.which("chromium-headless-shell") or shutil.which("chromium")  # the first opens no window for a page
 
 
 def why_none():
