@@ -15,11 +15,17 @@ endforeach()
 add_library(aurora_proto STATIC ${sources})
 target_include_directories(aurora_proto SYSTEM PUBLIC ${GEN})
 target_link_libraries(aurora_proto PUBLIC protobuf::libprotobuf)
-set_target_properties(aurora_proto PROPERTIES UNITY_BUILD OFF)  # generated files share static names
 add_library(aurora::proto ALIAS aurora_proto)
+# Small files compile together, in two units, so that the data plane links only the messages that it uses.
+set_target_properties(aurora_proto PROPERTIES UNITY_BUILD_MODE GROUP)
+foreach(name limits objects capacity budgets sessions)
+  set_source_files_properties(${GEN}/aurora/v1/${name}.pb.cc PROPERTIES UNITY_GROUP both_processes)
+endforeach()
+foreach(name sync kept sums forwarded hubs webhooks backup)
+  set_source_files_properties(${GEN}/aurora/v1/${name}.pb.cc PROPERTIES UNITY_GROUP control_plane)
+endforeach()
 if(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)  # these are parsed once per row of a policy
-  set_source_files_properties(${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/row.pb.cc
-                              PROPERTIES COMPILE_OPTIONS -O1 SKIP_PRECOMPILE_HEADERS ON)
+  set_source_files_properties(${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/row.pb.cc PROPERTIES COMPILE_OPTIONS -O1)
 endif()
 
 # aurora::otlp_proto  OpenTelemetry's messages (data plane)
@@ -36,15 +42,14 @@ endforeach()
 add_library(aurora_otlp_proto STATIC ${otlp_sources})
 target_include_directories(aurora_otlp_proto SYSTEM PUBLIC ${GEN})
 target_link_libraries(aurora_otlp_proto PUBLIC protobuf::libprotobuf)
-set_target_properties(aurora_otlp_proto PROPERTIES UNITY_BUILD OFF)
 add_library(aurora::otlp_proto ALIAS aurora_otlp_proto)
 
-if(AURORA_QUICK_BUILD)
-  foreach(target aurora_proto aurora_otlp_proto)
-    aurora_precompile(${target} protobuf FLAGS -pthread DEPS protobuf::libprotobuf
-                      HEADERS <google/protobuf/map_field_inl.h> <google/protobuf/wire_format.h>)
-  endforeach()
-endif()
+# Each generated file has two static arrays with the same names, which one unit must tell apart.
+set_target_properties(aurora_proto aurora_otlp_proto PROPERTIES
+  UNITY_BUILD_UNIQUE_ID AURORA_FILE UNITY_BUILD_CODE_BEFORE_INCLUDE "#include \"unity_names.h\"")
+foreach(target aurora_proto aurora_otlp_proto)
+  target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+endforeach()
 
 if(NOT AURORA_GRPC_FREE)
   foreach(name admin sync)

@@ -10,3 +10,5 @@ set_tests_properties(interop_memberlist PROPERTIES LABELS integration TIMEOUT 12
 
 aurora_binary(websocket-echo SOURCES websocket_echo.cc DEPS aurora::websocket_codec)
 set_target_properties(websocket-echo PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+aurora_tune_test_program(gossip-peer)
+aurora_tune_test_program(websocket-echo)

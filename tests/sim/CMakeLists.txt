@@ -3,6 +3,7 @@ aurora_module(membership_sim_world
   DEPS aurora::gossip_swim)
 aurora_test(membership_sim_test SOURCES sim_test.cc DEPS aurora::membership_sim_world LABELS unit)
 aurora_binary(membership-sim SOURCES main.cc DEPS aurora::membership_sim_world)
+aurora_tune_test_program(membership-sim)
 set_target_properties(membership-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 add_subdirectory(replication)
 add_subdirectory(election)

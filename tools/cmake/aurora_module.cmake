@@ -2,7 +2,7 @@
 # aurora_module(name SOURCES a.cc ... DEPS aurora::base ...)   one CMake target per module, header-only if no SOURCES
 #               PCH messages                                   it includes the admin API's messages (compile_time.cmake)
 # aurora_binary(name SOURCES ... DEPS ...)                      an executable in build/<preset>/bin
-# aurora_test(name SOURCES ... DEPS ... LABELS unit)            one Catch2 binary = one CTest
+# aurora_test(name SOURCES ... DEPS ... LABELS unit)            one Catch2 binary = one CTest; it takes PCH too
 # aurora_fuzz(name SOURCES ... DEPS ... CORPUS dir)             libFuzzer target, run over its corpus and then 3 s; 60 s with ctest -C soak
 include_guard()
 
@@ -79,7 +79,7 @@ function(aurora_binary name)
 endfunction()
 
 function(aurora_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT;COST" "SOURCES;DEPS;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "" "TIMEOUT;COST;PCH" "SOURCES;DEPS;LABELS" ${ARGN})
   if(NOT ARG_LABELS)
     set(ARG_LABELS unit)
   endif()
@@ -91,7 +91,7 @@ function(aurora_test name)
   endif()
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE aurora_flags ${ARG_DEPS} Catch2::Catch2WithMain)
-  aurora_tune_test(${name})
+  aurora_tune_test(${name} "${ARG_PCH}")
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   aurora_is_core_test(${name} core)
   if(core)
@@ -116,7 +116,7 @@ function(aurora_fuzz name)
   target_link_libraries(${name} PRIVATE aurora_flags ${ARG_DEPS})
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
   set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
-  aurora_precompile(${name} fuzzers FLAGS -O0 -fPIC)
+  aurora_precompile(${name} fuzzers FLAGS -O0 -fPIC -fno-exceptions)
   if(NOT TARGET fuzzers)
     add_custom_target(fuzzers)
   endif()

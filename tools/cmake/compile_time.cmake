@@ -46,9 +46,23 @@ if(NOT AURORA_SANITIZE)
   list(APPEND AURORA_LAYOUT_FLAGS -fno-plt -falign-functions=1 $<$<CXX_COMPILER_ID:GNU>:-falign-jumps=1>)
 endif()
 
-# g++ otherwise collects its garbage from 128 MiB on, which nearly every unit reaches. The code is the same.
+# With a precompiled <string>, g++ 12 reports impossible lengths in the code that it inlines from there.
+list(APPEND AURORA_OPTIMIZED_FLAGS ${AURORA_LAYOUT_FLAGS}
+     "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
+set(AURORA_MEDIUM_FLAGS -O1 ${AURORA_OPTIMIZED_FLAGS})
+
+# g++ otherwise collects its garbage from 128 MiB on, which nearly every unit reaches. The code is the same. With more than
+# 6 GiB of memory for each core, only the largest units need a collection.
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR mib_per_core "${memory_mib} / ${cores}")
+if(mib_per_core GREATER 6144)
+  set(heap_kib 1572864)
+else()
+  set(heap_kib 524288)
+endif()
 target_compile_options(aurora_flags INTERFACE
-  $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288 -Wno-error=invalid-pch>)
+  $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=${heap_kib} -Wno-error=invalid-pch>)
 # Some dependencies add it, and a precompiled header fits only units that agree on it.
 target_compile_options(aurora_flags INTERFACE -pthread)
 
@@ -56,6 +70,7 @@ set(AURORA_STANDARD_HEADERS
     <algorithm> <array> <atomic> <charconv> <chrono> <deque> <functional> <map> <memory> <mutex> <optional> <set> <span>
     <string> <thread> <vector> <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h>
     <absl/functional/any_invocable.h> <absl/status/statusor.h> <absl/strings/str_cat.h>)
+set(AURORA_MESSAGE_HEADERS <nlohmann/json.hpp> <aurora/v1/admin.pb.h> <aurora/v1/sync.pb.h>)
 
 # aurora_precompile(TARGET NAME FLAGS ... HEADERS ... DEPS ...)   compiles TARGET with FLAGS and with the precompiled
 # header NAME, which the first call defines. Plain clang does without: that build finds the includes that they hide.
@@ -75,14 +90,12 @@ function(aurora_precompile target name)
     # With a time stamp in it, ccache could not reuse the header.
     target_compile_options(${pch} PRIVATE ${ARG_FLAGS} "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
     set_target_properties(${pch} PROPERTIES
-      CXX_COMPILER_LAUNCHER "${PROJECT_SOURCE_DIR}/tools/cmake/remove-old-pch;${CMAKE_CXX_COMPILER_LAUNCHER}")
+      CXX_COMPILER_LAUNCHER "${PROJECT_SOURCE_DIR}/tools/cmake/compile-pch;${CMAKE_CXX_COMPILER_LAUNCHER}")
   endif()
   target_precompile_headers(${target} REUSE_FROM ${pch})
 endfunction()
 
 function(aurora_tune_module name headers)
-  # With a precompiled <string>, g++ 12 reports impossible lengths in the code that it inlines from there.
-  set(quiet "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
   set(optimized ON)
   if(name IN_LIST AURORA_LIGHT_MODULES OR
      (AURORA_SANITIZE AND AURORA_QUICK_BUILD AND NOT name IN_LIST AURORA_OPTIMIZED_WHEN_SANITIZED))
@@ -91,16 +104,15 @@ function(aurora_tune_module name headers)
   if(AURORA_QUICK_BUILD AND name IN_LIST AURORA_MODULES_THAT_CATCH)
     target_compile_options(aurora_${name} PRIVATE ${AURORA_LIGHT_FLAGS} -fexceptions)
   elseif(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE AND name IN_LIST AURORA_MEDIUM_MODULES)
-    aurora_precompile(aurora_${name} medium FLAGS -O1 ${AURORA_OPTIMIZED_FLAGS} ${AURORA_LAYOUT_FLAGS} ${quiet})
+    aurora_precompile(aurora_${name} medium FLAGS ${AURORA_MEDIUM_FLAGS})
   elseif(optimized)
-    aurora_precompile(aurora_${name} optimized FLAGS ${AURORA_OPTIMIZED_FLAGS} ${AURORA_LAYOUT_FLAGS} ${quiet})
+    aurora_precompile(aurora_${name} optimized FLAGS ${AURORA_OPTIMIZED_FLAGS})
     file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
     if(folder MATCHES "^(dataplane|shared)/")
       set_property(GLOBAL APPEND PROPERTY AURORA_REQUEST_PATH_OBJECTS $<TARGET_OBJECTS:aurora_${name}>)
     endif()
   elseif(headers STREQUAL "messages")
-    aurora_precompile(aurora_${name} messages FLAGS ${AURORA_LIGHT_FLAGS}
-                      HEADERS <nlohmann/json.hpp> <aurora/v1/admin.pb.h> <aurora/v1/sync.pb.h>
+    aurora_precompile(aurora_${name} messages FLAGS ${AURORA_LIGHT_FLAGS} HEADERS ${AURORA_MESSAGE_HEADERS}
                       DEPS aurora::proto nlohmann_json::nlohmann_json)
   else()
     aurora_precompile(aurora_${name} light FLAGS ${AURORA_LIGHT_FLAGS})
@@ -108,7 +120,7 @@ function(aurora_tune_module name headers)
 endfunction()
 
 # Optimizing Catch's macros takes minutes, and only the modules need it.
-function(aurora_tune_test name)
+function(aurora_tune_test name headers)
   set(flags -O0 -fPIC)  # a precompiled header fits only code that is position-independent in the same way
   if(AURORA_FUZZ)
     list(APPEND flags -fno-sanitize=fuzzer-no-link)
@@ -120,7 +132,23 @@ function(aurora_tune_test name)
          $<$<AND:$<CXX_COMPILER_ID:GNU>,$<VERSION_GREATER_EQUAL:$<CXX_COMPILER_VERSION>,12>>:-ffold-simple-inlines>)
   endif()
   set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
-  aurora_precompile(${name} tests FLAGS ${flags} HEADERS <filesystem> <fstream> <catch2/catch.hpp>)
+  set(common <filesystem> <fstream> <catch2/catch.hpp>)
+  if(headers STREQUAL "messages" AND AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)
+    target_link_libraries(${name} PRIVATE aurora::proto)
+    aurora_precompile(${name} message_tests FLAGS ${flags} HEADERS ${common} <future> ${AURORA_MESSAGE_HEADERS}
+                      DEPS aurora::proto nlohmann_json::nlohmann_json)
+  else()
+    aurora_precompile(${name} tests FLAGS ${flags} HEADERS ${common})
+  endif()
+endfunction()
+
+# For a small source beside the tests, such as the main function of a simulator. It comes first for the linker, so its
+# copies of templates must be as fast as those of the simulated modules.
+function(aurora_tune_test_program name)
+  if(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)
+    set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
+    aurora_precompile(${name} medium FLAGS -fPIC ${AURORA_MEDIUM_FLAGS})
+  endif()
 endfunction()
 
 # Of the copies of a template or an inline function, the linker keeps the first. In these programs that must be the

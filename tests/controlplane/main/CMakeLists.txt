@@ -1,6 +1,6 @@
 aurora_test(certificate_ends_test SOURCES certificate_ends_test.cc DEPS aurora::main_parts OpenSSL::SSL OpenSSL::Crypto)
 if(NOT AURORA_GRPC_FREE)
-  aurora_test(controlplane_test SOURCES controlplane_test.cc LABELS integration
+  aurora_test(controlplane_test PCH messages SOURCES controlplane_test.cc LABELS integration
               DEPS aurora::admin_handlers aurora::policy_kinds aurora::proto aurora::uv Threads::Threads)
   target_compile_definitions(controlplane_test PRIVATE AURORA_CONTROLPLANE="$<TARGET_FILE:aurora-controlplane>")
   add_dependencies(controlplane_test aurora-controlplane)

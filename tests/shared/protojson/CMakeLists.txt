@@ -1,1 +1,1 @@
-aurora_test(protojson_test SOURCES dates_test.cc protojson_test.cc DEPS aurora::protojson aurora::proto)
+aurora_test(protojson_test PCH messages SOURCES dates_test.cc protojson_test.cc DEPS aurora::protojson aurora::proto)

@@ -7,8 +7,10 @@ aurora_module(connection_sim_world
 # for the classes that are not simulated.
 add_library(connection_sim_uv OBJECT simulated_uv.cc)
 target_link_libraries(connection_sim_uv PUBLIC aurora::connection_sim_world PRIVATE aurora_flags)
+aurora_tune_test_program(connection_sim_uv)
 target_link_options(connection_sim_uv INTERFACE LINKER:--allow-multiple-definition)
 
 aurora_test(connection_sim_test SOURCES connection_sim_test.cc DEPS connection_sim_uv LABELS unit COST 15)
 aurora_binary(connection-sim SOURCES main.cc DEPS connection_sim_uv)
+aurora_tune_test_program(connection-sim)
 set_target_properties(connection-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)

@@ -8,4 +8,5 @@ aurora_test(election_sim_test
             TIMEOUT 600
             COST 60)
 aurora_binary(election-sim SOURCES main.cc DEPS aurora::election_sim_world)
+aurora_tune_test_program(election-sim)
 set_target_properties(election-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)

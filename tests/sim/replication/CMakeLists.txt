@@ -8,4 +8,5 @@ aurora_test(replication_sim_test
             LABELS unit
             COST 100)
 aurora_binary(replication-sim SOURCES main.cc DEPS aurora::replication_sim_world)
+aurora_tune_test_program(replication-sim)
 set_target_properties(replication-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)

@@ -1,1 +1,1 @@
-aurora_test(admin_backup_test SOURCES round_trip_test.cc DEPS aurora::admin_backup aurora::schema)
+aurora_test(admin_backup_test PCH messages SOURCES round_trip_test.cc DEPS aurora::admin_backup aurora::schema)
