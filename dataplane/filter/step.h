@@ -22,10 +22,6 @@
 #include "dataplane/http/payload/sse.h"
 #include "dataplane/http/routes/route_info.h"
 
-namespace aurora::dialect {
-class Observer;
-}
-
 namespace aurora::steps {
 
 enum class Verdict : uint8_t {
@@ -122,8 +118,6 @@ class ResponseFilter {
 
   virtual ~ResponseFilter() = default;
   virtual uint8_t sees() const = 0;
-  // The response is translated before it gets here. At most one filter of a workflow returns an observer.
-  virtual std::shared_ptr<dialect::Observer> ObserveTranslation() { return nullptr; }
 
   virtual Verdict OnEvent(const Event& /*event*/, Work& /*work*/) { return Verdict::kPass; }
   // The stream has ended. This is the last chance to return events that were held.
@@ -134,6 +128,8 @@ class ResponseFilter {
   virtual void OnBytes(std::string_view /*bytes*/) {}
   // Status 0: no reply came in time.
   virtual Verdict OnReply(int /*status*/, std::string_view /*body*/, Work& /*work*/) { return Verdict::kPass; }
+  // For a translation: a filter before it has changed reasoning, so the provider's signature no longer fits.
+  virtual void OnReasoningChanged() {}
 
   virtual size_t held_bytes() const { return 0; }
   // The response has started a job at the provider, whose usage is charged when it has finished.
@@ -158,6 +154,9 @@ class RequestFilter {
 
   // A provider has responded with this status. Null: its response needs no filter.
   virtual std::unique_ptr<ResponseFilter> ForAttempt(int /*status*/) const { return nullptr; }
+  // Instead, if Aurora translates or rewords the response: the filters on both sides of `rewriter`.
+  using Around = std::pair<std::unique_ptr<ResponseFilter>, std::unique_ptr<ResponseFilter>>;
+  virtual Around ForRewritten(int status, ResponseFilter& /*rewriter*/) const { return {nullptr, ForAttempt(status)}; }
   // Appends what the changes to the response depend on, besides the filtered request and the policy. The response cache
   // makes it a part of its key.
   virtual void AppendCacheKey(std::string& /*key*/) const {}

@@ -98,12 +98,14 @@ struct Walk {
   }
 
   void Add(Json value, std::string_view name, bool thinking = false, bool sealed = false) const {
-    out.list.push_back(
-        {.content = value.text(),
-         .escaped = value.escaped(),
-         .sealed = sealed,
-         .traits = {.json = name == "arguments" || name == "partial_json", .system = system, .thinking = thinking},
-         .stream = stream == 0 ? 0 : PlaceBelow(stream, name)});
+    out.list.push_back({.content = value.text(),
+                        .escaped = value.escaped(),
+                        .sealed = sealed,
+                        .traits = {.json = name == "arguments" || name == "partial_json",
+                                   .system = system,
+                                   .thinking = thinking,
+                                   .reasoning = name == "reasoning" || name == "reasoning_content"},
+                        .stream = stream == 0 ? 0 : PlaceBelow(stream, name)});
   }
 
   // A number, or a list of numbers. Only long ones can say anything.

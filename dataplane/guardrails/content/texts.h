@@ -17,10 +17,11 @@
 namespace aurora::guard {
 
 struct Traits {
-  bool json = false;      // JSON itself: the arguments of a tool call
-  bool system = false;    // a system prompt, or the definition of a tool or format
-  bool thinking = false;  // what a model thought before its answer
-  bool keyword = false;   // the id or name of an event that does not look like a text; judges do not get it
+  bool json = false;       // JSON itself: the arguments of a tool call
+  bool system = false;     // a system prompt, or the definition of a tool or format
+  bool thinking = false;   // what a model thought before its answer
+  bool reasoning = false;  // the same in Chat Completions, where its signature stands in another member
+  bool keyword = false;    // the id or name of an event that does not look like a text; judges do not get it
 };
 
 struct Text {

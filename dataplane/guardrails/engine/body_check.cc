@@ -27,10 +27,10 @@ bool TooManyMessages(const Checks& checks, size_t messages, Report& report) {
 
 // All that the result of a check depends on besides the bytes of the text.
 uint32_t ReadingOf(const Text& text) {
-  const auto [json, system, thinking, keyword] = text.traits;  // a new trait must get a bit
+  const auto [json, system, thinking, reasoning, keyword] = text.traits;  // a new trait must get a bit
   uint32_t form = 0;
 #pragma GCC unroll 8
-  for (const bool bit : {json, system, thinking, keyword, text.escaped, text.base64, text.wrapped}) {
+  for (const bool bit : {json, system, thinking, reasoning, keyword, text.escaped, text.base64, text.wrapped}) {
     form = form << 1 | (bit ? 1 : 0);
   }
   return form;

@@ -85,12 +85,25 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
                            request.body, work);
 }
 
-std::unique_ptr<steps::ResponseFilter> GuardStep::ForAttempt(int /*status*/) const {
-  if (response_text_ == routes::ResponseText::kNotRead || setting_.plan.output.empty()) {
+std::unique_ptr<steps::ResponseFilter> GuardStep::GuardOf(const Plan& plan, steps::ResponseFilter* rewriter) const {
+  if (response_text_ == routes::ResponseText::kNotRead || plan.output.empty()) {
     return nullptr;
   }
   const Form form = response_text_ == routes::ResponseText::kReadIfText ? Form::kStored : Form::kBody;
-  return std::make_unique<ResponseGuard>(setting_, download_ ? Form::kFile : form, originals(), tenant_);
+  return std::make_unique<ResponseGuard>(setting_.With(plan), download_ ? Form::kFile : form, originals(), tenant_,
+                                         rewriter);
+}
+
+std::unique_ptr<steps::ResponseFilter> GuardStep::ForAttempt(int /*status*/) const {
+  return GuardOf(setting_.plan);
+}
+
+GuardStep::Around GuardStep::ForRewritten(int /*status*/, steps::ResponseFilter& rewriter) const {
+  const Plan& plan = setting_.plan;
+  if (plan.before_rewrite == nullptr) {
+    return {nullptr, GuardOf(plan)};
+  }
+  return {GuardOf(*plan.before_rewrite, &rewriter), GuardOf(*plan.behind_rewrite)};
 }
 
 // Requests that differ only in their personal data are equal once they are redacted, but their responses are not.

@@ -24,6 +24,7 @@ class GuardStep final : public steps::RequestFilter {
   void OnRequestReplaced() override { inspection_.Release(); }
   bool took_foreign_text() const override { return inspection_.report().rewritten; }
   std::unique_ptr<steps::ResponseFilter> ForAttempt(int status) const override;
+  Around ForRewritten(int status, steps::ResponseFilter& rewriter) const override;
   void AppendCacheKey(std::string& key) const override;
   size_t held_bytes() const override { return originals().bytes() + inspection_.held_bytes(); }
   void Settle(model::UsageRecord& record, bool /*responded*/) const override { inspection_.Settle(record); }
@@ -32,6 +33,8 @@ class GuardStep final : public steps::RequestFilter {
   const Originals& originals() const { return inspection_.report().originals; }
 
  private:
+  std::unique_ptr<steps::ResponseFilter> GuardOf(const Plan& plan, steps::ResponseFilter* rewriter = nullptr) const;
+
   Setting setting_;
   const routes::ResponseText response_text_;
   bool download_ = false;

@@ -29,6 +29,8 @@ struct Setting {
   Workspace& work;
   bool offloads = false;
   int64_t choices = 0;  // see Indexes::ExpectChoices
+
+  Setting With(const Plan& other) const { return {catalog, other, user_path, work, offloads, choices}; }
 };
 
 class Inspection {

@@ -75,17 +75,37 @@ bool OpenTexts::YieldTo(const OpenText& next, const EventTexts& event, std::stri
     const auto continues = [&text](const EventTexts::Part& part) {
       return part.text.stream == text->id && !part.text.content.empty();
     };
-    const bool resumes = checks_.rereading != nullptr && checks_.rereading->resumed.contains(text->id);
     // The arguments of parallel calls may alternate.
-    if (text->group != next.group || text->bytes == 0 || text->yielded || text->traits.json || resumes ||
+    if (text->group != next.group || text->bytes == 0 || text->yielded || text->traits.json || Resumes(*text) ||
         event.parts.size() > kOpenMax || std::ranges::any_of(event.parts, continues)) {
       continue;
     }
     if (!AppendRest(*text, out, report)) {
       return false;
     }
-    text->yielded = true;
-    text->filter.emplace(checks_, text->traits);
+    Restart(*text);
+  }
+  return true;
+}
+
+void OpenTexts::Restart(OpenText& text) const {
+  text.yielded = true;
+  text.filter.emplace(checks_, text.traits);
+}
+
+bool OpenTexts::YieldsToSignature(const OpenText& text) const {
+  return checks_.before_rewrite && text.traits.reasoning && !Resumes(text);
+}
+
+bool OpenTexts::YieldToSignature(std::string& out, Report& report) {
+  for (const auto& text : open_) {
+    if (!YieldsToSignature(*text)) {
+      continue;
+    }
+    if (!AppendRest(*text, out, report)) {
+      return false;
+    }
+    Restart(*text);
   }
   return true;
 }

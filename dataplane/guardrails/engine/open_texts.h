@@ -64,9 +64,17 @@ class OpenTexts {
   bool IsAmbiguous(const Label& label) const;
   // A text begins, so the rest of the reasoning or the text before it must go out first. False: blocked.
   bool YieldTo(const OpenText& next, const EventTexts& event, std::string& out, Report& report);
+  // The same for reasoning that must be complete when a translation gets its signature.
+  bool YieldToSignature(std::string& out, Report& report);
+  bool YieldsToSignature(const OpenText& text) const;
+  // Its filter has given its rest, but the text may continue.
+  void Restart(OpenText& text) const;
   bool IsFinished(uint64_t id) const { return finished_.size() == kFinishedMax || finished_.contains(id); }
 
  private:
+  bool Resumes(const OpenText& text) const {
+    return checks_.rereading != nullptr && checks_.rereading->resumed.contains(text.id);
+  }
   void NoteFinished(const OpenText& text);
 
   const Checks& checks_;

@@ -22,6 +22,22 @@ class Unusable final : public Stage {
   const Guardrail& guardrail_;
 };
 
+// Requires: `plan.output` does not restore yet.
+void SplitForRewrites(bool restores, Plan& plan) {
+  auto before = std::make_shared<Plan>();
+  before->guardrails = plan.guardrails;
+  before->output = plan.output;
+  auto behind = std::make_shared<Plan>(*before);
+  before->output.lengths.clear();
+  before->output.before_rewrite = true;
+  behind->output.judges.clear();
+  if (restores) {
+    behind->output.stages.push_back(std::make_shared<Restorer>());
+  }
+  plan.before_rewrite = std::move(before);
+  plan.behind_rewrite = std::move(behind);
+}
+
 }  // namespace
 
 void Compiler::AddPatterns(const Group& group, bool streams, Checks& checks) {
@@ -99,6 +115,9 @@ std::shared_ptr<const Plan> Compiler::Compile(std::vector<GuardrailPtr> guardrai
     }
     restores = restores || (guardrail->restore && guardrail->input);
   }
+  if (!plan->output.stages.empty() || !plan->output.judges.empty()) {
+    SplitForRewrites(restores, *plan);
+  }
   if (restores && plan->output.judges.empty()) {
     plan->output.stages.push_back(std::make_shared<Restorer>());
   } else if (restores) {  // judges must not read the originals
@@ -154,6 +173,7 @@ bool Filter::Push(std::string_view part, bool last, std::string& out, Report& re
       case Result::kChanged:
         report.redacted = true;
         report.hid_text = report.hid_text || !finding.restored;
+        report.changed_reasoning = report.changed_reasoning || traits_.thinking || traits_.reasoning;
         break;
       case Result::kFailed:
         if (!report.Fail(*finding.by)) {

@@ -36,6 +36,9 @@ struct Checks {
   Rereading* rereading = nullptr;        // null in all plans of a policy
   // An earlier check has done that. Another correction could give the rest of a text to the next one.
   bool indexes_corrected = false;
+  // A translation reads the result. It fails on what is no JSON, so that a fallback can take over, and it ends
+  // reasoning at its signature.
+  bool before_rewrite = false;
 
   // How many of the first stages pass this complete text unchanged.
   size_t CountPassing(std::string_view text, const Traits& traits) const;
@@ -49,6 +52,11 @@ struct Plan {
   std::vector<const Guardrail*> prompts;
   std::vector<const Guardrail*> prompts_of_models;  // if the model is unknown: these fail on a conversation
   std::shared_ptr<const Plan> restoring;  // gives answers their originals after the judges; null: `output` does
+  // For a response that Aurora rewrites. The first reads what a relayed client would get, and has the judges. The
+  // second finds what the rewrite has joined, limits the length and restores. Null: this plan alone applies, behind the
+  // rewrite.
+  std::shared_ptr<const Plan> before_rewrite;
+  std::shared_ptr<const Plan> behind_rewrite;
   std::string missing;  // a guardrail that the workflow names and that does not exist: requests are refused
 };
 
@@ -77,10 +85,11 @@ class Compiler {
 struct Report {
   bool checked = false;
   bool redacted = false;
-  bool rewritten = false;              // by a webhook
-  bool may_be_reshaped = false;        // a replaced text is no mere prose (dataplane/guardrails/engine/structure.h)
-  bool plain_text = false;             // the response was read as one text, not as JSON or as its lines
-  bool hid_text = false;               // a stage has, which restoring does not
+  bool rewritten = false;        // by a webhook
+  bool may_be_reshaped = false;  // a replaced text is no mere prose (dataplane/guardrails/engine/structure.h)
+  bool plain_text = false;       // the response was read as one text, not as JSON or as its lines
+  bool hid_text = false;         // a stage has, which restoring does not
+  bool changed_reasoning = false;
   const Guardrail* skipped = nullptr;  // could not check, and lets such texts pass
   const Guardrail* blocked = nullptr;
   bool failed = false;  // with `blocked`: the text could not be checked

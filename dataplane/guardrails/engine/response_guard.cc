@@ -10,25 +10,7 @@ namespace aurora::guard {
 
 using steps::Verdict;
 
-std::shared_ptr<dialect::Observer> ResponseGuard::ObserveTranslation() {
-  if (std::ranges::any_of(setting_.plan.guardrails, [](const GuardrailPtr& one) { return one->output; })) {
-    watch_ = std::make_shared<TranslationWatch>(setting_.plan.output);
-  }
-  return watch_;
-}
-
-bool ResponseGuard::PassesWatch() {
-  return watch_ == nullptr || !watch_->TakeUnreadable() || Unreadable(setting_.plan, true, inspection_.report());
-}
-
-size_t ResponseGuard::held_bytes() const {
-  return (judged_ ? text_.size() : 0) + inspection_.held_bytes() + (watch_ == nullptr ? 0 : watch_->held_bytes());
-}
-
 Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
-  if (!PassesWatch()) {
-    return inspection_.Block(work);
-  }
   if (stream_ == nullptr) {
     stream_ = std::make_unique<StreamCheck>(setting_.plan, setting_.work);
     stream_->ExpectChoices(setting_.choices);
@@ -52,8 +34,7 @@ Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
 Verdict ResponseGuard::OnReply(int status, std::string_view body, steps::Work& work) {
   const std::shared_ptr<EventCheck> event = std::move(event_);
   if (event == nullptr) {
-    const Verdict verdict = inspection_.OnReply(status, body, work);
-    return junctions_.empty() ? KeepErrorStatus(verdict, work) : AfterJunctions(verdict, work);
+    return AfterInspection(inspection_.OnReply(status, body, work), work);
   }
   if (status == 0) {
     return inspection_.RejectAsBusy(work);
@@ -73,6 +54,7 @@ Verdict ResponseGuard::AfterEvent(bool passed, std::string_view raw, steps::Work
   if (!passed) {
     return inspection_.Block(work);
   }
+  InformRewriter();
   work.text = text_;
   return judged_ ? Verdict::kHold : text_ == raw ? Verdict::kPass : Verdict::kReplace;
 }
@@ -81,28 +63,26 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
   if (!judged_) {
     text_.clear();
   }
-  junctions_ = watch_ == nullptr ? "" : watch_->TakeJunctions();
-  if (!PassesWatch() || (stream_ != nullptr && !stream_->End(text_, inspection_.report()))) {
+  if (stream_ != nullptr && !stream_->End(text_, inspection_.report())) {
     return inspection_.Block(work);
   }
+  InformRewriter();
   if (judged_ && !text_.empty()) {
-    return AfterJunctions(junctions_.empty() ? Verdict::kPass : inspection_.BeginStream(junctions_, work), work);
+    return inspection_.BeginStream(std::exchange(text_, {}), work);
   }
   work.text = text_;
   return text_.empty() ? Verdict::kPass : Verdict::kReplace;
 }
 
-// The client gets a junction in two blocks, so a webhook's replacement of it cannot be applied.
-Verdict ResponseGuard::AfterJunctions(Verdict verdict, steps::Work& work) {
-  if (verdict == Verdict::kAsk || verdict == Verdict::kBlock) {
-    return verdict;
+void ResponseGuard::InformRewriter() const {
+  if (inspection_.report().changed_reasoning && rewriter_ != nullptr) {
+    rewriter_->OnReasoningChanged();
   }
-  const bool rewritten = verdict == Verdict::kReplace && inspection_.report().rewritten && work.text != junctions_;
-  junctions_.clear();
-  if (rewritten && !Unreadable(setting_.plan, true, inspection_.report())) {
-    return inspection_.Block(work);
-  }
-  return inspection_.BeginStream(std::exchange(text_, {}), work);
+}
+
+// Such a body is the provider's failure, and none of it reaches the client.
+bool ResponseGuard::FailsInRewriter(std::string_view body) const {
+  return rewriter_ != nullptr && status_ < 300 && !dialect::JsonTree().Parse(body);
 }
 
 // A page or a line of text in an error is read as a text, because it is no reason to hide the error.
@@ -111,7 +91,8 @@ Form ResponseGuard::FormOfError(std::string_view body) const {
 }
 
 // The status of an error tells a client whether to retry, also if its text is blocked.
-Verdict ResponseGuard::KeepErrorStatus(Verdict verdict, steps::Work& work) const {
+Verdict ResponseGuard::AfterInspection(Verdict verdict, steps::Work& work) const {
+  InformRewriter();
   if (verdict == Verdict::kBlock && status_ >= 400) {
     work.error.status = status_;
   }
@@ -120,18 +101,14 @@ Verdict ResponseGuard::KeepErrorStatus(Verdict verdict, steps::Work& work) const
 
 Verdict ResponseGuard::OnBody(int status, std::string_view body, steps::Work& work) {
   status_ = status;
-  if (!PassesWatch()) {
-    return inspection_.Block(work);
-  }
-  const bool has_content = watch_ != nullptr && watch_->error_has_content();
-  if (body.empty() || (!has_content && status >= 300 && IsOnlyError(body, setting_.work.json))) {
+  if (body.empty() || FailsInRewriter(body) || (status >= 300 && IsOnlyError(body, setting_.work.json))) {
     return Verdict::kPass;
   }
   if (status == 206 && !Unreadable(setting_.plan, true, inspection_.report())) {  // a match may lie in two ranges
     return inspection_.Block(work);
   }
   const Form form = status >= 300 ? FormOfError(body) : form_;
-  return KeepErrorStatus(inspection_.Begin({.output = true, .form = form, .user_path = setting_.user_path}, body, work),
+  return AfterInspection(inspection_.Begin({.output = true, .form = form, .user_path = setting_.user_path}, body, work),
                          work);
 }
 

@@ -6,11 +6,11 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "dataplane/filter/step.h"
 #include "dataplane/guardrails/engine/inspection.h"
 #include "dataplane/guardrails/engine/stream_check.h"
-#include "dataplane/guardrails/engine/translation_watch.h"
 
 namespace aurora::guard {
 
@@ -20,35 +20,39 @@ struct EventCheck;
 
 class ResponseGuard final : public steps::ResponseFilter {
  public:
-  ResponseGuard(const Setting& setting, Form form, const Originals& originals, std::string_view tenant)
-      : setting_(setting), form_(form), judged_(!setting.plan.output.judges.empty()), inspection_(setting, true) {
+  // `rewriter` gets its output, and outlives its calls; null: the client does.
+  ResponseGuard(Setting setting, Form form, const Originals& originals, std::string_view tenant,
+                steps::ResponseFilter* rewriter)
+      : setting_(std::move(setting)),
+        form_(form),
+        rewriter_(rewriter),
+        judged_(!setting_.plan.output.judges.empty()),
+        inspection_(setting_, true) {
     inspection_.report().originals = originals;
     inspection_.report().tenant = tenant;
   }
 
   uint8_t sees() const override { return kEvents | kBody; }
-  std::shared_ptr<dialect::Observer> ObserveTranslation() override;
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
-  size_t held_bytes() const override;
+  size_t held_bytes() const override { return (judged_ ? text_.size() : 0) + inspection_.held_bytes(); }
   void Settle(model::UsageRecord& record) const override { inspection_.Settle(record); }
 
  private:
-  bool PassesWatch();
-  steps::Verdict AfterJunctions(steps::Verdict verdict, steps::Work& work);
+  void InformRewriter() const;
+  bool FailsInRewriter(std::string_view body) const;
   Form FormOfError(std::string_view body) const;
-  steps::Verdict KeepErrorStatus(steps::Verdict verdict, steps::Work& work) const;
+  steps::Verdict AfterInspection(steps::Verdict verdict, steps::Work& work) const;
   steps::Verdict AfterEvent(bool passed, std::string_view raw, steps::Work& work);
 
-  const Setting& setting_;
+  const Setting setting_;
   const Form form_;
+  steps::ResponseFilter* const rewriter_;
   int status_ = 0;  // of a whole response
   bool judged_;     // nothing may go out before the judges have read all
   Inspection inspection_;
-  std::shared_ptr<TranslationWatch> watch_;  // null: the response is relayed, or only restored
-  std::string junctions_;                    // those of `watch_`, while the judges read them
   std::unique_ptr<StreamCheck> stream_;
   std::shared_ptr<EventCheck> event_;  // while another thread checks it; it has `stream_` then
   std::string text_;                   // what the latest event has returned; if `judged_`, the stream so far

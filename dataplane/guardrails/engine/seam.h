@@ -19,8 +19,6 @@ class Seam {
   // A piece has ended with this text.
   void Cut(std::string_view end);
   bool open() const { return !before_.empty() && after_.size() < kSideBytes; }
-  const std::string& before() const { return before_; }
-  const std::string& after() const { return after_; }
   // Takes more of the next piece. False: the two together are treated differently from the two apart.
   bool Holds(const Checks& checks, std::string_view more);
 

@@ -104,10 +104,11 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
   const bool whole =
       text->bytes == 0 && part.text.traits.json && plain.starts_with('{') && dialect::JsonTree().Parse(plain);
   const bool ends = part.last || whole;
+  const bool is_signed = event.read.signs && texts_.YieldsToSignature(*text);
   text->Count(plain);
   work_->checked.clear();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
-      !text->filter->Push(plain, ends, work_->checked, report)) {
+      !text->filter->Push(plain, ends || is_signed, work_->checked, report)) {
     return false;
   }
   text->released += work_->checked.size();
@@ -119,6 +120,9 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
   }
   if (ends) {
     texts_.Close(*text, !whole);
+  } else if (is_signed) {
+    text->seam.Cut(work_->checked);
+    texts_.Restart(*text);
   }
   if (work_->checked != plain) {
     edits.Replace(part.text, plain, work_->checked);
@@ -149,6 +153,9 @@ bool StreamCheck::CheckParts(CurrentEvent& event, Edits& edits, std::string& out
     if (!CheckPart(event, part, edits, out, report)) {
       return false;
     }
+  }
+  if (read.signs && !texts_.YieldToSignature(out, report)) {
+    return false;
   }
   for (const uint64_t group : read.ended) {
     beginnings_.End(group);
@@ -189,6 +196,10 @@ bool StreamCheck::CheckWholeTexts(const CurrentEvent& event, Edits& edits, Repor
 
 // An event that cannot be read goes on as it is, unless a guardrail blocks such texts.
 bool StreamCheck::TakeUnread(std::string_view raw, std::string& out, Report& report) const {
+  if (plan_.output.before_rewrite) {
+    out += "data: unreadable\n\n";  // no translation can read this either, so it fails the attempt
+    return true;
+  }
   if (!Unreadable(plan_, true, report)) {
     return false;
   }
@@ -204,7 +215,7 @@ bool StreamCheck::Take(const steps::Event& event, std::string& out, Report& repo
     return TakeRepeated(event.raw, content, out, report);
   }
   shape_.Forget();
-  if (event.has_foreign_line && !Unreadable(plan_, true, report)) {
+  if (event.has_foreign_line && !plan_.output.before_rewrite && !Unreadable(plan_, true, report)) {
     return false;
   }
   const std::optional<std::string> kept = WithoutRejectedLines(plan_.output, event);

@@ -39,15 +39,17 @@ bool TextPass::Run(std::shared_ptr<const Stage> stage, std::string_view content,
   plan.guardrails = plan_.guardrails;  // they decide about what cannot be read
   plan.output.rereading = &rereading_;
   plan.output.indexes_corrected = true;
+  plan.output.before_rewrite = plan_.output.before_rewrite;
   (output_ ? plan.output : plan.input).stages.push_back(std::move(stage));
   return CheckWhole(plan, output_, form_, content, work_, out, report);
 }
 
 bool TextPass::ForEachText(EachText::Change change, bool replaces, std::string_view content,
                            std::optional<std::string>& out) {
-  Report own;               // only a failure concerns the request
+  Report own;               // most of it does not concern the request
   own.hid_text = replaces;  // a citation may precede the end of the text that it quotes
   const bool passed = Run(std::make_shared<EachText>(std::move(change)), content, out, own);
+  report_.changed_reasoning = report_.changed_reasoning || own.changed_reasoning;
   const Guardrail* const failed = own.blocked != nullptr ? own.blocked : own.skipped;
   return (failed == nullptr || report_.Fail(*failed)) && passed;
 }

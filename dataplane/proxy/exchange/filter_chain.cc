@@ -63,19 +63,22 @@ size_t RequestFilters::held_bytes() const {
   return bytes;
 }
 
-void ResponseFilters::AddStages(const RequestFilters& request, translation::Translation* translation) {
+void ResponseFilters::AddStages(const RequestFilters& request, ResponseFilter* rewriter) {
   const auto& filters = request.policy().filters;
   std::vector<Stage>& stages = chain_->stages;
-  stages.reserve(filters.size() + 1);
-  if (translation != nullptr) {
-    stages.push_back({translation});
+  stages.reserve(filters.size() + 2);
+  if (rewriter != nullptr) {
+    stages.push_back({rewriter});
   }
   for (auto filter = filters.rbegin(); filter != filters.rend(); ++filter) {
-    if (std::unique_ptr<ResponseFilter> made = (*filter)->ForAttempt(chain_->status); made != nullptr) {
-      if (translation != nullptr) {
-        translation->AddObserver(made->ObserveTranslation());
-      }
-      stages.push_back({made.get(), std::move(made)});
+    auto [before, behind] = rewriter != nullptr
+                                ? (*filter)->ForRewritten(chain_->status, *rewriter)
+                                : steps::RequestFilter::Around(nullptr, (*filter)->ForAttempt(chain_->status));
+    if (before != nullptr) {
+      stages.insert(std::ranges::find(stages, rewriter, &Stage::filter), {before.get(), std::move(before)});
+    }
+    if (behind != nullptr) {
+      stages.push_back({behind.get(), std::move(behind)});
     }
   }
   for (Stage& stage : stages) {

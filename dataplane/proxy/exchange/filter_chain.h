@@ -1,6 +1,6 @@
 // RequestFilters and ResponseFilters run the filters of dataplane/filter/step.h: over the request in order, and over
-// the response of one attempt in reverse order. A translation sees the response first, so the policy's filters see the
-// client's protocol in both directions.
+// the response of one attempt in reverse order. They see the client's protocol in both directions. If the response is
+// rewritten, as by a translation, a guardrail also sees it before that.
 // Thread: one loop. Pure. Lifetime: the text of a result is valid until the arena is reset, or the filters run again.
 // Memory: nothing is allocated unless there is a filter. Always: output has passed every filter, also before a block.
 #pragma once
@@ -17,7 +17,6 @@
 #include "dataplane/proxy/admission/rejection.h"
 #include "dataplane/proxy/exchange/approved.h"
 #include "dataplane/proxy/exchange/context.h"
-#include "dataplane/translate/translator/translation.h"
 
 namespace aurora::exchange {
 
@@ -69,13 +68,12 @@ struct Filtered {
 
 class ResponseFilters {
  public:
-  // The arguments outlive it. `snapshot`: the request's. `translation` is null if the response is relayed.
+  // The arguments outlive it. `snapshot`: the request's. `rewriter` is null if the response is relayed as it is.
   void Begin(const Context& context, const RequestFilters& request,
-             const std::shared_ptr<const model::Snapshot>& snapshot, int status,
-             translation::Translation* translation) {
-    if (translation != nullptr || !request.policy().filters.empty()) [[unlikely]] {
+             const std::shared_ptr<const model::Snapshot>& snapshot, int status, steps::ResponseFilter* rewriter) {
+    if (rewriter != nullptr || !request.policy().filters.empty()) [[unlikely]] {
       chain_ = std::make_unique<Chain>(Chain{context, snapshot, status});
-      AddStages(request, translation);
+      AddStages(request, rewriter);
     }
   }
   // Whether a filter wants any of these steps::ResponseFilter::Sees.
@@ -122,7 +120,7 @@ class ResponseFilters {
  private:
   struct Stage {
     steps::ResponseFilter* filter = nullptr;
-    std::unique_ptr<steps::ResponseFilter> owned = nullptr;  // null: it is the translation
+    std::unique_ptr<steps::ResponseFilter> owned = nullptr;  // null: it is the rewriter
     uint8_t sees = 0;
     std::string_view input = {};  // the events that it has yet to pass
     std::string kept = {};        // the same while the chain waits
@@ -149,7 +147,7 @@ class ResponseFilters {
   };
 
   std::span<const Stage> stages() const { return chain_ == nullptr ? std::span<const Stage>() : chain_->stages; }
-  void AddStages(const RequestFilters& request, translation::Translation* translation);
+  void AddStages(const RequestFilters& request, steps::ResponseFilter* rewriter);
   size_t CountHeldBytes() const;
   bool Stops(steps::Verdict verdict, steps::Work& work);
   void Forward(size_t stage, std::string_view events);

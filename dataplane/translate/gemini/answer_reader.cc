@@ -22,9 +22,6 @@ void ReadPart(Json part, AnswerSink& sink) {
   sink.Sign(continues ? "" : signature);
   sink.Run(BlockKind::kText, part["text"].text());
   sink.Sign(continues ? signature : "");
-  if (!part["text"] && (part["inlineData"] || part["functionCall"])) {
-    sink.EndTexts();
-  }
   if (const Json file = part["inlineData"]) {
     sink.Image(file["mimeType"].text(), CommonBase64(file["data"].text(), sink.arena()));
   }

@@ -101,12 +101,6 @@ bool AnswerSink::IsRunning(BlockKind kind) {
   return running != nullptr && running->kind == kind;
 }
 
-void AnswerSink::EndTexts() {
-  if (answer_.observer != nullptr) {
-    answer_.observer->OnTextsEnd();
-  }
-}
-
 void AnswerSink::Run(BlockKind kind, std::string_view text) {
   if (text.empty()) {
     return;
@@ -131,26 +125,20 @@ void AnswerSink::Image(std::string_view media_type, std::string_view data) {
   if (data.empty()) {
     return;
   }
-  constexpr uint32_t kKey = kRunning - 1;
-  const std::optional<std::string> text =
-      answer_.observer == nullptr ? std::nullopt : answer_.observer->OnFile(media_type, data);
-  if (text.has_value()) {
-    Open(kKey, BlockKind::kText);
-    Delta(kKey, Escape(arena_.Copy(*text), arena_));
-  } else if (answer_.images == ImageOutput::kNative && media_type.starts_with("image/")) {
-    Open(kKey, BlockKind::kImage, {}, media_type);
-    if (const OpenBlocks::Entry* entry = Find(kKey); entry != nullptr) {
+  if (answer_.images == ImageOutput::kNative && media_type.starts_with("image/")) {
+    Open(kRunning, BlockKind::kImage, {}, media_type);
+    if (const OpenBlocks::Entry* entry = Find(kRunning); entry != nullptr) {
       Emit(*entry, data);
       events_.back().name = media_type;
     }
   } else {
-    Open(kKey, BlockKind::kText);
-    Delta(kKey,
+    Open(kRunning, BlockKind::kText);
+    Delta(kRunning,
           Join(media_type.starts_with("image/") ? "![image](data:" : "[file](data:", media_type, arena_, ";base64,"));
-    Delta(kKey, data);
-    Delta(kKey, ")");
+    Delta(kRunning, data);
+    Delta(kRunning, ")");
   }
-  Close(kKey);
+  Close(kRunning);
 }
 
 // Some servers give every call the index 0, some repeat the id in every piece or change it, and some send the name
@@ -288,9 +276,6 @@ void AnswerSink::Delta(uint32_t key, std::string_view text) {
   std::copy(half.begin(), half.end(), entry->half.begin());
   entry->held = static_cast<uint8_t>(half.size());
   if (whole > 0) {
-    if (key == kRunning && answer_.observer != nullptr && !answer_.whole) {
-      answer_.observer->OnText(entry->kind, text.substr(0, whole), entry->empty);
-    }
     entry->empty = false;
     Emit(*entry, text.substr(0, whole));
   }
@@ -336,6 +321,9 @@ void AnswerSink::Close(uint32_t key, std::string_view signature) {
   if (entry->kind == BlockKind::kThinking && signature.empty() && !open_.signature.empty()) {
     event.signature = arena_.Copy(open_.signature);
     open_.signature.clear();
+  }
+  if (answer_.drops_signatures && !entry->empty) {
+    event.signature = {};
   }
   if (entry->kind == BlockKind::kText && !answer_.citations.empty()) {
     PlaceCitations(answer_, entry->index);

@@ -8,7 +8,6 @@
 
 #include <array>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,7 +15,6 @@
 #include "dataplane/base/json/json.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/translate/ir/message.h"
-#include "dataplane/translate/ir/observer.h"
 
 namespace aurora::dialect {
 
@@ -82,7 +80,6 @@ struct Answer {
   static constexpr size_t kTextMax = 1u << 18;
 
   Usage usage;
-  std::shared_ptr<Observer> observer;  // may be null
   ImageOutput images = ImageOutput::kNative;
   bool searches = false;  // the model may search the web
   std::string text;       // without escapes, up to kTextMax; citations refer to it
@@ -90,6 +87,7 @@ struct Answer {
   size_t block_begin = 0;  // of the latest text block in `text`
   size_t placed = 0;       // how many of the citations have their final positions
   Stop stop = Stop::kNone;
+  bool drops_signatures = false;
   bool whole = false;  // the provider has sent no stream
   bool begun = false;  // the provider has sent the first event
   bool ended = false;  // the provider has sent everything
@@ -174,8 +172,6 @@ class AnswerSink {
   // The running thinking ends with this signature. Without running thinking, it is hidden thinking of its own.
   void Sign(std::string_view signature);
   bool IsRunning(BlockKind kind);
-  // By the provider's protocol, what Run adds from now on continues no earlier text.
-  void EndTexts();
 
   // Adds a generated file, given as base64.
   void Image(std::string_view media_type, std::string_view data);

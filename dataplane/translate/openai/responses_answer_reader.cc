@@ -108,9 +108,6 @@ void ReadResponsesAnswer(Json document, AnswerSink& sink) {
     }
   } else if (type == "response.output_item.done") {
     EndItem(key, document["item"], false, sink);
-    if (document["item"]["type"].text() == "message") {
-      sink.EndTexts();
-    }
   } else if (type == "response.completed" || type == "response.incomplete" || type == "response.failed") {
     EndResponse(document["response"], sink);
   } else if (type == "error" || (type.empty() && document["error"])) {

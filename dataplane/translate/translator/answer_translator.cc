@@ -62,16 +62,13 @@ AnswerSink AnswerTranslator::Sink(Workspace& workspace) {
 }
 
 int AnswerTranslator::ReadWhole(Workspace& workspace, int status, std::string_view body, std::string& out) {
-  answer_.whole = true;
   if (status >= 300) {
-    if (answer_.observer != nullptr) {
-      answer_.observer->OnErrorBody(body);
-    }
     answer_.failure = TranslateError(workspace, provider_.protocol, client_.protocol, status, body, error_kind_);
     WriteError(client_.protocol, answer_.failure, out);
     return answer_.failure.status;
   }
   AnswerSink sink = Sink(workspace);
+  answer_.whole = true;
   if (workspace.tree.Parse(body)) {
     provider_.response.read(workspace.tree.root(), sink);
   }
@@ -119,12 +116,7 @@ AnswerTranslator::State AnswerTranslator::ReadEvent(Workspace& workspace, std::s
     ReadFrameOrEvent(workspace, event, sink);
     LearnShape(workspace, event);
   }
-  const State state = Write(workspace, out);
-  if (state == State::kFailed && answer_.observer != nullptr) {
-    const std::string_view data = llm::ParseSseEvent(event, workspace.arena.Allocate(event.size())).data;
-    answer_.observer->OnEarlyError(data, answer_.failure);
-  }
-  return state;
+  return Write(workspace, out);
 }
 
 void AnswerTranslator::LearnShape(const Workspace& workspace, std::string_view event) {

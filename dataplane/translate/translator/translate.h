@@ -156,7 +156,6 @@ class AnswerTranslator {
   // error that comes before a stream is JSON.
   std::string_view content_type() const;
 
-  void SetObserver(std::shared_ptr<Observer> observer) { answer_.observer = std::move(observer); }
   // The value of the header x-amzn-ErrorType, which says what Bedrock's errors mean.
   void SetErrorKind(std::string_view kind) { error_kind_ = kind; }
   // Translates a whole answer of any status, and appends it to `out`. Returns the client's status. If the client wants
@@ -170,6 +169,8 @@ class AnswerTranslator {
   State End(Workspace& workspace, std::string& out);
   // What End reports if the response is incomplete.
   void SetBreakReason(Failure reason) { break_reason_ = std::make_unique<Failure>(std::move(reason)); }
+  // From now on, reasoning that has a text loses its signature.
+  void DropSignatures() { answer_.drops_signatures = true; }
   // The last event has been written.
   bool finished() const { return finished_; }
 

@@ -142,22 +142,23 @@ bool MayFallBackToChat(const Task& task) {
          ProviderProtocol(task, capabilities, task.route->dialect) == Protocol::kResponses;
 }
 
-std::string RewordRelayedError(Protocol client, std::string_view body) {
+steps::Verdict ErrorRewording::OnBody(int /*status*/, std::string_view body, steps::Work& work) {
   constexpr size_t kErrorBytesMax = size_t{16} << 10;
   dialect::JsonTree tree;
   std::string out;
   if (body.size() <= kErrorBytesMax && tree.Parse(body)) {
-    dialect::Failure failure = dialect::InfoOf(client).errors->read(400, "", tree.root());
+    dialect::Failure failure = dialect::InfoOf(client_).errors->read(400, "", tree.root());
     // Anthropic's errors have no code. Its clients read the numbers in these two.
-    const bool known = client == Protocol::kMessages
+    const bool known = client_ == Protocol::kMessages
                            ? failure.message.starts_with("prompt is too long") ||
                                  failure.message.find("exceed context limit") != std::string::npos
                            : failure.code == "context_length_exceeded";
-    if (!known && dialect::RewordContextOverflow(client, failure)) {
-      dialect::WriteError(client, failure, out);
+    if (!known && dialect::RewordContextOverflow(client_, failure)) {
+      dialect::WriteError(client_, failure, out);
     }
   }
-  return out;
+  work.text = work.arena.Copy(out);
+  return out.empty() ? steps::Verdict::kPass : steps::Verdict::kReplace;
 }
 
 Translation::Translation(dialect::Workspace& workspace, const Task& task)
@@ -232,9 +233,9 @@ void Translation::Translate(const Task& task) {
   }
 }
 
-void Translation::AddObserver(std::shared_ptr<dialect::Observer> observer) {
-  if (answer_.has_value() && observer != nullptr) {
-    answer_->SetObserver(std::move(observer));
+void Translation::OnReasoningChanged() {
+  if (answer_.has_value()) {
+    answer_->DropSignatures();
   }
 }
 

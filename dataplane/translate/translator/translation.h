@@ -1,5 +1,5 @@
 // Translation: carries one attempt of a request to a provider that speaks another protocol than the client, and carries
-// the answer back. It is the first to see the response, so the policy's filters always see the client's protocol.
+// the answer back. Guardrails see the response on both of its sides.
 // Thread: one loop. Pure. Memory: one object for each translated attempt; relayed requests have none.
 // Errors: refusal() says why this provider cannot serve the request; another one may.
 // Always: a stream that breaks off ends with an error in the client's protocol.
@@ -55,8 +55,16 @@ bool Needed(const Task& task);
 bool MayFallBackToChat(const Task& task);
 
 // For the body of a 400 that is relayed in OpenAI's or Anthropic's protocols: if a compatible server reports a full
-// context window in its own way, the error as the protocol's clients know it. "": the body stays.
-std::string RewordRelayedError(dialect::Protocol client, std::string_view body);
+// context window in its own way, it writes the error as the protocol's clients know it.
+class ErrorRewording final : public steps::ResponseFilter {
+ public:
+  explicit ErrorRewording(dialect::Protocol client) : client_(client) {}
+  uint8_t sees() const override { return kBody; }
+  steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
+
+ private:
+  const dialect::Protocol client_;
+};
 
 class Translation final : public steps::ResponseFilter {
  public:
@@ -96,8 +104,6 @@ class Translation final : public steps::ResponseFilter {
       answer_->SetErrorKind(kind);
     }
   }
-  // Before the response. Null is ignored.
-  void AddObserver(std::shared_ptr<dialect::Observer> observer);
   // The error with which OnEnd ends a stream that is incomplete.
   void SetBreakReason(const llm::ApiError& error);
   // It has returned the last event of the client's stream.
@@ -120,6 +126,7 @@ class Translation final : public steps::ResponseFilter {
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
+  void OnReasoningChanged() override;
 
  private:
   void Translate(const Task& task);

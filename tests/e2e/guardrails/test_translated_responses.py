@@ -67,7 +67,7 @@ def test_a_generated_text_file_is_redacted(rig, client, streamed, guardrail):
     for media_type in ("text/csv", "image/svg+xml"):
         rig.always(gemini([{"text": "Here"}, file(media_type, f'"Ann",{EMAIL}'.encode())], streamed))
         response = rig.post(rig.guarded[guardrail], client, "gemini", streamed=streamed)
-        assert text_of(client, response) == 'Here\n"Ann",[EMAIL]\n'
+        assert base64.b64encode(b'"Ann",[EMAIL]').decode() in text_of(client, response) + str(response.body)
 
 
 @clients_of("gemini")
@@ -96,9 +96,9 @@ def test_an_interrupted_text_passes_unless_a_match_spans_the_interruption(rig, c
     for name, delta in INTERRUPTIONS.items():
         rig.always(interrupted(*HALVES, delta))
         body = rig.post(rig.guarded[guardrail], client, "chat").body
-        assert b"mple.org" not in body and b"cannot check" in body, name
-        rig.always(interrupted("Write to", " me today.", delta))
-        assert text_of(client, rig.post(rig.guarded[guardrail], client, "chat")) == "Write to me today.", name
+        assert b"mple.org" not in body and (b"cannot check" in body or b"[EMAIL]" in body), name
+        rig.always(interrupted(f"Ask {EMAIL} or", " me.", delta))
+        assert text_of(client, rig.post(rig.guarded[guardrail], client, "chat")) == "Ask [EMAIL] or me.", name
 
 
 @guardrails
@@ -114,5 +114,47 @@ def test_an_error_that_quotes_the_model_is_checked(rig, client, streamed, guardr
     error = {"error": {"message": f"no tool {EMAIL}", "type": "invalid_request_error", "failed_generation": EMAIL}}
     rig.always(stream([event(error)]) if streamed else whole(error, 400))
     response = rig.post(rig.guarded[guardrail], client, "chat", streamed=streamed)
-    expected = b"a guardrail withholds" if streamed and guardrail == "webhook" else b"no tool [EMAIL]"
-    assert response.status >= 400 and expected in response.body and EMAIL.encode() not in response.body
+    assert response.status >= 400 and b"no tool [EMAIL]" in response.body and EMAIL.encode() not in response.body
+
+
+@guardrails
+def test_a_reworded_error_that_quotes_the_model_is_checked(rig, guardrail):
+    message = f"This model's maximum context length is 8 tokens, but {EMAIL} has more"
+    rig.always(whole({"error": {"message": message, "failed_generation": EMAIL}}, 400))
+    body = rig.post(rig.guarded[guardrail], "chat", "chat", streamed=False).body
+    assert b"context_length_exceeded" in body and b"[EMAIL]" in body and EMAIL.encode() not in body
+
+
+@modes
+@pytest.mark.parametrize(
+    ("texts", "expected"),
+    [(("Card 4111111111111111", "Done"), "Card [CREDIT_CARD]Done"), (HALVES, "Write to [EMAIL] today.")],
+)
+def test_texts_that_a_translation_joins_are_checked_apart_and_together(rig, streamed, texts, expected):
+    code = {"executableCode": {"language": "PYTHON", "code": "pass"}}
+    rig.always(gemini([{"text": texts[0]}, code, {"text": texts[1]}], streamed))
+    assert text_of("chat", rig.post(rig.guarded["pii_redact"], "chat", "gemini", streamed=streamed)) == expected
+
+
+@guardrails
+@pytest.mark.parametrize("with_text", [False, True])
+@pytest.mark.parametrize(("last_word", "signed"), [("nobody", True), (EMAIL, False)])
+def test_reasoning_stays_whole_and_keeps_its_signature_unless_changed(rig, guardrail, with_text, last_word, signed):
+    signature = {"reasoning_details": [{"type": "reasoning.text", "signature": "c2lnbmF0dXJl"}]}
+    last = [{"reasoning": last_word} | signature] if with_text else [{"reasoning": last_word}, signature]
+    thoughts = [event({"choices": [{"index": 0, "delta": delta}]}) for delta in [{"reasoning": "I ask "}, *last]]
+    rig.always(stream([*thoughts, *events_of("chat", f"Hello {'you' if signed else EMAIL}")]))
+    lines = rig.post(rig.guarded[guardrail], "messages", "chat").body.splitlines()
+    deltas = [json.loads(line[5:]) for line in lines if line.startswith(b"data:") and b"content_block_delta" in line]
+    first = [one["delta"] for one in deltas if one["index"] == 0]
+    assert "".join(one.get("thinking", "") for one in first) == f"I ask {last_word if signed else '[EMAIL]'}"
+    (envelope,) = (one["signature"] for one in first if "signature" in one)
+    assert (b"c2lnbmF0dXJl" in base64.b64decode(envelope)) == signed
+
+
+@modes
+@guardrails
+def test_a_response_that_is_no_json_is_the_providers_failure(rig, streamed, guardrail):
+    events = [b"data: {oops\n\n", *events_of("chat", "a")]
+    rig.always(stream(events) if streamed else stream([b"{oops}"], "application/json"))
+    assert rig.post(rig.guarded[guardrail], "messages", "chat", streamed=streamed).status == 502

@@ -16,7 +16,15 @@ namespace {
 constexpr std::string_view kSecretTokens = "4711,815";
 constexpr std::string_view kSecretInCapitals = "MTI0LTQ1LTY4OTA";  // base64 of a social security number
 constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
-constexpr std::array<std::string_view, 6> kTranslatedModels = {"m0", "m0", "m0", "m0", "m0", "m2"};
+// For each response of ResponseToTranslate: the model, and the text that its client may get.
+constexpr auto kTranslated = std::to_array<std::pair<std::string_view, std::string_view>>({{"m0", ""},
+                                                                                           {"m0", ""},
+                                                                                           {"m0", "[EMAIL]"},
+                                                                                           {"m0", "[CREDIT_CARD]Done"},
+                                                                                           {"m0", "[EMAIL]"},
+                                                                                           {"m0", ""},
+                                                                                           {"m0", ""},
+                                                                                           {"m2", ""}});
 
 // A form for the first model. `rest`: the parameters and the content of its second part.
 Disguise Form(std::string_view boundary, std::string_view rest) {
@@ -104,12 +112,17 @@ std::optional<std::pair<int, std::string>> ResponseToTranslate(std::string_view 
     return event("images", Cat(R"([{"image_url":{"url":"data:text/csv;base64,)", base64, "\"}}]")) +
            event("content", Quoted(" is the file"));
   };
+  const auto parts = [](std::string_view front, std::string_view back) {
+    return Cat(R"({"choices":[{"message":{"content":[{"text":")", front, R"("},{"text":")", back, "\"}]}}]}");
+  };
   const std::string error = Cat(R"({"error":{"type":"invalid_request_error","code":400,"message":")", kPromptSecret,
                                 R"(","failed_generation":"a"}})");
-  const std::array<std::pair<int, std::string>, kTranslatedModels.size()> responses = {{
+  const std::array<std::pair<int, std::string>, kTranslated.size()> responses = {{
       {200, file(kSecretBase64)},
       {200, file(Cat("JVBERi0x", kSecretBase64))},  // a PDF
       {200, interrupted("ann@", Cat(kSecretBase64, ".com"))},
+      {200, parts(kSecretCard, "Done")},
+      {200, parts(kSecretSlice, kPromptSecret.substr(kSecretSlice.size()))},
       {400, error},
       {200, Cat("data: ", error, "\n\n")},
       {200, interrupted(kSecretSlice, kPromptSecret.substr(kSecretSlice.size()))},
@@ -229,9 +242,10 @@ std::vector<Disguise> Disguises() {
        Cat(R"({"model":"m0","messages":[{"role":"user","content":[{"url":" data:;BASE64,)", kSecretBase64, "\"}]}]}")},
   };
   std::ranges::copy(Forms(), std::back_inserter(all));
-  for (size_t i = 0; i < kTranslatedModels.size(); ++i) {
-    all.push_back({"POST /v1/messages", Cat(R"({"model":")", kTranslatedModels[i], R"(","stream":true,"max_tokens":9,)",
+  for (size_t i = 0; i < kTranslated.size(); ++i) {
+    all.push_back({"POST /v1/messages", Cat(R"({"model":")", kTranslated[i].first, R"(","stream":true,"max_tokens":9,)",
                                             Replaced(messages, kPromptSecret, Cat("translate ", i)))});
+    all.back().text = kTranslated[i].second;
   }
   constexpr std::string_view kPath = "models/m0:generateContent";
   for (size_t at = 0; at < kPath.size(); ++at) {  // a server may decode any byte before it routes

@@ -17,6 +17,7 @@ struct Disguise {
   std::string line;  // the method and the target
   std::string body;
   std::string type = "application/json";
+  std::string_view text = "[EMAIL]";  // of its response, if that succeeds
 };
 
 std::vector<Disguise> Disguises();

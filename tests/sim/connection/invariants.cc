@@ -354,7 +354,8 @@ std::string RequestCheck::IncompleteResponse() const {
   }
   const Reading& reading = reply_.reading;
   if (prompt_.disguised && reply_.successful()) {  // its response is fixed, and has no script
-    return reading.text == "[EMAIL]" ? "" : "a disguised response is not complete: " + Printable(reading.text);
+    return reading.text == prompt_.disguised_text ? ""
+                                                  : "a disguised response is not complete: " + Printable(reading.text);
   }
   if (reply_.successful() && (last_ == nullptr || last_->script.fault != Fault::kNone)) {
     return "a failed response looks successful: " + Printable(reply_.body);

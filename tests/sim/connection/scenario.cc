@@ -222,8 +222,11 @@ void PlanDisguises(uint64_t round, Rng& rng, Scenario& scenario) {
   scenario.kernel.read_bytes_max = scenario.long_list ? 65536 : Pick<size_t>(rng, {8, 300, 65536});
   scenario.targets[0].guards = kRedacts | kRedactsInput;
   scenario.targets[kMcpTarget].vendor = Vendor::kMcp;
-  for (size_t i = 0; i < Disguises().size(); ++i) {
-    scenario.prompts.push_back({.targets = {0}, .hook = {}, .disguised = true});
+  for (const Disguise& disguise : Disguises()) {
+    const size_t i = scenario.prompts.size();
+    const Api api = disguise.line == "POST /v1/messages" ? Api::kMessages : Api::kChat;
+    scenario.prompts.push_back(
+        {.api = api, .targets = {0}, .hook = {}, .disguised = true, .disguised_text = disguise.text});
     scenario.clients.push_back({.prompts = {i}, .pauses = {MillisUpTo(rng, 3)}, .stall_after = {}, .stall = {}});
   }
 }

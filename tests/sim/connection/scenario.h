@@ -197,6 +197,7 @@ struct Prompt {
   Duration spill_after = {};
   InSession in_session = InSession::kNo;
   bool disguised = false;
+  std::string_view disguised_text = {};  // of its response, if that succeeds
 };
 
 enum class Transport : uint8_t { kHttp, kResponsesSocket, kRealtimeSocket };

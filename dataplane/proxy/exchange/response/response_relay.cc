@@ -120,14 +120,19 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   status_ = static_cast<uint16_t>(head.status);
   until_close_ = head.body == http::Head::Body::kUntilClose;
   deadline_ = context_.now + provider_->timeouts.first_byte;
-  filters_.Begin(context_, source.workflow, source.snapshot, head.status, translates() ? translation_ : nullptr);
+  const bool identity = answer::IsIdentity(head);
+  ResponseFilter* rewriter = translates() ? translation_ : nullptr;
+  if (rewriter == nullptr && MayReword(head.status, request_, *provider_) &&
+      (identity || http::Inflater::Knows(head.Value(http::HeaderId::kContentEncoding)))) [[unlikely]] {
+    rewriter = &held().rewording.emplace(request_.route().dialect);
+  }
+  filters_.Begin(context_, source.workflow, source.snapshot, head.status, rewriter);
   if (source.priced_by_tier) {
     meter_.WatchTier();
   }
   if (accepted() && (request_.rules().endpoint != model::Endpoint::kChatCompletions || translation_ != nullptr)) {
     BeginUnits(source.listed);
   }
-  const bool identity = answer::IsIdentity(head);
   decompresses_ = !identity &&
                   (answer::HasEvents(head) || client_.provisional() ||
                    filters_.sees(ResponseFilter::kBytes | ResponseFilter::kBody)) &&
@@ -156,9 +161,8 @@ void ResponseRelay::ChooseReading(const http::Head& head, const Source& source, 
   const bool events = plain && answer::HasEvents(head) && accepted() && status_ != 206 &&
                       (!translates() || (translation_->sees() & ResponseFilter::kEvents) != 0);
   suspect_path_ = source.may_lack_responses && plain;
-  rewords_ = plain && !translates() && MayReword(head.status, request_, *provider_);
   const bool whole = !events && (filters_.sees(ResponseFilter::kBody) || client_.provisional() || suspect_path_ ||
-                                 rewords_ || (hides_usage_ && plain && RejectsBody(head.status)));
+                                 (hides_usage_ && plain && RejectsBody(head.status)));
   if (events && request_.held()) {
     completion_.ExpectChoicesOf(request_.abridged());
   }
@@ -406,15 +410,10 @@ ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
     }
     return {Result::kResendAsChat};
   }
-  if (!rewords_) {  // an error costs nothing
+  if (!held_->rewording.has_value()) {  // an error costs nothing
     meter_.ReadWhole(body, tokens_);
   }
-  const std::string reworded = rewords_ ? translation::RewordRelayedError(request_.route().dialect, body) : "";
-  if (!reworded.empty()) {
-    buffer.Clear();
-    buffer.Append(*context_.buffers, reworded);
-  }
-  return OnWhole(filters_.OnBody(buffer.view(), &held_->body), out);
+  return OnWhole(filters_.OnBody(body, &held_->body), out);
 }
 
 ResponseRelay::Result ResponseRelay::OnReply(int status, std::string_view body, Outbox& out) {

@@ -140,6 +140,7 @@ class ResponseRelay {
     std::string error;
     std::string tail;  // of a long event
     std::optional<http::Inflater> inflater;
+    std::optional<translation::ErrorRewording> rewording;
     std::optional<llm::UnitCounter> units;  // empty: the response has none that its usage omits
   };
 
@@ -210,7 +211,6 @@ class ResponseRelay {
   bool unusable_ : 1 = false;
   bool hides_usage_ : 1 = false;
   bool suspect_path_ : 1 = false;  // see Source::may_lack_responses
-  bool rewords_ : 1 = false;       // see translation::RewordRelayedError
   bool paused_ : 1 = false;
   bool open_event_ : 1 = false;  // the client's last event lacks its blank line
   bool added_lf_ : 1 = false;    // the latest event ended inside its CRLF, and has got its LF in advance
