@@ -73,15 +73,6 @@ Json Around(Json value, const char* content) {
   return {};
 }
 
-bool HasSignature(Json details) {
-  for (const Json detail : details) {
-    if (!detail["signature"].text().empty() || !detail["data"].text().empty()) {
-      return true;
-    }
-  }
-  return false;
-}
-
 // OpenAI's chunks: choices with a delta, or with a text at /v1/completions.
 void ReadChoice(Json choice, EventTexts& out, Texts& texts) {
   const uint64_t group = GroupOf(choice["index"]);
@@ -92,7 +83,6 @@ void ReadChoice(Json choice, EventTexts& out, Texts& texts) {
     const std::string_view name = member.name();
     if (name == "delta" || name == "text") {
       AddParts(member, group, group, last, out, texts);
-      out.signs = out.signs || HasSignature(member["reasoning_details"]);
     } else if (name == "logprobs" || RepeatsText("choices", member)) {
       AddLogprobs(member, texts);
     } else if (name == "finish_reason") {

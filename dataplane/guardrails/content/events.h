@@ -29,7 +29,6 @@ struct EventTexts {
   std::vector<uint64_t> ended;   // groups or single texts that have ended; kEverything = all
   bool final = false;            // the ended texts may not continue; otherwise a new block may take their place
   bool in_turn = false;          // no event ends a text when the next one of its group begins
-  bool signs = false;            // it has the signature of the reasoning so far
   bool unknown = false;          // it is of no known protocol, so a text that looks whole may be a part
   std::string_view error;        // the JSON of an error that the event reports
 

@@ -85,25 +85,32 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
                            request.body, work);
 }
 
-std::unique_ptr<steps::ResponseFilter> GuardStep::GuardOf(const Plan& plan, steps::ResponseFilter* rewriter) const {
+std::unique_ptr<ResponseGuard> GuardStep::GuardOf(const Plan& plan) const {
   if (response_text_ == routes::ResponseText::kNotRead || plan.output.empty()) {
     return nullptr;
   }
   const Form form = response_text_ == routes::ResponseText::kReadIfText ? Form::kStored : Form::kBody;
-  return std::make_unique<ResponseGuard>(setting_.With(plan), download_ ? Form::kFile : form, originals(), tenant_,
-                                         rewriter);
+  return std::make_unique<ResponseGuard>(setting_.With(plan), download_ ? Form::kFile : form, originals(), tenant_);
 }
 
 std::unique_ptr<steps::ResponseFilter> GuardStep::ForAttempt(int /*status*/) const {
   return GuardOf(setting_.plan);
 }
 
-GuardStep::Around GuardStep::ForRewritten(int /*status*/, steps::ResponseFilter& rewriter) const {
-  const Plan& plan = setting_.plan;
-  if (plan.before_rewrite == nullptr) {
-    return {nullptr, GuardOf(plan)};
+GuardStep::Around GuardStep::ForRewritten(int status, steps::ResponseFilter& rewriter) const {
+  const TranslationPlans* const plans = setting_.plan.translation.get();
+  if (plans == nullptr) {
+    return {nullptr, GuardOf(setting_.plan)};
   }
-  return {GuardOf(*plan.before_rewrite, &rewriter), GuardOf(*plan.behind_rewrite)};
+  if (status >= 300) {  // a rewritten error only repeats a part of the original
+    return {GuardOf(setting_.plan), nullptr};
+  }
+  std::unique_ptr<ResponseGuard> before = GuardOf(plans->before);
+  std::unique_ptr<ResponseGuard> behind = GuardOf(rewriter.joins_texts() ? setting_.plan : plans->behind);
+  if (before != nullptr) {
+    before->Precede(rewriter, behind.get());
+  }
+  return {std::move(before), std::move(behind)};
 }
 
 // Requests that differ only in their personal data are equal once they are redacted, but their responses are not.

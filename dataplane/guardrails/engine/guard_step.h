@@ -12,6 +12,8 @@
 
 namespace aurora::guard {
 
+class ResponseGuard;
+
 class GuardStep final : public steps::RequestFilter {
  public:
   GuardStep(Setting setting, routes::ResponseText response_text)
@@ -33,7 +35,7 @@ class GuardStep final : public steps::RequestFilter {
   const Originals& originals() const { return inspection_.report().originals; }
 
  private:
-  std::unique_ptr<steps::ResponseFilter> GuardOf(const Plan& plan, steps::ResponseFilter* rewriter = nullptr) const;
+  std::unique_ptr<ResponseGuard> GuardOf(const Plan& plan) const;
 
   Setting setting_;
   const routes::ResponseText response_text_;

@@ -9,16 +9,17 @@ namespace aurora::guard {
 namespace {
 
 // Appends an event with what the filter has kept back. False: blocked.
-bool AppendRest(OpenText& text, std::string& out, Report& report) {
+bool AppendRest(OpenText& text, EventQueue& queue, std::string& out, Report& report) {
   std::string rest;
   if (!text.filter->Push("", true, rest, report)) {
     return false;
   }
   AURORA_DCHECK(rest.empty() || text.rest.has_value());  // a text without one ends in the event that opens it
+  text.seam.Cut(rest);
+  queue.Fill(text.id, rest, EventQueue::Next::kNothing);
   if (!rest.empty() && text.rest.has_value()) {
     text.rest->Append(rest, out);
   }
-  text.seam.Cut(rest);
   return true;
 }
 
@@ -75,37 +76,17 @@ bool OpenTexts::YieldTo(const OpenText& next, const EventTexts& event, std::stri
     const auto continues = [&text](const EventTexts::Part& part) {
       return part.text.stream == text->id && !part.text.content.empty();
     };
+    const bool resumes = checks_.rereading != nullptr && checks_.rereading->resumed.contains(text->id);
     // The arguments of parallel calls may alternate.
-    if (text->group != next.group || text->bytes == 0 || text->yielded || text->traits.json || Resumes(*text) ||
+    if (text->group != next.group || text->bytes == 0 || text->yielded || text->traits.json || resumes ||
         event.parts.size() > kOpenMax || std::ranges::any_of(event.parts, continues)) {
       continue;
     }
-    if (!AppendRest(*text, out, report)) {
+    if (!AppendRest(*text, queue_, out, report)) {
       return false;
     }
-    Restart(*text);
-  }
-  return true;
-}
-
-void OpenTexts::Restart(OpenText& text) const {
-  text.yielded = true;
-  text.filter.emplace(checks_, text.traits);
-}
-
-bool OpenTexts::YieldsToSignature(const OpenText& text) const {
-  return checks_.before_rewrite && text.traits.reasoning && !Resumes(text);
-}
-
-bool OpenTexts::YieldToSignature(std::string& out, Report& report) {
-  for (const auto& text : open_) {
-    if (!YieldsToSignature(*text)) {
-      continue;
-    }
-    if (!AppendRest(*text, out, report)) {
-      return false;
-    }
-    Restart(*text);
+    text->yielded = true;
+    text->filter.emplace(checks_, text->traits);
   }
   return true;
 }
@@ -118,7 +99,7 @@ bool OpenTexts::FinishDisplaced(const Items& items, std::string& out, Report& re
     if (!is_displaced(text)) {
       continue;
     }
-    if (!AppendRest(*text, out, report)) {
+    if (!AppendRest(*text, queue_, out, report)) {
       return false;
     }
     NoteFinished(*text);
@@ -143,7 +124,7 @@ bool OpenTexts::Finish(uint64_t group, bool final, std::string& out, Report& rep
     if (!text->EndsWith(group)) {
       continue;
     }
-    if (!AppendRest(*text, out, report)) {
+    if (!AppendRest(*text, queue_, out, report)) {
       return false;
     }
     if (final || group == kEverything) {  // a block's index may be used again for a new block

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "dataplane/guardrails/content/events.h"
+#include "dataplane/guardrails/engine/event_queue.h"
 #include "dataplane/guardrails/engine/plan.h"
 #include "dataplane/guardrails/engine/rest_event.h"
 #include "dataplane/guardrails/engine/seam.h"
@@ -47,9 +48,9 @@ class OpenTexts {
   static constexpr size_t kOpenMax = 256;
   static constexpr size_t kFinishedMax = 16384;
 
-  // `strict`: a text that has finished may not continue.
-  OpenTexts(const Checks& checks, bool strict)
-      : checks_(checks), strict_(strict && (!checks.stages.empty() || !checks.judges.empty())) {}
+  // `strict`: a text that has finished may not continue. The rest of a text fills its gaps in `queue`, if it has any.
+  OpenTexts(const Checks& checks, bool strict, EventQueue& queue)
+      : checks_(checks), queue_(queue), strict_(strict && (!checks.stages.empty() || !checks.judges.empty())) {}
 
   OpenText* Find(uint64_t id) const;
   // Null: too many texts are open, or no event could carry the rest of this one.
@@ -64,20 +65,13 @@ class OpenTexts {
   bool IsAmbiguous(const Label& label) const;
   // A text begins, so the rest of the reasoning or the text before it must go out first. False: blocked.
   bool YieldTo(const OpenText& next, const EventTexts& event, std::string& out, Report& report);
-  // The same for reasoning that must be complete when a translation gets its signature.
-  bool YieldToSignature(std::string& out, Report& report);
-  bool YieldsToSignature(const OpenText& text) const;
-  // Its filter has given its rest, but the text may continue.
-  void Restart(OpenText& text) const;
   bool IsFinished(uint64_t id) const { return finished_.size() == kFinishedMax || finished_.contains(id); }
 
  private:
-  bool Resumes(const OpenText& text) const {
-    return checks_.rereading != nullptr && checks_.rereading->resumed.contains(text.id);
-  }
   void NoteFinished(const OpenText& text);
 
   const Checks& checks_;
+  EventQueue& queue_;
   const bool strict_;
   std::vector<std::unique_ptr<OpenText>> open_;
   std::set<uint64_t> finished_;

@@ -186,6 +186,9 @@ Passage::State Passage::OnReply(int status, std::string_view body, Workspace& wo
 }
 
 Passage::State Passage::Finish(Workspace& work, Report& report) {
+  if (report.judged != nullptr) {
+    report.judged->insert(texts_.begin(), texts_.end());
+  }
   if (subject_.output && plan_.restoring != nullptr) {
     std::optional<std::string> out;
     (void)CheckWhole(*plan_.restoring, true, whole_form_, content_, work, out, report);  // or the placeholders stay

@@ -23,19 +23,18 @@ class Unusable final : public Stage {
 };
 
 // Requires: `plan.output` does not restore yet.
-void SplitForRewrites(bool restores, Plan& plan) {
-  auto before = std::make_shared<Plan>();
-  before->guardrails = plan.guardrails;
-  before->output = plan.output;
-  auto behind = std::make_shared<Plan>(*before);
-  before->output.lengths.clear();
-  before->output.before_rewrite = true;
-  behind->output.judges.clear();
+std::shared_ptr<const TranslationPlans> SplitAroundTranslation(const Plan& plan, bool restores) {
+  auto split = std::make_shared<TranslationPlans>();
+  split->before.guardrails = plan.guardrails;
+  split->before.output.stages = plan.output.stages;
+  split->before.output.judges = plan.output.judges;
+  split->before.output.before_translation = true;
+  split->behind.guardrails = plan.guardrails;
+  split->behind.output.lengths = plan.output.lengths;
   if (restores) {
-    behind->output.stages.push_back(std::make_shared<Restorer>());
+    split->behind.output.stages.push_back(std::make_shared<Restorer>());
   }
-  plan.before_rewrite = std::move(before);
-  plan.behind_rewrite = std::move(behind);
+  return split;
 }
 
 }  // namespace
@@ -116,7 +115,7 @@ std::shared_ptr<const Plan> Compiler::Compile(std::vector<GuardrailPtr> guardrai
     restores = restores || (guardrail->restore && guardrail->input);
   }
   if (!plan->output.stages.empty() || !plan->output.judges.empty()) {
-    SplitForRewrites(restores, *plan);
+    plan->translation = SplitAroundTranslation(*plan, restores);
   }
   if (restores && plan->output.judges.empty()) {
     plan->output.stages.push_back(std::make_shared<Restorer>());

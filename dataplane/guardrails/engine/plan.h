@@ -36,14 +36,14 @@ struct Checks {
   Rereading* rereading = nullptr;        // null in all plans of a policy
   // An earlier check has done that. Another correction could give the rest of a text to the next one.
   bool indexes_corrected = false;
-  // A translation reads the result. It fails on what is no JSON, so that a fallback can take over, and it ends
-  // reasoning at its signature.
-  bool before_rewrite = false;
+  bool before_translation = false;  // which reads the result in the place of a client
 
   // How many of the first stages pass this complete text unchanged.
   size_t CountPassing(std::string_view text, const Traits& traits) const;
   bool empty() const { return stages.empty() && lengths.empty() && judges.empty(); }
 };
+
+struct TranslationPlans;
 
 struct Plan {
   std::vector<GuardrailPtr> guardrails;  // those that are switched on, in order
@@ -52,12 +52,15 @@ struct Plan {
   std::vector<const Guardrail*> prompts;
   std::vector<const Guardrail*> prompts_of_models;  // if the model is unknown: these fail on a conversation
   std::shared_ptr<const Plan> restoring;  // gives answers their originals after the judges; null: `output` does
-  // For a response that Aurora rewrites. The first reads what a relayed client would get, and has the judges. The
-  // second finds what the rewrite has joined, limits the length and restores. Null: this plan alone applies, behind the
-  // rewrite.
-  std::shared_ptr<const Plan> before_rewrite;
-  std::shared_ptr<const Plan> behind_rewrite;
+  std::shared_ptr<const TranslationPlans> translation;  // null: nothing needs to precede one
   std::string missing;  // a guardrail that the workflow names and that does not exist: requests are refused
+};
+
+// The output checks of a plan, split around a translation. If that may join texts, the whole plan follows it instead of
+// `behind`.
+struct TranslationPlans {
+  Plan before;  // reads what a relayed client would get
+  Plan behind;  // limits the length, and restores
 };
 
 // Compiles plans, which share what they have in common. Thread: one. Lifetime: only while the policy is built.
@@ -95,6 +98,8 @@ struct Report {
   bool failed = false;  // with `blocked`: the text could not be checked
   std::string reason;   // with `blocked`: what a webhook says to the caller; "" = nothing
   Originals originals;
+  std::shared_ptr<std::set<std::string, std::less<>>>
+      judged;               // the texts that passed before a translation; may be null
   std::string_view tenant;  // whose request it is, for CleanTexts; "": its texts are not remembered
 
   // A guardrail could not check a text. False: it blocks such texts.

@@ -10,6 +10,14 @@ namespace aurora::guard {
 
 using steps::Verdict;
 
+void ResponseGuard::Precede(steps::ResponseFilter& translation, ResponseGuard* behind) {
+  translation_ = &translation;
+  if (behind != nullptr && behind->judged_) {
+    behind->inspection_.report().judged = inspection_.report().judged =
+        std::make_shared<std::set<std::string, std::less<>>>();
+  }
+}
+
 Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
   if (stream_ == nullptr) {
     stream_ = std::make_unique<StreamCheck>(setting_.plan, setting_.work);
@@ -54,7 +62,7 @@ Verdict ResponseGuard::AfterEvent(bool passed, std::string_view raw, steps::Work
   if (!passed) {
     return inspection_.Block(work);
   }
-  InformRewriter();
+  InformTranslation();
   work.text = text_;
   return judged_ ? Verdict::kHold : text_ == raw ? Verdict::kPass : Verdict::kReplace;
 }
@@ -66,7 +74,7 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
   if (stream_ != nullptr && !stream_->End(text_, inspection_.report())) {
     return inspection_.Block(work);
   }
-  InformRewriter();
+  InformTranslation();
   if (judged_ && !text_.empty()) {
     return inspection_.BeginStream(std::exchange(text_, {}), work);
   }
@@ -74,15 +82,15 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
   return text_.empty() ? Verdict::kPass : Verdict::kReplace;
 }
 
-void ResponseGuard::InformRewriter() const {
-  if (inspection_.report().changed_reasoning && rewriter_ != nullptr) {
-    rewriter_->OnReasoningChanged();
+void ResponseGuard::InformTranslation() const {
+  if (inspection_.report().changed_reasoning && translation_ != nullptr) {
+    translation_->OnReasoningChanged();
   }
 }
 
 // Such a body is the provider's failure, and none of it reaches the client.
-bool ResponseGuard::FailsInRewriter(std::string_view body) const {
-  return rewriter_ != nullptr && status_ < 300 && !dialect::JsonTree().Parse(body);
+bool ResponseGuard::FailsInTranslation(std::string_view body) const {
+  return translation_ != nullptr && !dialect::JsonTree().Parse(body);
 }
 
 // A page or a line of text in an error is read as a text, because it is no reason to hide the error.
@@ -92,7 +100,7 @@ Form ResponseGuard::FormOfError(std::string_view body) const {
 
 // The status of an error tells a client whether to retry, also if its text is blocked.
 Verdict ResponseGuard::AfterInspection(Verdict verdict, steps::Work& work) const {
-  InformRewriter();
+  InformTranslation();
   if (verdict == Verdict::kBlock && status_ >= 400) {
     work.error.status = status_;
   }
@@ -101,7 +109,7 @@ Verdict ResponseGuard::AfterInspection(Verdict verdict, steps::Work& work) const
 
 Verdict ResponseGuard::OnBody(int status, std::string_view body, steps::Work& work) {
   status_ = status;
-  if (body.empty() || FailsInRewriter(body) || (status >= 300 && IsOnlyError(body, setting_.work.json))) {
+  if (body.empty() || FailsInTranslation(body) || (status >= 300 && IsOnlyError(body, setting_.work.json))) {
     return Verdict::kPass;
   }
   if (status == 206 && !Unreadable(setting_.plan, true, inspection_.report())) {  // a match may lie in two ranges

@@ -20,38 +20,39 @@ struct EventCheck;
 
 class ResponseGuard final : public steps::ResponseFilter {
  public:
-  // `rewriter` gets its output, and outlives its calls; null: the client does.
-  ResponseGuard(Setting setting, Form form, const Originals& originals, std::string_view tenant,
-                steps::ResponseFilter* rewriter)
+  ResponseGuard(Setting setting, Form form, const Originals& originals, std::string_view tenant)
       : setting_(std::move(setting)),
         form_(form),
-        rewriter_(rewriter),
         judged_(!setting_.plan.output.judges.empty()),
         inspection_(setting_, true) {
     inspection_.report().originals = originals;
     inspection_.report().tenant = tenant;
   }
+  // Its output goes to `translation`, which outlives its calls, and then to `behind`, which may be null.
+  void Precede(steps::ResponseFilter& translation, ResponseGuard* behind);
 
   uint8_t sees() const override { return kEvents | kBody; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
-  size_t held_bytes() const override { return (judged_ ? text_.size() : 0) + inspection_.held_bytes(); }
+  size_t held_bytes() const override {
+    return (judged_ ? text_.size() : 0) + inspection_.held_bytes() + (stream_ == nullptr ? 0 : stream_->queued_bytes());
+  }
   void Settle(model::UsageRecord& record) const override { inspection_.Settle(record); }
 
  private:
-  void InformRewriter() const;
-  bool FailsInRewriter(std::string_view body) const;
+  void InformTranslation() const;
+  bool FailsInTranslation(std::string_view body) const;
   Form FormOfError(std::string_view body) const;
   steps::Verdict AfterInspection(steps::Verdict verdict, steps::Work& work) const;
   steps::Verdict AfterEvent(bool passed, std::string_view raw, steps::Work& work);
 
   const Setting setting_;
   const Form form_;
-  steps::ResponseFilter* const rewriter_;
-  int status_ = 0;  // of a whole response
-  bool judged_;     // nothing may go out before the judges have read all
+  steps::ResponseFilter* translation_ = nullptr;  // gets its output; null: the client does
+  int status_ = 0;                                // of a whole response
+  bool judged_;                                   // nothing may go out before the judges have read all
   Inspection inspection_;
   std::unique_ptr<StreamCheck> stream_;
   std::shared_ptr<EventCheck> event_;  // while another thread checks it; it has `stream_` then

@@ -6,6 +6,7 @@
 
 #include "dataplane/base/json/json_unescape.h"
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/base/scan/scan.h"
 #include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/reasoning.h"
@@ -37,6 +38,13 @@ bool IsDone(std::string_view data) {
 // `withheld`: by the stages. Judges withhold all of a text, and must get every member that the first check has left.
 bool HidesRepeats(const Checks& checks, bool withheld) {
   return checks.rereading == nullptr && ((withheld && !checks.stages.empty()) || !checks.judges.empty());
+}
+
+// If it errs, an event waits for the next one, or a word follows a signature or a picture that it preceded.
+bool IsMixed(const EventTexts& read, std::string_view data) {
+  constexpr std::string_view kNames[] = {"ignature\"", ".encrypted\"", "\"images\"", "\"function\""};
+  return read.parts.size() > 1 ||
+         std::ranges::any_of(kNames, [data](std::string_view name) { return scan::Contains(data, name); });
 }
 
 }  // namespace
@@ -82,6 +90,46 @@ bool Unreadable(const Plan& plan, bool output, Report& report) {
   return true;
 }
 
+// Gives the beginning of what the filter has just released to earlier events. A translation finds the arguments of a
+// call by their index, so they need no gaps.
+void StreamCheck::FillGaps(const OpenText& text, std::string_view content, size_t plain_bytes, bool ends) {
+  if (!queues_ || text.traits.json || (plain_bytes == 0 && !ends)) {
+    return;
+  }
+  size_t due = plain_bytes + (mixed_ ? 0 : queue_.TakeOver(text.id));
+  using Next = EventQueue::Next;
+  const auto earlier = std::ranges::find(shortfalls_, text.id, &Shortfall::text);
+  if (earlier != shortfalls_.end()) {
+    due += earlier->bytes;
+    shortfalls_.erase(earlier);
+  }
+  queue_.Fill(text.id, work_->checked, ends ? Next::kLastEvent : Next::kMore);
+  if (!ends) {
+    shortfalls_.push_back({text.id, due - std::min(due, work_->checked.size()), content.data() + content.size()});
+  }
+}
+
+// The current event has been queued at `event_at`. `edits`: of `raw`; null: its gaps lie behind it.
+void StreamCheck::AddGaps(std::string_view raw, size_t event_at, Edits* edits, const Report& report) {
+  for (const Shortfall& shortfall : shortfalls_) {
+    const OpenText* const text = texts_.Find(shortfall.text);
+    // After a replacement the sizes no longer show whether something is held back.
+    if (text == nullptr || !text->rest.has_value() || (shortfall.bytes == 0 && !report.redacted)) {
+      continue;
+    }
+    if (edits == nullptr) {
+      queue_.Add({text->id, shortfall.bytes, queue_.size(), queue_.size(), &*text->rest});
+      continue;
+    }
+    size_t at = event_at + static_cast<size_t>(shortfall.end - raw.data());
+    for (const Edits::Edit& edit : edits->Sorted()) {
+      at = edit.old.data() <= shortfall.end ? at + edit.text.size() - edit.old.size() : at;
+    }
+    queue_.Add({text->id, shortfall.bytes, at, event_at});
+  }
+  shortfalls_.clear();
+}
+
 // These two check one text of an event, and replace it by what may go on.
 bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, Edits& edits, std::string& out,
                             Report& report) {
@@ -95,7 +143,8 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
   if (text == nullptr) {
     return Unreadable(plan_, true, report) && CheckWholeText(part.text, true, edits, report);
   }
-  const bool begins = event.read.in_turn && text->bytes == 0 && (!plain.empty() || part.text.traits.json);
+  const bool begins =
+      event.read.in_turn && (text->bytes == 0 || queue_.size() > 0) && (!plain.empty() || part.text.traits.json);
   const bool joins = text->seam.Holds(plan_.output, plain) && beginnings_.Holds(plan_.output, part, plain);
   if ((begins && !texts_.YieldTo(*text, event.read, out, report)) || (!joins && !Unreadable(plan_, true, report))) {
     return false;
@@ -104,11 +153,10 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
   const bool whole =
       text->bytes == 0 && part.text.traits.json && plain.starts_with('{') && dialect::JsonTree().Parse(plain);
   const bool ends = part.last || whole;
-  const bool is_signed = event.read.signs && texts_.YieldsToSignature(*text);
   text->Count(plain);
   work_->checked.clear();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
-      !text->filter->Push(plain, ends || is_signed, work_->checked, report)) {
+      !text->filter->Push(plain, ends, work_->checked, report)) {
     return false;
   }
   text->released += work_->checked.size();
@@ -118,11 +166,9 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
     const bool withheld = !work_->checked.ends_with(plain) || (!part.last && text->released != text->bytes);
     repeats_.Add(plain, part.last ? plain.size() : text->bytes, HidesRepeats(plan_.output, withheld));
   }
+  FillGaps(*text, part.text.content, plain.size(), ends);
   if (ends) {
     texts_.Close(*text, !whole);
-  } else if (is_signed) {
-    text->seam.Cut(work_->checked);
-    texts_.Restart(*text);
   }
   if (work_->checked != plain) {
     edits.Replace(part.text, plain, work_->checked);
@@ -153,9 +199,6 @@ bool StreamCheck::CheckParts(CurrentEvent& event, Edits& edits, std::string& out
     if (!CheckPart(event, part, edits, out, report)) {
       return false;
     }
-  }
-  if (read.signs && !texts_.YieldToSignature(out, report)) {
-    return false;
   }
   for (const uint64_t group : read.ended) {
     beginnings_.End(group);
@@ -196,7 +239,7 @@ bool StreamCheck::CheckWholeTexts(const CurrentEvent& event, Edits& edits, Repor
 
 // An event that cannot be read goes on as it is, unless a guardrail blocks such texts.
 bool StreamCheck::TakeUnread(std::string_view raw, std::string& out, Report& report) const {
-  if (plan_.output.before_rewrite) {
+  if (queues_) {
     out += "data: unreadable\n\n";  // no translation can read this either, so it fails the attempt
     return true;
   }
@@ -211,11 +254,21 @@ bool StreamCheck::Take(const steps::Event& event, std::string& out, Report& repo
   if (source_ == Source::kDocument) [[unlikely]] {
     return TakeEmbedded(event, out, report);
   }
+  queues_ = plan_.output.before_translation;
+  if (!queues_) {
+    return TakeEvent(event, out, report);
+  }
+  const bool passed = TakeEvent(event, queue_.bytes(), report);
+  queue_.Release(out);
+  return passed;
+}
+
+bool StreamCheck::TakeEvent(const steps::Event& event, std::string& out, Report& report) {
   if (const std::string_view content = shape_.TextOf(event.raw); !content.empty()) {
     return TakeRepeated(event.raw, content, out, report);
   }
   shape_.Forget();
-  if (event.has_foreign_line && !plan_.output.before_rewrite && !Unreadable(plan_, true, report)) {
+  if (event.has_foreign_line && !queues_ && !Unreadable(plan_, true, report)) {  // a translation drops that line
     return false;
   }
   const std::optional<std::string> kept = WithoutRejectedLines(plan_.output, event);
@@ -261,6 +314,8 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
     return false;
   }
   continued_->released += work_->checked.size();
+  mixed_ = false;
+  FillGaps(*continued_, content, plain.size(), false);
   if (work_->checked == plain) {
     out += raw;
   } else if (text.escaped && !HasOnlyOwnEscapes(content)) {
@@ -273,6 +328,7 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
     dialect::AppendEscaped(out, work_->checked);
     out += raw.substr(begin + content.size());
   }
+  AddGaps(raw, 0, nullptr, report);
   return true;
 }
 
@@ -298,7 +354,7 @@ void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
     return;
   }
   const Text& text = read.parts.front().text;
-  continued_ = texts_.Find(text.stream);
+  continued_ = mixed_ && !text.traits.json ? nullptr : texts_.Find(text.stream);
   if (continued_ != nullptr && continued_->bytes > 0 && !continued_->yielded && !continued_->seam.open() &&
       !beginnings_.Precede(read.parts.front()) && !texts_.IsFinished(text.stream)) {
     shape_.Learn(raw, text.content);
@@ -363,6 +419,7 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   }
   report.checked = true;
   whole_characters_ = 0;
+  mixed_ = queues_ && IsMixed(read, data);
   Edits edits;
   const Envelope envelope(raw, data);
   CurrentEvent event{root, frame, envelope, read, work_->texts, items_};
@@ -371,13 +428,18 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   }
   LearnShape(raw, read);
   edits.HideLogprobs(work_->texts);
+  const size_t event_at = out.size();
   envelope.AppendEdited(raw, data, edits, out);
+  const bool in_place = !raw.starts_with('\0') && data.data() >= raw.data() && data.data() < raw.data() + raw.size();
+  AddGaps(raw, event_at, mixed_ && in_place ? &edits : nullptr, report);
   return true;
 }
 
 bool StreamCheck::End(std::string& out, Report& report) {
   shape_.Forget();
-  return texts_.Finish(kEverything, false, out, report);
+  const bool passed = texts_.Finish(kEverything, false, queues_ ? queue_.bytes() : out, report);
+  queue_.Release(out);
+  return passed;
 }
 
 }  // namespace aurora::guard

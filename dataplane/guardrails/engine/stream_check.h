@@ -72,6 +72,7 @@ class StreamCheck {
 
   StreamCheck(const Plan& plan, Workspace& work, Source source = Source::kStream)
       : plan_(plan), work_(&work), source_(source) {}
+  StreamCheck(const StreamCheck&) = delete;  // its members refer to each other
   void ExpectChoices(int64_t count) { indexes_.ExpectChoices(count); }
   // For a change of threads. Returns the workspace that was used so far.
   Workspace& Use(Workspace& work) { return *std::exchange(work_, &work); }
@@ -82,8 +83,19 @@ class StreamCheck {
   bool TakeData(std::string_view raw, std::string_view data, std::string& out, Report& report);
   // The stream has ended.
   bool End(std::string& out, Report& report);
+  size_t queued_bytes() const { return queue_.size(); }
 
  private:
+  // What a text has held back of the current event.
+  struct Shortfall {
+    uint64_t text = 0;
+    size_t bytes = 0;
+    const char* end = nullptr;  // of its last string in that event
+  };
+
+  bool TakeEvent(const steps::Event& event, std::string& out, Report& report);
+  void FillGaps(const OpenText& text, std::string_view content, size_t plain_bytes, bool ends);
+  void AddGaps(std::string_view raw, size_t event_at, Edits* edits, const Report& report);
   bool TakeRepeated(std::string_view raw, std::string_view content, std::string& out, Report& report);
   bool TakeEmbedded(const steps::Event& event, std::string& out, Report& report);
   bool TakeCorrected(std::string_view raw, std::string_view data, std::string& out, Report& report);
@@ -103,7 +115,11 @@ class StreamCheck {
   const Source source_;
   Items items_;
   Indexes indexes_;
-  OpenTexts texts_{plan_.output, source_ == Source::kStream};
+  EventQueue queue_;
+  bool queues_ = false;  // all output passes `queue_`
+  bool mixed_ = false;   // the current event has more than one text, or something that a translation puts behind it
+  std::vector<Shortfall> shortfalls_;  // of the current event
+  OpenTexts texts_{plan_.output, source_ == Source::kStream, queue_};
   EventSeams seams_;
   Beginnings beginnings_;
   Repeats repeats_;

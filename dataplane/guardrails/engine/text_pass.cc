@@ -13,9 +13,9 @@ namespace {
 class EachText final : public Stage {
  public:
   using Change = std::function<std::string_view(std::string_view)>;
-  explicit EachText(Change change) : change_(std::move(change)) {}
+  EachText(Change change, bool spares_json) : change_(std::move(change)), spares_json_(spares_json) {}
 
-  bool Spares(const Traits& traits) const override { return traits.keyword; }
+  bool Spares(const Traits& traits) const override { return traits.keyword || (spares_json_ && traits.json); }
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override {
     flow.text += part;
     if (!last) {
@@ -29,6 +29,7 @@ class EachText final : public Stage {
 
  private:
   Change change_;
+  const bool spares_json_;
 };
 
 }  // namespace
@@ -39,7 +40,7 @@ bool TextPass::Run(std::shared_ptr<const Stage> stage, std::string_view content,
   plan.guardrails = plan_.guardrails;  // they decide about what cannot be read
   plan.output.rereading = &rereading_;
   plan.output.indexes_corrected = true;
-  plan.output.before_rewrite = plan_.output.before_rewrite;
+  plan.output.before_translation = plan_.output.before_translation;
   (output_ ? plan.output : plan.input).stages.push_back(std::move(stage));
   return CheckWhole(plan, output_, form_, content, work_, out, report);
 }
@@ -48,7 +49,9 @@ bool TextPass::ForEachText(EachText::Change change, bool replaces, std::string_v
                            std::optional<std::string>& out) {
   Report own;               // most of it does not concern the request
   own.hid_text = replaces;  // a citation may precede the end of the text that it quotes
-  const bool passed = Run(std::make_shared<EachText>(std::move(change)), content, out, own);
+  // A translation spells the arguments of a call differently, but joins none.
+  const bool again = report_.judged != nullptr && !plan_.output.before_translation;
+  const bool passed = Run(std::make_shared<EachText>(std::move(change), again), content, out, own);
   report_.changed_reasoning = report_.changed_reasoning || own.changed_reasoning;
   const Guardrail* const failed = own.blocked != nullptr ? own.blocked : own.skipped;
   return (failed == nullptr || report_.Fail(*failed)) && passed;
@@ -64,7 +67,8 @@ bool TextPass::Collect(std::string_view content, size_t bytes_max, std::vector<s
   std::set<std::string, std::less<>> seen;
   size_t bytes = 0;
   const auto take = [&](std::string_view text) {
-    if (!text.empty() && bytes <= bytes_max && !seen.contains(text)) {
+    const bool judged = report_.judged != nullptr && report_.judged->contains(text);
+    if (!text.empty() && !judged && bytes <= bytes_max && !seen.contains(text)) {
       bytes += text.size();
       if (bytes <= bytes_max) {
         seen.emplace(text);

@@ -120,6 +120,7 @@ constinit const ProtocolInfo kMessagesProtocol{
                  .locate_text = nullptr,
                  .repeat_settings = nullptr,
                  .blocks = BlockOrder::kSequential,
+                 .streams_one_text = false,
                  .images = ImageOutput::kMarkdown,
                  .context_overflow = "prompt is too long"},
     .errors = &kMessagesErrorFormat,

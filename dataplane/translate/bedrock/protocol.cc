@@ -101,6 +101,7 @@ constinit const ProtocolInfo kConverseProtocol{
                  .locate_text = nullptr,
                  .repeat_settings = nullptr,
                  .blocks = BlockOrder::kSequential,
+                 .streams_one_text = false,
                  .images = ImageOutput::kMarkdown,
                  .context_overflow = "Input is too long for requested model"},
     .errors = &kConverseErrorFormat,

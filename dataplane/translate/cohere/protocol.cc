@@ -73,6 +73,7 @@ constinit const ProtocolInfo kCohereProtocol{
                  .locate_text = LocateCohereText,
                  .repeat_settings = nullptr,
                  .blocks = BlockOrder::kSequential,
+                 .streams_one_text = false,
                  .images = ImageOutput::kMarkdown,
                  .context_overflow = "too many tokens"},
     .errors = &kCohereErrorFormat,

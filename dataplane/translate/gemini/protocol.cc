@@ -128,6 +128,7 @@ constinit const ProtocolInfo kGeminiProtocol{
                  .locate_text = nullptr,
                  .repeat_settings = nullptr,
                  .blocks = BlockOrder::kSequential,
+                 .streams_one_text = false,
                  .images = ImageOutput::kNative,
                  .context_overflow = "The input token count exceeds the maximum number of tokens allowed"},
     .errors = &kGeminiErrorFormat,

@@ -322,7 +322,7 @@ void AnswerSink::Close(uint32_t key, std::string_view signature) {
     event.signature = arena_.Copy(open_.signature);
     open_.signature.clear();
   }
-  if (answer_.drops_signatures && !entry->empty) {
+  if (answer_.drops_signatures && key != kRunning && !entry->empty) {  // callers of Sign know what theirs cover
     event.signature = {};
   }
   if (entry->kind == BlockKind::kText && !answer_.citations.empty()) {

@@ -103,6 +103,7 @@ struct ResponseFormat {
   // The members with which a response repeats its request. Null: it has none.
   std::string (*repeat_settings)(Json request, Instructions instructions) = kRequired;
   BlockOrder blocks = kRequired;
+  bool streams_one_text = kRequired;  // all text deltas of a stream continue one text, and so does its reasoning
   ImageOutput images = kRequired;
   std::string_view context_overflow = kRequired;  // the words on which the protocol's clients compact a conversation
 };

@@ -28,7 +28,7 @@ void ReadCalls(Json calls, AnswerSink& sink) {
 // OpenRouter's signed reasoning. Each detail becomes a signature without its text, which the client returns anyway.
 void ReadReasoningDetails(Json details, AnswerSink& sink) {
   for (const Json detail : details) {
-    if (!detail["signature"].text().empty() || !detail["data"].text().empty()) {
+    if ((!detail["signature"].text().empty() && !sink.answer().drops_signatures) || !detail["data"].text().empty()) {
       std::string json;
       JsonWriter(json).Object().Members(detail, {"type", "id", "format", "index", "signature", "data"}).EndObject();
       sink.Sign(Escape(sink.arena().Copy(json), sink.arena()));

@@ -137,6 +137,7 @@ constinit const ProtocolInfo kChatProtocol{
                  .locate_text = nullptr,
                  .repeat_settings = nullptr,
                  .blocks = BlockOrder::kInterleaved,
+                 .streams_one_text = true,
                  .images = ImageOutput::kNative,
                  .context_overflow = "This model's maximum context length is exceeded"},
     .errors = &kOpenAiErrorFormat,

@@ -102,6 +102,7 @@ constinit const ProtocolInfo kResponsesProtocol{
                  .locate_text = nullptr,
                  .repeat_settings = ResponsesSettings,
                  .blocks = BlockOrder::kSequential,
+                 .streams_one_text = false,
                  .images = ImageOutput::kNative,
                  .context_overflow = "Your input exceeds the context window of this model"},
     .errors = &kOpenAiErrorFormat,

@@ -169,7 +169,7 @@ class AnswerTranslator {
   State End(Workspace& workspace, std::string& out);
   // What End reports if the response is incomplete.
   void SetBreakReason(Failure reason) { break_reason_ = std::make_unique<Failure>(std::move(reason)); }
-  // From now on, reasoning that has a text loses its signature.
+  // From now on, reasoning loses a signature that covers its text.
   void DropSignatures() { answer_.drops_signatures = true; }
   // The last event has been written.
   bool finished() const { return finished_; }
@@ -179,6 +179,7 @@ class AnswerTranslator {
   const Usage& usage() const { return answer_.usage; }
   // The client has asked for a stream, which ReadWhole then writes too.
   bool streams() const { return stream_; }
+  bool joins_texts() const { return !stream_ || !provider_.response.streams_one_text; }
 
  private:
   // Three events of a stream repeat the request's settings.

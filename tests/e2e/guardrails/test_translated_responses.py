@@ -2,8 +2,10 @@
 
 import base64
 import json
+import random
 
 import pytest
+from support import polyglot
 from support.outcomes import outcome_of
 from support.wire import PROTOCOLS, Rig, events_of, stream, whole
 
@@ -51,9 +53,25 @@ def file(media_type, content):
     return {"inlineData": {"mimeType": media_type, "data": base64.b64encode(content).decode()}}
 
 
+def chunks(*deltas):
+    return [event({"choices": [{"index": 0, "delta": delta}]}) for delta in deltas]
+
+
 def interrupted(front, back, delta):
     events = events_of("chat", front, back)
-    return stream([*events[:2], event({"choices": [{"index": 0, "delta": delta}]}), *events[2:]])
+    return stream([*events[:2], *chunks(delta), *events[2:]])
+
+
+def blocks_of(response):
+    """The joined deltas of each block of a complete stream of Messages."""
+    assert b"message_stop" in response.body, response.body
+    blocks = {}
+    for line in response.body.splitlines():
+        if line.startswith(b"data:") and (data := json.loads(line[5:]))["type"] == "content_block_delta":
+            block = blocks.setdefault(data["index"], {})
+            for name in data["delta"].keys() - {"type"}:
+                block[name] = block.get(name, "") + data["delta"][name]
+    return blocks
 
 
 def text_of(client, response):
@@ -142,14 +160,11 @@ def test_texts_that_a_translation_joins_are_checked_apart_and_together(rig, stre
 def test_reasoning_stays_whole_and_keeps_its_signature_unless_changed(rig, guardrail, with_text, last_word, signed):
     signature = {"reasoning_details": [{"type": "reasoning.text", "signature": "c2lnbmF0dXJl"}]}
     last = [{"reasoning": last_word} | signature] if with_text else [{"reasoning": last_word}, signature]
-    thoughts = [event({"choices": [{"index": 0, "delta": delta}]}) for delta in [{"reasoning": "I ask "}, *last]]
+    thoughts = chunks({"reasoning": "I ask "}, *last)
     rig.always(stream([*thoughts, *events_of("chat", f"Hello {'you' if signed else EMAIL}")]))
-    lines = rig.post(rig.guarded[guardrail], "messages", "chat").body.splitlines()
-    deltas = [json.loads(line[5:]) for line in lines if line.startswith(b"data:") and b"content_block_delta" in line]
-    first = [one["delta"] for one in deltas if one["index"] == 0]
-    assert "".join(one.get("thinking", "") for one in first) == f"I ask {last_word if signed else '[EMAIL]'}"
-    (envelope,) = (one["signature"] for one in first if "signature" in one)
-    assert (b"c2lnbmF0dXJl" in base64.b64decode(envelope)) == signed
+    first = blocks_of(rig.post(rig.guarded[guardrail], "messages", "chat"))[0]
+    assert first["thinking"] == f"I ask {last_word if signed else '[EMAIL]'}"
+    assert (b"c2lnbmF0dXJl" in base64.b64decode(first["signature"])) == signed
 
 
 @modes
@@ -158,3 +173,56 @@ def test_a_response_that_is_no_json_is_the_providers_failure(rig, streamed, guar
     events = [b"data: {oops\n\n", *events_of("chat", "a")]
     rig.always(stream(events) if streamed else stream([b"{oops}"], "application/json"))
     assert rig.post(rig.guarded[guardrail], "messages", "chat", streamed=streamed).status == 502
+
+
+def test_a_webhook_is_called_again_only_for_a_joined_text(rig, monkeypatch):
+    calls = []
+    monkeypatch.setattr(rig, "before_verdict", lambda: calls.append(1))
+    call = {"functionCall": {"name": "f", "args": {"city": "Paris"}}}
+    for texts, count in ((["".join(HALVES)], 1), (HALVES, 2)):
+        calls.clear()
+        rig.always(gemini([*({"text": text} for text in texts), call], False))
+        response = rig.post(rig.guarded["webhook"], "chat", "gemini", streamed=False)
+        assert (text_of("chat", response), len(calls)) == ("Write to [EMAIL] today.", count)
+
+
+def test_encrypted_reasoning_outlasts_a_redaction_of_its_summary(rig):
+    rig.always(
+        stream([*chunks({"reasoning": f"ask {EMAIL} now"}, INTERRUPTIONS["signature"]), *events_of("chat", "a")])
+    )
+    first = blocks_of(rig.post(rig.guarded["pii_redact"], "messages", "chat"))[0]
+    assert first["thinking"] == "ask [EMAIL] now" and b"c2lnbmF0dXJl" in base64.b64decode(first["signature"])
+
+
+def random_stream(provider, rng):
+    def word():
+        return rng.choice(["It", " is", " so.", " café", "s", " 12", ", ", '"\n'])
+
+    def delta():
+        thought = word()
+        names = rng.choice([["reasoning"], ["reasoning_content"], ["reasoning", "reasoning_content"]])
+        members = [{"content": word()}, dict.fromkeys(names, thought), INTERRUPTIONS["signature"]]
+        return {name: value for member in members if rng.random() < 0.45 for name, value in member.items()}
+
+    def part():
+        return {"text": word(), "thought": rng.random() < 0.4} | (
+            {"thoughtSignature": "c2ln"} if rng.random() < 0.2 else {}
+        )
+
+    if provider == "chat":
+        deltas = [*(delta() for _ in range(8)), delta() | INTERRUPTIONS["call"]]
+        return stream([*chunks(*deltas), *events_of("chat", word())])
+    if provider == "gemini":
+        return gemini([part() for _ in range(8)])
+    said = polyglot.Said(word() + word(), word() + word(), [("c1", "f", {"a": word()})])
+    return stream([f"data: {data}\n\n".encode() for data in getattr(polyglot, f"{provider}_events")(said)])
+
+
+@guardrails
+@pytest.mark.parametrize("provider", ["chat", "gemini", "cohere", "responses"])
+def test_a_guardrail_that_matches_nothing_leaves_the_blocks_as_they_are(rig, guardrail, provider):
+    unguarded = rig.key()
+    for seed in range(100):
+        rig.always(random_stream(provider, random.Random(seed)))
+        expected = blocks_of(rig.post(unguarded, "messages", provider))
+        assert blocks_of(rig.post(rig.guarded[guardrail], "messages", provider)) == expected, f"seed {seed}"

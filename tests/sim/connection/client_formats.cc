@@ -182,7 +182,7 @@ void ReadDocument(Api api, std::string_view name, std::string_view data, Reading
 
 std::string HttpRequest(const Request& request, const Prompt& prompt, bool http_1_0) {
   if (prompt.disguised) {
-    const auto [line, body, type] = Disguises()[request.prompt];
+    const auto [line, body, type, expected] = Disguises()[request.prompt];
     return Cat(line, " HTTP/1.1", CommonHeaders(request), "Content-Type: ", type, "\r\nContent-Length: ", body.size(),
                "\r\n\r\n", body);
   }

@@ -1,7 +1,6 @@
 #include "tests/sim/connection/disguises.h"
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 
 #include "dataplane/base/json/json.h"
@@ -16,15 +15,6 @@ namespace {
 constexpr std::string_view kSecretTokens = "4711,815";
 constexpr std::string_view kSecretInCapitals = "MTI0LTQ1LTY4OTA";  // base64 of a social security number
 constexpr std::string_view kSecretBase64 = "Ym9iQGV4YW1wbGUuY29t";
-// For each response of ResponseToTranslate: the model, and the text that its client may get.
-constexpr auto kTranslated = std::to_array<std::pair<std::string_view, std::string_view>>({{"m0", ""},
-                                                                                           {"m0", ""},
-                                                                                           {"m0", "[EMAIL]"},
-                                                                                           {"m0", "[CREDIT_CARD]Done"},
-                                                                                           {"m0", "[EMAIL]"},
-                                                                                           {"m0", ""},
-                                                                                           {"m0", ""},
-                                                                                           {"m2", ""}});
 
 // A form for the first model. `rest`: the parameters and the content of its second part.
 Disguise Form(std::string_view boundary, std::string_view rest) {
@@ -97,10 +87,15 @@ std::string StreamWithFaultyItems(std::string_view fault) {
          delta(first, Cat(kSecretBase64, ".com"));
 }
 
-}  // namespace
+// A response of Chat Completions that only its translation to Messages disguises.
+struct Translated {
+  std::string body;
+  std::string_view text = "[EMAIL]";  // that its client gets, if it succeeds
+  int status = 200;
+  std::string_view model = "m0";
+};
 
-// Each is a response of Chat Completions that only its translation to Messages disguises.
-std::optional<std::pair<int, std::string>> ResponseToTranslate(std::string_view request) {
+std::vector<Translated> Translations() {
   const auto event = [](std::string_view name, std::string_view value) {
     return Cat(R"(data: {"choices":[{"index":0,"delta":{")", name, "\":", value, "}}]}\n\n");
   };
@@ -117,19 +112,26 @@ std::optional<std::pair<int, std::string>> ResponseToTranslate(std::string_view 
   };
   const std::string error = Cat(R"({"error":{"type":"invalid_request_error","code":400,"message":")", kPromptSecret,
                                 R"(","failed_generation":"a"}})");
-  const std::array<std::pair<int, std::string>, kTranslated.size()> responses = {{
-      {200, file(kSecretBase64)},
-      {200, file(Cat("JVBERi0x", kSecretBase64))},  // a PDF
-      {200, interrupted("ann@", Cat(kSecretBase64, ".com"))},
-      {200, parts(kSecretCard, "Done")},
-      {200, parts(kSecretSlice, kPromptSecret.substr(kSecretSlice.size()))},
-      {400, error},
-      {200, Cat("data: ", error, "\n\n")},
-      {200, interrupted(kSecretSlice, kPromptSecret.substr(kSecretSlice.size()))},
-  }};
-  for (size_t i = 0; i < responses.size(); ++i) {
-    if (Has(request, Cat("translate ", i))) {
-      return responses[i];
+  const std::string_view rest = kPromptSecret.substr(kSecretSlice.size());
+  return {
+      {file(kSecretBase64)},
+      {file(Cat("JVBERi0x", kSecretBase64))},  // a PDF
+      {interrupted("ann@", Cat(kSecretBase64, ".com"))},
+      {.body = interrupted(kSecretSlice, rest), .text = "", .model = "m2"},
+      {parts(kSecretCard, "Done"), "[CREDIT_CARD]Done"},
+      {parts(kSecretSlice, rest)},
+      {.body = parts(kSecretSlice, rest), .text = "", .model = "m2"},
+      {.body = error, .status = 400},
+      {Cat("data: ", error, "\n\n")},
+  };
+}
+
+}  // namespace
+
+std::optional<std::pair<int, std::string>> ResponseToTranslate(std::string_view request) {
+  for (size_t i = 0; const Translated& response : Translations()) {
+    if (Has(request, Cat("translate ", i++, "."))) {
+      return {{response.status, response.body}};
     }
   }
   return std::nullopt;
@@ -242,10 +244,12 @@ std::vector<Disguise> Disguises() {
        Cat(R"({"model":"m0","messages":[{"role":"user","content":[{"url":" data:;BASE64,)", kSecretBase64, "\"}]}]}")},
   };
   std::ranges::copy(Forms(), std::back_inserter(all));
-  for (size_t i = 0; i < kTranslated.size(); ++i) {
-    all.push_back({"POST /v1/messages", Cat(R"({"model":")", kTranslated[i].first, R"(","stream":true,"max_tokens":9,)",
-                                            Replaced(messages, kPromptSecret, Cat("translate ", i)))});
-    all.back().text = kTranslated[i].second;
+  for (size_t i = 0; const Translated& response : Translations()) {
+    const std::string_view stream = response.body.starts_with("data:") ? R"("stream":true,)" : "";
+    all.push_back({.line = "POST /v1/messages",
+                   .body = Cat(R"({"model":")", response.model, R"(","max_tokens":9,)", stream,
+                               Replaced(messages, kPromptSecret, Cat("translate ", i++, "."))),
+                   .text = response.text});
   }
   constexpr std::string_view kPath = "models/m0:generateContent";
   for (size_t at = 0; at < kPath.size(); ++at) {  // a server may decode any byte before it routes

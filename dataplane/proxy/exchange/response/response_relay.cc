@@ -163,7 +163,7 @@ void ResponseRelay::ChooseReading(const http::Head& head, const Source& source, 
   suspect_path_ = source.may_lack_responses && plain;
   const bool whole = !events && (filters_.sees(ResponseFilter::kBody) || client_.provisional() || suspect_path_ ||
                                  (hides_usage_ && plain && RejectsBody(head.status)));
-  if (events && request_.held()) {
+  if (events && request_.held() && request_.rules().endpoint != model::Endpoint::kMessages) {  // it has no choices
     completion_.ExpectChoicesOf(request_.abridged());
   }
   if (!(until_close_ || request_.stream()) || events || !plain || !accepted() || !IsJson(request_.rules(), head)) {
