@@ -128,8 +128,8 @@ class ResponseFilter {
   virtual void OnBytes(std::string_view /*bytes*/) {}
   // Status 0: no reply came in time.
   virtual Verdict OnReply(int /*status*/, std::string_view /*body*/, Work& /*work*/) { return Verdict::kPass; }
-  // For a translation: one text of its output may consist of several texts of its input.
-  virtual bool joins_texts() const { return true; }
+  // For a translation: if a stream has one text, its reasoning and calls, the client gets exactly those texts.
+  virtual bool keeps_single_texts() const { return false; }
   // For a translation: a filter before it has changed reasoning, so the provider's signature no longer fits.
   virtual void OnReasoningChanged() {}
 

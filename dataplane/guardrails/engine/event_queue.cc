@@ -27,7 +27,7 @@ void EventQueue::Insert(size_t gap, std::string_view plain) {
   }
 }
 
-void EventQueue::Fill(uint64_t text, std::string& checked, Next next) {
+void EventQueue::Fill(uint64_t text, bool changed, std::string& checked, Next next) {
   auto left = std::ranges::count(gaps_, text, &Gap::text);
   if (left == 0) [[likely]] {
     return;
@@ -37,8 +37,10 @@ void EventQueue::Fill(uint64_t text, std::string& checked, Next next) {
     if (gap.text != text) {
       continue;
     }
-    size_t size = --left == 0 && next == Next::kNothing ? checked.size() : std::min(gap.missing, checked.size());
-    while (size < checked.size() && (checked[size] & 0xC0) == 0x80) {  // a replacement has moved the characters
+    gap.missing = changed ? 0 : gap.missing;
+    const bool takes_all = (--left == 0 || changed) && next == Next::kNothing;
+    size_t size = takes_all ? checked.size() : std::min(gap.missing, checked.size());
+    while (size < checked.size() && (checked[size] & 0xC0) == 0x80) {  // after a gap has closed at a bound
       ++size;
     }
     if (size > 0) {

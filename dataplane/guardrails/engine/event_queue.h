@@ -4,6 +4,7 @@
 // kBytesMax the oldest gap closes, and its text goes out later. Always: the bytes of one text keep their order.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -27,7 +28,7 @@ class EventQueue {
   enum class Next : uint8_t {
     kMore,       // the text continues
     kLastEvent,  // it ends in an event that takes what is left
-    kNothing,    // it ends, so its last gap takes what is left
+    kNothing,    // it ends, so a gap takes what is left
   };
 
   // Checked events are appended to it.
@@ -37,8 +38,11 @@ class EventQueue {
   void Add(const Gap& gap) { gaps_.push_back(gap); }
   // Closes the gap of this text that no event follows, so that the next event can fill it. Returns what it lacks.
   size_t TakeOver(uint64_t text);
-  // Moves the beginning of `checked` into the gaps of this text.
-  void Fill(uint64_t text, std::string& checked, Next next);
+  // Moves the beginning of `checked` into the gaps of this text. `changed`: a replacement has made their sizes
+  // meaningless, so `checked` stays in one piece.
+  void Fill(uint64_t text, bool changed, std::string& checked, Next next);
+  bool has_gaps() const { return !gaps_.empty(); }
+  bool HasGap(uint64_t text) const { return std::ranges::find(gaps_, text, &Gap::text) != gaps_.end(); }
   // Moves the events before the first gap to `out`.
   void Release(std::string& out);
 

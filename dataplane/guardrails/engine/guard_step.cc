@@ -98,19 +98,16 @@ std::unique_ptr<steps::ResponseFilter> GuardStep::ForAttempt(int /*status*/) con
 }
 
 GuardStep::Around GuardStep::ForRewritten(int status, steps::ResponseFilter& rewriter) const {
-  const TranslationPlans* const plans = setting_.plan.translation.get();
-  if (plans == nullptr) {
-    return {nullptr, GuardOf(setting_.plan)};
+  std::unique_ptr<ResponseGuard> guard = GuardOf(setting_.plan);
+  if (guard == nullptr || setting_.plan.before_translation == nullptr) {
+    return {nullptr, std::move(guard)};
   }
   if (status >= 300) {  // a rewritten error only repeats a part of the original
-    return {GuardOf(setting_.plan), nullptr};
+    return {std::move(guard), nullptr};
   }
-  std::unique_ptr<ResponseGuard> before = GuardOf(plans->before);
-  std::unique_ptr<ResponseGuard> behind = GuardOf(rewriter.joins_texts() ? setting_.plan : plans->behind);
-  if (before != nullptr) {
-    before->Precede(rewriter, behind.get());
-  }
-  return {std::move(before), std::move(behind)};
+  std::unique_ptr<ResponseGuard> before = GuardOf(*setting_.plan.before_translation);
+  before->Precede(rewriter, *guard);
+  return {std::move(before), std::move(guard)};
 }
 
 // Requests that differ only in their personal data are equal once they are redacted, but their responses are not.

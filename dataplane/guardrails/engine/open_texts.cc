@@ -11,12 +11,15 @@ namespace {
 // Appends an event with what the filter has kept back. False: blocked.
 bool AppendRest(OpenText& text, EventQueue& queue, std::string& out, Report& report) {
   std::string rest;
-  if (!text.filter->Push("", true, rest, report)) {
+  if (!text.Push("", true, rest, report)) {
     return false;
   }
   AURORA_DCHECK(rest.empty() || text.rest.has_value());  // a text without one ends in the event that opens it
+  if (text.bytes - std::exchange(text.yielded_at, text.bytes) != rest.size()) {
+    text.seam = {};  // released text lies between its previous cut and this rest
+  }
   text.seam.Cut(rest);
-  queue.Fill(text.id, rest, EventQueue::Next::kNothing);
+  queue.Fill(text.id, text.changed, rest, EventQueue::Next::kNothing);
   if (!rest.empty() && text.rest.has_value()) {
     text.rest->Append(rest, out);
   }
@@ -30,6 +33,14 @@ bool EndsInEvent(const OpenText& text, const EventTexts& event) {
 }
 
 }  // namespace
+
+bool OpenText::Push(std::string_view part, bool last, std::string& out, Report& report) {
+  const bool redacted_before = std::exchange(report.redacted, false);
+  const bool passed = filter->Push(part, last, out, report);
+  changed = changed || report.redacted;
+  report.redacted = report.redacted || redacted_before;
+  return passed;
+}
 
 OpenText* OpenTexts::Find(uint64_t id) const {
   const auto found = std::ranges::find_if(open_, [id](const auto& text) { return text->id == id; });
@@ -77,9 +88,13 @@ bool OpenTexts::YieldTo(const OpenText& next, const EventTexts& event, std::stri
       return part.text.stream == text->id && !part.text.content.empty();
     };
     const bool resumes = checks_.rereading != nullptr && checks_.rereading->resumed.contains(text->id);
+    const bool in_turn = event.in_turn && text->group == next.group;
+    // A gap would make all of the next text wait. No event ends the plan that precedes Cohere's calls.
+    const bool due =
+        queue_.HasGap(text->id) ? in_turn || next.traits.json : in_turn && !text->yielded && next.bytes == 0;
     // The arguments of parallel calls may alternate.
-    if (text->group != next.group || text->bytes == 0 || text->yielded || text->traits.json || resumes ||
-        event.parts.size() > kOpenMax || std::ranges::any_of(event.parts, continues)) {
+    if (!due || text->bytes == 0 || text->traits.json || resumes || event.parts.size() > kOpenMax ||
+        std::ranges::any_of(event.parts, continues)) {
       continue;
     }
     if (!AppendRest(*text, queue_, out, report)) {

@@ -26,6 +26,8 @@ struct OpenText {
     bytes += part.size();
     last_byte = part.empty() ? last_byte : part.back();
   }
+  // As Filter::Push.
+  bool Push(std::string_view part, bool last, std::string& out, Report& report);
   // The arguments of a call may be complete although no event has said so.
   bool IsUnfinished() const { return bytes > 0 && !(traits.json && last_byte == '}'); }
 
@@ -38,7 +40,9 @@ struct OpenText {
   std::optional<RestEvent> rest;  // none if the text ends in its first event
   size_t bytes = 0;               // that have arrived
   size_t released = 0;            // bytes that its filter has given for them
+  size_t yielded_at = 0;          // its `bytes` then
   char last_byte = 0;
+  bool changed = false;  // by its filter
   bool yielded = false;  // to a later text. If it continues all the same, `seam` joins the two pieces
   Seam seam = {};
 };

@@ -23,18 +23,13 @@ class Unusable final : public Stage {
 };
 
 // Requires: `plan.output` does not restore yet.
-std::shared_ptr<const TranslationPlans> SplitAroundTranslation(const Plan& plan, bool restores) {
-  auto split = std::make_shared<TranslationPlans>();
-  split->before.guardrails = plan.guardrails;
-  split->before.output.stages = plan.output.stages;
-  split->before.output.judges = plan.output.judges;
-  split->before.output.before_translation = true;
-  split->behind.guardrails = plan.guardrails;
-  split->behind.output.lengths = plan.output.lengths;
-  if (restores) {
-    split->behind.output.stages.push_back(std::make_shared<Restorer>());
-  }
-  return split;
+std::shared_ptr<const Plan> BeforeTranslation(const Plan& plan) {
+  auto before = std::make_shared<Plan>();
+  before->guardrails = plan.guardrails;
+  before->output.stages = plan.output.stages;
+  before->output.judges = plan.output.judges;
+  before->output.before_translation = true;
+  return before;
 }
 
 }  // namespace
@@ -115,7 +110,7 @@ std::shared_ptr<const Plan> Compiler::Compile(std::vector<GuardrailPtr> guardrai
     restores = restores || (guardrail->restore && guardrail->input);
   }
   if (!plan->output.stages.empty() || !plan->output.judges.empty()) {
-    plan->translation = SplitAroundTranslation(*plan, restores);
+    plan->before_translation = BeforeTranslation(*plan);
   }
   if (restores && plan->output.judges.empty()) {
     plan->output.stages.push_back(std::make_shared<Restorer>());

@@ -43,8 +43,6 @@ struct Checks {
   bool empty() const { return stages.empty() && lengths.empty() && judges.empty(); }
 };
 
-struct TranslationPlans;
-
 struct Plan {
   std::vector<GuardrailPtr> guardrails;  // those that are switched on, in order
   Checks input;
@@ -52,15 +50,8 @@ struct Plan {
   std::vector<const Guardrail*> prompts;
   std::vector<const Guardrail*> prompts_of_models;  // if the model is unknown: these fail on a conversation
   std::shared_ptr<const Plan> restoring;  // gives answers their originals after the judges; null: `output` does
-  std::shared_ptr<const TranslationPlans> translation;  // null: nothing needs to precede one
+  std::shared_ptr<const Plan> before_translation;  // `output` without lengths and restoring; null: that is empty
   std::string missing;  // a guardrail that the workflow names and that does not exist: requests are refused
-};
-
-// The output checks of a plan, split around a translation. If that may join texts, the whole plan follows it instead of
-// `behind`.
-struct TranslationPlans {
-  Plan before;  // reads what a relayed client would get
-  Plan behind;  // limits the length, and restores
 };
 
 // Compiles plans, which share what they have in common. Thread: one. Lifetime: only while the policy is built.

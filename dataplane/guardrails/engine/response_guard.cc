@@ -10,18 +10,25 @@ namespace aurora::guard {
 
 using steps::Verdict;
 
-void ResponseGuard::Precede(steps::ResponseFilter& translation, ResponseGuard* behind) {
+void ResponseGuard::Precede(steps::ResponseFilter& translation, ResponseGuard& behind) {
   translation_ = &translation;
-  if (behind != nullptr && behind->judged_) {
-    behind->inspection_.report().judged = inspection_.report().judged =
-        std::make_shared<std::set<std::string, std::less<>>>();
+  behind_ = &behind;
+  if (judged_) {
+    inspection_.report().judged = std::make_shared<std::set<std::string, std::less<>>>();
+    behind.inspection_.report().judged = inspection_.report().judged;
   }
+  const Checks& all = behind.setting_.plan.output;
+  const bool same_checks = !judged_ && all.lengths.empty() && all.stages == setting_.plan.output.stages;
+  behind.may_idle_ = same_checks && translation.keeps_single_texts();
 }
 
 Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
   if (stream_ == nullptr) {
     stream_ = std::make_unique<StreamCheck>(setting_.plan, setting_.work);
     stream_->ExpectChoices(setting_.choices);
+    if (may_idle_) {
+      stream_->JoinLate();
+    }
   }
   if (!judged_) {
     text_.clear();
@@ -82,10 +89,15 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
   return text_.empty() ? Verdict::kPass : Verdict::kReplace;
 }
 
+// It is called before a verdict leaves. So `behind_` starts in time to get the held end of the first text.
 void ResponseGuard::InformTranslation() const {
-  if (inspection_.report().changed_reasoning && translation_ != nullptr) {
+  if (translation_ == nullptr) {
+    return;
+  }
+  if (inspection_.report().changed_reasoning) {
     translation_->OnReasoningChanged();
   }
+  behind_->idle_ = behind_->may_idle_ && stream_ != nullptr && !stream_->has_several_texts();
 }
 
 // Such a body is the provider's failure, and none of it reaches the client.

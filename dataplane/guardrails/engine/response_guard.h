@@ -28,10 +28,10 @@ class ResponseGuard final : public steps::ResponseFilter {
     inspection_.report().originals = originals;
     inspection_.report().tenant = tenant;
   }
-  // Its output goes to `translation`, which outlives its calls, and then to `behind`, which may be null.
-  void Precede(steps::ResponseFilter& translation, ResponseGuard* behind);
+  // Its output goes to `translation`, and then to `behind`. Both outlive its calls.
+  void Precede(steps::ResponseFilter& translation, ResponseGuard& behind);
 
-  uint8_t sees() const override { return kEvents | kBody; }
+  uint8_t sees() const override { return idle_ ? kBody : kEvents | kBody; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
@@ -51,8 +51,11 @@ class ResponseGuard final : public steps::ResponseFilter {
   const Setting setting_;
   const Form form_;
   steps::ResponseFilter* translation_ = nullptr;  // gets its output; null: the client does
-  int status_ = 0;                                // of a whole response
-  bool judged_;                                   // nothing may go out before the judges have read all
+  ResponseGuard* behind_ = nullptr;
+  bool may_idle_ = false;  // a guard before the translation has the same checks
+  bool idle_ = false;      // so far, it would only read the texts again that have passed there
+  int status_ = 0;         // of a whole response
+  bool judged_;            // nothing may go out before the judges have read all
   Inspection inspection_;
   std::unique_ptr<StreamCheck> stream_;
   std::shared_ptr<EventCheck> event_;  // while another thread checks it; it has `stream_` then

@@ -103,18 +103,18 @@ void StreamCheck::FillGaps(const OpenText& text, std::string_view content, size_
     due += earlier->bytes;
     shortfalls_.erase(earlier);
   }
-  queue_.Fill(text.id, work_->checked, ends ? Next::kLastEvent : Next::kMore);
+  queue_.Fill(text.id, text.changed, work_->checked, ends ? Next::kLastEvent : Next::kMore);
   if (!ends) {
     shortfalls_.push_back({text.id, due - std::min(due, work_->checked.size()), content.data() + content.size()});
   }
 }
 
 // The current event has been queued at `event_at`. `edits`: of `raw`; null: its gaps lie behind it.
-void StreamCheck::AddGaps(std::string_view raw, size_t event_at, Edits* edits, const Report& report) {
+void StreamCheck::AddGaps(std::string_view raw, size_t event_at, Edits* edits) {
   for (const Shortfall& shortfall : shortfalls_) {
     const OpenText* const text = texts_.Find(shortfall.text);
     // After a replacement the sizes no longer show whether something is held back.
-    if (text == nullptr || !text->rest.has_value() || (shortfall.bytes == 0 && !report.redacted)) {
+    if (text == nullptr || !text->rest.has_value() || (shortfall.bytes == 0 && !text->changed)) {
       continue;
     }
     if (edits == nullptr) {
@@ -144,7 +144,7 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
     return Unreadable(plan_, true, report) && CheckWholeText(part.text, true, edits, report);
   }
   const bool begins =
-      event.read.in_turn && (text->bytes == 0 || queue_.size() > 0) && (!plain.empty() || part.text.traits.json);
+      ((event.read.in_turn && text->bytes == 0) || queue_.has_gaps()) && (!plain.empty() || part.text.traits.json);
   const bool joins = text->seam.Holds(plan_.output, plain) && beginnings_.Holds(plan_.output, part, plain);
   if ((begins && !texts_.YieldTo(*text, event.read, out, report)) || (!joins && !Unreadable(plan_, true, report))) {
     return false;
@@ -155,8 +155,7 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
   const bool ends = part.last || whole;
   text->Count(plain);
   work_->checked.clear();
-  if (!CheckLength(plan_.output, plain, characters_, report) ||
-      !text->filter->Push(plain, ends, work_->checked, report)) {
+  if (!CheckLength(plan_.output, plain, characters_, report) || !text->Push(plain, ends, work_->checked, report)) {
     return false;
   }
   text->released += work_->checked.size();
@@ -310,7 +309,7 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
   work_->checked.clear();
   continued_->Count(plain);
   if (!CheckLength(plan_.output, plain, characters_, report) ||
-      !continued_->filter->Push(plain, false, work_->checked, report)) {
+      !continued_->Push(plain, false, work_->checked, report)) {
     return false;
   }
   continued_->released += work_->checked.size();
@@ -328,7 +327,7 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
     dialect::AppendEscaped(out, work_->checked);
     out += raw.substr(begin + content.size());
   }
-  AddGaps(raw, 0, nullptr, report);
+  AddGaps(raw, 0, nullptr);
   return true;
 }
 
@@ -345,6 +344,18 @@ bool StreamCheck::IsReadable(dialect::Json event, const EventTexts& read) {
     }
   }
   return readable;
+}
+
+void StreamCheck::NoteTexts(const EventTexts& read) {
+  size_t count = 0;
+  for (const EventTexts::Part& part : read.parts) {
+    if (!part.text.content.empty() && !part.text.traits.json) {
+      uint64_t& only = part.text.traits.reasoning ? only_reasoning_ : only_prose_;
+      several_texts_ = several_texts_ || ++count > 1 || (only != 0 && only != part.text.stream);
+      only = part.text.stream;
+    }
+  }
+  several_texts_ = several_texts_ || (read.unknown && !work_->texts.list.empty());
 }
 
 void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
@@ -423,6 +434,9 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   Edits edits;
   const Envelope envelope(raw, data);
   CurrentEvent event{root, frame, envelope, read, work_->texts, items_};
+  if (queues_) {
+    NoteTexts(read);
+  }
   if (!CheckParts(event, edits, out, report) || !CheckWholeTexts(event, edits, report)) {
     return false;
   }
@@ -431,7 +445,7 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   const size_t event_at = out.size();
   envelope.AppendEdited(raw, data, edits, out);
   const bool in_place = !raw.starts_with('\0') && data.data() >= raw.data() && data.data() < raw.data() + raw.size();
-  AddGaps(raw, event_at, mixed_ && in_place ? &edits : nullptr, report);
+  AddGaps(raw, event_at, mixed_ && in_place ? &edits : nullptr);
   return true;
 }
 

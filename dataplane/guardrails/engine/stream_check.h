@@ -83,6 +83,10 @@ class StreamCheck {
   bool TakeData(std::string_view raw, std::string_view data, std::string& out, Report& report);
   // The stream has ended.
   bool End(std::string& out, Report& report);
+  // The events before its first one have passed another check.
+  void JoinLate() { begun_ = true; }
+  // Before a translation: besides calls, the stream has more than one text and its reasoning.
+  bool has_several_texts() const { return several_texts_; }
   size_t queued_bytes() const { return queue_.size(); }
 
  private:
@@ -95,13 +99,14 @@ class StreamCheck {
 
   bool TakeEvent(const steps::Event& event, std::string& out, Report& report);
   void FillGaps(const OpenText& text, std::string_view content, size_t plain_bytes, bool ends);
-  void AddGaps(std::string_view raw, size_t event_at, Edits* edits, const Report& report);
+  void AddGaps(std::string_view raw, size_t event_at, Edits* edits);
   bool TakeRepeated(std::string_view raw, std::string_view content, std::string& out, Report& report);
   bool TakeEmbedded(const steps::Event& event, std::string& out, Report& report);
   bool TakeCorrected(std::string_view raw, std::string_view data, std::string& out, Report& report);
   bool TakeParsed(std::string_view raw, std::string_view data, std::string_view frame, std::string& out,
                   Report& report);
   bool IsReadable(dialect::Json event, const EventTexts& read);
+  void NoteTexts(const EventTexts& read);
   void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool CheckPart(CurrentEvent& event, const EventTexts::Part& part, Edits& edits, std::string& out, Report& report);
@@ -119,6 +124,9 @@ class StreamCheck {
   bool queues_ = false;  // all output passes `queue_`
   bool mixed_ = false;   // the current event has more than one text, or something that a translation puts behind it
   std::vector<Shortfall> shortfalls_;  // of the current event
+  uint64_t only_prose_ = 0;
+  uint64_t only_reasoning_ = 0;
+  bool several_texts_ = false;
   OpenTexts texts_{plan_.output, source_ == Source::kStream, queue_};
   EventSeams seams_;
   Beginnings beginnings_;

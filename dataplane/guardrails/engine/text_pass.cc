@@ -49,7 +49,7 @@ bool TextPass::ForEachText(EachText::Change change, bool replaces, std::string_v
                            std::optional<std::string>& out) {
   Report own;               // most of it does not concern the request
   own.hid_text = replaces;  // a citation may precede the end of the text that it quotes
-  // A translation spells the arguments of a call differently, but joins none.
+  // A translation spells the arguments of a call differently, and the judges have read them.
   const bool again = report_.judged != nullptr && !plan_.output.before_translation;
   const bool passed = Run(std::make_shared<EachText>(std::move(change), again), content, out, own);
   report_.changed_reasoning = report_.changed_reasoning || own.changed_reasoning;

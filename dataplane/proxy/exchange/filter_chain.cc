@@ -108,10 +108,10 @@ bool ResponseFilters::Stops(Verdict verdict, steps::Work& work) {
   return verdict == Verdict::kBlock || verdict == Verdict::kAsk;
 }
 
-// Gives events to the first stage from `stage` on that sees them. Behind the last one they are output.
+// Gives events to the first stage from `stage` on that sees them now. Behind the last one they are output.
 void ResponseFilters::Forward(size_t stage, std::string_view events) {
   Chain& chain = *chain_;
-  while (stage < chain.stages.size() && (chain.stages[stage].sees & ResponseFilter::kEvents) == 0) {
+  while (stage < chain.stages.size() && (chain.stages[stage].filter->sees() & ResponseFilter::kEvents) == 0) {
     ++stage;
   }
   if (stage < chain.stages.size()) {

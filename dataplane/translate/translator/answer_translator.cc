@@ -56,6 +56,13 @@ std::string_view AnswerTranslator::content_type() const {
   return !stream_ || refused ? "application/json" : stream_type.substr(0, stream_type.find(';'));
 }
 
+bool AnswerTranslator::KeepsSingleTexts() const {
+  const auto changes_input = [](const ToolName& tool) {
+    return tool.free_text || tool.is_format || tool.built_in != 0;
+  };
+  return provider_.response.streams_one_text && std::ranges::none_of(tools_, changes_input);
+}
+
 AnswerSink AnswerTranslator::Sink(Workspace& workspace) {
   workspace.Reset();
   return AnswerSink(answer_, open_, tools_, workspace.events, workspace.arena, head_.id);

@@ -179,7 +179,8 @@ class AnswerTranslator {
   const Usage& usage() const { return answer_.usage; }
   // The client has asked for a stream, which ReadWhole then writes too.
   bool streams() const { return stream_; }
-  bool joins_texts() const { return !stream_ || !provider_.response.streams_one_text; }
+  // See steps::ResponseFilter.
+  bool KeepsSingleTexts() const;
 
  private:
   // Three events of a stream repeat the request's settings.

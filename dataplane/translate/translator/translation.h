@@ -126,7 +126,7 @@ class Translation final : public steps::ResponseFilter {
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
-  bool joins_texts() const override { return !answer_.has_value() || answer_->joins_texts(); }
+  bool keeps_single_texts() const override { return answer_.has_value() && answer_->KeepsSingleTexts(); }
   void OnReasoningChanged() override;
 
  private:

@@ -3,11 +3,12 @@
 import base64
 import json
 import random
+import threading
 
 import pytest
 from support import polyglot
 from support.outcomes import outcome_of
-from support.wire import PROTOCOLS, Rig, events_of, stream, whole
+from support.wire import PROTOCOLS, Rig, chunk, events_of, headers, request_of, stream, whole
 
 EMAIL = "ann@example.org"
 HALVES = ("Write to ann@exa", "mple.org today.")
@@ -226,3 +227,45 @@ def test_a_guardrail_that_matches_nothing_leaves_the_blocks_as_they_are(rig, gua
         rig.always(random_stream(provider, random.Random(seed)))
         expected = blocks_of(rig.post(unguarded, "messages", provider))
         assert blocks_of(rig.post(rig.guarded[guardrail], "messages", provider)) == expected, f"seed {seed}"
+
+
+@pytest.mark.parametrize("client", ["messages", "responses"])
+def test_two_members_that_a_translation_joins_in_a_stream_are_checked_together(rig, client):
+    rig.always(stream([*chunks({"reasoning": HALVES[0]}, {"reasoning_content": HALVES[1]}), *events_of("chat", "Hi")]))
+    response = rig.post(rig.guarded["pii_redact"], client, "chat")
+    assert text_of(client, response) == "Hi" and b"[EMAIL]" in response.body and b"ann@" not in response.body
+
+
+def test_the_input_of_a_free_text_tool_is_checked_as_the_client_gets_it(rig):
+    key = rig.key()
+    rig.guardrail(key["name"], "regex_block", user_path=f"/{key['name']}", config={"patterns": ["^SECRET"]})
+    call = {"index": 0, "id": "c", "function": {"name": "f", "arguments": '{"input":"SECRET plan"}'}}
+    rig.always(stream([*chunks({"tool_calls": [call]}), *events_of("chat", "")]))
+    path, body = request_of("responses", rig.models["chat"])
+    with rig.connect(key) as client:
+        client.send((path, body | {"tools": [{"type": "custom", "name": "f"}]}))
+        received = client.read().body
+    assert b"blocked this response" in received and b"SECRET" not in received
+
+
+def test_text_stays_behind_a_call_after_a_redaction(rig):
+    rig.always(interrupted(f"Ask a.very.long.name.{EMAIL}, now.\n", "The next sentence.", INTERRUPTIONS["call"]))
+    blocks = blocks_of(rig.post(rig.guarded["pii_redact"], "messages", "chat"))
+    assert (blocks[0], blocks[2]) == ({"text": "Ask [EMAIL], now.\n"}, {"text": "The next sentence."})
+
+
+@pytest.mark.parametrize("provider", ["chat", "cohere"])
+def test_a_held_word_does_not_delay_the_next_block(rig, provider):
+    if provider == "chat":
+        events = chunks(*[{"reasoning": " I think"}, {"content": " so"}] * 2, {"content": " arrived, "})
+    else:
+        said = polyglot.Said("I will search", "", [("c1", "f", {"a": "arrived, "})])
+        events = [f"data: {data}\n\n".encode() for data in polyglot.cohere_events(said)][:-1]
+    seen = threading.Event()
+    rig.respond = lambda connection, *_: (connection.send(headers() + chunk(b"".join(events))), seen.wait(120))
+    try:
+        with rig.connect(rig.guarded["pii_redact"]) as client:
+            client.send(request_of("messages", rig.models[provider]))
+            assert b"arrived" in next(line for line in client.begin() if b"arrived" in line or line.startswith(b":"))
+    finally:
+        seen.set()

@@ -121,6 +121,7 @@ std::vector<Translated> Translations() {
       {parts(kSecretCard, "Done"), "[CREDIT_CARD]Done"},
       {parts(kSecretSlice, rest)},
       {.body = parts(kSecretSlice, rest), .text = "", .model = "m2"},
+      {event("reasoning", Quoted(kSecretSlice)) + event("reasoning_content", Quoted(rest))},
       {.body = error, .status = 400},
       {Cat("data: ", error, "\n\n")},
   };
@@ -245,7 +246,7 @@ std::vector<Disguise> Disguises() {
   };
   std::ranges::copy(Forms(), std::back_inserter(all));
   for (size_t i = 0; const Translated& response : Translations()) {
-    const std::string_view stream = response.body.starts_with("data:") ? R"("stream":true,)" : "";
+    const std::string_view stream = response.status == 200 ? R"("stream":true,)" : "";
     all.push_back({.line = "POST /v1/messages",
                    .body = Cat(R"({"model":")", response.model, R"(","max_tokens":9,)", stream,
                                Replaced(messages, kPromptSecret, Cat("translate ", i++, "."))),
