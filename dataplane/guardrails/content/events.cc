@@ -78,7 +78,7 @@ void ReadChoice(Json choice, EventTexts& out, Texts& texts) {
   const uint64_t group = GroupOf(choice["index"]);
   const bool last = !choice["finish_reason"].text().empty();
   const bool continues = !last && choice["delta"];
-  out.unknown = out.unknown || (!choice["delta"] && !choice["text"]);
+  out.unknown = out.unknown || (!choice["delta"] && (!choice["text"] || choice["message"]));
   for (const Json member : choice) {
     const std::string_view name = member.name();
     if (name == "delta" || name == "text") {

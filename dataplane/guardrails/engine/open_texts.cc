@@ -15,10 +15,7 @@ bool AppendRest(OpenText& text, EventQueue& queue, std::string& out, Report& rep
     return false;
   }
   AURORA_DCHECK(rest.empty() || text.rest.has_value());  // a text without one ends in the event that opens it
-  if (text.bytes - std::exchange(text.yielded_at, text.bytes) != rest.size()) {
-    text.seam = {};  // released text lies between its previous cut and this rest
-  }
-  text.seam.Cut(rest);
+  text.seam.Cut(text.yielded ? std::exchange(text.resumed, {}) : rest);
   queue.Fill(text.id, text.changed, rest, EventQueue::Next::kNothing);
   if (!rest.empty() && text.rest.has_value()) {
     text.rest->Append(rest, out);
@@ -35,9 +32,13 @@ bool EndsInEvent(const OpenText& text, const EventTexts& event) {
 }  // namespace
 
 bool OpenText::Push(std::string_view part, bool last, std::string& out, Report& report) {
+  if (yielded) {
+    resumed += part.substr(part.size() - std::min(part.size(), Seam::kSideBytes));
+    resumed.erase(0, resumed.size() - std::min(resumed.size(), Seam::kSideBytes));
+  }
   const bool redacted_before = std::exchange(report.redacted, false);
   const bool passed = filter->Push(part, last, out, report);
-  changed = changed || report.redacted;
+  changed = report.redacted;
   report.redacted = report.redacted || redacted_before;
   return passed;
 }

@@ -40,11 +40,11 @@ struct OpenText {
   std::optional<RestEvent> rest;  // none if the text ends in its first event
   size_t bytes = 0;               // that have arrived
   size_t released = 0;            // bytes that its filter has given for them
-  size_t yielded_at = 0;          // its `bytes` then
   char last_byte = 0;
-  bool changed = false;  // by its filter
+  bool changed = false;  // by its latest Push
   bool yielded = false;  // to a later text. If it continues all the same, `seam` joins the two pieces
   Seam seam = {};
+  std::string resumed = {};  // the end of what has arrived since it last yielded
 };
 
 class OpenTexts {

@@ -149,6 +149,14 @@ Filter::Filter(const Checks& checks, const Traits& traits, size_t passing)
   }
 }
 
+size_t Filter::held_bytes() const {
+  size_t bytes = 0;
+  for (const Flow& flow : flows_) {
+    bytes += flow.text.size() - std::min(flow.context, flow.text.size());
+  }
+  return bytes;
+}
+
 bool Filter::Push(std::string_view part, bool last, std::string& out, Report& report) {
   constexpr size_t kKeptBytesMax = 256;
   std::string_view now = part;

@@ -104,6 +104,8 @@ class Filter {
   explicit Filter(const Checks& checks, const Traits& traits = {}, size_t passing = 0);
   // Appends to `out` what may go on. False: the text is blocked, as `report` says.
   bool Push(std::string_view part, bool last, std::string& out, Report& report);
+  // That its stages keep back. An escape may count as the character that it stands for.
+  size_t held_bytes() const;
 
  private:
   const Checks& checks_;

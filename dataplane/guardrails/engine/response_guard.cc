@@ -97,7 +97,7 @@ void ResponseGuard::InformTranslation() const {
   if (inspection_.report().changed_reasoning) {
     translation_->OnReasoningChanged();
   }
-  behind_->idle_ = behind_->may_idle_ && stream_ != nullptr && !stream_->has_several_texts();
+  behind_->idle_ = behind_->may_idle_ && stream_ != nullptr && !stream_->has_other_texts();
 }
 
 // Such a body is the provider's failure, and none of it reaches the client.

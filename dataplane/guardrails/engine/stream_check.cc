@@ -103,9 +103,13 @@ void StreamCheck::FillGaps(const OpenText& text, std::string_view content, size_
     due += earlier->bytes;
     shortfalls_.erase(earlier);
   }
-  queue_.Fill(text.id, text.changed, work_->checked, ends ? Next::kLastEvent : Next::kMore);
+  queue_.Fill(text.id, text.changed, work_->checked,
+              !ends      ? Next::kMore
+              : due == 0 ? Next::kNothing
+                         : Next::kLastEvent);
   if (!ends) {
-    shortfalls_.push_back({text.id, due - std::min(due, work_->checked.size()), content.data() + content.size()});
+    const size_t held = text.changed ? text.filter->held_bytes() : due - std::min(due, work_->checked.size());
+    shortfalls_.push_back({text.id, held, content.data() + content.size()});
   }
 }
 
@@ -113,8 +117,7 @@ void StreamCheck::FillGaps(const OpenText& text, std::string_view content, size_
 void StreamCheck::AddGaps(std::string_view raw, size_t event_at, Edits* edits) {
   for (const Shortfall& shortfall : shortfalls_) {
     const OpenText* const text = texts_.Find(shortfall.text);
-    // After a replacement the sizes no longer show whether something is held back.
-    if (text == nullptr || !text->rest.has_value() || (shortfall.bytes == 0 && !text->changed)) {
+    if (text == nullptr || !text->rest.has_value() || shortfall.bytes == 0) {
       continue;
     }
     if (edits == nullptr) {
@@ -346,16 +349,19 @@ bool StreamCheck::IsReadable(dialect::Json event, const EventTexts& read) {
   return readable;
 }
 
-void StreamCheck::NoteTexts(const EventTexts& read) {
-  size_t count = 0;
+void StreamCheck::NoteTexts(dialect::Json event, const EventTexts& read) {
+  std::string_view content;
+  for (const dialect::Json choice : event["choices"]) {
+    content = choice["delta"]["content"].text();
+    other_texts_ = other_texts_ || choice["message"] || choice["delta"]["images"];
+  }
   for (const EventTexts::Part& part : read.parts) {
-    if (!part.text.content.empty() && !part.text.traits.json) {
-      uint64_t& only = part.text.traits.reasoning ? only_reasoning_ : only_prose_;
-      several_texts_ = several_texts_ || ++count > 1 || (only != 0 && only != part.text.stream);
-      only = part.text.stream;
+    const Text& text = part.text;
+    if (!text.content.empty() && !text.traits.json && text.content.data() != content.data()) {
+      other_texts_ = other_texts_ || !text.traits.reasoning || (reasoning_ != 0 && reasoning_ != text.stream);
+      reasoning_ = text.stream;
     }
   }
-  several_texts_ = several_texts_ || (read.unknown && !work_->texts.list.empty());
 }
 
 void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
@@ -435,7 +441,7 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   const Envelope envelope(raw, data);
   CurrentEvent event{root, frame, envelope, read, work_->texts, items_};
   if (queues_) {
-    NoteTexts(read);
+    NoteTexts(root, read);
   }
   if (!CheckParts(event, edits, out, report) || !CheckWholeTexts(event, edits, report)) {
     return false;

@@ -85,8 +85,8 @@ class StreamCheck {
   bool End(std::string& out, Report& report);
   // The events before its first one have passed another check.
   void JoinLate() { begun_ = true; }
-  // Before a translation: besides calls, the stream has more than one text and its reasoning.
-  bool has_several_texts() const { return several_texts_; }
+  // Before a translation: the stream has more than the `content`, one reasoning and the calls of Chat Completions.
+  bool has_other_texts() const { return other_texts_; }
   size_t queued_bytes() const { return queue_.size(); }
 
  private:
@@ -106,7 +106,7 @@ class StreamCheck {
   bool TakeParsed(std::string_view raw, std::string_view data, std::string_view frame, std::string& out,
                   Report& report);
   bool IsReadable(dialect::Json event, const EventTexts& read);
-  void NoteTexts(const EventTexts& read);
+  void NoteTexts(dialect::Json event, const EventTexts& read);
   void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool CheckPart(CurrentEvent& event, const EventTexts::Part& part, Edits& edits, std::string& out, Report& report);
@@ -124,9 +124,8 @@ class StreamCheck {
   bool queues_ = false;  // all output passes `queue_`
   bool mixed_ = false;   // the current event has more than one text, or something that a translation puts behind it
   std::vector<Shortfall> shortfalls_;  // of the current event
-  uint64_t only_prose_ = 0;
-  uint64_t only_reasoning_ = 0;
-  bool several_texts_ = false;
+  uint64_t reasoning_ = 0;
+  bool other_texts_ = false;
   OpenTexts texts_{plan_.output, source_ == Source::kStream, queue_};
   EventSeams seams_;
   Beginnings beginnings_;

@@ -19,6 +19,8 @@ class StreamFilter {
   StreamFilter(const Checks& checks, const Traits& traits);
   // As Filter::Push.
   bool Push(std::string_view part, bool last, std::string& out, Report& report);
+  // As in Filter. Requires: it has made a replacement, and so releases nothing early.
+  size_t held_bytes() const { return filter_.held_bytes(); }
 
  private:
   static constexpr size_t kBufferBytes = 512;

@@ -1,6 +1,7 @@
 """What a guardrail stops in a relayed response, it also stops in a translated one."""
 
 import base64
+import itertools
 import json
 import random
 import threading
@@ -269,3 +270,24 @@ def test_a_held_word_does_not_delay_the_next_block(rig, provider):
             assert b"arrived" in next(line for line in client.begin() if b"arrived" in line or line.startswith(b":"))
     finally:
         seen.set()
+
+
+def test_no_interruptions_hide_a_match(rig):
+    text = "Card 4111 1111 1111 1111 ok"
+    for seed in range(100):
+        rng = random.Random(seed)
+        cuts = [0, *sorted(rng.sample(range(1, len(text)), rng.randint(2, 5))), len(text)]
+        pieces = [{"content": text[begin:end]} for begin, end in itertools.pairwise(cuts)]
+        deltas = [delta for piece in pieces for delta in (piece, rng.choice(list(INTERRUPTIONS.values())))]
+        rig.always(stream([*chunks(*deltas), *events_of("chat", ".")]))
+        received = text_of("messages", rig.post(rig.guarded["pii_redact"], "messages", "chat"))
+        assert received.count("1") < 15, f"seed {seed}"
+
+
+@guardrails
+@pytest.mark.parametrize("between", ["signature", "call"])
+def test_the_last_word_of_a_redacted_text_stays_in_its_block(rig, guardrail, between):
+    deltas = chunks({"content": f"Ask {EMAIL} in"}, {"content": " Paris"}, INTERRUPTIONS[between])
+    end = event({"choices": [{"index": 0, "delta": {"content": ""}, "finish_reason": "stop"}]})
+    rig.always(stream([*deltas, end, b"data: [DONE]\n\n"]))
+    assert blocks_of(rig.post(rig.guarded[guardrail], "messages", "chat"))[0] == {"text": "Ask [EMAIL] in Paris"}

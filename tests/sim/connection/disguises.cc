@@ -122,6 +122,8 @@ std::vector<Translated> Translations() {
       {parts(kSecretSlice, rest)},
       {.body = parts(kSecretSlice, rest), .text = "", .model = "m2"},
       {event("reasoning", Quoted(kSecretSlice)) + event("reasoning_content", Quoted(rest))},
+      {event("content", Quoted("ann")) + event("reasoning", Quoted("hm")) +
+       interrupted("@", Cat(kSecretBase64, ".com"))},
       {.body = error, .status = 400},
       {Cat("data: ", error, "\n\n")},
   };
