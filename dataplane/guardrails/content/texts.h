@@ -84,9 +84,10 @@ bool RepeatsText(std::string_view parent, dialect::Json member);
 // Whether the texts of an object in one of this request's lists depend only on that object and the name of the list.
 bool HasIndependentLists(dialect::Json body);
 
-// The text of an index. Encoders of Protocol Buffers omit a zero.
+// The text of an index. Encoders of Protocol Buffers omit a zero, and clients take 1.0 for 1.
 inline std::string_view IndexText(dialect::Json index) {
-  return index ? index.raw() : "0";
+  const std::string_view raw = index ? index.raw() : "0";
+  return raw.size() == 1 || index.is_string() ? raw : index.Int() == 0 ? "0" : raw.substr(0, raw.find_first_of(".eE"));
 }
 
 // The id of the place that is called `part` within another place.

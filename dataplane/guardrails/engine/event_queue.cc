@@ -32,13 +32,15 @@ void EventQueue::Fill(uint64_t text, bool changed, std::string& checked, Next ne
   if (left == 0) [[likely]] {
     return;
   }
+  bool replaced = false;
   for (size_t i = 0; i < gaps_.size() && (changed || !checked.empty()); ++i) {
     Gap& gap = gaps_[i];
     if (gap.text != text) {
       continue;
     }
-    gap.missing = changed ? 0 : gap.missing;
-    const bool takes_all = changed ? next != Next::kMore : --left == 0 && next == Next::kNothing;
+    replaced = replaced || (changed && std::min(checked.find('['), checked.size()) < gap.missing);
+    gap.missing = replaced ? 0 : gap.missing;
+    const bool takes_all = replaced ? next != Next::kMore : --left == 0 && next == Next::kNothing;
     size_t size = takes_all ? checked.size() : std::min(gap.missing, checked.size());
     while (size < checked.size() && (checked[size] & 0xC0) == 0x80) {  // after a gap has closed at a bound
       ++size;

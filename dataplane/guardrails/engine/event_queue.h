@@ -38,8 +38,8 @@ class EventQueue {
   void Add(const Gap& gap) { gaps_.push_back(gap); }
   // Closes the gap of this text that no event follows, so that the next event can fill it. Returns what it lacks.
   size_t TakeOver(uint64_t text);
-  // Moves the beginning of `checked` into the gaps of this text. `changed`: it has a replacement, so their
-  // sizes do not fit, and it stays in one piece.
+  // Moves the beginning of `checked` into the gaps of this text. `changed`: it has a replacement, so their sizes fit
+  // only up to the bracket of a placeholder. From that gap on it stays in one piece.
   void Fill(uint64_t text, bool changed, std::string& checked, Next next);
   bool has_gaps() const { return !gaps_.empty(); }
   bool HasGap(uint64_t text) const { return std::ranges::find(gaps_, text, &Gap::text) != gaps_.end(); }

@@ -32,14 +32,15 @@ bool EndsInEvent(const OpenText& text, const EventTexts& event) {
 }  // namespace
 
 bool OpenText::Push(std::string_view part, bool last, std::string& out, Report& report) {
-  if (yielded) {
-    resumed += part.substr(part.size() - std::min(part.size(), Seam::kSideBytes));
-    resumed.erase(0, resumed.size() - std::min(resumed.size(), Seam::kSideBytes));
-  }
+  const size_t begin = out.size();
   const bool redacted_before = std::exchange(report.redacted, false);
   const bool passed = filter->Push(part, last, out, report);
   changed = report.redacted;
   report.redacted = report.redacted || redacted_before;
+  if (yielded) {
+    resumed.append(out, out.size() - std::min(out.size() - begin, Seam::kSideBytes));
+    resumed.erase(0, resumed.size() - std::min(resumed.size(), Seam::kSideBytes));
+  }
   return passed;
 }
 

@@ -44,7 +44,7 @@ struct OpenText {
   bool changed = false;  // by its latest Push
   bool yielded = false;  // to a later text. If it continues all the same, `seam` joins the two pieces
   Seam seam = {};
-  std::string resumed = {};  // the end of what has arrived since it last yielded
+  std::string resumed = {};  // the end of what its filter has given since it last yielded
 };
 
 class OpenTexts {

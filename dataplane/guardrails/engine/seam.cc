@@ -17,12 +17,23 @@ bool Seam::Holds(const Checks& checks, std::string_view more) {
   after_ += more.substr(0, kSideBytes);
   Report report;
   const auto check = [&](std::string_view text, std::string& out) {
-    return Filter(checks, {.keyword = true}).Push(text, true, out, report);  // so that no judge gets it
+    out.clear();
+    return text.empty() || Filter(checks, {.keyword = true}).Push(text, true, out, report);  // so that no judge gets it
   };
-  std::string apart;
+  // A side that is blocked alone ends in an unlucky place, or is blocked by its own check. The cut still needs its
+  // test.
+  std::string_view before = before_;
+  std::string front;
+  while (!check(before, front)) {
+    before.remove_prefix(1);
+  }
+  std::string_view after = after_;
+  std::string back;
+  while (!check(after, back)) {
+    after.remove_suffix(1);
+  }
   std::string together;
-  // A piece that is blocked alone is cut in an unlucky place, or is blocked by its own check.
-  return !check(before_, apart) || !check(after_, apart) || (check(before_ + after_, together) && together == apart);
+  return check(std::string(before).append(after), together) && together == front + back;
 }
 
 void Beginnings::Add(uint64_t group, std::string_view text) {

@@ -357,9 +357,11 @@ void StreamCheck::NoteTexts(dialect::Json event, const EventTexts& read) {
   }
   for (const EventTexts::Part& part : read.parts) {
     const Text& text = part.text;
-    if (!text.content.empty() && !text.traits.json && text.content.data() != content.data()) {
-      other_texts_ = other_texts_ || !text.traits.reasoning || (reasoning_ != 0 && reasoning_ != text.stream);
-      reasoning_ = text.stream;
+    if (!text.content.empty() && !text.traits.json) {
+      uint64_t& only = text.traits.reasoning ? reasoning_ : content_;
+      const bool known = text.traits.reasoning || text.content.data() == content.data();
+      other_texts_ = other_texts_ || !known || (only != 0 && only != text.stream);
+      only = text.stream;
     }
   }
 }

@@ -124,6 +124,7 @@ class StreamCheck {
   bool queues_ = false;  // all output passes `queue_`
   bool mixed_ = false;   // the current event has more than one text, or something that a translation puts behind it
   std::vector<Shortfall> shortfalls_;  // of the current event
+  uint64_t content_ = 0;               // the ids of these two texts
   uint64_t reasoning_ = 0;
   bool other_texts_ = false;
   OpenTexts texts_{plan_.output, source_ == Source::kStream, queue_};

@@ -114,8 +114,9 @@ void ReadChatAnswer(Json document, AnswerSink& sink) {
     sink.Run(BlockKind::kRefusal, message["refusal"].text());
     ReadCalls(message["tool_calls"], sink);
     if (const Json call = message["function_call"]; call && message["tool_calls"].empty()) {  // the older form
+      constexpr uint32_t kKey = 1U << 24;  // it continues none of `tool_calls`, as guardrails read it
       sink.AddToCall(
-          0, {.id = {}, .name = Plain(call["name"].text(), sink.arena()), .arguments = call["arguments"].text()});
+          kKey, {.id = {}, .name = Plain(call["name"].text(), sink.arena()), .arguments = call["arguments"].text()});
     }
     if (Given(choice["finish_reason"])) {
       sink.CloseAll();

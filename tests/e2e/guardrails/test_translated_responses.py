@@ -291,3 +291,36 @@ def test_the_last_word_of_a_redacted_text_stays_in_its_block(rig, guardrail, bet
     end = event({"choices": [{"index": 0, "delta": {"content": ""}, "finish_reason": "stop"}]})
     rig.always(stream([*deltas, end, b"data: [DONE]\n\n"]))
     assert blocks_of(rig.post(rig.guarded[guardrail], "messages", "chat"))[0] == {"text": "Ask [EMAIL] in Paris"}
+
+
+def test_a_redaction_between_two_calls_passes_and_keeps_its_place(rig):
+    call = INTERRUPTIONS["call"]
+    other = {"tool_calls": [call["tool_calls"][0] | {"index": 1, "id": "d"}]}
+    deltas = chunks({"content": "One."} | call, {"content": f" I write to {EMAIL}, or to {EMAIL}."}, other)
+    rig.always(stream([*deltas, *events_of("chat", "Done.")]))
+    blocks = blocks_of(rig.post(rig.guarded["pii_redact"], "messages", "chat")).values()
+    assert [block["text"] for block in blocks if "text" in block] == [
+        "One.",
+        " I write to [EMAIL], or to [EMAIL].",
+        "Done.",
+    ]
+
+
+@pytest.mark.parametrize("client", ["chat", "messages"])
+def test_a_word_that_matches_only_in_part_does_not_hide_an_interrupted_match(rig, client):
+    key = rig.key()
+    rig.guardrail(
+        key["name"], "regex_block", user_path=f"/{key['name']}", config={"patterns": [r"\bcat\b|plan is secret"]}
+    )
+    for word, passes in (("secret", False), ("public", True)):
+        deltas = chunks({"content": "The plan"}, INTERRUPTIONS["reasoning"], {"content": f" is {word}, see the cat"})
+        rig.always(stream([*deltas, *events_of("chat", "alog.")]))
+        assert (word in text_of(client, rig.post(key, client, "chat"))) == passes
+
+
+@guardrails
+@pytest.mark.parametrize("client", ["chat", "messages"])
+def test_another_spelling_of_an_index_continues_the_text(rig, guardrail, client):
+    front, back = chunks(*({"content": half} for half in HALVES))
+    rig.always(stream([front, back.replace(b": 0", b": 0.0"), *events_of("chat", "")]))
+    assert text_of(client, rig.post(rig.guarded[guardrail], client, "chat")) == "Write to [EMAIL] today."

@@ -124,6 +124,7 @@ std::vector<Translated> Translations() {
       {event("reasoning", Quoted(kSecretSlice)) + event("reasoning_content", Quoted(rest))},
       {event("content", Quoted("ann")) + event("reasoning", Quoted("hm")) +
        interrupted("@", Cat(kSecretBase64, ".com"))},
+      {event("content", Quoted(kSecretSlice)) + Replaced(event("content", Quoted(rest)), ":0", ":0.0")},
       {.body = error, .status = 400},
       {Cat("data: ", error, "\n\n")},
   };
