@@ -47,6 +47,19 @@ bool IsMixed(const EventTexts& read, std::string_view data) {
          std::ranges::any_of(kNames, [data](std::string_view name) { return scan::Contains(data, name); });
 }
 
+// Whether a translation takes each of its texts, and tells them apart as guardrails do.
+bool IsPlainChoice(dialect::Json choice) {
+  const dialect::Json delta = choice["delta"];
+  for (const dialect::Json call : delta["tool_calls"]) {
+    if (call["custom"] || !call["index"] || call["index"].raw().size() > 2 ||
+        call["function"]["arguments"].is_object()) {
+      return false;
+    }
+  }
+  return !choice["message"] && !delta["images"] && !delta["function_call"] &&
+         !(delta["reasoning"] && delta["reasoning_content"]);
+}
+
 }  // namespace
 
 std::string_view PlainOf(const Text& text, std::string& memory) {
@@ -353,7 +366,7 @@ void StreamCheck::NoteTexts(dialect::Json event, const EventTexts& read) {
   std::string_view content;
   for (const dialect::Json choice : event["choices"]) {
     content = choice["delta"]["content"].text();
-    other_texts_ = other_texts_ || choice["message"] || choice["delta"]["images"];
+    other_texts_ = other_texts_ || !IsPlainChoice(choice);
   }
   for (const EventTexts::Part& part : read.parts) {
     const Text& text = part.text;

@@ -13,9 +13,9 @@ namespace {
 class EachText final : public Stage {
  public:
   using Change = std::function<std::string_view(std::string_view)>;
-  EachText(Change change, bool spares_json) : change_(std::move(change)), spares_json_(spares_json) {}
+  explicit EachText(Change change) : change_(std::move(change)) {}
 
-  bool Spares(const Traits& traits) const override { return traits.keyword || (spares_json_ && traits.json); }
+  bool Spares(const Traits& traits) const override { return traits.keyword; }
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override {
     flow.text += part;
     if (!last) {
@@ -29,7 +29,6 @@ class EachText final : public Stage {
 
  private:
   Change change_;
-  const bool spares_json_;
 };
 
 }  // namespace
@@ -49,9 +48,7 @@ bool TextPass::ForEachText(EachText::Change change, bool replaces, std::string_v
                            std::optional<std::string>& out) {
   Report own;               // most of it does not concern the request
   own.hid_text = replaces;  // a citation may precede the end of the text that it quotes
-  // A translation spells the arguments of a call differently, and the judges have read them.
-  const bool again = report_.judged != nullptr && !plan_.output.before_translation;
-  const bool passed = Run(std::make_shared<EachText>(std::move(change), again), content, out, own);
+  const bool passed = Run(std::make_shared<EachText>(std::move(change)), content, out, own);
   report_.changed_reasoning = report_.changed_reasoning || own.changed_reasoning;
   const Guardrail* const failed = own.blocked != nullptr ? own.blocked : own.skipped;
   return (failed == nullptr || report_.Fail(*failed)) && passed;

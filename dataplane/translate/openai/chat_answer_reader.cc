@@ -114,9 +114,8 @@ void ReadChatAnswer(Json document, AnswerSink& sink) {
     sink.Run(BlockKind::kRefusal, message["refusal"].text());
     ReadCalls(message["tool_calls"], sink);
     if (const Json call = message["function_call"]; call && message["tool_calls"].empty()) {  // the older form
-      constexpr uint32_t kKey = 1U << 24;  // it continues none of `tool_calls`, as guardrails read it
       sink.AddToCall(
-          kKey, {.id = {}, .name = Plain(call["name"].text(), sink.arena()), .arguments = call["arguments"].text()});
+          0, {.id = {}, .name = Plain(call["name"].text(), sink.arena()), .arguments = call["arguments"].text()});
     }
     if (Given(choice["finish_reason"])) {
       sink.CloseAll();

@@ -180,10 +180,9 @@ def test_a_response_that_is_no_json_is_the_providers_failure(rig, streamed, guar
 def test_a_webhook_is_called_again_only_for_a_joined_text(rig, monkeypatch):
     calls = []
     monkeypatch.setattr(rig, "before_verdict", lambda: calls.append(1))
-    call = {"functionCall": {"name": "f", "args": {"city": "Paris"}}}
     for texts, count in ((["".join(HALVES)], 1), (HALVES, 2)):
         calls.clear()
-        rig.always(gemini([*({"text": text} for text in texts), call], False))
+        rig.always(gemini([{"text": text} for text in texts], False))
         response = rig.post(rig.guarded["webhook"], "chat", "gemini", streamed=False)
         assert (text_of("chat", response), len(calls)) == ("Write to [EMAIL] today.", count)
 
@@ -324,3 +323,17 @@ def test_another_spelling_of_an_index_continues_the_text(rig, guardrail, client)
     front, back = chunks(*({"content": half} for half in HALVES))
     rig.always(stream([front, back.replace(b": 0", b": 0.0"), *events_of("chat", "")]))
     assert text_of(client, rig.post(rig.guarded[guardrail], client, "chat")) == "Write to [EMAIL] today."
+
+
+@guardrails
+def test_a_piece_that_the_translation_drops_does_not_separate_a_match(rig, guardrail):
+    deltas = chunks({"reasoning": HALVES[0]}, {"reasoning": " ", "reasoning_content": ""}, {"reasoning": HALVES[1]})
+    rig.always(stream([*deltas, *events_of("chat", "Hi")]))
+    assert blocks_of(rig.post(rig.guarded[guardrail], "messages", "chat"))[0]["thinking"] == "Write to [EMAIL] today."
+
+
+def test_a_webhook_reads_arguments_that_the_translation_has_joined(rig):
+    call = {"index": 0, "id": "c", "function": {"name": "f", "arguments": '{"to":"ann@exa'}}
+    deltas = chunks({"tool_calls": [call]}, {"function_call": {"arguments": 'mple.org"}'}})
+    rig.always(stream([*deltas, *events_of("chat", "")]))
+    assert blocks_of(rig.post(rig.guarded["webhook"], "messages", "chat"))[0] == {"partial_json": '{"to":"[EMAIL]"}'}
