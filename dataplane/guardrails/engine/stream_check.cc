@@ -362,17 +362,30 @@ bool StreamCheck::IsReadable(dialect::Json event, const EventTexts& read) {
   return readable;
 }
 
+// Some servers give every call the index 0. What is held back of one must not become the beginning of the next.
+bool StreamCheck::FinishReplacedCalls(dialect::Json event, std::string& out, Report& report) {
+  for (const dialect::Json choice : queues_ ? event["choices"] : dialect::Json()) {
+    for (const dialect::Json call : choice["delta"]["tool_calls"]) {
+      if (!texts_.FinishReplacedCall(call, out, report)) {
+        return false;
+      }
+    }
+  }
+  return true;
+}
+
 void StreamCheck::NoteTexts(dialect::Json event, const EventTexts& read) {
-  std::string_view content;
+  dialect::Json delta;
   for (const dialect::Json choice : event["choices"]) {
-    content = choice["delta"]["content"].text();
+    delta = choice["delta"];
     other_texts_ = other_texts_ || !IsPlainChoice(choice);
   }
   for (const EventTexts::Part& part : read.parts) {
     const Text& text = part.text;
     if (!text.content.empty() && !text.traits.json) {
       uint64_t& only = text.traits.reasoning ? reasoning_ : content_;
-      const bool known = text.traits.reasoning || text.content.data() == content.data();
+      const auto is = [&](std::string_view name) { return delta[name].text().data() == text.content.data(); };
+      const bool known = is("content") || is("reasoning") || is("reasoning_content");
       other_texts_ = other_texts_ || !known || (only != 0 && only != text.stream);
       only = text.stream;
     }
@@ -458,7 +471,8 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   if (queues_) {
     NoteTexts(root, read);
   }
-  if (!CheckParts(event, edits, out, report) || !CheckWholeTexts(event, edits, report)) {
+  if (!FinishReplacedCalls(root, out, report) || !CheckParts(event, edits, out, report) ||
+      !CheckWholeTexts(event, edits, report)) {
     return false;
   }
   LearnShape(raw, read);

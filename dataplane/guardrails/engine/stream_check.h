@@ -106,6 +106,7 @@ class StreamCheck {
   bool TakeParsed(std::string_view raw, std::string_view data, std::string_view frame, std::string& out,
                   Report& report);
   bool IsReadable(dialect::Json event, const EventTexts& read);
+  bool FinishReplacedCalls(dialect::Json event, std::string& out, Report& report);
   void NoteTexts(dialect::Json event, const EventTexts& read);
   void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;

@@ -337,3 +337,18 @@ def test_a_webhook_reads_arguments_that_the_translation_has_joined(rig):
     deltas = chunks({"tool_calls": [call]}, {"function_call": {"arguments": 'mple.org"}'}})
     rig.always(stream([*deltas, *events_of("chat", "")]))
     assert blocks_of(rig.post(rig.guarded["webhook"], "messages", "chat"))[0] == {"partial_json": '{"to":"[EMAIL]"}'}
+
+
+@pytest.mark.parametrize("guardrail", ["regex_block", "webhook"])
+def test_calls_with_one_index_keep_their_own_arguments(rig, guardrail):
+    key, word = rig.guarded["webhook"], "[EMAIL]"
+    if guardrail == "regex_block":  # it holds all that follows the address
+        key, word = rig.key(), EMAIL
+        rig.guardrail(key["name"], guardrail, user_path=f"/{key['name']}", config={"patterns": ["ann@.*="]})
+    pieces = []
+    for name in "ab":
+        pieces.append({"index": 0, "id": name, "function": {"name": "f"}})
+        pieces += [{"index": 0, "function": {"arguments": part}} for part in (f'{{"{name}":', f'"{EMAIL}"}}')]
+    rig.always(stream([*chunks(*({"tool_calls": [piece]} for piece in pieces)), *events_of("chat", "")]))
+    blocks = blocks_of(rig.post(key, "messages", "chat")).values()
+    assert [json.loads(block["partial_json"]) for block in blocks] == [{"a": word}, {"b": word}]
