@@ -47,17 +47,9 @@ bool IsMixed(const EventTexts& read, std::string_view data) {
          std::ranges::any_of(kNames, [data](std::string_view name) { return scan::Contains(data, name); });
 }
 
-// Whether a translation takes each of its texts, and tells them apart as guardrails do.
-bool IsPlainChoice(dialect::Json choice) {
-  const dialect::Json delta = choice["delta"];
-  for (const dialect::Json call : delta["tool_calls"]) {
-    if (call["custom"] || !call["index"] || call["index"].raw().size() > 2 ||
-        call["function"]["arguments"].is_object()) {
-      return false;
-    }
-  }
-  return !choice["message"] && !delta["images"] && !delta["function_call"] &&
-         !(delta["reasoning"] && delta["reasoning_content"]);
+// Whether the texts before this part may have to yield to it.
+bool MayEndOthers(const EventTexts& read, const OpenText& text, std::string_view part, const EventQueue& queue) {
+  return ((read.in_turn && text.bytes == 0) || queue.has_gaps()) && (!part.empty() || text.traits.json);
 }
 
 }  // namespace
@@ -159,8 +151,7 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
   if (text == nullptr) {
     return Unreadable(plan_, true, report) && CheckWholeText(part.text, true, edits, report);
   }
-  const bool begins =
-      ((event.read.in_turn && text->bytes == 0) || queue_.has_gaps()) && (!plain.empty() || part.text.traits.json);
+  const bool begins = MayEndOthers(event.read, *text, plain, queue_);
   const bool joins = text->seam.Holds(plan_.output, plain) && beginnings_.Holds(plan_.output, part, plain);
   if ((begins && !texts_.YieldTo(*text, event.read, out, report)) || (!joins && !Unreadable(plan_, true, report))) {
     return false;
@@ -374,24 +365,6 @@ bool StreamCheck::FinishReplacedCalls(dialect::Json event, std::string& out, Rep
   return true;
 }
 
-void StreamCheck::NoteTexts(dialect::Json event, const EventTexts& read) {
-  dialect::Json delta;
-  for (const dialect::Json choice : event["choices"]) {
-    delta = choice["delta"];
-    other_texts_ = other_texts_ || !IsPlainChoice(choice);
-  }
-  for (const EventTexts::Part& part : read.parts) {
-    const Text& text = part.text;
-    if (!text.content.empty() && !text.traits.json) {
-      uint64_t& only = text.traits.reasoning ? reasoning_ : content_;
-      const auto is = [&](std::string_view name) { return delta[name].text().data() == text.content.data(); };
-      const bool known = is("content") || is("reasoning") || is("reasoning_content");
-      other_texts_ = other_texts_ || !known || (only != 0 && only != text.stream);
-      only = text.stream;
-    }
-  }
-}
-
 void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   const Texts& others = work_->texts;
   if (read.parts.size() != 1 || read.parts.front().last || !read.ended.empty() || !others.list.empty() ||
@@ -469,7 +442,7 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   const Envelope envelope(raw, data);
   CurrentEvent event{root, frame, envelope, read, work_->texts, items_};
   if (queues_) {
-    NoteTexts(root, read);
+    plain_chat_.Read(root, read);
   }
   if (!FinishReplacedCalls(root, out, report) || !CheckParts(event, edits, out, report) ||
       !CheckWholeTexts(event, edits, report)) {

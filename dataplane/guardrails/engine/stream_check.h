@@ -20,6 +20,7 @@
 #include "dataplane/guardrails/content/items.h"
 #include "dataplane/guardrails/content/texts.h"
 #include "dataplane/guardrails/engine/open_texts.h"
+#include "dataplane/guardrails/engine/plain_chat.h"
 #include "dataplane/guardrails/engine/plan.h"
 #include "dataplane/guardrails/engine/repeats.h"
 #include "dataplane/http/payload/delta_shape.h"
@@ -85,8 +86,8 @@ class StreamCheck {
   bool End(std::string& out, Report& report);
   // The events before its first one have passed another check.
   void JoinLate() { begun_ = true; }
-  // Before a translation: the stream has more than the `content`, one reasoning and the calls of Chat Completions.
-  bool has_other_texts() const { return other_texts_; }
+  // Only before a translation.
+  bool has_other_texts() const { return plain_chat_.has_other_texts(); }
   size_t queued_bytes() const { return queue_.size(); }
 
  private:
@@ -107,7 +108,6 @@ class StreamCheck {
                   Report& report);
   bool IsReadable(dialect::Json event, const EventTexts& read);
   bool FinishReplacedCalls(dialect::Json event, std::string& out, Report& report);
-  void NoteTexts(dialect::Json event, const EventTexts& read);
   void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool CheckPart(CurrentEvent& event, const EventTexts::Part& part, Edits& edits, std::string& out, Report& report);
@@ -125,9 +125,7 @@ class StreamCheck {
   bool queues_ = false;  // all output passes `queue_`
   bool mixed_ = false;   // the current event has more than one text, or something that a translation puts behind it
   std::vector<Shortfall> shortfalls_;  // of the current event
-  uint64_t content_ = 0;               // the ids of these two texts
-  uint64_t reasoning_ = 0;
-  bool other_texts_ = false;
+  PlainChat plain_chat_;
   OpenTexts texts_{plan_.output, source_ == Source::kStream, queue_};
   EventSeams seams_;
   Beginnings beginnings_;
