@@ -20,8 +20,8 @@ bool Seam::Holds(const Checks& checks, std::string_view more) {
     out.clear();
     return text.empty() || Filter(checks, {.keyword = true}).Push(text, true, out, report);  // so that no judge gets it
   };
-  // A side that is blocked alone ends in an unlucky place, or is blocked by its own check. The cut still needs its
-  // test.
+  // A side that is blocked alone ends in an unlucky place, or is blocked by its own check. It is shortened, because a
+  // match may still span the cut.
   std::string_view before = before_;
   std::string front;
   while (!check(before, front)) {
