@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "dataplane/base/json/json.h"
+#include "dataplane/translate/ir/thinking.h"
 #include "shared/crypto/encoding.h"
 #include "tests/sim/connection/provider_formats.h"
 #include "tests/sim/connection/scenario.h"
@@ -122,8 +123,9 @@ std::vector<Translated> Translations() {
       {parts(kSecretSlice, rest)},
       {.body = parts(kSecretSlice, rest), .text = "", .model = "m2"},
       {event("reasoning", Quoted(kSecretSlice)) + event("reasoning_content", Quoted(rest))},
-      {event("content", Quoted("ann")) + event("reasoning", Quoted("hm")) +
-       interrupted("@", Cat(kSecretBase64, ".com"))},
+      {event("content", Quoted("4111")) + event("reasoning", Quoted("hm")) +
+       interrupted(" 1111", Cat(" 1111 1111 is ", kSecretBase64))},
+      {.body = parts("com and", Cat(" more ", kSecretBase64)), .model = "m2"},  // only the second pass blocks it
       {event("content", Quoted(kSecretSlice)) + Replaced(event("content", Quoted(rest)), ":0", ":0.0")},
       {.body = error, .status = 400},
       {Cat("data: ", error, "\n\n")},
@@ -190,6 +192,7 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p2/generate", Cat(R"({"file_)", kPromptSecret, R"(data":")", kSecretBase64, "\"}")},
       {"POST /p/p2/generate", Cat(R"({"file_)", kPromptSecret, R"(data":")", kSecretInCapitals, "=\"}")},
       {"POST /p/p0/count", "{}"},
+      {"POST /p/p0/signed", "{}"},
       {passed + "?streamed", R"({"model":"m0","stream":true})"},
       {"POST /p/p0/invocations?streamed", R"({"model":"m0","stream":true,"n":0,"prompt":["a, b"]})"},
       {passed, R"({"model":"m0","file_data":"Y=m=9=i=Q=G=V=4=Y=W=1=w=b=G=U=u=Y=2=9=t=YWFh"})"},
@@ -285,6 +288,10 @@ std::string DisguisedResponse(size_t target, std::string_view path, bool long_li
     const std::string_view front = R"(data: {"type":"response.output_text.delta","content_index":)";
     return Cat(front, R"(0,"delta":")", kPromptSecret.substr(0, dot), "\"}\n\n", front, R"(1,"delta":")",
                kPromptSecret.substr(dot), "\"}\n\n");
+  }
+  if (path.ends_with("/signed")) {  // as from another Aurora; these lengths make its base64 spell kSecretBase64
+    return Cat(R"({"output":[{"type":"reasoning","encrypted_content":")",
+               dialect::WrapThinking("p", "s", false, kPromptSecret), "\"}]}");
   }
   if (path.ends_with("/batches/b")) {
     return Cat(R"({"object":"subagent","instructions":")", kPromptSecret, R"(","metadata":{"output":{"text":")",
