@@ -88,8 +88,8 @@ std::string_view OwnOpenAiErrorType(int status) {
   return status < 500 ? OpenAiErrorType(status) : status == 501 ? "invalid_request_error" : "api_error";
 }
 
-void WriteOwnOpenAiError(const llm::ApiError& error, http::Buffer& out) {
-  out.Append(R"({"error":{"type":)");
+void WriteErrorMember(const llm::ApiError& error, http::Buffer& out) {
+  out.Append(R"("error":{"type":)");
   llm::AppendJsonString(out, OwnOpenAiErrorType(error.status));
   out.Append(R"(,"message":)");
   llm::AppendJsonString(out, error.message);
@@ -97,7 +97,13 @@ void WriteOwnOpenAiError(const llm::ApiError& error, http::Buffer& out) {
   AppendStringOrNull(out, error.param);
   out.Append(R"(,"code":)");
   AppendStringOrNull(out, error.code);
-  out.Append("}}");
+  out.Append("}");
+}
+
+void WriteOwnOpenAiError(const llm::ApiError& error, http::Buffer& out) {
+  out.Append("{");
+  WriteErrorMember(error, out);
+  out.Append("}");
 }
 
 void WriteOwnOpenAiEvent(const llm::ApiError& error, http::Buffer& out) {
@@ -106,14 +112,26 @@ void WriteOwnOpenAiEvent(const llm::ApiError& error, http::Buffer& out) {
   out.Append("\n\n");
 }
 
+// OpenAI's SDKs raise an error for the member `error`; other clients of Responses dispatch on the type.
+void WriteOwnResponsesEvent(const llm::ApiError& error, http::Buffer& out) {
+  out.Append("event: error\ndata: {");
+  WriteErrorMember(error, out);
+  out.Append(",\"type\":\"error\"}\n\n");
+}
+
+constexpr ErrorFormat FormatWith(llm::ErrorRenderer write_own_event) {
+  return {
+      .read = [](int status, std::string_view /*kind*/, Json document) { return ReadOpenAiError(status, document); },
+      .write_translated = WriteOpenAiError,
+      .write_own = WriteOwnOpenAiError,
+      .write_own_event = write_own_event,
+      .overloaded_status = 503,
+      .unpaid_status = 429};
+}
+
 }  // namespace
 
-constinit const ErrorFormat kOpenAiErrorFormat{
-    .read = [](int status, std::string_view /*kind*/, Json document) { return ReadOpenAiError(status, document); },
-    .write_translated = WriteOpenAiError,
-    .write_own = WriteOwnOpenAiError,
-    .write_own_event = WriteOwnOpenAiEvent,
-    .overloaded_status = 503,
-    .unpaid_status = 429};
+constinit const ErrorFormat kOpenAiErrorFormat = FormatWith(WriteOwnOpenAiEvent);
+constinit const ErrorFormat kResponsesErrorFormat = FormatWith(WriteOwnResponsesEvent);
 
 }  // namespace aurora::dialect

@@ -10,6 +10,7 @@
 namespace aurora::dialect {
 
 extern const ErrorFormat kOpenAiErrorFormat;
+extern const ErrorFormat kResponsesErrorFormat;
 
 // `status` is that of the answer; 0 = the error came inside a stream.
 Failure ReadOpenAiError(int status, Json document);

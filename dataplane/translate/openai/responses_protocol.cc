@@ -105,7 +105,7 @@ constinit const ProtocolInfo kResponsesProtocol{
                  .streams_one_text = false,
                  .images = ImageOutput::kNative,
                  .context_overflow = "Your input exceeds the context window of this model"},
-    .errors = &kOpenAiErrorFormat,
+    .errors = &kResponsesErrorFormat,
     .counter = &kResponsesCounter,
     .embedding_client = nullptr,
     .embedding_provider = nullptr,

@@ -1,5 +1,5 @@
 // Translation: carries one attempt of a request to a provider that speaks another protocol than the client, and carries
-// the answer back. Guardrails see the response on both of its sides.
+// the response back. Guardrails see the response before and after its translation.
 // Thread: one loop. Pure. Memory: one object for each translated attempt; relayed requests have none.
 // Errors: refusal() says why this provider cannot serve the request; another one may.
 // Always: a stream that breaks off ends with an error in the client's protocol.
