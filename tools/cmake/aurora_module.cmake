@@ -99,7 +99,8 @@ function(aurora_test name)
     add_dependencies(core_tests ${name})
   endif()
   # The preset asan runs the cases tagged [long]; unoptimized and with coverage counters they would take minutes.
-  add_test(NAME ${name} COMMAND ${name} $<$<BOOL:${AURORA_FUZZ}>:~[long]> COMMAND_EXPAND_LISTS
+  # Catch runs hidden cases under any filter that does not exclude them.
+  add_test(NAME ${name} COMMAND ${name} $<$<BOOL:${AURORA_FUZZ}>:~[long]~[.]> COMMAND_EXPAND_LISTS
            WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT})
   if(ARG_COST)

@@ -120,7 +120,8 @@ void CheckRevocation(Constellation& cluster, const std::string& id, Rng& rng) {
 
 }  // namespace
 
-TEST_CASE("among 256 and 1024 nodes, wait=all counts exactly the leaves that enforce a row, also while hubs die") {
+TEST_CASE("among 256 and 1024 nodes, wait=all counts exactly the leaves that enforce a row, also while hubs die",
+          "[long]") {
   for (const int count : {256, 1024}) {
     Constellation cluster(count);
     for (const int leaf : cluster.leaves) {

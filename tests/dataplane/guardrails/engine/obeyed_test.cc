@@ -93,7 +93,7 @@ TEST_CASE("in every protocol a pattern is caught wherever it is cut, and its cli
   }
 }
 
-TEST_CASE("in every protocol the events may be cut at every byte") {
+TEST_CASE("in every protocol the events may be cut at every byte", "[long]") {
   for (const Client& protocol : Clients()) {
     const std::string blocked = protocol.events({"It is the sec", "ret pl", "an 4", "2"});
     const std::string redacted = protocol.events({"Ask ann", "@exam", "ple.org", " or not"});

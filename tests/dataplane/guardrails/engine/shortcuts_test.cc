@@ -245,7 +245,7 @@ TEST_CASE("a message is checked although it has a brace where the message in its
   }
 }
 
-TEST_CASE("remembered messages do not hide that a body has too many values") {
+TEST_CASE("remembered messages do not hide that a body has too many values", "[long]") {
   Guardrail strict = NoSecrets();
   strict.block_on_error = true;
   Compiler compiler(SecretOf('a'));

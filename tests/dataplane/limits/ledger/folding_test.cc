@@ -160,7 +160,7 @@ TEST_CASE("totals stay exact while no hub misses more than 32 others") {
   }
 }
 
-TEST_CASE("no spending is forgotten when hubs miss hundreds of others") {
+TEST_CASE("no spending is forgotten when hubs miss hundreds of others", "[long]") {
   for (uint64_t seed = 1; seed <= 2; ++seed) {
     RandomChurn random(seed + 10, 250);
     for (int step = 0; step < 700 || random.parted(); ++step) {
