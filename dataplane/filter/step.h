@@ -109,7 +109,7 @@ inline Event ParseEvent(std::string_view raw, memory::Arena& arena) {
 // Sees the response of one attempt, and is destroyed with it. It may read the filter that made it, but not change it.
 class ResponseFilter {
  public:
-  // What it wants to see. All other data passes without a call and costs nothing.
+  // What it wants to see. All other data passes without a call and costs nothing. kEvents may change during a stream.
   enum Sees : uint8_t {
     kEvents = 1,  // OnEvent and OnEnd
     kBody = 2,    // OnBody; the whole response is collected before the client receives its headers

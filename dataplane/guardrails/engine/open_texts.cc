@@ -15,6 +15,9 @@ bool AppendRest(OpenText& text, EventQueue& queue, std::string& out, Report& rep
     return false;
   }
   AURORA_DCHECK(rest.empty() || text.rest.has_value());  // a text without one ends in the event that opens it
+  if (text.ever_changed) {
+    text.seam.KeepOriginal(text.arrived);
+  }
   text.seam.Cut(text.yielded ? std::exchange(text.resumed, {}) : rest);
   queue.Fill(text.id, text.changed, rest, EventQueue::Next::kNothing);
   if (!rest.empty() && text.rest.has_value()) {
@@ -37,6 +40,13 @@ bool OpenText::Push(std::string_view part, bool last, std::string& out, Report& 
   const bool passed = filter->Push(part, last, out, report);
   changed = report.redacted;
   report.redacted = report.redacted || redacted_before;
+  ever_changed = ever_changed || changed;
+  if (!last && !traits.json) {
+    if (arrived.size() > 2 * Seam::kSideBytes) {
+      arrived.erase(0, arrived.size() - Seam::kSideBytes);
+    }
+    arrived += part.substr(part.size() - std::min(part.size(), Seam::kSideBytes));
+  }
   if (yielded) {
     resumed.append(out, out.size() - std::min(out.size() - begin, Seam::kSideBytes));
     resumed.erase(0, resumed.size() - std::min(resumed.size(), Seam::kSideBytes));

@@ -44,8 +44,10 @@ struct OpenText {
   int64_t call_index = -1;        // of arguments before a translation
   char last_byte = 0;
   bool changed = false;  // by its latest Push
+  bool ever_changed = false;
   bool yielded = false;  // to a later text. If it continues all the same, `seam` joins the two pieces
   Seam seam = {};
+  std::string arrived = {};  // the end of the text before any filter, if it may yield
   std::string resumed = {};  // the end of what its filter has given since it last yielded
 };
 

@@ -1,41 +1,72 @@
 #include "dataplane/guardrails/engine/plain_chat.h"
 
+#include <algorithm>
 #include <string_view>
 
 namespace aurora::guard {
-namespace {
 
-// Whether a translation takes each of its texts, and tells them apart as guardrails do.
-bool IsPlainChoice(dialect::Json choice) {
-  const dialect::Json delta = choice["delta"];
-  for (const dialect::Json call : delta["tool_calls"]) {
-    if (call["custom"] || !call["index"] || call["index"].raw().size() > 2 ||
-        call["function"]["arguments"].is_object()) {
+using dialect::Json;
+
+// Whether guardrails have read this piece as a part of the one text that belongs to the slot.
+bool PlainChat::Pair(size_t slot, Json piece, const EventTexts& read) {
+  if (piece.text().empty()) {
+    return !piece || piece.is_string();
+  }
+  const auto part = std::ranges::find(read.parts, piece.text().data(),
+                                      [](const EventTexts::Part& one) { return one.text.content.data(); });
+  if (part == read.parts.end()) {
+    return false;
+  }
+  texts_.resize(std::max(texts_.size(), slot + 1));
+  if (texts_[slot] == 0 && std::ranges::find(texts_, part->text.stream) == texts_.end()) {
+    texts_[slot] = part->text.stream;
+  }
+  ++paired_;
+  return texts_[slot] == part->text.stream;
+}
+
+// A plain call is one JSON object. A later id may begin another call at its index.
+bool PlainChat::IsPlainCall(Json call, const EventTexts& read) {
+  constexpr int64_t kCallsMax = 100;
+  const int64_t index = call["index"].Int().value_or(-1);
+  if (index < 0 || index >= kCallsMax || call["custom"]) {
+    return false;
+  }
+  const size_t slot = kFirstCall + static_cast<size_t>(index);
+  const Json piece = call["function"]["arguments"];
+  const bool begun = slot < texts_.size() && texts_[slot] != 0;
+  return (begun ? call["id"].text().empty() : piece.text().empty() || piece.text().starts_with('{')) &&
+         Pair(slot, piece, read);
+}
+
+bool PlainChat::IsPlainDelta(Json delta, const EventTexts& read) {
+  constexpr std::string_view kKnown[] = {"content", "role", "reasoning", "reasoning_content", "tool_calls"};
+  for (const Json member : delta) {
+    if (std::ranges::find(kKnown, member.name()) == std::end(kKnown) && !(member.empty() && member.text().empty())) {
       return false;
     }
   }
-  return !choice["message"] && !delta["images"] && !delta["function_call"] &&
-         !(delta["reasoning"] && delta["reasoning_content"]);
-}
-
-}  // namespace
-
-void PlainChat::Read(dialect::Json event, const EventTexts& read) {
-  dialect::Json delta;
-  for (const dialect::Json choice : event["choices"]) {
-    delta = choice["delta"];
-    other_texts_ = other_texts_ || !IsPlainChoice(choice);
-  }
-  for (const EventTexts::Part& part : read.parts) {
-    const Text& text = part.text;
-    if (!text.content.empty() && !text.traits.json) {
-      uint64_t& only = text.traits.reasoning ? reasoning_ : content_;
-      const auto is = [&](std::string_view name) { return delta[name].text().data() == text.content.data(); };
-      const bool known = is("content") || is("reasoning") || is("reasoning_content");
-      other_texts_ = other_texts_ || !known || (only != 0 && only != text.stream);
-      only = text.stream;
+  for (const Json call : delta["tool_calls"]) {
+    if (!IsPlainCall(call, read)) {
+      return false;
     }
   }
+  const Json reasoning = delta["reasoning_content"];
+  return Pair(kContent, delta["content"], read) && Pair(kReasoning, reasoning ? reasoning : delta["reasoning"], read);
+}
+
+// The pieces that a translation takes and the parts that guardrails have read must correspond one to one.
+bool PlainChat::Read(Json event, const EventTexts& read) {
+  constexpr size_t kPartsMax = 128;  // bounds the search of Pair
+  bool plain = read.parts.size() <= kPartsMax;
+  paired_ = 0;
+  for (const Json choice : event["choices"]) {
+    plain = plain && !choice["message"] && IsPlainDelta(choice["delta"], read);
+  }
+  const auto has_text = [](const EventTexts::Part& part) { return !part.text.content.empty(); };
+  plain = plain && paired_ == std::ranges::count_if(read.parts, has_text);
+  other_texts_ = other_texts_ || !plain;
+  return plain;
 }
 
 }  // namespace aurora::guard

@@ -22,18 +22,21 @@ bool Seam::Holds(const Checks& checks, std::string_view more) {
   };
   // A side that is blocked alone ends in an unlucky place, or is blocked by its own check. It is shortened, because a
   // match may still span the cut.
-  std::string_view before = before_;
-  std::string front;
-  while (!check(before, front)) {
-    before.remove_prefix(1);
-  }
   std::string_view after = after_;
   std::string back;
   while (!check(after, back)) {
     after.remove_suffix(1);
   }
+  std::string front;
   std::string together;
-  return check(std::string(before).append(after), together) && together == front + back;
+  const auto passes_behind = [&](std::string_view before) {
+    while (!check(before, front)) {
+      before.remove_prefix(1);
+    }
+    return check(std::string(before).append(after), together);
+  };
+  // Only a block counts for the original, because nearly any word would prolong an address that has been redacted.
+  return (original_.empty() || passes_behind(original_)) && passes_behind(before_) && together == front + back;
 }
 
 void Beginnings::Add(uint64_t group, std::string_view text) {

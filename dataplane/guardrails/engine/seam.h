@@ -2,6 +2,7 @@
 // second one cannot be checked. Thread: one at a time. Bounds: it looks kSideBytes to either side.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <string_view>
@@ -18,12 +19,15 @@ class Seam {
 
   // A piece has ended with this text.
   void Cut(std::string_view end);
-  bool open() const { return !before_.empty() && after_.size() < kSideBytes; }
+  // Before Cut, if that gets a redacted text: the end of the text so far, as it arrived.
+  void KeepOriginal(std::string_view end) { original_ = end.substr(end.size() - std::min(end.size(), kSideBytes)); }
+  bool open() const { return !(before_.empty() && original_.empty()) && after_.size() < kSideBytes; }
   // Takes more of the next piece. False: the two together are treated differently from the two apart.
   bool Holds(const Checks& checks, std::string_view more);
 
  private:
   std::string before_;
+  std::string original_;
   std::string after_;
 };
 

@@ -40,11 +40,10 @@ bool HidesRepeats(const Checks& checks, bool withheld) {
   return checks.rereading == nullptr && ((withheld && !checks.stages.empty()) || !checks.judges.empty());
 }
 
-// If it errs, an event waits for the next one, or a word follows a signature or a picture that it preceded.
-bool IsMixed(const EventTexts& read, std::string_view data) {
-  constexpr std::string_view kNames[] = {"ignature\"", ".encrypted\"", "\"images\"", "\"function\""};
-  return read.parts.size() > 1 ||
-         std::ranges::any_of(kNames, [data](std::string_view name) { return scan::Contains(data, name); });
+// `plain`: see PlainChat. Of the other protocols, only Gemini puts something behind a text that continues: a signature.
+bool IsMixed(dialect::Json event, const EventTexts& read, bool plain) {
+  return read.parts.size() > 1 || (event["choices"] ? !plain || scan::Contains(event.raw(), "\"function\"")
+                                                    : scan::Contains(event.raw(), "ignature\""));
 }
 
 // Whether the texts before this part may have to yield to it.
@@ -95,10 +94,9 @@ bool Unreadable(const Plan& plan, bool output, Report& report) {
   return true;
 }
 
-// Gives the beginning of what the filter has just released to earlier events. A translation finds the arguments of a
-// call by their index, so they need no gaps.
+// Gives the beginning of what the filter has just released to earlier events.
 void StreamCheck::FillGaps(const OpenText& text, std::string_view content, size_t plain_bytes, bool ends) {
-  if (!queues_ || text.traits.json || (plain_bytes == 0 && !ends)) {
+  if (!queues_ || (plain_bytes == 0 && !ends)) {
     return;
   }
   size_t due = plain_bytes + (mixed_ ? 0 : queue_.TakeOver(text.id));
@@ -437,13 +435,10 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   }
   report.checked = true;
   whole_characters_ = 0;
-  mixed_ = queues_ && IsMixed(read, data);
+  mixed_ = queues_ && IsMixed(root, read, plain_chat_.Read(root, read));
   Edits edits;
   const Envelope envelope(raw, data);
   CurrentEvent event{root, frame, envelope, read, work_->texts, items_};
-  if (queues_) {
-    plain_chat_.Read(root, read);
-  }
   if (!FinishReplacedCalls(root, out, report) || !CheckParts(event, edits, out, report) ||
       !CheckWholeTexts(event, edits, report)) {
     return false;

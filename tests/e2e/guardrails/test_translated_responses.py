@@ -332,13 +332,6 @@ def test_a_piece_that_the_translation_drops_does_not_separate_a_match(rig, guard
     assert blocks_of(rig.post(rig.guarded[guardrail], "messages", "chat"))[0]["thinking"] == "Write to [EMAIL] today."
 
 
-def test_a_webhook_reads_arguments_that_the_translation_has_joined(rig):
-    call = {"index": 0, "id": "c", "function": {"name": "f", "arguments": '{"to":"ann@exa'}}
-    deltas = chunks({"tool_calls": [call]}, {"function_call": {"arguments": 'mple.org"}'}})
-    rig.always(stream([*deltas, *events_of("chat", "")]))
-    assert blocks_of(rig.post(rig.guarded["webhook"], "messages", "chat"))[0] == {"partial_json": '{"to":"[EMAIL]"}'}
-
-
 @pytest.mark.parametrize("guardrail", ["regex_block", "webhook"])
 def test_calls_with_one_index_keep_their_own_arguments(rig, guardrail):
     key, word = rig.guarded["webhook"], "[EMAIL]"
@@ -352,3 +345,52 @@ def test_calls_with_one_index_keep_their_own_arguments(rig, guardrail):
     rig.always(stream([*chunks(*({"tool_calls": [piece]} for piece in pieces)), *events_of("chat", "")]))
     blocks = blocks_of(rig.post(key, "messages", "chat")).values()
     assert [json.loads(block["partial_json"]) for block in blocks] == [{"a": word}, {"b": word}]
+
+
+@guardrails
+def test_arguments_that_continue_in_another_member_keep_their_order(rig, guardrail):
+    def continuations(piece):
+        function = {"function": {"arguments": piece}}
+        calls = [{"index": 0, "custom": {"input": piece}}, {"index": 1 << 24, "id": "d"} | function, function]
+        return [{"function_call": {"arguments": piece}}, *({"tool_calls": [call]} for call in calls)]
+
+    call = {"index": 0, "id": "c", "function": {"name": "f", "arguments": '{"to":"ann@exa'}}
+    for piece, expected in (("mple.org", "[EMAIL]"), ("m", "ann@exam")):
+        for delta in continuations(piece + '"}'):
+            rig.always(stream([*chunks({"tool_calls": [call]}, delta), *events_of("chat", "")]))
+            block = blocks_of(rig.post(rig.guarded[guardrail], "messages", "chat"))[0]
+            assert block == {"partial_json": f'{{"to":"{expected}"}}'}, delta
+
+
+@pytest.mark.parametrize("client", ["chat", "messages"])
+def test_a_later_redaction_does_not_hide_an_interrupted_match_from_a_pattern(rig, client):
+    key = rig.key()
+    path = f"/{key['name']}"
+    rig.guardrail(f"{key['name']}-a", "regex_block", user_path=path, config={"patterns": [r"@\S+ password \w+"]})
+    rig.guardrail(f"{key['name']}-b", "pii_redact", user_path=path, order=1)
+    for word, passes in (("password", False), ("knows", True)):
+        rig.always(interrupted(f"Login {EMAIL}", f" {word} hunter2.", INTERRUPTIONS["reasoning"]))
+        assert ("hunter2" in text_of(client, rig.post(key, client, "chat"))) == passes
+
+
+def test_what_a_translation_drops_or_cuts_off_does_not_hide_a_match(rig):
+    def call(name, arguments):
+        return {"tool_calls": [{"index": 0, "id": name, "function": {"name": "f", "arguments": arguments}}]}
+
+    for deltas, expected in (
+        ([call("a", "null"), call("", "4111111111111111")], "[CREDIT_CARD]"),
+        ([call("a", '{"a":"x'), call("b", r'{"b":"ann\u0040example.org"}')], '{"b":"[EMAIL]"}'),
+        ([{"content": piece} for piece in (HALVES[0], [" "], HALVES[1])], "Write to [EMAIL] today."),
+    ):
+        rig.always(stream([*chunks(*deltas), *events_of("chat", "")]))
+        assert expected in str(blocks_of(rig.post(rig.guarded["pii_redact"], "messages", "chat")))
+
+
+@pytest.mark.parametrize("provider", ["chat", "responses"])
+def test_a_blocked_stream_of_responses_ends_with_a_typed_event(rig, provider):
+    key = rig.key()
+    rig.guardrail(key["name"], "regex_block", user_path=f"/{key['name']}", config={"patterns": ["SECRET"]})
+    rig.always(stream(events_of(provider, "It is ", "SECRET")))
+    name, data = rig.post(key, "responses", provider).body.strip().splitlines()[-2:]
+    last = json.loads(data.removeprefix(b"data:"))
+    assert (name, last["type"], last["error"]["code"]) == (b"event: error", "error", "guardrail_violation")

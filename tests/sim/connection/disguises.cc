@@ -111,6 +111,10 @@ std::vector<Translated> Translations() {
   const auto parts = [](std::string_view front, std::string_view back) {
     return Cat(R"({"choices":[{"message":{"content":[{"text":")", front, R"("},{"text":")", back, "\"}]}}]}");
   };
+  const auto call = [&event](std::string_view id, std::string_view arguments) {
+    return event("tool_calls",
+                 Cat(R"([{"index":0,"id":")", id, R"(","function":{"name":"f","arguments":")", arguments, "\"}}]"));
+  };
   const std::string error = Cat(R"({"error":{"type":"invalid_request_error","code":400,"message":")", kPromptSecret,
                                 R"(","failed_generation":"a"}})");
   const std::string_view rest = kPromptSecret.substr(kSecretSlice.size());
@@ -127,6 +131,11 @@ std::vector<Translated> Translations() {
        interrupted(" 1111", Cat(" 1111 1111 is ", kSecretBase64))},
       {.body = parts("com and", Cat(" more ", kSecretBase64)), .model = "m2"},  // only the second pass blocks it
       {event("content", Quoted(kSecretSlice)) + Replaced(event("content", Quoted(rest)), ":0", ":0.0")},
+      {call("a", R"({\"to\":\"ann@)") +
+       event("function_call", Cat(R"({"arguments":")", kSecretBase64, R"(.com\"}"})")) +
+       interrupted(kPromptSecret, "")},
+      {call("a", R"({\"to\":\"x)") + call("b", Cat(R"({\"to\":\"ann\\u0040)", kSecretBase64, R"(.com\"})")) +
+       interrupted(kPromptSecret, "")},
       {.body = error, .status = 400},
       {Cat("data: ", error, "\n\n")},
   };
