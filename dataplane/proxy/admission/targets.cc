@@ -22,6 +22,15 @@ bool ProviderOpen(const model::AuthKey& key, const model::Catalog& catalog, std:
   return policy::ProviderAllowed(key, provider) && policy::OverridesAllow(catalog, key.user_path, {provider, "", ""});
 }
 
+// An override that closes a provider is a model rule too, because another one may open some of its models.
+bool HasModelRules(const model::AuthKey& key, const model::Catalog& catalog, const routing::Route& route) {
+  const auto closed = [&](const routing::Candidate& candidate) {
+    return !ProviderOpen(key, catalog, catalog.providers[candidate.provider].name);
+  };
+  return policy::RulesNeedModel(key, catalog) ||
+         std::any_of(route.candidates.begin(), route.candidates.begin() + route.count, closed);
+}
+
 Rejection Unreadable(const OtherModels& others) {
   static_assert(dialect::kJsonDepthMax == 200 && dialect::kJsonValuesMax == 1048576 && OtherModels::kNamesMax == 256);
   switch (others.exceeded) {
@@ -71,16 +80,8 @@ Rejected Admission::RouteByModel(ModelCall& call, routing::Route& route, model::
   if (!catalog().aliases.empty() && catalog().aliases.contains(call.model)) {
     question.conversation = llm::ConversationOf(call.conversation);
   }
-  routing::Resolve(catalog(), question, *environment_.health, route);
-  // A provider may ignore case, and would then serve a listed model without its rules, price and budgets.
-  const bool unlisted = route.alias == nullptr && route.count == 1 && route.candidates[0].model == routing::kNoModel;
-  if (route.error == routing::RouteError::kNotFound || unlisted) [[unlikely]] {
-    const std::string_view name = routing::NameInOtherCase(catalog(), call.model);
-    if (unlisted ? catalog().model_by_qualified_name.contains(name) : !name.empty()) {
-      call.model = question.asked = name;
-      routing::Resolve(catalog(), question, *environment_.health, route);
-    }
-  }
+  routing::ResolveInAnyCase(catalog(), question, *environment_.health, route);
+  call.model = question.asked;
   if (route.error != routing::RouteError::kNone) {
     return RouteError(call, route, record);
   }
@@ -237,7 +238,8 @@ Rejected Admission::CheckModels(const routing::Route& route, const NamedModels& 
   if (asked.empty() && models.readable && !models.required && ProviderOpen(key(), catalog(), provider.name)) {
     return std::nullopt;
   }
-  if (policy::RulesNeedModel(key(), catalog()) && (!models.readable || asked.empty())) {
+  if (asked.empty() ? policy::RulesNeedModel(key(), catalog())
+                    : !models.readable && HasModelRules(key(), catalog(), route)) {
     return Forbidden("model_not_readable", kModelNotReadable);
   }
   if (models.as_written != models.in_body && policy::ModelDenied(key(), {provider.name, models.as_written, ""})) {
@@ -254,7 +256,7 @@ Rejected Admission::CheckModels(const routing::Route& route, const NamedModels& 
 
 Rejected Admission::CheckOtherModels(const routing::Route& route, const JsonBody& body, std::string_view asked) const {
   if ((!key().allowed_models && key().denied_models.empty() && catalog().overrides.empty()) ||
-      !policy::RulesNeedModel(key(), catalog())) [[likely]] {
+      !HasModelRules(key(), catalog(), route)) [[likely]] {
     return std::nullopt;
   }
   const OtherModels others = FindOtherModels(body);

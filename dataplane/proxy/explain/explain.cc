@@ -371,7 +371,7 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
     question.unix_us = context.unix_us;
     question.stream = tree.root()["stream"].is_true() || asked.path.find("stream") != std::string::npos;
     health::Health drawn = health;  // targets of one order are drawn at random: the trial draws the same ones
-    routing::Resolve(catalog, question, drawn, route);
+    routing::ResolveInAnyCase(catalog, question, drawn, route);
     out.targets = TargetsOf(catalog, question, route, health);
     for (uint32_t i = 0; i < route.count; ++i) {
       out.targets[i].reason += WaitAt(loop, question, route.candidates[i], asked.body.size());

@@ -63,6 +63,9 @@ struct Question {
 };
 
 void Resolve(const model::Catalog& catalog, const Question& question, health::Health& health, Route& out);
+// The same, but a listed name in another case means that name, which then replaces `question.asked`. A provider may
+// ignore case, and would otherwise serve a listed model without its rules, price and budgets.
+void ResolveInAnyCase(const model::Catalog& catalog, Question& question, health::Health& health, Route& out);
 
 // What the circuit breakers know the candidate by.
 health::Target TargetOf(const model::Catalog& catalog, const Candidate& candidate);

@@ -119,3 +119,8 @@ def test_what_is_left_names_no_budget_of_a_revoked_key(shared: Node) -> None:
     until(lambda: listed() == ["leaver"], "the budget counts")
     shared.ctl("keys", "revoke", "leaver")
     assert listed() == []
+
+
+def test_a_model_in_another_case_has_the_same_targets(shared: Node) -> None:
+    key, _ = shared.create_key("capitals")
+    assert explain(shared, key, "demo/DEMO")["targets"] == explain(shared, key, "demo/demo")["targets"]
