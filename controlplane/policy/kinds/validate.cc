@@ -120,7 +120,7 @@ absl::Status CheckFallbacks(std::string_view field, const List& models, const st
 }
 
 absl::Status CheckPersonSource(const v1::AuthKeySpec& spec) {
-  constexpr size_t kPathMax = 110;  // leaves room for the hash of a name in the 128 bytes of a usage row
+  constexpr size_t kPathMax = 110;  // leaves room for the hash of a name in the 128 bytes of a person's path
   const std::string& header = spec.person_header();
   AURORA_RETURN_IF_ERROR(CheckLoggedHeader("person_header", header, "x-openwebui-user-email"));
   // Below "/", a name would be the path of a team.

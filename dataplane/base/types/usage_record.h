@@ -119,7 +119,7 @@ struct UsageRecord {
   FixedString<64> request_id;
   FixedString<64> upstream_request_id;  // the provider's
   FixedString<40> auth_key_id;
-  FixedString<128> user_path;
+  FixedString<256> user_path;  // never cut, because limits and owners are found by it
   FixedString<64> provider;
   FixedString<128> model;
   // why it failed: what the provider said (dataplane/http/payload/error_text.h), or what this node said

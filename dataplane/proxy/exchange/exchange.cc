@@ -86,7 +86,7 @@ Ended OnTimeout(State& s, Outbox& out) {
 }  // namespace
 
 Exchange::Exchange(Context& context) : state_(std::make_unique<State>(context)) {
-  static_assert(sizeof(State) <= 2456, "an idle stream must stay within its memory budget");
+  static_assert(sizeof(State) <= 2584, "an idle stream must stay within its memory budget");
 }
 
 Exchange::~Exchange() = default;
@@ -233,7 +233,7 @@ void Exchange::ShutDown(Outbox& out) {
 void Exchange::CloseAfterResponse() { state_->client.Drain(); }
 std::string_view Exchange::held_body() const {
   const State::Workflows* const kept = state_->workflows.get();
-  return kept == nullptr ? state_->request.body() : (kept->received.empty() ? kept->body : kept->received).view();
+  return kept == nullptr ? state_->request.body() : kept->original();
 }
 bool Exchange::inflated() const { return state_->request.compressed(); }
 const model::SecretHash& Exchange::key_hash() const { return state_->admission.key_hash(); }

@@ -153,7 +153,10 @@ Rejected Intake::Reroute() {
     return rejected;
   }
   if (!http::EqualsIgnoreCase(s_.request.model(), model)) {
-    s_.workflows.reset();
+    if (const auto old = std::move(s_.workflows)) {  // another node would start from the client's body
+      s_.workflows = std::make_unique<State::Workflows>();
+      s_.workflows->received.Append(*s_.context.buffers, old->original());
+    }
     s_.queued.reset();
     return Route();
   }

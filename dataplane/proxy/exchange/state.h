@@ -60,6 +60,7 @@ struct State {
   // Kept if the targets of a request have different workflows, or if another node may have to start again.
   struct Workflows {
     size_t bytes() const { return body.size() + received.size(); }
+    std::string_view original() const { return (received.empty() ? body : received).view(); }
 
     memory::BodyBuffer body;        // as the first workflow got it
     memory::BodyBuffer received;    // as the client sent it, if that differs: with the ids that name their owner

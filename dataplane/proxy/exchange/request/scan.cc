@@ -19,9 +19,9 @@ namespace aurora::exchange {
 namespace {
 
 bool RefersToStoredObject(std::string_view body) {
-  constexpr std::array<std::string_view, 6> kMembers = {
-      "\"previous_response_id\"", "\"conversation\"",     "\"file_id\"",
-      "\"input_file_id\"",        "\"vector_store_ids\"", "\"container\""};
+  constexpr std::array<std::string_view, 7> kMembers = {
+      "\"previous_response_id\"", "\"conversation\"", "\"file_id\"",       "\"input_file_id\"",
+      "\"vector_store_ids\"",     "\"container\"",    "\"item_reference\""};
   return std::ranges::any_of(kMembers, [body](std::string_view member) { return scan::Contains(body, member); });
 }
 

@@ -7,14 +7,15 @@ namespace aurora::exchange {
 
 TEST_CASE("no verb in any state breaks the machine, and every exchange is settled exactly once", "[long]") {
   Rng rng(20240607);
+  int settled = 0;
   for (int round = 0; round < 4000; ++round) {
     std::vector<uint8_t> choices(8 + rng.Below(120));
     for (uint8_t& c : choices) {
       c = static_cast<uint8_t>(rng.Next());
     }
-    RunStateful(choices.data(), choices.size());
+    settled += RunStateful(choices.data(), choices.size());
   }
-  SUCCEED();
+  CHECK(settled > 2000);  // so the checks of a settled exchange have run
 }
 
 }  // namespace aurora::exchange

@@ -21,7 +21,8 @@ class Choices {
   size_t at_ = 0;
 };
 
-inline void RunStateful(const uint8_t* data, size_t size) {
+// Returns the number of exchanges that were settled.
+inline int RunStateful(const uint8_t* data, size_t size) {
   static const std::string kRequests[] = {
       Post("/v1/chat/completions", R"({"model":"gpt-4o","stream":true})"),
       Post("/v1/chat/completions", R"({"model":"gpt-4o"})"),
@@ -137,6 +138,7 @@ inline void RunStateful(const uint8_t* data, size_t size) {
     h.AdvanceToDeadline();
   }
   AURORA_CHECK(h.exchange->finished() || h.exchange->NextDeadline() == Instant::Never());
+  return h.finishes;
 }
 
 }  // namespace aurora::exchange
