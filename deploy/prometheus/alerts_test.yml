@@ -182,6 +182,16 @@ tests:
       - expr: ALERTS{alertname="AuroraSecretsUnreadable", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_secrets_decrypt_errors_total{instance="a",namespace="ai",job="aurora"}', values: '4x40'}
+      - {series: 'aurora_secrets_sealed_with_other_key{instance="a",namespace="ai",job="aurora"}', values: '1x40'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraSecretsUnreadable", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="AuroraSecretsUnreadable",alertstate="firing",namespace="ai",job="aurora",severity="critical",instance="a"}'
+            value: 1
   # AuroraControlPlaneUnreachable
   - interval: 1m
     input_series:
@@ -215,6 +225,14 @@ tests:
     promql_expr_test:
       - expr: ALERTS{alertname="AuroraDataPlaneDown", alertstate="firing"}
         eval_time: 10m
+        exp_samples: []
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_data_plane_up{instance="a",namespace="ai",job="aurora"}', values: '0x40'}
+      - {series: 'aurora_cluster_is_witness{instance="a",namespace="ai",job="aurora"}', values: '1x40'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraDataPlaneDown", alertstate="firing"}
+        eval_time: 30m
         exp_samples: []
   # AuroraPolicyNotLoaded
   - interval: 1m
@@ -561,6 +579,15 @@ tests:
     promql_expr_test:
       - expr: ALERTS{alertname="AuroraMembershipDisagreement", alertstate="firing"}
         eval_time: 10m
+        exp_samples: []
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_cluster_members{state="alive",instance="b",namespace="ai",job="aurora"}', values: '6x40'}
+      - {series: 'aurora_cluster_members{state="alive",instance="a",namespace="ai",job="aurora"}', values: '3x40'}
+      - {series: 'aurora_cluster_is_leaf{instance="a",namespace="ai",job="aurora"}', values: '1x40'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraMembershipDisagreement", alertstate="firing"}
+        eval_time: 30m
         exp_samples: []
   # AuroraTwoActive
   - interval: 1m

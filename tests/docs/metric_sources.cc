@@ -144,7 +144,9 @@ Families Cluster(bool elects) {
   roster::NodeView peer;
   peer.node_id = "n";
   peer.last_heartbeat_ms = 1;
-  numbers.view.nodes = {peer};
+  roster::NodeView self;
+  self.self = true;
+  numbers.view.nodes = {peer, self};
   numbers.revocation_seconds = numbers.merge_seconds = numbers.election_seconds = seconds;
   numbers.sync_peers.emplace_back().synced_at = 1;
   if (elects) {

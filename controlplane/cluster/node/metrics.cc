@@ -32,6 +32,13 @@ void Members(const ClusterNumbers& n, Families& out) {
                {"zone", node.zone},
                {"advertise_url", node.advertise_url}},
               1);
+    if (node.self) {
+      out.Gauge("aurora_cluster_is_leaf",
+                "1 while this node is a leaf, which sees only some members and has no election metrics.", {},
+                node.role == "leaf" ? 1 : 0);
+      out.Gauge("aurora_cluster_is_witness", "1 if this node is a witness, which has no data plane.", {},
+                node.role == "witness" ? 1 : 0);
+    }
     if (!node.self && node.last_heartbeat_ms > 0) {
       out.Gauge("aurora_cluster_last_heartbeat_timestamp_seconds", "Time of the peer's last heartbeat.",
                 {{"peer", node.node_id}}, static_cast<double>(node.last_heartbeat_ms) / 1000);

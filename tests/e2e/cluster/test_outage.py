@@ -26,6 +26,13 @@ def cluster():
         yield started
 
 
+def test_metrics_tell_a_leaf_from_a_hub(cluster):
+    def is_leaf(node):
+        return b"aurora_cluster_is_leaf 1\n" in node.request(node.controlplane_ops, "GET", "/metrics").body
+
+    eventually(lambda: (is_leaf(cluster.nodes[0]), is_leaf(cluster.leaves[0])), (False, True))
+
+
 @pytest.mark.parametrize("how", (signal.SIGKILL, signal.SIGTERM))
 def test_a_leaf_without_its_control_plane_serves_and_a_revocation_names_it(cluster, how):
     hub, leaf = cluster.nodes[0], cluster.leaves[0]

@@ -76,7 +76,10 @@ groups:
           summary: "{{ $labels.provider }}/{{ $labels.model }} takes {{ $value | humanizeDuration }} to its first token (p95)"
           runbook: docs/runbooks/README.md#auroratimetofirsttokenhigh
       - alert: AuroraSecretsUnreadable
-        expr: increase(aurora_secrets_decrypt_errors_total[10m]) > 0
+        # A node that starts with the wrong key counts its errors before the first scrape, so they never increase.
+        expr: |
+          increase(aurora_secrets_decrypt_errors_total[10m]) > 0
+            or (aurora_secrets_decrypt_errors_total > 0 and aurora_secrets_sealed_with_other_key > 0)
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot decrypt stored provider credentials"
@@ -92,7 +95,7 @@ groups:
           summary: "The data plane {{ $labels.instance }} runs without its control plane"
           runbook: docs/runbooks/README.md#auroracontrolplaneunreachable
       - alert: AuroraDataPlaneDown
-        expr: aurora_data_plane_up == 0
+        expr: aurora_data_plane_up == 0 unless aurora_cluster_is_witness == 1
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -217,7 +220,7 @@ groups:
       - alert: AuroraMembershipDisagreement
         expr: |
           max by (namespace, job) (aurora_cluster_members{state="alive"})
-            != min by (namespace, job) (aurora_cluster_members{state="alive"})
+            != min by (namespace, job) (aurora_cluster_members{state="alive"} unless ignoring (state) aurora_cluster_is_leaf == 1)
         for: 5m
         labels: {severity: critical}
         annotations:
