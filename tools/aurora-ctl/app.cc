@@ -29,7 +29,7 @@ constexpr const char* kFooter =
     "Exit codes: 0 ok, 1 error, 2 usage, 3 unreachable, 4 unauthenticated or forbidden, 5 not "
     "found,\n"
     "            6 conflict, 7 cluster unhealthy, 8 partial, 9 diff.\n"
-    "Without --addr: AURORA_CTL_ADDR, else --context (AURORA_CTL_CONTEXT, or the one in use), else the\n"
+    "Without --addr or --context: AURORA_CTL_ADDR, else AURORA_CTL_CONTEXT or the context in use, else the\n"
     "socket of this machine's gateway or your own one, else 127.0.0.1:7948.";
 
 using Action = std::function<int(Session&)>;
@@ -48,6 +48,7 @@ struct Flags {
   TrafficFlags traffic;
   std::string id;
   std::string file;
+  std::string settings_file;  // apart, because CLI11 sets it from the environment for every command
   std::vector<std::string> files;
   std::string overlap;
   std::string since;
@@ -345,8 +346,8 @@ class Builder {
     Leaf(config, "view", "Show the node's effective settings and their sources",
          [](Session& s) { return ConfigView(s); });
     OnThisMachine(config, "validate", "Validate this machine's settings",
-                  [this](Session& s) { return ConfigValidate(s, f_.file); })
-        ->add_option("-f,--file", f_.file, "Settings file; default: the one that the processes use")
+                  [this](Session& s) { return ConfigValidate(s, f_.settings_file); })
+        ->add_option("-f,--file", f_.settings_file, "Settings file; default: the one that the processes use")
         ->envname("AURORA_CONFIG");
     OnThisMachine(config, "reference", "Print the configuration reference as Markdown", ConfigReference);
     CLI::App* debug = Group("debug", "Collect diagnostics");

@@ -50,7 +50,7 @@ int Session::CheckEnforced(const v1::Propagation& propagation, const WriteFlags&
     code = Fail(kPartial, std::to_string(propagation.enforced()) + " of " + std::to_string(propagation.members()) +
                               " members enforce it; the change is stored and reaches the others (" +
                               absl::StrJoin(lacking, ", ") +
-                              ") when they are back, `aurora-ctl sync peers` shows what is missing where");
+                              ") when they are back; see `aurora-ctl nodes list` and `aurora-ctl sync peers`");
   }
   if (!propagation.gone().empty()) {
     code = Fail(write.strict ? kPartial : static_cast<ExitCode>(code),

@@ -86,7 +86,7 @@ void SyncVerify::Start(bool repair, Duration timeout, Reply reply) {
     Peer& peer = run_->peers[other.uid];
     peer.node_id = std::move(other.node_id);
     if (!other.up) {
-      GiveUp(peer, "it is not connected; see `sync peers` for the reason");
+      GiveUp(peer, "it is not connected; see `nodes list` and `sync peers`");
     } else if (!Ask(other.uid, peer, ++last_id_, {})) {
       GiveUp(peer, "its send queue is full");
     }
