@@ -39,7 +39,7 @@ std::string Undated(const std::string& name) {
 
 // The name, then those of the models that it is a form of. Each is more general than the one before.
 std::vector<std::string> NamesOf(std::string_view model) {
-  constexpr std::string_view kRegions[] = {"us.", "us-gov.", "eu.", "apac.", "au.", "ca.", "jp.", "global."};
+  constexpr std::string_view kRegions[] = {"us.", "us-gov.", "eu.", "apac.", "au.", "ca.", "in.", "jp.", "global."};
   std::vector<std::string> names = {std::string(model)};
   const auto then = [&names](std::string name) {
     if (name != names.back()) {

@@ -200,6 +200,7 @@ TEST_CASE("a model that its provider does not list has the price of its base mod
     return model::ChargeOf(*catalog, facts, {provider, name, 1'800'000'000, false, &tokens}).nano_usd / 1000;
   };
   CHECK(micro_usd("bedrock", "us.anthropic.claude-sonnet-4-6") == 495'000);
+  CHECK(micro_usd("bedrock", "in.anthropic.claude-sonnet-4-6") == micro_usd("bedrock", "anthropic.claude-sonnet-4-6"));
   CHECK(micro_usd("bedrock", "arn:aws:bedrock:us-east-1:1:inference-profile/us.anthropic.claude-sonnet-4-6") ==
         495'000);
   CHECK(micro_usd("vertex", "claude-sonnet-4-5@20250929") == 450'000);
