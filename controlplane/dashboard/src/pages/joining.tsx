@@ -139,6 +139,9 @@ function Reseal() {
         <div>
           <h2 id="reseal">Provider keys</h2>
           <p className="muted">They are stored encrypted. After you change the encryption key, re-encrypt them before you remove the old key.</p>
+          <p className="muted">
+            For the secrets of MCP servers and webhooks, run <code>aurora-ctl providers reencrypt</code>.
+          </p>
         </div>
         <ActionButton needs="write" disabled={run.isPending || names.length === 0} onClick={() => run.mutate()}>
           {run.isPending ? "Encrypting…" : "Re-encrypt"}
