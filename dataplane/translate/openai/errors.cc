@@ -112,11 +112,12 @@ void WriteOwnOpenAiEvent(const llm::ApiError& error, http::Buffer& out) {
   out.Append("\n\n");
 }
 
-// OpenAI's SDKs raise an error for the member `error`; other clients of Responses dispatch on the type.
+// OpenAI's SDKs raise an error for the member `error`; other clients of Responses dispatch on the type. Vercel's
+// requires a number too, but a relay does not count events.
 void WriteOwnResponsesEvent(const llm::ApiError& error, http::Buffer& out) {
   out.Append("event: error\ndata: {");
   WriteErrorMember(error, out);
-  out.Append(",\"type\":\"error\"}\n\n");
+  out.Append(",\"type\":\"error\",\"sequence_number\":0}\n\n");
 }
 
 constexpr ErrorFormat FormatWith(llm::ErrorRenderer write_own_event) {
