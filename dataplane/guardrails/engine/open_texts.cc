@@ -78,9 +78,6 @@ OpenText* OpenTexts::FindOrOpen(CurrentEvent& event, const EventTexts::Part& par
       return nullptr;
     }
   }
-  if (checks_.before_translation && text->traits.json) {
-    text->call_index = std::max<int64_t>(PositionOf(event.json, part.text.content).index, 0);
-  }
   return open_.emplace_back(std::move(text)).get();
 }
 
@@ -139,19 +136,6 @@ bool OpenTexts::FinishDisplaced(const Items& items, std::string& out, Report& re
   }
   std::erase_if(open_, is_displaced);
   return true;
-}
-
-bool OpenTexts::FinishReplacedCall(dialect::Json call, std::string& out, Report& report) {
-  const int64_t index = call["index"].Int().value_or(0);
-  const uint64_t id = PlaceBelow(1, call["id"].text());
-  if (call["id"].text().empty() || index < 0 || call_ids_.size() == kOpenMax ||
-      std::exchange(call_ids_[index], id) == id ||
-      (call["function"]["name"].text().empty() && !call["function"]["arguments"].text().empty())) {
-    return true;
-  }
-  const auto replaced = std::ranges::find_if(
-      open_, [index](const auto& text) { return text->call_index == index && !text->IsUnfinished(); });
-  return replaced == open_.end() || Finish((*replaced)->id, false, out, report);
 }
 
 bool OpenTexts::IsAmbiguous(const Label& label) const {

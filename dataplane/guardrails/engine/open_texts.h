@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -41,7 +40,6 @@ struct OpenText {
   std::optional<RestEvent> rest;  // none if the text ends in its first event
   size_t bytes = 0;               // that have arrived
   size_t released = 0;            // bytes that its filter has given for them
-  int64_t call_index = -1;        // of arguments before a translation
   char last_byte = 0;
   bool changed = false;  // by its latest Push
   bool ever_changed = false;
@@ -69,8 +67,6 @@ class OpenTexts {
   bool Finish(uint64_t group, bool final, std::string& out, Report& report);
   // The same for the texts whose address a new item has taken.
   bool FinishDisplaced(const Items& items, std::string& out, Report& report);
-  // The same for complete arguments whose index a new call of Chat Completions takes, as a translation reads it.
-  bool FinishReplacedCall(dialect::Json call, std::string& out, Report& report);
   // Whether a client could take a delta of one item for the continuation of an unfinished text of another.
   bool IsAmbiguous(const Label& label) const;
   // A text begins, so the rest of the reasoning or the text before it must go out first. False: blocked.
@@ -85,8 +81,7 @@ class OpenTexts {
   const bool strict_;
   std::vector<std::unique_ptr<OpenText>> open_;
   std::set<uint64_t> finished_;
-  std::map<int64_t, uint64_t> call_ids_;  // the hash of the latest id by index; at most kOpenMax
-  std::vector<Label> displaced_;          // of unfinished texts; at most kOpenMax
+  std::vector<Label> displaced_;  // of unfinished texts; at most kOpenMax
 };
 
 }  // namespace aurora::guard

@@ -25,7 +25,7 @@ bool PlainChat::Pair(size_t slot, Json piece, const EventTexts& read) {
   return texts_[slot] == part->text.stream;
 }
 
-// A plain call is one JSON object. A later id may begin another call at its index.
+// A plain call is one JSON object. CallNumbers has given it an index of its own.
 bool PlainChat::IsPlainCall(Json call, const EventTexts& read) {
   constexpr int64_t kCallsMax = 100;
   const int64_t index = call["index"].Int().value_or(-1);
@@ -35,8 +35,7 @@ bool PlainChat::IsPlainCall(Json call, const EventTexts& read) {
   const size_t slot = kFirstCall + static_cast<size_t>(index);
   const Json piece = call["function"]["arguments"];
   const bool begun = slot < texts_.size() && texts_[slot] != 0;
-  return (begun ? call["id"].text().empty() : piece.text().empty() || piece.text().starts_with('{')) &&
-         Pair(slot, piece, read);
+  return (begun || piece.text().empty() || piece.text().starts_with('{')) && Pair(slot, piece, read);
 }
 
 bool PlainChat::IsPlainDelta(Json delta, const EventTexts& read) {

@@ -351,18 +351,6 @@ bool StreamCheck::IsReadable(dialect::Json event, const EventTexts& read) {
   return readable;
 }
 
-// Some servers give every call the index 0. What is held back of one must not become the beginning of the next.
-bool StreamCheck::FinishReplacedCalls(dialect::Json event, std::string& out, Report& report) {
-  for (const dialect::Json choice : queues_ ? event["choices"] : dialect::Json()) {
-    for (const dialect::Json call : choice["delta"]["tool_calls"]) {
-      if (!texts_.FinishReplacedCall(call, out, report)) {
-        return false;
-      }
-    }
-  }
-  return true;
-}
-
 void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   const Texts& others = work_->texts;
   if (read.parts.size() != 1 || read.parts.front().last || !read.ended.empty() || !others.list.empty() ||
@@ -406,7 +394,8 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
 
 bool StreamCheck::TakeCorrected(std::string_view raw, std::string_view data, std::string& out, Report& report) {
   Edits edits;
-  if (!indexes_.Correct(work_->json.root(), edits) && !Unreadable(plan_, true, report)) {
+  const bool numbered = !queues_ || calls_.Assign(work_->json.root(), edits);
+  if (!(indexes_.Correct(work_->json.root(), edits) && numbered) && !Unreadable(plan_, true, report)) {
     return false;
   }
   if (edits.empty()) [[likely]] {
@@ -439,8 +428,7 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   Edits edits;
   const Envelope envelope(raw, data);
   CurrentEvent event{root, frame, envelope, read, work_->texts, items_};
-  if (!FinishReplacedCalls(root, out, report) || !CheckParts(event, edits, out, report) ||
-      !CheckWholeTexts(event, edits, report)) {
+  if (!CheckParts(event, edits, out, report) || !CheckWholeTexts(event, edits, report)) {
     return false;
   }
   LearnShape(raw, read);

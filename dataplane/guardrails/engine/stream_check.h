@@ -15,6 +15,7 @@
 
 #include "dataplane/base/json/json.h"
 #include "dataplane/filter/step.h"
+#include "dataplane/guardrails/content/call_numbers.h"
 #include "dataplane/guardrails/content/edits.h"
 #include "dataplane/guardrails/content/indexes.h"
 #include "dataplane/guardrails/content/items.h"
@@ -74,7 +75,7 @@ class StreamCheck {
   StreamCheck(const Plan& plan, Workspace& work, Source source = Source::kStream)
       : plan_(plan), work_(&work), source_(source) {}
   StreamCheck(const StreamCheck&) = delete;  // its members refer to each other
-  void ExpectChoices(int64_t count) { indexes_.ExpectChoices(count); }
+  void ExpectChoices(int64_t count) { indexes_.ExpectChoices(plan_.output.before_translation ? 0 : count); }
   // For a change of threads. Returns the workspace that was used so far.
   Workspace& Use(Workspace& work) { return *std::exchange(work_, &work); }
 
@@ -107,7 +108,6 @@ class StreamCheck {
   bool TakeParsed(std::string_view raw, std::string_view data, std::string_view frame, std::string& out,
                   Report& report);
   bool IsReadable(dialect::Json event, const EventTexts& read);
-  bool FinishReplacedCalls(dialect::Json event, std::string& out, Report& report);
   void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool CheckPart(CurrentEvent& event, const EventTexts::Part& part, Edits& edits, std::string& out, Report& report);
@@ -121,6 +121,7 @@ class StreamCheck {
   const Source source_;
   Items items_;
   Indexes indexes_;
+  CallNumbers calls_;  // before a translation, where `indexes_` leaves choices alone
   EventQueue queue_;
   bool queues_ = false;  // all output passes `queue_`
   bool mixed_ = false;   // the current event has more than one text, or something that a translation puts behind it

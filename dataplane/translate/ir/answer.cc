@@ -4,6 +4,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/usage_report.h"
+#include "dataplane/translate/ir/chat_call.h"
 #include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/text.h"
 
@@ -148,7 +149,7 @@ void AnswerSink::AddToCall(uint32_t key, CallPiece piece) {
   const OpenBlocks::Entry* const entry = Find(key);
   if (entry != nullptr && unnamed == open_.unnamed.end()) {
     const bool other_id = !piece.id.empty() && entry->id_hash != HashOf(piece.id);
-    if (!other_id || (piece.name.empty() && (entry->own_id || !piece.arguments.empty()))) {
+    if (!other_id || !OtherIdBeginsCall(!entry->own_id, !piece.name.empty(), !piece.arguments.empty())) {
       Delta(key, piece.arguments);
       return;
     }

@@ -1,4 +1,5 @@
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/translate/ir/chat_call.h"
 #include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/stop_reason.h"
 #include "dataplane/translate/ir/text.h"
@@ -12,14 +13,9 @@ namespace {
 void ReadCalls(Json calls, AnswerSink& sink) {
   uint32_t position = 0;
   for (const Json call : calls) {
-    const auto key = static_cast<uint32_t>(call["index"].Int().value_or(position) & 0xffffff);
-    ++position;
-    // Snowflake writes both members, one of them empty.
-    const bool custom = call["custom"] && (!call["function"] || call["type"].text() == "custom");
-    const Json body = call[custom ? "custom" : "function"];
-    const Json arguments = body[custom ? "input" : "arguments"];
-    sink.AddToCall(key, {.id = Plain(call["id"].text(), sink.arena()),
-                         .name = Plain(body["name"].text(), sink.arena()),
+    const auto [key, custom, id, name, arguments] = ReadChatCall(call, position++);
+    sink.AddToCall(key, {.id = Plain(id.text(), sink.arena()),
+                         .name = Plain(name, sink.arena()),
                          .arguments = arguments.is_object() ? Escape(arguments.raw(), sink.arena()) : arguments.text(),
                          .form = custom ? AnswerSink::Form::kFreeText : AnswerSink::Form::kPlain});
   }

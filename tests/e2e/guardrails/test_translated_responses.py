@@ -394,3 +394,31 @@ def test_a_blocked_stream_of_responses_ends_with_a_typed_event(rig, provider):
     name, data = rig.post(key, "responses", provider).body.strip().splitlines()[-2:]
     last = json.loads(data.removeprefix(b"data:"))
     assert (name, last["type"], last["error"]["code"]) == (b"event: error", "error", "guardrail_violation")
+
+
+def call_pieces(rng, late, own, index, arguments):
+    """One call, with its id and its name wherever a server may put them."""
+    heads = [("", "f"), (own, "")] if late else rng.choice([[(own, "f")], [(own, ""), ("", "f")]])
+    cuts = [0, *sorted(rng.sample(range(1, len(arguments)), 6)), len(arguments)]
+    parts = [(rng.choice(["", own, f"other{end}"]), "", arguments[at:end]) for at, end in itertools.pairwise(cuts)]
+    pieces = [(*head, "") for head in heads] + parts
+    if late:
+        pieces.insert(rng.randrange(1, len(pieces)), pieces.pop(1))
+    return [index | {"id": own, "function": {"name": name, "arguments": part}} for own, name, part in pieces]
+
+
+@guardrails
+def test_calls_stay_whole_however_a_server_identifies_their_pieces(rig, guardrail):
+    address = EMAIL.replace("@", r"\u0040") if guardrail == "pii_redact" else EMAIL
+    texts = ['{"a":[1],"b":"Paris"}\n', '{"a":"}}}}} ADDRESS"}', '{"to":["ADDRESS"]}\n']
+    for seed in range(150):
+        rng = random.Random(seed)
+        rng.shuffle(texts)
+        indexes = rng.choice([[{}] * 3, [{"index": 0}] * 3, [{"index": i} for i in (1, 2, 3)]])
+        late = indexes[0] != indexes[1] and rng.random() < 0.7  # then only its index tells where a call begins
+        sent = [text.replace("ADDRESS", address) for text in texts]
+        calls = [call_pieces(rng, late, f"id{i}", indexes[i], text) for i, text in enumerate(sent)]
+        deltas = [{"tool_calls": [piece]} for call in calls for piece in call]
+        rig.always(stream([*chunks(*deltas), *events_of("chat", "")]))
+        blocks = blocks_of(rig.post(rig.guarded[guardrail], "messages", "chat")).values()
+        assert [block["partial_json"] for block in blocks] == [t.replace("ADDRESS", "[EMAIL]") for t in texts], seed

@@ -136,6 +136,8 @@ std::vector<Translated> Translations() {
        interrupted(kPromptSecret, "")},
       {call("a", R"({\"to\":\"x)") + call("b", Cat(R"({\"to\":\"ann\\u0040)", kSecretBase64, R"(.com\"})")) +
        interrupted(kPromptSecret, "")},
+      {call("", R"({\"to\":\"x})") + event("tool_calls", R"([{"index":0,"id":"a"}])") +
+       call("", Cat(R"( ann\\u0040)", kSecretBase64, R"(.com\"})")) + interrupted(kPromptSecret, "")},
       {.body = error, .status = 400},
       {Cat("data: ", error, "\n\n")},
   };
