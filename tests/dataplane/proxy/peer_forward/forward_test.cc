@@ -510,7 +510,7 @@ TEST_CASE("a stream whose leader is lost ends with the error event of its protoc
       {"/v1/messages?beta=true", "event: error\ndata: {\"type\":\"error\""},
       {"/v1beta/models/m:streamGenerateContent?alt=sse", R"(data: {"error":{"code":502)"},
       {"/v2/chat", "event: message-end\n"},
-      {"/v1/responses", R"(data: {"error":{"type":"api_error")"},
+      {"/v1/responses", "event: error\ndata: {\"error\":{\"type\":\"api_error\""},
       {"/v1/chat/completions", R"(data: {"error":{"type":"api_error")"},
   };
   for (const auto& [path, begin] : cases) {
