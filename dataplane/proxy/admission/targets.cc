@@ -3,6 +3,7 @@
 #include <array>
 #include <string>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/model_path.h"
 #include "dataplane/http/payload/body_format.h"
