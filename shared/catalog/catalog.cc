@@ -5,6 +5,7 @@
 
 #include "shared/base/status.h"
 #include "shared/protojson/protojson.h"
+#include "shared/provider/inference_profile.h"
 #include "shared/provider/types.h"
 
 extern "C" {
@@ -39,7 +40,6 @@ std::string Undated(const std::string& name) {
 
 // The name, then those of the models that it is a form of. Each is more general than the one before.
 std::vector<std::string> NamesOf(std::string_view model) {
-  constexpr std::string_view kRegions[] = {"us.", "us-gov.", "eu.", "apac.", "au.", "ca.", "in.", "jp.", "global."};
   std::vector<std::string> names = {std::string(model)};
   const auto then = [&names](std::string name) {
     if (name != names.back()) {
@@ -53,9 +53,7 @@ std::vector<std::string> NamesOf(std::string_view model) {
     then(std::string(model.substr(0, model.find(':', 3))));
     then(names.back().substr(3));
   }
-  for (const std::string_view region : kRegions) {
-    then(names.back().substr(names.back().starts_with(region) ? region.size() : 0));
-  }
+  then(std::string(provider::WithoutArea(names.back())));
   if (const size_t at = names.back().find('@'); at != std::string::npos && at > 0) {  // Vertex AI's versions
     const std::string base = names.back().substr(0, at);
     then(base + "-" + names.back().substr(at + 1));

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "shared/provider/inference_profile.h"
+
 namespace aurora::litellm {
 namespace {
 
@@ -103,8 +105,10 @@ const Service* FindService(std::string_view prefix) {
 const Service& GuessService(std::string_view model) {
   constexpr std::pair<std::string_view, std::string_view> kFamilies[] = {
       {"claude", "anthropic"}, {"gemini", "vertex_ai"}, {"command", "cohere"},  {"anthropic.", "bedrock"},
-      {"amazon.", "bedrock"},  {"meta.", "bedrock"},    {"cohere.", "bedrock"}, {"mistral.", "bedrock"},
-      {"us.", "bedrock"},      {"eu.", "bedrock"},      {"apac.", "bedrock"},   {"global.", "bedrock"}};
+      {"amazon.", "bedrock"},  {"meta.", "bedrock"},    {"cohere.", "bedrock"}, {"mistral.", "bedrock"}};
+  if (provider::WithoutArea(model) != model) {
+    return *FindService("bedrock");
+  }
   for (const auto& [start, prefix] : kFamilies) {
     if (model.starts_with(start)) {
       return *FindService(prefix);

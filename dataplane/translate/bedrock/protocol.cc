@@ -3,6 +3,7 @@
 #include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/text.h"
+#include "shared/provider/inference_profile.h"
 
 namespace aurora::dialect {
 namespace {
@@ -47,10 +48,7 @@ void AppendConverseCounterPath(const Call& call, std::string& out) {
   if (model.find(":inference-profile/") != std::string_view::npos) {
     model.remove_prefix(model.rfind('/') + 1);
   }
-  for (const std::string_view area : {"global.", "us.", "us-gov.", "eu.", "apac.", "jp.", "au.", "ca.", "in."}) {
-    model.remove_prefix(model.starts_with(area) ? area.size() : 0);
-  }
-  AppendBedrockPath(model, out);
+  AppendBedrockPath(provider::WithoutArea(model), out);
   out += "/count-tokens";
 }
 

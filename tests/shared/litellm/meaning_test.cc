@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "shared/litellm/services.h"
 #include "tests/shared/litellm/support.h"
 
 namespace aurora::litellm {
@@ -34,6 +35,13 @@ std::string Shares(const std::vector<std::string>& params) {
     out += std::to_string(target.value("weight", 1)) + "/" + std::to_string(target.value("order", 0)) + " ";
   }
   return out;
+}
+
+TEST_CASE("an inference profile of any area belongs to Bedrock") {
+  for (const std::string area : {"us.", "us-gov.", "eu.", "apac.", "au.", "jp.", "global."}) {
+    CHECK(GuessService(area + "anthropic.claude-sonnet-4-6").prefix == "bedrock");
+  }
+  CHECK(GuessService("gpt-4.1").prefix == "openai");
 }
 
 TEST_CASE("each end user gets the budget below the path of every key, and keys name them as LiteLLM's did") {
