@@ -5,6 +5,7 @@
 #include "dataplane/guardrails/config/convert.h"
 #include "dataplane/snapshot/builder/placeholders.h"
 #include "dataplane/snapshot/builder/regions.h"
+#include "dataplane/snapshot/builder/stale_secrets.h"
 #include "dataplane/snapshot/builder/stored_objects.h"
 #include "shared/base/status.h"
 #include "shared/crypto/random.h"
@@ -49,7 +50,7 @@ constexpr std::array kKindParts = {
     KindPart{schema::kModelBudget, Part::kLimits},    KindPart{schema::kCredit, Part::kLimits},
     KindPart{schema::kSessionCap, Part::kLimits},     KindPart{schema::kCatalog, Part::kModelFacts},
     KindPart{schema::kRateLimit, Part::kLimits},      KindPart{schema::kApplySet, Part::kNone},
-    KindPart{schema::kMcpServer, Part::kCatalog},     KindPart{schema::kWebhook, Part::kNone},
+    KindPart{schema::kMcpServer, Part::kCatalog},     KindPart{schema::kWebhook, Part::kCatalog},
     KindPart{schema::kCapacity, Part::kCatalog},      KindPart{schema::kAdminToken, Part::kNone},
     KindPart{schema::kStoredObject, Part::kObjects},  KindPart{schema::kObjectKey, Part::kObjectKeys},
     KindPart{schema::kSignOut, Part::kSignOuts},
@@ -210,6 +211,12 @@ std::shared_ptr<const model::Snapshot> Builder::Build(uint64_t seq, std::string 
   if (catalog_stale_) {
     catalog_ = BuildCatalog();
     catalog_stale_ = false;
+    sealed_with_other_ = 0;
+    for (const auto& [kind, rows] : rows_) {
+      for (const auto& [id, bytes] : rows) {
+        sealed_with_other_ += CountSealedWithOther(kind, bytes, keys_.current.Reveal());
+      }
+    }
   }
   auto snapshot = std::make_shared<model::Snapshot>();
   snapshot->seq = seq;
@@ -390,9 +397,7 @@ void Builder::AddProviders(model::Catalog& catalog) {
     shadowed.insert(config.name);
     add(config.name, ConvertProvider(config, slots_));
   }
-  sealed_with_other_ = 0;
   for (const auto& [name, bytes] : rows_[schema::kProvider]) {
-    sealed_with_other_ += CountSealedWithOther(bytes, keys_.current.Reveal());
     if (!shadowed.contains(name) && !IsElsewhere(bytes, region_, catalog.elsewhere)) {
       absl::StatusOr<model::Provider> provider = ConvertProvider(bytes, keys_, slots_);
       if (provider.ok()) {

@@ -266,14 +266,6 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
   return p;
 }
 
-size_t CountSealedWithOther(std::string_view spec, std::string_view key32) {
-  const auto proto = Parse<aurora::v1::ProviderSpec>(spec, "Provider");
-  return !proto.ok() ? 0
-                     : static_cast<size_t>(std::count_if(
-                           proto->credentials().begin(), proto->credentials().end(),
-                           [&](const auto& c) { return crypto::SealedWithOther(key32, c.sealed()); }));
-}
-
 absl::StatusOr<model::Provider> ConvertProvider(const config::ProviderConfig& config,
                                                 Slots& slots) {
   model::Provider p;

@@ -35,8 +35,6 @@ absl::StatusOr<KeyAndSecrets> ConvertAuthKey(std::string_view id, std::string_vi
 // `spec` is an aurora.v1.ProviderSpec; a disabled provider gives NotFound.
 absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
                                                 const crypto::SealKeys& keys, Slots& slots);
-// Number of the provider's credentials that were encrypted with another key than `key32`, including disabled ones.
-size_t CountSealedWithOther(std::string_view spec, std::string_view key32);
 absl::StatusOr<model::Provider> ConvertProvider(const config::ProviderConfig& config, Slots& slots);
 
 // Fills in where the provider is, and its Host line.

@@ -397,6 +397,34 @@ TEST_CASE("what the previous key sealed is in force and counted until it is seal
   CHECK(builder.sealed_with_other() == 0);
 }
 
+TEST_CASE("every secret field of the policy counts until it is encrypted with the current key") {
+  const google::protobuf::FileDescriptor& file = *v1::SecretText::descriptor()->file();
+  size_t fields = 0;
+  for (int m = 0; m < file.message_type_count(); ++m) {
+    const google::protobuf::Descriptor& type = *file.message_type(m);
+    for (int f = 0; f < type.field_count(); ++f) {
+      if (type.field(f)->message_type() != v1::SecretText::descriptor()) {
+        continue;
+      }
+      INFO(type.field(f)->full_name());
+      ++fields;
+      Builder builder({}, {crypto::Secret(kSealKey), crypto::Secret()});
+      for (const std::string& key : {std::string(32, 'o'), std::string(kSealKey)}) {
+        v1::ProviderSpec sealed;
+        AddSealed(key, "secret", &sealed);
+        const std::unique_ptr<google::protobuf::Message> row(
+            google::protobuf::MessageFactory::generated_factory()->GetPrototype(&type)->New());
+        static_cast<v1::SecretText*>(row->GetReflection()->MutableMessage(row.get(), type.field(f)))
+            ->set_sealed(sealed.credentials(0).sealed());
+        builder.Apply(type.name().substr(0, type.name().rfind("Spec")), "one", row->SerializeAsString());
+        builder.Build(1, "1");
+        CHECK(builder.sealed_with_other() == (key == kSealKey ? 0 : 1));
+      }
+    }
+  }
+  CHECK(fields >= 4);
+}
+
 TEST_CASE("a secret that would break out of its header line keeps its provider out") {
   Builder builder({Environment("evil", "sk\r\nx-admin: 1")}, crypto::Secret());
   CHECK(builder.Build(1, "1")->catalog->providers.empty());
