@@ -61,6 +61,13 @@ class StringScanner {
     }
     return false;
   }
+  // These two advance only if the token or a string comes next.
+  bool Take(std::string_view token) {
+    const bool found = rest().starts_with(token);
+    at_ = found ? rest().data() + token.size() : at_;
+    return found;
+  }
+  bool TakeString(std::string_view& content) { return rest().starts_with('"') && Next(content, false); }
   // Whether a comma came directly after the previous string.
   bool follows_comma() const { return follows_comma_; }
   bool at_name() const {
@@ -90,6 +97,7 @@ class StringScanner {
   bool free_form() const { return at_ <= free_form_end_; }
 
  private:
+  std::string_view rest() const { return {llm::SkipJsonSpace(at_, end_), end_}; }
   void Skip() {
     for (at_ = llm::FindQuoteOrEscape(at_, end_); at_ != end_ && *at_ == '\\';) {
       at_ = end_ - at_ < 2 ? end_ : llm::FindQuoteOrEscape(at_ + 2, end_);
@@ -116,6 +124,37 @@ std::string_view Unescaped(std::string_view content, std::string& room) {
   return room;
 }
 
+// In an array, {"id":"msg_1"} is a reference to an item, because its "type" is optional. Other members may be null.
+// `name`: the content of a member's name in `text`. True if it is the first name of such an object.
+bool BeginsUntypedReference(std::string_view text, std::string_view name) {
+  constexpr std::string_view kSpace = " \t\r\n";
+  const auto trimmed = [kSpace](std::string_view part) { return part.substr(0, part.find_last_not_of(kSpace) + 1); };
+  const auto quote = static_cast<size_t>(name.data() - text.data()) - 1;
+  std::string_view before = trimmed(text.substr(0, quote));
+  if (!before.ends_with('{')) {
+    return false;
+  }
+  before = trimmed(before.substr(0, before.size() - 1));
+  if (!before.ends_with('[') && !before.ends_with(',')) {
+    return false;
+  }
+  StringScanner members(text.substr(quote));
+  std::string room;
+  bool has_id = false;
+  for (std::string_view content; members.TakeString(content) && members.Take(":");) {
+    if (!members.Take("null")) {
+      if (Unescaped(content, room) != "id" || !members.TakeString(content)) {
+        return false;
+      }
+      has_id = true;
+    }
+    if (!members.Take(",")) {
+      return has_id && members.Take("}");
+    }
+  }
+  return false;
+}
+
 // Builds a copy of a text with some parts replaced, from left to right.
 class Splicer {
  public:
@@ -135,6 +174,22 @@ class Splicer {
 };
 
 }  // namespace
+
+bool HasUntypedReference(std::string_view body) {
+  StringScanner scanner(body);
+  for (std::string_view content; scanner.Next(content, false);) {
+    if (!scanner.at_name() || scanner.free_form()) {
+      continue;
+    }
+    if (BeginsUntypedReference(body, content)) {
+      return true;
+    }
+    if (IsListed(content, kFreeFormMembers)) {
+      scanner.MarkFreeForm(false);
+    }
+  }
+  return false;
+}
 
 std::optional<std::string> References::Open(std::string_view text) {
   std::optional<OpenedId> opened =
@@ -235,17 +290,22 @@ std::optional<std::string> References::ReadBody(std::string_view body, bool form
   StringScanner scanner(body);
   std::string name;
   std::string room;
+  bool untyped = false;  // the next value is the id of a reference without a type
   for (std::string_view content; scanner.Next(content, form);) {
     const bool fits = content.size() <= kEscapedBytesMax;
     if (scanner.at_name()) {
       const std::string_view next = fits ? Unescaped(content, room) : std::string_view();
-      in_reference_ = next == "id" && (in_reference_ || name == "conversation" || name == "container");
+      untyped = untyped || (!scanner.free_form() && BeginsUntypedReference(body, content));
+      in_reference_ = next == "id" && (untyped || in_reference_ || name == "conversation" || name == "container");
       previous_id_.resize(next == "type" && scanner.follows_comma() ? previous_id_.size() : 0);
       name = next;
       if (IsListed(name, kFreeFormMembers)) {
         scanner.MarkFreeForm(form);
       }
-    } else if (fits && (plain_file || scanner.free_form())) {
+      continue;
+    }
+    untyped = false;
+    if (fits && (plain_file || scanner.free_form())) {
       Note(Unescaped(content, room), Place::kAny, false);
     } else if (const auto id = fits ? NoteMember(name, Unescaped(content, room), form) : std::nullopt) {
       splicer.Replace(content, *id);

@@ -24,6 +24,9 @@ inline llm::ApiError NoSuchObject(std::string_view id, memory::Arena& arena) {
   return {404, "object_not_found", arena.Join({"There is no stored object '", id.substr(0, 128), "'."}), ""};
 }
 
+// Whether JSON has an item reference that consists only of its id.
+bool HasUntypedReference(std::string_view body);
+
 class References {
  public:
   References(const Registry& registry, std::string_view user_path) : registry_(registry), user_path_(user_path) {}

@@ -62,8 +62,9 @@ def test_a_reference_to_an_item_finds_its_account(rig):
         spec = {"type": "openai", "base_url": f"http://127.0.0.1:{upstream.port}/v1", "models": ["m"]}
         rig.admin("PUT", "providers/two", spec | {"credentials": [{"api_key": "other"}, {"api_key": "owner"}]})
         key = rig.admin("POST", "auth-keys?wait=all", {"name": "items"})
-        body = {"model": "two/m", "input": [{"type": "item_reference", "id": "msg_abcdefgh"}]}
-        assert [post(rig, key, "/v1/responses", body).status for _ in range(6)] == [200] * 6
+        for kind in ({"type": "item_reference"}, {}):
+            body = {"model": "two/m", "input": [kind | {"id": "msg_abcdefgh"}]}
+            assert [post(rig, key, "/v1/responses", body).status for _ in range(6)] == [200] * 6
     finally:
         upstream.stop()
 

@@ -11,6 +11,7 @@
 #include "dataplane/http/payload/multipart.h"
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/http/routes/request_rules.h"
+#include "dataplane/objects/isolation/references.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "shared/http/url.h"
@@ -18,11 +19,13 @@
 namespace aurora::exchange {
 namespace {
 
-bool RefersToStoredObject(std::string_view body) {
+// This runs on the loop, so only the start of a long body is read as JSON.
+bool RefersToStoredObject(std::string_view body, std::string_view abridged) {
   constexpr std::array<std::string_view, 7> kMembers = {
       "\"previous_response_id\"", "\"conversation\"", "\"file_id\"",       "\"input_file_id\"",
       "\"vector_store_ids\"",     "\"container\"",    "\"item_reference\""};
-  return std::ranges::any_of(kMembers, [body](std::string_view member) { return scan::Contains(body, member); });
+  return std::ranges::any_of(kMembers, [abridged](std::string_view name) { return scan::Contains(abridged, name); }) ||
+         objects::HasUntypedReference(body.substr(0, objects::kInlineCheckBytesMax));
 }
 
 }  // namespace
@@ -196,12 +199,12 @@ bool ClientRequest::MayBelongToOtherAccount(int status) const {
   }
   switch (route_->objects) {
     case routes::Objects::kInPathOrBody:
-      return (status == 404 && HasObjectId()) || RefersToStoredObject(abridged());
+      return (status == 404 && HasObjectId()) || RefersToStoredObject(body(), abridged());
     case routes::Objects::kInBody:
     case routes::Objects::kStoresOnRequest:
     case routes::Objects::kStoresByDefault:
     case routes::Objects::kToolsCreate:
-      return RefersToStoredObject(abridged());
+      return RefersToStoredObject(body(), abridged());
     case routes::Objects::kNone:
     case routes::Objects::kUnknown:
       break;

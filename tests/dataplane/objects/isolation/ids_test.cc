@@ -123,6 +123,23 @@ TEST_CASE("an unowned id is forbidden only where the provider says so, and only 
             .empty());
 }
 
+TEST_CASE("an item that consists only of its id is a reference") {
+  for (const char* body : {R"({"input":[{"id":"old"}]})", R"({"input":[{"role":"user"} , { "\u0069d" : "old" }]})",
+                           R"({"input":[{"type":null,"id":"old"}]})", R"({"input":[{"id":"old","type":null}]})"}) {
+    INFO(body);
+    CHECK(HasUntypedReference(body));
+    CHECK(ForbiddenIn(body, Named("openai")).empty());
+    CHECK(ForbiddenIn(body, Named("openai", true)) == "old");
+  }
+  for (const char* body : {R"({"id":"old"})", R"({"voice":{"id":"old"}})", R"({"input":[{"id":"old","role":"user"}]})",
+                           R"({"input":[{"id":null},{"role":"user","id":"old"}]})", R"({"input":[{"id":"old)",
+                           R"({"arguments":{"rows":[{"id":"old"}]},"id":"old"})"}) {
+    INFO(body);
+    CHECK_FALSE(HasUntypedReference(body));
+    CHECK(ForbiddenIn(body, Named("openai", true)).empty());
+  }
+}
+
 TEST_CASE("the names in tool arguments, metadata and plain files are not taken for references") {
   const model::Provider strict = Named("openai", true);
   CHECK(ForbiddenIn(R"({"input":{"a":{"b":"}"},"container":"nginx"},"metadata" : {"thread_id":"t"}})", strict).empty());
