@@ -259,8 +259,8 @@ constexpr Setting kSettings[] = {
     {"admin.on_proxy_port", Enum("auto|true|false"), "auto", INT(admin.on_proxy_port),
      "Also serves `/admin` on `server.listen`; `auto`: only on loopback; never with `admin.tls`"},
     {"admin.allow_private_networks", Bool(), "true", BOOL(admin.allow_private_networks),
-     "`false` restricts stored providers to public addresses (SSRF protection); providers from settings and the "
-     "outbound proxy are exempt"},
+     "`false` restricts stored providers, MCP servers and webhooks to public addresses (SSRF protection); providers "
+     "from settings and the outbound proxy are exempt"},
 
     {"admin.oidc.issuer", Text(), "", TEXT(admin.oidc.issuer),
      "Enables SSO with this OpenID issuer, an https URL; unset: tokens only"},
@@ -380,7 +380,7 @@ constexpr ProviderSetting kProviderSettings[] = {
     {"resilience.breaker_open", Time(10 * kMs, kH), "10s", TIME(resilience.breaker_open),
      "How long an open circuit waits for its first probe"},
     {"resilience.cooldown", Time(0, kDay), "30s", TIME(resilience.cooldown),
-     "Cooldown of a credential after a 429 without `Retry-After`"},
+     "Cooldown of a credential that was rejected, or got a 429 without `Retry-After`"},
     {"resilience.resend_unanswered", Bool(), "false", BOOL(resilience.resend_unanswered),
      "Retries even if the provider may have executed the request: after a timeout, a late disconnect or an unreadable "
      "response"},
