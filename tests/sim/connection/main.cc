@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include <sys/time.h>
 #include <unistd.h>
 
 #include "dataplane/base/memory/poison.h"
@@ -39,11 +40,18 @@ void PrintReplayOnCrash() {
     std::raise(signal);
   };
   std::signal(SIGABRT, handler);
+  std::signal(SIGVTALRM, handler);
 #ifdef AURORA_ADDRESS_SANITIZER
   __sanitizer_set_death_callback(PrintReplay);
 #else
   std::signal(SIGSEGV, handler);
 #endif
+}
+
+// A history that hangs ends the run with its seed. The longest one takes a few seconds under a sanitizer.
+void LimitCpuOfHistory() {
+  const itimerval limit{.it_interval = {}, .it_value = {.tv_sec = 120, .tv_usec = 0}};
+  ::setitimer(ITIMER_VIRTUAL, &limit, nullptr);
 }
 
 // Removes the option from the arguments. 0: it is absent.
@@ -80,6 +88,7 @@ int main(int argc, char** argv) {
   uint64_t failed = 0;
   for (uint64_t seed = options.first; seed < options.first + options.seeds; ++seed) {
     replay = Cat("  replay: connection-sim --seeds 1 --seed ", seed, "\n");
+    LimitCpuOfHistory();
     std::set<size_t> invariants;
     for (const Violation& violation : RunHistory(seed, options.seeds == 1, coverage)) {
       if (only == 0 || only == violation.invariant) {
