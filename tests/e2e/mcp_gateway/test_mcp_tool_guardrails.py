@@ -5,8 +5,9 @@ import json
 
 import pytest
 from support.mcp_peers import LEGACY
-from support.node import until
+from support.node import request, until
 from support.upstream import Upstream
+from support.wire import stream, whole
 
 from mcp_gateway import test_mcp
 from mcp_gateway.test_mcp import write
@@ -79,3 +80,32 @@ def test_a_reply_passes_the_guardrails_of_the_tool_that_asked(rig):
     del client.headers["mcp-session-id"]
     assert send(client.start(), id=asked, result=result).status == 403
     assert [(m["id"], m["result"]["content"]) for _, m in server.of(None)] == [(0, {"who": "[EMAIL]"})]
+
+
+def test_an_exempt_tool_gets_neither_the_stream_nor_the_result_of_another_call(rig):
+    def serve(connection):
+        if head := connection.read_head():
+            message = json.loads(connection.read_body(head))
+            own = {"jsonrpc": "2.0", "id": message.get("id"), "result": {"resumed": "last-event-id" in head.lower()}}
+            other = {"jsonrpc": "2.0", "id": 6, "result": {"to": "ann@example.org"}}
+            events = stream(f"id: 1\ndata: {json.dumps(one)}\n\n".encode() for one in (other, own))
+            connection.send(events if message["method"] == "tools/call" else whole(own, more="mcp-session-id: s\r\n"))
+
+    def post(method, **params):
+        message = {"jsonrpc": "2.0", "id": 7, "method": method, "params": params}
+        return request(rig.node.proxy, "POST", "/mcp/replays", message, headers)
+
+    server = Upstream(serve)
+    try:
+        guarded(rig, "replays", {"": ON, "free": OFF})
+        write(rig.node, "mcp-servers/replays", {"url": f"http://{server.host}:{server.port}/mcp"})
+        headers = {"authorization": f"Bearer {rig.key('*').value}", "accept": "application/json, text/event-stream"}
+        headers["mcp-session-id"] = post("initialize", protocolVersion=LEGACY).headers["mcp-session-id"]
+        for _ in range(2):
+            fields = dict(
+                line.split(": ", 1) for line in post("tools/call", name="free").body.decode().split("\n") if line
+            )
+            assert json.loads(fields["data"]) == {"jsonrpc": "2.0", "id": 7, "result": {"resumed": False}}
+            headers["last-event-id"] = fields["id"]
+    finally:
+        server.stop()

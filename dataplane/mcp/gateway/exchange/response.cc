@@ -142,7 +142,9 @@ ServerCall::Next ServerCall::TakeMessage(Outbox& out) {
   }
   const bool own = reply_.is_response() ? reply_.id() == own_id_ || !reader_.events() : BelongsToCall(reply_);
   std::optional<std::string> renamed = WithClientIds(in_, target_, reply_);
-  if ((target_.bridged && !own) || !renamed.has_value()) {
+  const bool has_tool_id = !target_.bridged && in_.is_call() && !own_id_.empty();
+  const bool foreign = has_tool_id && reader_.events() && RespondsToOtherTool(in_, target_, reply_);
+  if ((target_.bridged && !own) || foreign || !renamed.has_value()) {
     return {};
   }
   if (!renamed->empty() && !reply_.Parse(event_.data = *std::move(renamed)).text.empty()) {

@@ -71,8 +71,8 @@ void ServerCall::Send(Outbox& out) {
     UseToolIds();
     headers.http_method = in_.method;
     headers.accept = in_.headers.accept;
-    if (!in_.headers.last_event.empty() &&
-        !target_.session.id.empty()) {  // without a session it could be another caller's
+    // Without a session the stream could be another caller's, and in a POST another tool's.
+    if (!in_.headers.last_event.empty() && !target_.session.id.empty() && in_.method == http::Method::kGet) {
       http::AppendHeader(lines, "Last-Event-ID", in_.headers.last_event);
     }
   }

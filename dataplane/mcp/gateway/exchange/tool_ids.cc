@@ -63,6 +63,12 @@ admission::Rejected VerifyId(Inbound& in, Target& target) {
                               "say which tool has asked for it.");
 }
 
+bool RespondsToOtherTool(const Inbound& in, const Target& target, const Message& message) {
+  const Json id = message.root()["id"];
+  return message.is_response() && id &&
+         DifferInWorkflow(in, target, ToolId::Read(TextOf(id)).value_or(ToolId()).tool, target.tool);
+}
+
 std::optional<std::string> WithClientIds(const Inbound& in, const Target& target, const Message& message) {
   const Json id = message.method() == kCancelled ? message.payload()["requestId"] : message.root()["id"];
   if (target.bridged || !id) {

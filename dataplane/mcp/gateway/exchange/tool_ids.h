@@ -18,6 +18,9 @@ std::string IdAtServer(const Inbound& in, const Target& target, std::string_view
 // Checks the id of a client's message. For a reply to the server, it restores the id and sets `target.tool`.
 admission::Rejected VerifyId(Inbound& in, Target& target);
 
+// Whether a message in the stream of a call with such an id is the response to a call with another workflow.
+bool RespondsToOtherTool(const Inbound& in, const Target& target, const Message& message);
+
 // The server's message with the ids that the client knows. "": it needs no change. Absent: it belongs to another tool.
 std::optional<std::string> WithClientIds(const Inbound& in, const Target& target, const Message& message);
 
