@@ -62,8 +62,15 @@ bool HidesPrompt(Json member) {
       std::to_array<std::string_view>({"context", "input", "input_ids", "input_prefix", "input_suffix", "inputs",
                                        "prompt", "prompt_token_ids", "token_ids", "tokens"});
   const auto is_named = [member](std::string_view name) { return http::EqualsIgnoreCase(member.name(), name); };
-  return member.is_array() ? std::ranges::any_of(kPrompts, is_named) && HasTokens(member)
-                           : member && is_named("input_file_id");
+  return member.is_array() && std::ranges::any_of(kPrompts, is_named) && HasTokens(member);
+}
+
+bool IsListOfOne(Json value) {
+  size_t count = 0;
+  for (auto at = value.begin(); at != value.end() && count < 2; ++at) {
+    ++count;
+  }
+  return value.is_array() && count == 1;
 }
 
 // Protocols have many names for it, and Go's parser ignores their case.
@@ -413,7 +420,7 @@ struct Walk {
       if (repeats && IsPrompt(name)) {
         continue;
       }
-      if (!answer && HidesPrompt(member)) {
+      if (!answer && member && (HidesPrompt(member) || UsesUncheckedFile(name, !IsListOfOne(member)))) {
         out.unreadable = true;
       }
       const Walk walk{.out = out, .answer = answer, .system = kIsSystem.contains(name)};
@@ -471,6 +478,10 @@ void FindTextsBeside(Json event, std::string_view except, Texts& out) {
 }
 
 // IsFree reads the type of the object that has the list.
+bool UsesUncheckedFile(std::string_view name, bool several) {
+  return http::EqualsIgnoreCase(name, "input_file_id") || (several && http::EqualsIgnoreCase(name, "part_ids"));
+}
+
 bool HasIndependentLists(Json body) {
   return body.is_object() && Parent(body, "").type.empty();
 }

@@ -81,6 +81,10 @@ void FindTextsBelow(dialect::Json value, uint64_t stream, Texts& out);
 // Whether a member of a response spells its text again, as tokens or as timed words. `parent`: the name of its object.
 bool RepeatsText(std::string_view parent, dialect::Json member);
 
+// Whether a request's member or field makes the provider read what no guardrail has read in that form: a stored file as
+// a batch, or the joined parts of an upload. `several`: it may have more than one value.
+bool UsesUncheckedFile(std::string_view name, bool several);
+
 // Whether the texts of an object in one of this request's lists depend only on that object and the name of the list.
 bool HasIndependentLists(dialect::Json body);
 

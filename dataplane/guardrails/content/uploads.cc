@@ -14,6 +14,7 @@ namespace aurora::guard {
 namespace {
 
 constexpr std::string_view kDisposition = "content-disposition";
+constexpr std::string_view kTogetherBatch = "batch-api";  // the purpose of a batch at Together AI
 
 // Skips byte order marks and white space.
 std::string_view WithoutBlanks(std::string_view text) {
@@ -49,8 +50,8 @@ void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
       const bool known = root["body"].is_object() || root["params"].is_object() || root["request"].is_object();
       out.unreadable = out.unreadable || NeedsRespelling(root) || (!known && !answer && HasNestedValues(root));
       answer ? FindJsonFileTexts(root, out) : known ? FindTexts(root, false, out) : FindAllTexts(root, out);
-    } else {  // a more lenient parser may find a request with files in it
-      out.unreadable = out.unreadable || (!answer && line.find('{') != std::string_view::npos);
+    } else {  // a more lenient parser may find files in it, or tokens that spell a redacted text
+      out.unreadable = out.unreadable || line.find('{') != std::string_view::npos;
       out.list.push_back({.content = line, .plain = true});
     }
   }
@@ -65,6 +66,20 @@ bool FindResultTexts(std::string_view lines, Texts& out) {
   }
   FindBatchTexts(lines, true, out);
   return true;
+}
+
+// Goes by names alone, because the line may be malformed, cut or too large to parse.
+bool MayHaveResult(std::string_view lines) {
+  for (lines = WithoutBlanks(lines); !lines.empty(); lines = WithoutBlanks(lines)) {
+    const std::string_view line = lines.substr(0, lines.find('\n'));
+    lines.remove_prefix(line.size());
+    const auto has = [line](std::string_view name) { return line.find(name) != std::string_view::npos; };
+    if (line.starts_with('{') && (has(R"("response")") || has(R"("result")")) &&
+        (has(R"("custom_id")") || has(R"("key")") || has(R"("candidates")"))) {
+      return true;
+    }
+  }
+  return false;
 }
 
 // The provider takes the boundary from a header, so it may find parts where this reader finds a picture.
@@ -90,7 +105,8 @@ FileKind KindOfPart(const llm::FormPart& part) {
 void FindPartTexts(const llm::FormPart& part, bool batch, Texts& out) {
   const std::string_view content = part.content;
   const FileKind kind = KindOfPart(part);
-  out.unreadable = out.unreadable || part.ambiguous || kind == FileKind::kUnreadable ||
+  out.unreadable = out.unreadable || part.ambiguous ||
+                   UsesUncheckedFile(part.name.substr(0, part.name.find('[')), true) || kind == FileKind::kUnreadable ||
                    (kind == FileKind::kMedia ? HoldsPart(content) : content.find('\0') != std::string_view::npos);
   if (kind == FileKind::kText && batch && part.file && part.name == "file") {
     FindBatchTexts(content, false, out);
@@ -106,7 +122,8 @@ bool FindFormTexts(std::string_view body, Texts& out) {
   bool batch = false;
   bool other = false;
   const auto read_purpose = [&](const llm::FormPart& part) {
-    const bool plainly_batch = part.name == "purpose" && !part.file && part.content.starts_with("batch");
+    const bool plainly_batch =
+        part.name == "purpose" && !part.file && (part.content == "batch" || part.content == kTogetherBatch);
     (plainly_batch ? batch : other) |= http::EqualsIgnoreCase(part.name, "purpose");
   };
   if (llm::ForEachFormPart(body, read_purpose) != llm::FormEnd::kClean) {
@@ -133,7 +150,7 @@ void FindFileTexts(std::string_view body, Texts& out) {
   const FileKind kind = IsUtf8Text(body) ? FileKind::kText : KindOfFile("", body);
   out.unreadable = out.unreadable || kind == FileKind::kUnreadable;
   if (kind == FileKind::kText || (kind == FileKind::kMedia && ValidUtf8(body) == body)) {
-    out.list.push_back({.content = body, .plain = true});
+    MayHaveResult(body) ? FindBatchTexts(body, true, out) : out.list.push_back({.content = body, .plain = true});
   }
 }
 

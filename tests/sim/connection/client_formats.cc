@@ -182,9 +182,10 @@ void ReadDocument(Api api, std::string_view name, std::string_view data, Reading
 
 std::string HttpRequest(const Request& request, const Prompt& prompt, bool http_1_0) {
   if (prompt.disguised) {
-    const auto [line, body, type, expected] = Disguises()[request.prompt];
-    return Cat(line, " HTTP/1.1", CommonHeaders(request), "Content-Type: ", type, "\r\nContent-Length: ", body.size(),
-               "\r\n\r\n", body);
+    const auto [line, body, type, expected, in_session] = Disguises()[request.prompt];
+    const std::string session = in_session ? Cat("Mcp-Session-Id: ", McpSessionId(), "\r\n") : "";
+    return Cat(line, " HTTP/1.1", CommonHeaders(request), session, "Content-Type: ", type,
+               "\r\nContent-Length: ", body.size(), "\r\n\r\n", body);
   }
   const std::string text = PromptText(request, prompt);
   const size_t first = prompt.targets.front();

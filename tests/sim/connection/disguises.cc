@@ -41,6 +41,7 @@ std::vector<Disguise> Forms() {
       Form("<C>", Cat("name=a\r\n\r\n\r\n--C\r\n", inner)),
       Form("B", Cat("name=prompt; x=\"; name=model;\"\r\n\r\n", kPromptSecret)),
       Form("B", Cat("name=prompt; filename=a", media)),
+      Form("B", Cat("name=input_file_id\r\n\r\n", kSecretTokens)),
       Form("B", Cat("name=hotwords; filename*=utf-8''a", media)),
       Form("B", Cat("name=hotwords; filename=<>", media)),
       Form("B", Cat("name=a;\tfilename=a\r\n\r\n%PDF-1.7\n", kSecretBase64, "endstream")),
@@ -250,6 +251,10 @@ std::vector<Disguise> Disguises() {
       {"POST /mcp/tools", R"({"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"a"}})"},
       {"POST /mcp/tools", Cat(Replaced(call, R"("a")", R"("unjudged")"), R"("content":[{"type":"thinking",)",
                               R"("signature":"abc","thinking":")", kPromptSecret, "\"}]}}")},
+      {.line = "POST /mcp/tools", .body = Replaced(call, R"("a",)", R"("exempt"}})"), .in_session = true},
+      {"POST /p/p2/uploads/u/complete", Cat(R"({"part_ids":["a",")", kSecretTokens, "\"]}")},
+      {"GET /p/p2/files/first/content?streamed", ""},
+      {"GET /p/p2/files/second/content?streamed", ""},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
@@ -287,6 +292,11 @@ std::string DisguisedResponse(size_t target, std::string_view path, bool long_li
   const std::string split = Cat(kPromptSecret.substr(0, dot), kPromptSecret, kPromptSecret.substr(dot));
   if (path.ends_with("/text?streamed")) {  // afterwards it begins like JSON
     return Cat(kPromptSecret, "{ ", split);
+  }
+  if (Has(path, "/files/")) {  // the results of a batch, of which one is no strict JSON
+    return Cat(Has(path, "/first/") ? "" : R"({"custom_id":"a","response":{}})", "\n",
+               R"({"custom_id":"b","response":{"text":")", kPromptSecret, R"(","logprobs":[NaN,)", kSecretTokens,
+               "]}}\n");
   }
   if (path.ends_with("/numbers")) {
     return EventWithNumbers(split, long_list ? dialect::kJsonValuesMax : 3);

@@ -18,6 +18,7 @@ struct Disguise {
   std::string body;
   std::string type = "application/json";
   std::string_view text = "[EMAIL]";  // of its response, if that succeeds
+  bool in_session = false;            // of MCP
 };
 
 std::vector<Disguise> Disguises();

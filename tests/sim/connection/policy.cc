@@ -149,6 +149,9 @@ void AddRulesOfModels(const Scenario& scenario, std::vector<guard::GuardrailPtr>
   workflows.push_back(of_tools);
   of_tools.model = "unjudged";  // so that nothing stops what the webhook's replacement has missed
   of_tools.refs.pop_back();
+  workflows.push_back(of_tools);
+  of_tools.model = "exempt";
+  of_tools.refs.clear();
   workflows.push_back(std::move(of_tools));
   if (scenario.exempts_model) {
     guard::Workflow& exemption = workflows.emplace_back();

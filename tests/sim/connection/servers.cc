@@ -154,6 +154,10 @@ void ServerConnection::OnRequest() {
     socket_->Reset();
   } else if (port_ == kWebhookPort || port_ == kJudgePort) {
     ServeHook();
+  } else if (history_.scenario.focus == Focus::kDisguise && Has(body_, R"("name":"exempt")")) {
+    const std::string of_other_call =
+        Cat(R"(data: {"jsonrpc":"2.0","id":6,"result":{"a":")", kPromptSecret, "\"}}\n\n");
+    Play(PlainResponse(200, of_other_call, Duration(), "Content-Type: text/event-stream\r\n"));
   } else if (history_.scenario.focus == Focus::kDisguise) {
     history_.disguise_passed |= SpellsSecret(body_);
     const auto translated = ResponseToTranslate(body_);

@@ -209,6 +209,20 @@ TEST_CASE("an uploaded text file is checked, and each line of a batch as a reque
   CHECK(SentRedacted(batch("a@b.org")) == batch("[EMAIL]"));
 }
 
+TEST_CASE("joining the parts of an upload and starting a stored batch are unreadable, in JSON and in a form") {
+  const auto field = [](const std::string& name, const std::string& value) {
+    return "--b\r\nContent-Disposition: form-data; name=\"" + name + "\"\r\n\r\n" + value + "\r\n";
+  };
+  for (const std::string& body : {std::string(R"({"part_ids":["a","b"]})"), field("part_ids[]", "a") + "--b--\r\n",
+                                  field("input_file_id", "a") + "--b--\r\n"}) {
+    CHECK(SentRedacted(body).empty());
+    CHECK(SentRedacted(body, false) == body);
+  }
+  CHECK(SentRedacted(R"({"part_ids":["a"]})") == R"({"part_ids":["a"]})");
+  const std::string no_batch = field("purpose", "batchx") + Upload("text/plain", R"({"body":{"user":"TEXT"}})");
+  CHECK(SentRedacted(WithText(no_batch, "a@b.org")) == WithText(no_batch, "[EMAIL]"));
+}
+
 TEST_CASE("the results of a batch and plain text are checked, and other lines of JSON cannot be") {
   const auto results = [](const std::string& text, const std::string& logprobs) {
     return R"({"custom_id":"1","response":{"body":{"choices":[{"message":{"content":"\n)" + text + R"("},"logprobs":)" +

@@ -49,6 +49,21 @@ TEST_CASE("a download is checked if it is text, passes if it is media, and is re
   CHECK(Has(Downloaded(pii, get, "%PDF-1.7 ann@example.org"), "guardrail_violation"));
 }
 
+TEST_CASE("a result of a batch that cannot be parsed is unreadable in any line") {
+  const Guardrail pii = Rail("pii", Type::kPiiRedact);
+  const std::string get = exchange::Get("/v1/files/f1/content");
+  const std::string result = R"({"custom_id":"1","response":{"choices":[{"text":"a@b.org","logprobs":["a@b",TEXT]}]}})";
+  const std::string valid = WithText(result, "0") + "\n";
+  for (const std::string& bad : {WithText(result, "-Infinity") + "\n", valid.substr(0, valid.size() - 3) + "\n"}) {
+    for (const std::string& file : {bad, bad + valid, valid + bad}) {
+      CHECK(Has(Downloaded(pii, get, file), "cannot check this response"));
+    }
+  }
+  CHECK(Has(Downloaded(pii, get, "Results\n" + valid), R"("text":"[EMAIL]","logprobs":[])"));
+  const std::string code = R"(rows = [{"custom_id": id, "response": {}}])";
+  CHECK(Downloaded(pii, get, code) == code);
+}
+
 TEST_CASE("through /p/ a known route says where the system prompt goes") {
   Guardrail prompt = Rail("rules", Type::kSystemPrompt, true, false);
   prompt.text = "Be brief.";
