@@ -4,9 +4,9 @@
 #include <array>
 #include <utility>
 
-#include "dataplane/base/json/json_writer.h"
-#include "dataplane/http/payload/text_find.h"
+#include "dataplane/objects/isolation/item_reader.h"
 #include "dataplane/objects/isolation/sealed_id.h"
+#include "dataplane/objects/isolation/string_scanner.h"
 #include "dataplane/routing/auth/access.h"
 #include "dataplane/translate/openai/responses.h"
 #include "shared/http/url.h"
@@ -41,120 +41,6 @@ bool IsIdCharacter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
 }
 
-// Finds the strings of JSON without checking its grammar. A line end closes a string, so that the lines of a form's
-// file are read whatever came before them.
-class StringScanner {
- public:
-  explicit StringScanner(std::string_view text) : at_(text.data()), end_(text.data() + text.size()) {}
-
-  // The content of the next string, with its escapes.
-  bool Next(std::string_view& content, bool by_line) {
-    const char* const next = llm::SkipJsonSpace(at_, end_);
-    follows_comma_ = next != end_ && *next == ',';
-    for (at_ = std::find(at_, end_, '"'); at_ != end_; at_ = std::find(at_, end_, '"')) {
-      const char* const begin = ++at_;
-      by_line ? SkipInLine() : Skip();
-      if (at_ != end_ && *at_ == '"') {
-        content = {begin, at_++};
-        return true;
-      }
-    }
-    return false;
-  }
-  // These two advance only if the token or a string comes next.
-  bool Take(std::string_view token) {
-    const bool found = rest().starts_with(token);
-    at_ = found ? rest().data() + token.size() : at_;
-    return found;
-  }
-  bool TakeString(std::string_view& content) { return rest().starts_with('"') && Next(content, false); }
-  // Whether a comma came directly after the previous string.
-  bool follows_comma() const { return follows_comma_; }
-  bool at_name() const {
-    const char* const next = llm::SkipJsonSpace(at_, end_);
-    return next != end_ && *next == ':';
-  }
-  // After a name: if an object follows, the strings inside it are free-form.
-  void MarkFreeForm(bool by_line) {
-    const char* const value = llm::SkipJsonSpace(llm::SkipJsonSpace(at_, end_) + 1, end_);
-    if (free_form() || value == end_ || *value != '{') {
-      return;
-    }
-    const char* const name_end = std::exchange(at_, value);
-    for (size_t depth = 0; at_ != end_ && (!by_line || *at_ != '\n');) {
-      const char c = *at_++;
-      if (c == '"') {
-        by_line ? SkipInLine() : Skip();
-        at_ += at_ != end_ && *at_ == '"' ? 1 : 0;
-      }
-      depth += c == '{' ? 1 : 0;
-      if (c == '}' && --depth == 0) {
-        break;
-      }
-    }
-    free_form_end_ = std::exchange(at_, name_end);
-  }
-  bool free_form() const { return at_ <= free_form_end_; }
-
- private:
-  std::string_view rest() const { return {llm::SkipJsonSpace(at_, end_), end_}; }
-  void Skip() {
-    for (at_ = llm::FindQuoteOrEscape(at_, end_); at_ != end_ && *at_ == '\\';) {
-      at_ = end_ - at_ < 2 ? end_ : llm::FindQuoteOrEscape(at_ + 2, end_);
-    }
-  }
-  void SkipInLine() {
-    while (at_ != end_ && *at_ != '"' && *at_ != '\n') {
-      at_ += *at_ == '\\' && end_ - at_ > 1 && at_[1] != '\n' ? 2 : 1;
-    }
-  }
-
-  const char* at_;
-  const char* const end_;
-  const char* free_form_end_ = at_;
-  bool follows_comma_ = false;
-};
-
-std::string_view Unescaped(std::string_view content, std::string& room) {
-  if (content.find('\\') == std::string_view::npos) {
-    return content;
-  }
-  room.clear();
-  dialect::AppendUnescaped(room, content);
-  return room;
-}
-
-// In an array, {"id":"msg_1"} is a reference to an item, because its "type" is optional. Other members may be null.
-// `name`: the content of a member's name in `text`. True if it is the first name of such an object.
-bool BeginsUntypedReference(std::string_view text, std::string_view name) {
-  constexpr std::string_view kSpace = " \t\r\n";
-  const auto trimmed = [kSpace](std::string_view part) { return part.substr(0, part.find_last_not_of(kSpace) + 1); };
-  const auto quote = static_cast<size_t>(name.data() - text.data()) - 1;
-  std::string_view before = trimmed(text.substr(0, quote));
-  if (!before.ends_with('{')) {
-    return false;
-  }
-  before = trimmed(before.substr(0, before.size() - 1));
-  if (!before.ends_with('[') && !before.ends_with(',')) {
-    return false;
-  }
-  StringScanner members(text.substr(quote));
-  std::string room;
-  bool has_id = false;
-  for (std::string_view content; members.TakeString(content) && members.Take(":");) {
-    if (!members.Take("null")) {
-      if (Unescaped(content, room) != "id" || !members.TakeString(content)) {
-        return false;
-      }
-      has_id = true;
-    }
-    if (!members.Take(",")) {
-      return has_id && members.Take("}");
-    }
-  }
-  return false;
-}
-
 // Builds a copy of a text with some parts replaced, from left to right.
 class Splicer {
  public:
@@ -175,20 +61,19 @@ class Splicer {
 
 }  // namespace
 
-bool HasUntypedReference(std::string_view body) {
+bool HasItemReference(std::string_view body) {
+  bool found = false;
+  ItemReader items(body, false, [&found](std::string_view /*id*/) { found = true; });
   StringScanner scanner(body);
   for (std::string_view content; scanner.Next(content, false);) {
-    if (!scanner.at_name() || scanner.free_form()) {
-      continue;
-    }
-    if (BeginsUntypedReference(body, content)) {
-      return true;
-    }
-    if (IsListed(content, kFreeFormMembers)) {
-      scanner.MarkFreeForm(false);
+    if (scanner.at_name()) {
+      items.OnName(content, scanner);
+      if (IsListed(content, kFreeFormMembers)) {
+        scanner.MarkFreeForm(false);
+      }
     }
   }
-  return false;
+  return found;
 }
 
 std::optional<std::string> References::Open(std::string_view text) {
@@ -217,7 +102,8 @@ std::optional<std::string> References::Note(std::string_view text, Place place, 
   }
   if (!registry_.Find(id).empty()) {
     recorded_.emplace(id);
-  } else if (place != Place::kAny && !id.starts_with(dialect::kOwnResponse) && id != "auto" && !allowed_.contains(id)) {
+  } else if (place != Place::kAny && !id.starts_with(dialect::kOwnResponse) && !id.empty() && id != "auto" &&
+             !allowed_.contains(id)) {
     (place == Place::kItem ? unowned_item_ : unowned_) = id;
   }
   return std::nullopt;
@@ -286,26 +172,29 @@ std::optional<std::string> References::ReadBody(std::string_view body, bool form
     NoteLines(body);
   }
   const bool plain_file = form && body.find("\r\n\r\nbatch\r\n") == std::string_view::npos;  // by its purpose
+  ItemReader items(body, form, [this](std::string_view id) {
+    if (!LooksSealed(id)) {
+      Note(id, Place::kItem, false);
+    }
+  });
   Splicer splicer(body);
   StringScanner scanner(body);
   std::string name;
   std::string room;
-  bool untyped = false;  // the next value is the id of a reference without a type
   for (std::string_view content; scanner.Next(content, form);) {
     const bool fits = content.size() <= kEscapedBytesMax;
     if (scanner.at_name()) {
       const std::string_view next = fits ? Unescaped(content, room) : std::string_view();
-      untyped = untyped || (!scanner.free_form() && BeginsUntypedReference(body, content));
-      in_reference_ = next == "id" && (untyped || in_reference_ || name == "conversation" || name == "container");
+      in_reference_ = next == "id" && (in_reference_ || name == "conversation" || name == "container");
       previous_id_.resize(next == "type" && scanner.follows_comma() ? previous_id_.size() : 0);
       name = next;
+      if (!plain_file && !IsRootPath(user_path_)) {
+        items.OnName(name, scanner);
+      }
       if (IsListed(name, kFreeFormMembers)) {
         scanner.MarkFreeForm(form);
       }
-      continue;
-    }
-    untyped = false;
-    if (fits && (plain_file || scanner.free_form())) {
+    } else if (fits && (plain_file || scanner.free_form())) {
       Note(Unescaped(content, room), Place::kAny, false);
     } else if (const auto id = fits ? NoteMember(name, Unescaped(content, room), form) : std::nullopt) {
       splicer.Replace(content, *id);

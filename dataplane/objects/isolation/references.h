@@ -1,6 +1,6 @@
 // References: the stored objects that a request names. Every short string is looked up, wherever it stands, so a new
 // field of a provider cannot escape. Names of members matter only for ids that have no recorded owner.
-// Thread: pure. Bounds: one pass over the text; kSealedIdsMax decryptions. Lifetime: the registry outlives it.
+// Thread: pure. Bounds: two passes over the text; kSealedIdsMax decryptions. Lifetime: the registry outlives it.
 #pragma once
 
 #include <cstddef>
@@ -24,8 +24,8 @@ inline llm::ApiError NoSuchObject(std::string_view id, memory::Arena& arena) {
   return {404, "object_not_found", arena.Join({"There is no stored object '", id.substr(0, 128), "'."}), ""};
 }
 
-// Whether JSON has an item reference that consists only of its id.
-bool HasUntypedReference(std::string_view body);
+// Whether JSON has an item reference, with or without a type.
+bool HasItemReference(std::string_view body);
 
 class References {
  public:

@@ -25,7 +25,7 @@ bool RefersToStoredObject(std::string_view body, std::string_view abridged) {
       "\"previous_response_id\"", "\"conversation\"", "\"file_id\"",       "\"input_file_id\"",
       "\"vector_store_ids\"",     "\"container\"",    "\"item_reference\""};
   return std::ranges::any_of(kMembers, [abridged](std::string_view name) { return scan::Contains(abridged, name); }) ||
-         objects::HasUntypedReference(body.substr(0, objects::kInlineCheckBytesMax));
+         objects::HasItemReference(body.substr(0, objects::kInlineCheckBytesMax));
 }
 
 }  // namespace

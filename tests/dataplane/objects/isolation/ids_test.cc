@@ -123,19 +123,24 @@ TEST_CASE("an unowned id is forbidden only where the provider says so, and only 
             .empty());
 }
 
-TEST_CASE("an item that consists only of its id is a reference") {
+TEST_CASE("an item with an id, but without a role or another type, is a reference") {
   for (const char* body : {R"({"input":[{"id":"old"}]})", R"({"input":[{"role":"user"} , { "\u0069d" : "old" }]})",
+                           R"({"items":[{"id":"auto","id":"old"}]})",
+                           R"({"input":[{"type":"item_reference","x":{"type":"a"},"id":"old"}]})",
+                           R"({"input":[{"id":"old"},{"id":""},{"id":"a/"}]})",
                            R"({"input":[{"type":null,"id":"old"}]})", R"({"input":[{"id":"old","type":null}]})"}) {
     INFO(body);
-    CHECK(HasUntypedReference(body));
+    CHECK(HasItemReference(body));
     CHECK(ForbiddenIn(body, Named("openai")).empty());
     CHECK(ForbiddenIn(body, Named("openai", true)) == "old");
   }
-  for (const char* body : {R"({"id":"old"})", R"({"voice":{"id":"old"}})", R"({"input":[{"id":"old","role":"user"}]})",
-                           R"({"input":[{"id":null},{"role":"user","id":"old"}]})", R"({"input":[{"id":"old)",
-                           R"({"arguments":{"rows":[{"id":"old"}]},"id":"old"})"}) {
+  for (const char* body :
+       {R"({"id":"old"})", R"({"input":[],"plugins":[{"id":"web"}]})", R"({"input":[{"id":"old","type":"reasoning"}]})",
+        R"({"voice":{"id":"old"}})", R"({"input":[{"id":"old","role":"user"}]})",
+        R"({"input":[{"id":null},{"role":"user","id":"old"}]})", R"({"input":[{"id":"old)",
+        R"({"arguments":{"items":[{"id":"old"}]},"id":"old"})"}) {
     INFO(body);
-    CHECK_FALSE(HasUntypedReference(body));
+    CHECK_FALSE(HasItemReference(body));
     CHECK(ForbiddenIn(body, Named("openai", true)).empty());
   }
 }
