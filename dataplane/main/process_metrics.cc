@@ -37,7 +37,7 @@ void ProcessMetrics::CollectInto(metrics::Families& families) const {
   families.Counter("aurora_secrets_decrypt_errors_total", "Provider credentials that could not be decrypted.", {},
                    static_cast<double>(decrypt_errors_.load(std::memory_order_relaxed)));
   families.Gauge("aurora_secrets_sealed_with_other_key",
-                 "Stored credentials that are encrypted with a key other than the current one.", {},
+                 "Stored secrets that are encrypted with a key other than the current one.", {},
                  static_cast<double>(sealed_with_other_.load(std::memory_order_relaxed)));
   families.Gauge("aurora_role_page_valid", "0 while the role page is invalid.", {},
                  page_.problem().empty() ? 1 : 0);
