@@ -477,11 +477,11 @@ void FindTextsBeside(Json event, std::string_view except, Texts& out) {
   event.is_object() ? walk.Body(event, except) : walk.Value({}, "", event);
 }
 
-// IsFree reads the type of the object that has the list.
 bool UsesUncheckedFile(std::string_view name, bool several) {
   return http::EqualsIgnoreCase(name, "input_file_id") || (several && http::EqualsIgnoreCase(name, "part_ids"));
 }
 
+// IsFree reads the type of the object that has the list.
 bool HasIndependentLists(Json body) {
   return body.is_object() && Parent(body, "").type.empty();
 }

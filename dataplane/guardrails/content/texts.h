@@ -45,6 +45,7 @@ struct Texts {
   size_t messages = 0;                     // in the longest conversation; a batch has many
   size_t files = 0;                        // in base64, also media
   bool unreadable = false;                 // a text is given as tokens, as a stored batch or as a binary document
+  bool keeps_tokens = false;  // it has tokens that are not in `logprobs`, so they would outlast a redaction
 
   // For what the bounds of a JSON document do not limit. Without room the rest is unreadable.
   bool HasRoom() {
@@ -61,7 +62,7 @@ struct Texts {
     list.clear();
     logprobs.clear();
     messages = files = 0;
-    unreadable = false;
+    unreadable = keeps_tokens = false;
   }
 };
 

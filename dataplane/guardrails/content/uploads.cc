@@ -50,8 +50,8 @@ void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
       const bool known = root["body"].is_object() || root["params"].is_object() || root["request"].is_object();
       out.unreadable = out.unreadable || NeedsRespelling(root) || (!known && !answer && HasNestedValues(root));
       answer ? FindJsonFileTexts(root, out) : known ? FindTexts(root, false, out) : FindAllTexts(root, out);
-    } else {  // a more lenient parser may find files in it, or tokens that spell a redacted text
-      out.unreadable = out.unreadable || line.find('{') != std::string_view::npos;
+    } else {  // a more lenient parser may find files in it, and in a download a match may span such lines
+      out.unreadable = out.unreadable || answer || line.find('{') != std::string_view::npos;
       out.list.push_back({.content = line, .plain = true});
     }
   }
@@ -68,15 +68,20 @@ bool FindResultTexts(std::string_view lines, Texts& out) {
   return true;
 }
 
-// Goes by names alone, because the line may be malformed, cut or too large to parse.
-bool MayHaveResult(std::string_view lines) {
-  for (lines = WithoutBlanks(lines); !lines.empty(); lines = WithoutBlanks(lines)) {
-    const std::string_view line = lines.substr(0, lines.find('\n'));
-    lines.remove_prefix(line.size());
-    const auto has = [line](std::string_view name) { return line.find(name) != std::string_view::npos; };
-    if (line.starts_with('{') && (has(R"("response")") || has(R"("result")")) &&
-        (has(R"("custom_id")") || has(R"("key")") || has(R"("candidates")"))) {
-      return true;
+// Whether a member with tokens has a list or an object that is not empty. The text need not be valid JSON.
+bool HasTokenList(std::string_view text) {
+  for (const std::string_view name : {"logprobs\"", "logprobsResult\"", "logprobs_result\"", "token_ids\""}) {
+    for (size_t at = text.find(name); at != std::string_view::npos; at = text.find(name, at + 1)) {
+      std::string_view rest = text.substr(at + name.size());
+      const auto take_one_of = [&rest](std::string_view marks) {
+        rest = WithoutBlanks(rest);
+        const bool found = !rest.empty() && marks.find(rest.front()) != std::string_view::npos;
+        rest.remove_prefix(found ? 1 : 0);
+        return found;
+      };
+      if (take_one_of(":") && take_one_of("[{") && !take_one_of("]}")) {
+        return true;
+      }
     }
   }
   return false;
@@ -133,12 +138,18 @@ bool FindFormTexts(std::string_view body, Texts& out) {
   return true;
 }
 
+void AddPlainResponse(std::string_view body, Texts& out) {
+  out.list.push_back({.content = body, .plain = true});
+  out.keeps_tokens = HasTokenList(body);
+}
+
 void FindJsonFileTexts(dialect::Json root, Texts& out) {
   if (IsBatchResult(root)) {
     FindTexts(root, true, out);
     FindRepeatedTexts(root, out);
   } else {
     FindAllTexts(root, out);
+    out.keeps_tokens = out.keeps_tokens || HasTokenList(root.raw());
   }
 }
 
@@ -150,7 +161,7 @@ void FindFileTexts(std::string_view body, Texts& out) {
   const FileKind kind = IsUtf8Text(body) ? FileKind::kText : KindOfFile("", body);
   out.unreadable = out.unreadable || kind == FileKind::kUnreadable;
   if (kind == FileKind::kText || (kind == FileKind::kMedia && ValidUtf8(body) == body)) {
-    MayHaveResult(body) ? FindBatchTexts(body, true, out) : out.list.push_back({.content = body, .plain = true});
+    AddPlainResponse(body, out);
   }
 }
 
@@ -174,7 +185,7 @@ bool FindDownloadTexts(std::string_view body, Texts& out) {
                   [front](std::string_view mark) { return front.starts_with(mark); })) {
     return false;
   }
-  out.list.push_back({.content = body, .plain = true});
+  AddPlainResponse(body, out);
   return true;
 }
 

@@ -103,10 +103,11 @@ class BodyCheck {
       return false;
     }
     messages_.Remember();
-    if (!edits_.empty()) {
-      edits_.HideLogprobs(work_.texts);
+    if (edits_.empty()) {
+      return true;
     }
-    return true;
+    edits_.HideLogprobs(work_.texts);
+    return !work_.texts.keeps_tokens || Unreadable(plan_, output_, report_);
   }
 
   // Set if Run has checked nothing, because this form of the body must take its place.
@@ -353,7 +354,7 @@ bool FindContentTexts(bool output, Form form, std::string_view content, dialect:
     return true;
   }
   if (form == Form::kText) {
-    out.list.push_back({.content = content, .plain = true});
+    AddPlainResponse(content, out);
     return true;
   }
   if (form == Form::kStored || form == Form::kFile) {

@@ -89,6 +89,20 @@ std::string StreamWithFaultyItems(std::string_view fault) {
          delta(first, Cat(kSecretBase64, ".com"));
 }
 
+// Downloads that are almost the results of a batch.
+std::string FileLikeResults(std::string_view path) {
+  const std::string valid = Cat(R"({"custom_id":"a","response":{}})", "\n");
+  const std::string response =
+      Cat(R"("response":{"text":")", kPromptSecret, R"(","logprobs":[)", kSecretTokens, "]}}\n");
+  if (Has(path, "/unnamed/")) {
+    return "{" + response;
+  }
+  if (Has(path, "/lines/")) {  // a pattern blocks it, unless each line is read alone
+    return Cat("BEGIN\n", kSecretBase64, "\nEND\n", valid);
+  }
+  return Cat(Has(path, "/first/") ? "" : valid, R"({"custom_id":"b","score":NaN,)", response);
+}
+
 // A response of Chat Completions that only its translation to Messages disguises.
 struct Translated {
   std::string body;
@@ -255,6 +269,8 @@ std::vector<Disguise> Disguises() {
       {"POST /p/p2/uploads/u/complete", Cat(R"({"part_ids":["a",")", kSecretTokens, "\"]}")},
       {"GET /p/p2/files/first/content?streamed", ""},
       {"GET /p/p2/files/second/content?streamed", ""},
+      {"GET /p/p2/files/unnamed/content?streamed", ""},
+      {"GET /p/p2/files/lines/content?streamed", ""},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
@@ -293,10 +309,8 @@ std::string DisguisedResponse(size_t target, std::string_view path, bool long_li
   if (path.ends_with("/text?streamed")) {  // afterwards it begins like JSON
     return Cat(kPromptSecret, "{ ", split);
   }
-  if (Has(path, "/files/")) {  // the results of a batch, of which one is no strict JSON
-    return Cat(Has(path, "/first/") ? "" : R"({"custom_id":"a","response":{}})", "\n",
-               R"({"custom_id":"b","response":{"text":")", kPromptSecret, R"(","logprobs":[NaN,)", kSecretTokens,
-               "]}}\n");
+  if (Has(path, "/files/")) {
+    return FileLikeResults(path);
   }
   if (path.ends_with("/numbers")) {
     return EventWithNumbers(split, long_list ? dialect::kJsonValuesMax : 3);

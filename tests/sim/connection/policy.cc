@@ -135,6 +135,7 @@ void AddRulesOfModels(const Scenario& scenario, std::vector<guard::GuardrailPtr>
   auto holds = std::make_shared<guard::Guardrail>(*MakeGuardrail(scenario, std::countr_zero(unsigned{kBlocksWord})));
   holds->name = holds->lasting_name = "holds";
   holds->patterns = {"com and more"};  // so the end of the secret reaches the webhook in a later event
+  holds->patterns.emplace_back("(?s)BEGIN.*END");
   guardrails.push_back(holds);
   limited.refs = {length->name, holds->name};
   for (const unsigned kind : {kWebhook, kJudge}) {

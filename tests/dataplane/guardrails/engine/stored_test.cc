@@ -59,9 +59,20 @@ TEST_CASE("a result of a batch that cannot be parsed is unreadable in any line")
       CHECK(Has(Downloaded(pii, get, file), "cannot check this response"));
     }
   }
-  CHECK(Has(Downloaded(pii, get, "Results\n" + valid), R"("text":"[EMAIL]","logprobs":[])"));
-  const std::string code = R"(rows = [{"custom_id": id, "response": {}}])";
-  CHECK(Downloaded(pii, get, code) == code);
+}
+
+TEST_CASE("another download with tokens is unreadable only if a guardrail changes it") {
+  const Guardrail pii = Rail("pii", Type::kPiiRedact);
+  const std::string get = exchange::Get("/v1/files/f1/content");
+  const std::string line = R"({"response":{"candidates":[{"text":"TEXT","logprobsResult" : { "token":"a@b"}}]}})";
+  for (const std::string& file : {line, line + "\n{}", "[" + line + "]", "Results\n" + line}) {
+    CHECK(Has(Downloaded(pii, get, WithText(file, "a@b.org")), "cannot check this response"));
+    CHECK(Downloaded(pii, get, file) == file);
+  }
+  for (const std::string file : {R"({"text":"TEXT","logprobs":[ ],"top_logprobs":0})", R"(TEXT {"logprobs": True})",
+                                 "rows = [\n{\"key\": 1, \"result\": \"TEXT\"},\n]"}) {
+    CHECK(Downloaded(pii, get, WithText(file, "a@b.org")) == WithText(file, "[EMAIL]"));
+  }
 }
 
 TEST_CASE("through /p/ a known route says where the system prompt goes") {
