@@ -103,11 +103,10 @@ class BodyCheck {
       return false;
     }
     messages_.Remember();
-    if (edits_.empty()) {
-      return true;
+    if (!edits_.empty()) {
+      edits_.HideLogprobs(work_.texts);
     }
-    edits_.HideLogprobs(work_.texts);
-    return !work_.texts.keeps_tokens || Unreadable(plan_, output_, report_);
+    return true;
   }
 
   // Set if Run has checked nothing, because this form of the body must take its place.
@@ -354,7 +353,7 @@ bool FindContentTexts(bool output, Form form, std::string_view content, dialect:
     return true;
   }
   if (form == Form::kText) {
-    AddPlainResponse(content, out);
+    out.list.push_back({.content = content, .plain = true});
     return true;
   }
   if (form == Form::kStored || form == Form::kFile) {

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "dataplane/objects/isolation/item_reader.h"
+#include "dataplane/objects/isolation/item_references.h"
 #include "dataplane/objects/isolation/sealed_id.h"
 #include "dataplane/objects/isolation/string_scanner.h"
 #include "dataplane/routing/auth/access.h"
@@ -60,21 +60,6 @@ class Splicer {
 };
 
 }  // namespace
-
-bool HasItemReference(std::string_view body) {
-  bool found = false;
-  ItemReader items(body, false, [&found](std::string_view /*id*/) { found = true; });
-  StringScanner scanner(body);
-  for (std::string_view content; scanner.Next(content, false);) {
-    if (scanner.at_name()) {
-      items.OnName(content, scanner);
-      if (IsListed(content, kFreeFormMembers)) {
-        scanner.MarkFreeForm(false);
-      }
-    }
-  }
-  return found;
-}
 
 std::optional<std::string> References::Open(std::string_view text) {
   std::optional<OpenedId> opened =
@@ -171,12 +156,9 @@ std::optional<std::string> References::ReadBody(std::string_view body, bool form
   if (form) {
     NoteLines(body);
   }
-  const bool plain_file = form && body.find("\r\n\r\nbatch\r\n") == std::string_view::npos;  // by its purpose
-  ItemReader items(body, form, [this](std::string_view id) {
-    if (!LooksSealed(id)) {
-      Note(id, Place::kItem, false);
-    }
-  });
+  const auto has = [body](std::string_view purpose) { return body.find(purpose) != std::string_view::npos; };
+  const bool plain_file = form && !has("\r\n\r\nbatch\r\n") && !has("\r\n\r\nbatch-api\r\n");
+  bool has_items = false;
   Splicer splicer(body);
   StringScanner scanner(body);
   std::string name;
@@ -188,9 +170,7 @@ std::optional<std::string> References::ReadBody(std::string_view body, bool form
       in_reference_ = next == "id" && (in_reference_ || name == "conversation" || name == "container");
       previous_id_.resize(next == "type" && scanner.follows_comma() ? previous_id_.size() : 0);
       name = next;
-      if (!plain_file && !IsRootPath(user_path_)) {
-        items.OnName(name, scanner);
-      }
+      has_items = has_items || (IsListOfItems(name) && scanner.at_array());
       if (IsListed(name, kFreeFormMembers)) {
         scanner.MarkFreeForm(form);
       }
@@ -200,7 +180,23 @@ std::optional<std::string> References::ReadBody(std::string_view body, bool form
       splicer.Replace(content, *id);
     }
   }
+  if (has_items && !plain_file && !IsRootPath(user_path_)) {
+    NoteItems(body, form);
+  }
   return std::move(splicer).Finish();
+}
+
+void References::NoteItems(std::string_view body, bool by_line) {
+  std::string room;
+  while (!body.empty()) {
+    const std::string_view request = by_line ? body.substr(0, body.find('\n')) : body;
+    body.remove_prefix(std::min(request.size() + 1, body.size()));
+    for (const std::string_view escaped : FindItemReferences(request)) {
+      if (const std::string_view id = Unescaped(escaped, room); !LooksSealed(id)) {
+        Note(id, Place::kItem, false);
+      }
+    }
+  }
 }
 
 std::string_view References::Forbidden(const model::Provider& provider) const {

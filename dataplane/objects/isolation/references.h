@@ -24,9 +24,6 @@ inline llm::ApiError NoSuchObject(std::string_view id, memory::Arena& arena) {
   return {404, "object_not_found", arena.Join({"There is no stored object '", id.substr(0, 128), "'."}), ""};
 }
 
-// Whether JSON has an item reference, with or without a type.
-bool HasItemReference(std::string_view body);
-
 class References {
  public:
   References(const Registry& registry, std::string_view user_path) : registry_(registry), user_path_(user_path) {}
@@ -63,6 +60,7 @@ class References {
   std::optional<std::string> Open(std::string_view text);
   std::optional<std::string> NoteMember(std::string_view name, std::string_view value, bool form);
   void NoteLines(std::string_view form);
+  void NoteItems(std::string_view body, bool by_line);
 
   const Registry& registry_;
   const std::string_view user_path_;

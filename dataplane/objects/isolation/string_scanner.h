@@ -31,11 +31,11 @@ class StringScanner {
     }
     return false;
   }
-  // The next bracket or brace, or '"' for a string with its `content`. 0: the text or the line has ended.
-  char NextToken(std::string_view& content, bool by_line) {
-    for (; at_ != end_ && (!by_line || *at_ != '\n'); ++at_) {
+  // The next bracket or brace, or '"' for a string with its `content`. 0: the text has ended.
+  char NextToken(std::string_view& content) {
+    for (; at_ != end_; ++at_) {
       if (*at_ == '"') {
-        return Next(content, by_line) ? '"' : '\0';
+        return Next(content, false) ? '"' : '\0';
       }
       if (*at_ == '[' || *at_ == ']' || *at_ == '{' || *at_ == '}') {
         return *at_++;
@@ -43,7 +43,6 @@ class StringScanner {
     }
     return '\0';
   }
-  const char* position() const { return at_; }
   // After a name.
   bool at_array() const {
     const char* const value = llm::SkipJsonSpace(llm::SkipJsonSpace(at_, end_) + 1, end_);

@@ -11,6 +11,7 @@
 #include "dataplane/http/payload/multipart.h"
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/http/routes/request_rules.h"
+#include "dataplane/objects/isolation/item_references.h"
 #include "dataplane/objects/isolation/references.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
@@ -25,7 +26,7 @@ bool RefersToStoredObject(std::string_view body, std::string_view abridged) {
       "\"previous_response_id\"", "\"conversation\"", "\"file_id\"",       "\"input_file_id\"",
       "\"vector_store_ids\"",     "\"container\"",    "\"item_reference\""};
   return std::ranges::any_of(kMembers, [abridged](std::string_view name) { return scan::Contains(abridged, name); }) ||
-         objects::HasItemReference(body.substr(0, objects::kInlineCheckBytesMax));
+         !objects::FindItemReferences(body.substr(0, objects::kInlineCheckBytesMax)).empty();
 }
 
 }  // namespace

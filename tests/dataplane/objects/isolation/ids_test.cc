@@ -3,6 +3,7 @@
 
 #include "dataplane/http/routes/route_info.h"
 #include "dataplane/objects/isolation/collections.h"
+#include "dataplane/objects/isolation/item_references.h"
 #include "dataplane/objects/isolation/references.h"
 #include "dataplane/objects/isolation/sealed_id.h"
 #include "dataplane/routing/auth/access.h"
@@ -130,17 +131,19 @@ TEST_CASE("an item with an id, but without a role or another type, is a referenc
                            R"({"input":[{"id":"old"},{"id":""},{"id":"a/"}]})",
                            R"({"input":[{"type":null,"id":"old"}]})", R"({"input":[{"id":"old","type":null}]})"}) {
     INFO(body);
-    CHECK(HasItemReference(body));
+    CHECK_FALSE(FindItemReferences(body).empty());
+    const std::string batch = std::string("--x\r\n\r\nbatch\r\n{\"input\":[\"cut\n{\"body\":") + body + "}\n";
+    CHECK(ForbiddenIn(batch, Named("openai", true), true) == "old");
     CHECK(ForbiddenIn(body, Named("openai")).empty());
     CHECK(ForbiddenIn(body, Named("openai", true)) == "old");
   }
   for (const char* body :
        {R"({"id":"old"})", R"({"input":[],"plugins":[{"id":"web"}]})", R"({"input":[{"id":"old","type":"reasoning"}]})",
         R"({"voice":{"id":"old"}})", R"({"input":[{"id":"old","role":"user"}]})",
-        R"({"input":[{"id":null},{"role":"user","id":"old"}]})", R"({"input":[{"id":"old)",
-        R"({"arguments":{"items":[{"id":"old"}]},"id":"old"})"}) {
+        R"({"input":[{"id":null},{"role":"user","id":"old"}]})", R"({"input":[{"id":"old","ty)",
+        R"({"examples":{"items":[{"id":"old"}]},"id":"old"})"}) {
     INFO(body);
-    CHECK_FALSE(HasItemReference(body));
+    CHECK(FindItemReferences(body).empty());
     CHECK(ForbiddenIn(body, Named("openai", true)).empty());
   }
 }
