@@ -136,7 +136,7 @@ class CandidateReader {
       const std::string_view name = member.name();
       if (name == "content" && member.is_object()) {
         ReadContent(member);
-      } else if (name == "logprobsResult") {
+      } else if (name == "logprobsResult" || name == "logprobs_result") {
         AddLogprobs(member, texts_);
       } else if (name == "finishReason") {
         AddKeyword(member, texts_);

@@ -321,8 +321,8 @@ struct Walk {
     if (!answer && IsStoredInput(of.name, name)) {
       out.unreadable = true;
     } else if ((answer && RepeatsText(of.name, member)) ||
-               ((name == "logprobs" || name == "logprobsResult") && (answer || of.type == "output_text") &&
-                (member.is_array() || member.is_object()))) {
+               ((name == "logprobs" || name == "logprobsResult" || name == "logprobs_result") &&
+                (answer || of.type == "output_text") && (member.is_array() || member.is_object()))) {
       out.logprobs.push_back(member.raw());
     } else if (of.name == "invokeModel" && name == "body" && member.is_string()) {
       String(of, "file_data", member);  // a request whose tokens Bedrock counts

@@ -45,7 +45,7 @@ struct Texts {
   size_t messages = 0;                     // in the longest conversation; a batch has many
   size_t files = 0;                        // in base64, also media
   bool unreadable = false;                 // a text is given as tokens, as a stored batch or as a binary document
-  bool keeps_tokens = false;  // it has tokens that are not in `logprobs`, so they would outlast a redaction
+  bool download = false;  // they are those of a file or a plain response, whose tokens may stand anywhere
 
   // For what the bounds of a JSON document do not limit. Without room the rest is unreadable.
   bool HasRoom() {
@@ -62,7 +62,7 @@ struct Texts {
     list.clear();
     logprobs.clear();
     messages = files = 0;
-    unreadable = keeps_tokens = false;
+    unreadable = download = false;
   }
 };
 

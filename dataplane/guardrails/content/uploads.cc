@@ -68,25 +68,6 @@ bool FindResultTexts(std::string_view lines, Texts& out) {
   return true;
 }
 
-// Whether a member with tokens has a list or an object that is not empty. The text need not be valid JSON.
-bool HasTokenList(std::string_view text) {
-  for (const std::string_view name : {"logprobs\"", "logprobsResult\"", "logprobs_result\"", "token_ids\""}) {
-    for (size_t at = text.find(name); at != std::string_view::npos; at = text.find(name, at + 1)) {
-      std::string_view rest = text.substr(at + name.size());
-      const auto take_one_of = [&rest](std::string_view marks) {
-        rest = WithoutBlanks(rest);
-        const bool found = !rest.empty() && marks.find(rest.front()) != std::string_view::npos;
-        rest.remove_prefix(found ? 1 : 0);
-        return found;
-      };
-      if (take_one_of(":") && take_one_of("[{") && !take_one_of("]}")) {
-        return true;
-      }
-    }
-  }
-  return false;
-}
-
 // The provider takes the boundary from a header, so it may find parts where this reader finds a picture.
 bool HoldsPart(std::string_view content) {
   for (const char end : {'\r', '\n'}) {
@@ -138,9 +119,24 @@ bool FindFormTexts(std::string_view body, Texts& out) {
   return true;
 }
 
-void AddPlainResponse(std::string_view body, Texts& out) {
-  out.list.push_back({.content = body, .plain = true});
-  out.keeps_tokens = HasTokenList(body);
+bool HasTokenList(std::string_view text) {
+  for (const std::string_view name : {"logprobs", "logprobsResult", "logprobs_result", "token_ids"}) {
+    for (size_t at = text.find(name); at != std::string_view::npos; at = text.find(name, at + 1)) {
+      std::string_view rest = text.substr(at + name.size());
+      rest.remove_prefix(std::min(rest.find_first_not_of('\\'), rest.size()));  // JSON inside a string
+      const auto take_one_of = [&rest](std::string_view marks) {
+        rest = WithoutBlanks(rest);
+        const bool found = !rest.empty() && marks.find(rest.front()) != std::string_view::npos;
+        rest.remove_prefix(found ? 1 : 0);
+        return found;
+      };
+      const bool setting = text.substr(0, at).ends_with("stop_") || text.substr(0, at).ends_with("allowed_");
+      if (!setting && take_one_of("\"") && take_one_of(":") && take_one_of("[{") && !take_one_of("]}")) {
+        return true;
+      }
+    }
+  }
+  return false;
 }
 
 void FindJsonFileTexts(dialect::Json root, Texts& out) {
@@ -149,7 +145,6 @@ void FindJsonFileTexts(dialect::Json root, Texts& out) {
     FindRepeatedTexts(root, out);
   } else {
     FindAllTexts(root, out);
-    out.keeps_tokens = out.keeps_tokens || HasTokenList(root.raw());
   }
 }
 
@@ -161,7 +156,7 @@ void FindFileTexts(std::string_view body, Texts& out) {
   const FileKind kind = IsUtf8Text(body) ? FileKind::kText : KindOfFile("", body);
   out.unreadable = out.unreadable || kind == FileKind::kUnreadable;
   if (kind == FileKind::kText || (kind == FileKind::kMedia && ValidUtf8(body) == body)) {
-    AddPlainResponse(body, out);
+    out.list.push_back({.content = body, .plain = true});
   }
 }
 
@@ -185,7 +180,7 @@ bool FindDownloadTexts(std::string_view body, Texts& out) {
                   [front](std::string_view mark) { return front.starts_with(mark); })) {
     return false;
   }
-  AddPlainResponse(body, out);
+  out.list.push_back({.content = body, .plain = true});
   return true;
 }
 

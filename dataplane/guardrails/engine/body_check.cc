@@ -312,6 +312,11 @@ bool CheckStream(StreamCheck check, std::string_view events, const Workspace& wo
   return passed;
 }
 
+// Tokens that outlast a redaction spell the text again. This reads the result, so no way to read a download escapes it.
+bool CheckRemainingTokens(const Plan& plan, std::string_view changed, Report& report) {
+  return !HasTokenList(changed) || Unreadable(plan, true, report);
+}
+
 // A check of events moves text from one to the next, so the document changes only if a match spans events.
 bool CheckEmbeddedEvents(const Plan& plan, std::string_view text, Workspace& work, std::optional<std::string>& out,
                          Report& report) {
@@ -322,7 +327,7 @@ bool CheckEmbeddedEvents(const Plan& plan, std::string_view text, Workspace& wor
     out.reset();
   }
   report.redacted = report.redacted || redacted_before;
-  return passed;
+  return passed && (!out.has_value() || CheckRemainingTokens(plan, *out, report));
 }
 
 }  // namespace
@@ -344,8 +349,9 @@ std::optional<std::string> Respelled(dialect::Json root, std::string_view conten
 }
 
 bool FindContentTexts(bool output, Form form, std::string_view content, dialect::Json root, Texts& out) {
+  const bool file = form == Form::kFile || (form == Form::kStored && !root.is_object());
+  out.download = output && (file || !root);
   if (root) {
-    const bool file = form == Form::kFile || (form == Form::kStored && !root.is_object());
     file ? FindJsonFileTexts(root, out) : FindTexts(root, output, out);
     if (form == Form::kMcp) {
       std::ranges::for_each(out.list, [](Text& text) { text.sealed = false; });
@@ -386,6 +392,7 @@ bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view conte
   }
   if (passed && !edits.empty()) {
     edits.Apply(content, out.emplace());
+    passed = !work.texts.download || CheckRemainingTokens(plan, *out, report);
   }
   return passed;
 }

@@ -98,7 +98,11 @@ std::string FileLikeResults(std::string_view path) {
     return "{" + response;
   }
   if (Has(path, "/lines/")) {  // a pattern blocks it, unless each line is read alone
-    return Cat("BEGIN\n", kSecretBase64, "\nEND\n", valid);
+    const std::string lines = Cat("BEGIN\n", kSecretBase64, "\nEND\n");
+    return Has(path, "/last/") ? valid + lines : lines + valid;
+  }
+  if (Has(path, "/nested/")) {  // like the result of a tool
+    return Cat(R"({"key":"a","response":{"name":"f",)", response, "}");
   }
   return Cat(Has(path, "/first/") ? "" : valid, R"({"custom_id":"b","score":NaN,)", response);
 }
@@ -271,6 +275,8 @@ std::vector<Disguise> Disguises() {
       {"GET /p/p2/files/second/content?streamed", ""},
       {"GET /p/p2/files/unnamed/content?streamed", ""},
       {"GET /p/p2/files/lines/content?streamed", ""},
+      {"GET /p/p2/files/nested/content?streamed", ""},
+      {"GET /p/p2/files/lines/last/content?streamed", ""},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},

@@ -65,12 +65,13 @@ TEST_CASE("another download with tokens is unreadable only if a guardrail change
   const Guardrail pii = Rail("pii", Type::kPiiRedact);
   const std::string get = exchange::Get("/v1/files/f1/content");
   const std::string line = R"({"response":{"candidates":[{"text":"TEXT","logprobsResult" : { "token":"a@b"}}]}})";
-  for (const std::string& file : {line, line + "\n{}", "[" + line + "]", "Results\n" + line}) {
+  for (const std::string& file : {line, line + "\n{}", "[" + line + "]", "Results\n" + line,
+                                  std::string(R"({"raw":"TEXT {\"logprobs\": [1]}"})")}) {
     CHECK(Has(Downloaded(pii, get, WithText(file, "a@b.org")), "cannot check this response"));
     CHECK(Downloaded(pii, get, file) == file);
   }
-  for (const std::string file : {R"({"text":"TEXT","logprobs":[ ],"top_logprobs":0})", R"(TEXT {"logprobs": True})",
-                                 "rows = [\n{\"key\": 1, \"result\": \"TEXT\"},\n]"}) {
+  for (const std::string file : {R"({"text":"TEXT","logprobs":[ ],"top_logprobs":0,"stop_token_ids":[1]})",
+                                 R"(TEXT {"logprobs": True})", "rows = [\n{\"key\": 1, \"result\": \"TEXT\"},\n]"}) {
     CHECK(Downloaded(pii, get, WithText(file, "a@b.org")) == WithText(file, "[EMAIL]"));
   }
 }
