@@ -85,7 +85,7 @@ void ReadItemsOfRequest(StringScanner& scanner, bool top, std::vector<std::strin
 std::vector<std::string_view> FindItemReferences(std::string_view request) {
   std::vector<std::string_view> ids;
   StringScanner scanner(request);
-  if (std::string_view unused; scanner.NextToken(unused) == '{') {
+  for (std::string_view unused; scanner.NextToken(unused) == '{';) {  // a lone CR may separate requests
     ReadItemsOfRequest(scanner, true, ids);
   }
   return ids;

@@ -132,7 +132,7 @@ TEST_CASE("an item with an id, but without a role or another type, is a referenc
                            R"({"input":[{"type":null,"id":"old"}]})", R"({"input":[{"id":"old","type":null}]})"}) {
     INFO(body);
     CHECK_FALSE(FindItemReferences(body).empty());
-    const std::string batch = std::string("--x\r\n\r\nbatch\r\n{\"input\":[\"cut\n{\"body\":") + body + "}\n";
+    const std::string batch = std::string("--x\r\n\r\nbatch\r\n{\"input\":[\"cut\n{}\r{\"body\":") + body + "}\n";
     CHECK(ForbiddenIn(batch, Named("openai", true), true) == "old");
     CHECK(ForbiddenIn(body, Named("openai")).empty());
     CHECK(ForbiddenIn(body, Named("openai", true)) == "old");
