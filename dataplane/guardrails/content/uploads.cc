@@ -39,6 +39,10 @@ bool IsBatchResult(dialect::Json line) {
          (line["response"].is_object() || line["result"].is_object());
 }
 
+bool BeginsResults(dialect::Json line) {
+  return line["custom_id"] || IsBatchResult(line) || (line["key"].is_string() && line["error"].is_object());
+}
+
 // Each line of a batch is a request or its result.
 void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
   dialect::JsonTree json;
@@ -61,7 +65,7 @@ void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
 bool FindResultTexts(std::string_view lines, Texts& out) {
   dialect::JsonTree json;
   lines = WithoutBlanks(lines);
-  if (!json.Parse(lines.substr(0, lines.find('\n'))) || !(json.root()["custom_id"] || IsBatchResult(json.root()))) {
+  if (!json.Parse(lines.substr(0, lines.find('\n'))) || !BeginsResults(json.root())) {
     return false;
   }
   FindBatchTexts(lines, true, out);
@@ -130,7 +134,8 @@ bool HasTokenList(std::string_view text) {
         rest.remove_prefix(found ? 1 : 0);
         return found;
       };
-      const bool setting = text.substr(0, at).ends_with("stop_") || text.substr(0, at).ends_with("allowed_");
+      const bool setting = name == "token_ids" &&
+                           (text.substr(0, at).ends_with("\"stop_") || text.substr(0, at).ends_with("\"allowed_"));
       if (!setting && take_one_of("\"") && take_one_of(":") && take_one_of("[{") && !take_one_of("]}")) {
         return true;
       }

@@ -109,6 +109,8 @@ class BodyCheck {
     return true;
   }
 
+  // Of a download: its lines are independent results.
+  bool by_line() const { return by_line_; }
   // Set if Run has checked nothing, because this form of the body must take its place.
   std::optional<std::string>& respelled() { return respelled_; }
 
@@ -139,6 +141,7 @@ class BodyCheck {
     }
     const std::vector<Text>& texts = work_.texts.list;
     report_.plain_text = output_ && texts.size() == 1 && texts[0].plain && texts[0].content.size() == body.size();
+    by_line_ = !root && !report_.plain_text;
     return known;
   }
 
@@ -233,6 +236,7 @@ class BodyCheck {
   CleanMessages messages_;
   PassedShortTexts short_texts_;  // of work_.texts
   std::optional<std::string> respelled_;
+  bool by_line_ = false;
 };
 
 // Whether all edits lie inside the arrays of the conversation, and are few enough for a loop to apply them.
@@ -312,6 +316,22 @@ bool CheckStream(StreamCheck check, std::string_view events, const Workspace& wo
   return passed;
 }
 
+std::string ChangedLines(std::string_view before, std::string_view after) {
+  const auto take_line = [](std::string_view& text) {
+    const size_t end = text.find('\n');
+    const std::string_view line = end == std::string_view::npos ? text : text.substr(0, end + 1);
+    text.remove_prefix(line.size());
+    return line;
+  };
+  std::string changed;
+  while (!after.empty()) {
+    if (const std::string_view line = take_line(after); line != take_line(before)) {
+      changed += line;
+    }
+  }
+  return changed;
+}
+
 // Tokens that outlast a redaction spell the text again. This reads the result, so no way to read a download escapes it.
 bool CheckRemainingTokens(const Plan& plan, std::string_view changed, Report& report) {
   return !HasTokenList(changed) || Unreadable(plan, true, report);
@@ -350,7 +370,7 @@ std::optional<std::string> Respelled(dialect::Json root, std::string_view conten
 
 bool FindContentTexts(bool output, Form form, std::string_view content, dialect::Json root, Texts& out) {
   const bool file = form == Form::kFile || (form == Form::kStored && !root.is_object());
-  out.download = output && (file || !root);
+  out.download = output && (file || !root || root["custom_id"]);
   if (root) {
     file ? FindJsonFileTexts(root, out) : FindTexts(root, output, out);
     if (form == Form::kMcp) {
@@ -392,7 +412,10 @@ bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view conte
   }
   if (passed && !edits.empty()) {
     edits.Apply(content, out.emplace());
-    passed = !work.texts.download || CheckRemainingTokens(plan, *out, report);
+    if (work.texts.download) {
+      passed = check.by_line() ? CheckRemainingTokens(plan, ChangedLines(content, *out), report)
+                               : CheckRemainingTokens(plan, *out, report);
+    }
   }
   return passed;
 }

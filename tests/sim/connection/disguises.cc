@@ -102,7 +102,7 @@ std::string FileLikeResults(std::string_view path) {
     return Has(path, "/last/") ? valid + lines : lines + valid;
   }
   if (Has(path, "/nested/")) {  // like the result of a tool
-    return Cat(R"({"key":"a","response":{"name":"f",)", response, "}");
+    return Cat(R"({"custom_id":"a","response":{"name":"f",)", response, "}");
   }
   return Cat(Has(path, "/first/") ? "" : valid, R"({"custom_id":"b","score":NaN,)", response);
 }
@@ -277,6 +277,7 @@ std::vector<Disguise> Disguises() {
       {"GET /p/p2/files/lines/content?streamed", ""},
       {"GET /p/p2/files/nested/content?streamed", ""},
       {"GET /p/p2/files/lines/last/content?streamed", ""},
+      {"GET /p/p2/messages/batches/nested/results?streamed", ""},
       {"POST /p/p2/repeat", "{}"},
       {"POST /p/p0/threads/runs", Cat("{", messages)},
       {"GET /p/p0/responses/resp_1", ""},
@@ -315,7 +316,7 @@ std::string DisguisedResponse(size_t target, std::string_view path, bool long_li
   if (path.ends_with("/text?streamed")) {  // afterwards it begins like JSON
     return Cat(kPromptSecret, "{ ", split);
   }
-  if (Has(path, "/files/")) {
+  if (Has(path, "/files/") || path.ends_with("/results?streamed")) {
     return FileLikeResults(path);
   }
   if (path.ends_with("/numbers")) {

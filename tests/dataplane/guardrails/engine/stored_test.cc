@@ -61,6 +61,18 @@ TEST_CASE("a result of a batch that cannot be parsed is unreadable in any line")
   }
 }
 
+TEST_CASE("in the results of a batch, only the tokens of a changed line matter") {
+  const Guardrail pii = Rail("pii", Type::kPiiRedact);
+  const std::string get = exchange::Get("/v1/messages/batches/b1/results");
+  const std::string code = R"({"custom_id":"1","response":{"text":"TEXT {\"token_ids\": [1]}"}})";
+  const std::string others = "{\"key\":\"0\",\"error\":{}}\n" + WithText(code, "x") + "\n";
+  const std::string last = R"({"key":"2","response":{"text":"TEXT"}})";
+  CHECK(Downloaded(pii, get, others + WithText(last, "a@b.org")) == others + WithText(last, "[EMAIL]"));
+  for (const std::string& before : {others, std::string()}) {
+    CHECK(Has(Downloaded(pii, get, before + WithText(code, "a@b.org")), "cannot check this response"));
+  }
+}
+
 TEST_CASE("another download with tokens is unreadable only if a guardrail changes it") {
   const Guardrail pii = Rail("pii", Type::kPiiRedact);
   const std::string get = exchange::Get("/v1/files/f1/content");
