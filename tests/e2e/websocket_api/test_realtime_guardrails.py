@@ -258,6 +258,7 @@ def test_a_session_cannot_change_to_a_model_with_other_guardrails(gateway):
     write(gateway, "guardrails/strict", {**BAN, "direction": "input", "user_path": "/nobody"})
     write(gateway, "workflows/voice%2Fstrict", {"guardrails": [{"ref": "strict", "step": 1}]})
     with session(gateway, new_key(gateway), VOICE) as ws:
+        read_until(ws, "session.created")
         for members in ('"model":"strict"', '"mod\\u0065l":"strict"', '"model":"gpt-realtime","model":"strict"'):
             ws.send('{"type":"session.update","session":{"instructions":"top secret",' + members + "}}")
             assert events_until(ws, "error")[-1]["error"]["code"] == "workflow_not_enforceable"
