@@ -332,7 +332,7 @@ std::string ChangedLines(std::string_view before, std::string_view after) {
   return changed;
 }
 
-// Tokens that outlast a redaction spell the text again. This reads the result, so no way to read a download escapes it.
+// Remaining tokens reveal a redacted text. The output is searched, so it does not matter how the input was parsed.
 bool CheckRemainingTokens(const Plan& plan, std::string_view changed, Report& report) {
   return !HasTokenList(changed) || Unreadable(plan, true, report);
 }

@@ -48,7 +48,7 @@ void PrintReplayOnCrash() {
 #endif
 }
 
-// A history that hangs ends the run with its seed. The longest one takes a few seconds under a sanitizer.
+// A history that hangs ends the run with its seed.
 void LimitCpuOfHistory() {
   const itimerval limit{.it_interval = {}, .it_value = {.tv_sec = 120, .tv_usec = 0}};
   ::setitimer(ITIMER_VIRTUAL, &limit, nullptr);
