@@ -46,6 +46,12 @@ function renderLikeGitHub(md: MarkdownRenderer): void {
   }
 }
 
+/** Marks where a long name can wrap: after each separator. wide.css decides in which tables it does. */
+function markBreaksInNames(md: MarkdownRenderer): void {
+  const render = md.renderer.rules.code_inline!;
+  md.renderer.rules.code_inline = (...args) => render(...args).replace(/(?<=\w[_./])(?=[a-z])/gi, "<wbr>");
+}
+
 export default defineConfig({
   title: "Aurora",
   description: "The manual of Aurora, a highly available AI gateway",
@@ -54,7 +60,11 @@ export default defineConfig({
   head: [["link", { rel: "icon", href: "data:," }]],
   ignoreDeadLinks: "localhostLinks",
   metaChunk: true,
-  markdown: { anchor: { slugify: slug }, attrs: { disable: true }, config: renderLikeGitHub },
+  markdown: {
+    anchor: { slugify: slug },
+    attrs: { disable: true },
+    config: (md) => md.use(renderLikeGitHub).use(markBreaksInNames),
+  },
   vite: { build: { chunkSizeWarningLimit: 2000 } }, // The search index is one chunk, which loads on first use.
   themeConfig: {
     nav: ["Getting started", "Guides", "Reference", "Internals"].map((text) => ({ text, link: `/docs/#${slug(text)}` })),
