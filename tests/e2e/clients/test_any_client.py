@@ -277,9 +277,6 @@ class Cohere(CohereChat):
     def picture(self, model: str) -> str:
         return self.ask(model, {"type": "image_url", "image_url": {"url": f"data:image/png;base64,{png()}"}})
 
-    def document(self, model: str) -> str:
-        pytest.skip("the protocol has no documents but texts")
-
     def schema(self, model: str) -> str:
         form = {"type": "json_object", "json_schema": SCHEMA}
         return self.ask(model, {"type": "text", "text": "where"}, response_format=form)
@@ -347,6 +344,8 @@ def test_a_picture_arrives(client: AnyClient, provider: str) -> None:
     assert client.picture(model_of(provider)) == PNG_TEXT
 
 
+# Cohere's protocol has no documents but texts.
+@pytest.mark.parametrize("client", [c for c in CLIENTS if c is not Cohere], ids=lambda c: c.__name__, indirect=True)
 def test_a_document_arrives_or_is_refused(client: AnyClient, provider: str) -> None:
     if provider == "cohere":  # its models read none
         with pytest.raises(Exception, match="supports only text and image input"):
@@ -391,10 +390,9 @@ def test_a_text_is_the_same_whole_and_streamed(client: AnyClient, provider: str)
 
 
 @pytest.mark.parametrize("stream", (False, True), ids=("whole", "streamed"))
+@pytest.mark.parametrize("provider", [name for name in MODELS if name != "responses"])  # That one stores its own.
 def test_a_kept_response_is_continued_by_its_id(node: Node, secret: str, provider: str, stream: bool) -> None:
     """The results of the calls come alone, so the model knows of the calls only from what the node has kept."""
-    if provider == "responses":
-        pytest.skip("a provider with this API stores its own responses")
     client = Responses(node.url, secret).client
     tools: Any = [{"type": "function", "name": "weather", "parameters": SCHEMA, "strict": True}]
     more: Any = {"model": model_of(provider), "tools": tools}

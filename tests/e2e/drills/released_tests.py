@@ -22,6 +22,8 @@ from support.released import COMMITS, LATEST, ROOT
 # dashboard's markup and the release's own pages.
 FOLDERS = ["clients", "developer", "guardrails", "limits", "mcp_gateway", "observability", "policy", "providers"]
 FOLDERS += ["proxy", "security", "sign_in", "translation", "usage", "websocket_api"]
+# These combinations do not exist, and skip themselves. Any other skip means that this machine lacks something.
+IMPOSSIBLE = "(test_a_document_arrives_or_is_refused and [Cohere-) or (test_a_kept_response_is_continued and responses)"
 ACCEPTED = Path(__file__).with_name("accepted_failures.toml")
 # Each environment of clients under build/, and the file that pins its packages.
 ENVIRONMENTS = {"e2e-venv": "requirements.txt", "aider-venv": "requirements-aider.txt"}
@@ -68,7 +70,7 @@ def main() -> None:
     args = parser.parse_args()
     tree = extract_release()
     report = tree / "build/report.xml"
-    selection = args.files or ["-n", "4", "--dist", "loadfile", *FOLDERS]
+    selection = args.files or ["-n", "4", "--dist", "loadfile", "-k", f"not ({IMPOSSIBLE})", *FOLDERS]
     code = subprocess.call([tree / "tests/e2e/run", "--bin", args.bin, f"--junitxml={report}", *selection])
     if code not in (0, 1) or not report.exists():
         sys.exit(f"the tests of {LATEST} did not run to their end (exit code {code})")
