@@ -49,18 +49,18 @@ def judge(report: Path) -> Iterator[str]:
     ran, failed = set(), set()
     for case in ElementTree.parse(report).iter("testcase"):  # noqa: S314
         test = f"{case.attrib['classname'].rpartition('.')[2]}.py::{case.attrib['name']}"
-        function = test.partition("[")[0]
+        name = test if test in accepted else test.partition("[")[0]
         if case.find("skipped") is None:
-            ran.add(function)
+            ran.add(name)
         for failure in [*case.iter("failure"), *case.iter("error")]:
-            failed.add(function)
-            entry, message = accepted.get(function), failure.get("message", "")
+            failed.add(name)
+            entry, message = accepted.get(name), failure.get("message", "")
             if entry and entry["message"] in message:
                 print(f"accepted: {test}: {entry['reason']}")
             else:
                 yield f"not accepted: {test}: {message[:300]}"
-    for function in sorted((ran - failed) & accepted.keys()):
-        yield f"{function} passes; remove it from {ACCEPTED.name}"
+    for name in sorted((ran - failed) & accepted.keys()):
+        yield f"{name} passes; remove it from {ACCEPTED.name}"
 
 
 def main() -> None:
