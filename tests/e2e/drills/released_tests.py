@@ -54,7 +54,9 @@ def judge(report: Path) -> Iterator[str]:
             ran.add(name)
         for failure in [*case.iter("failure"), *case.iter("error")]:
             failed.add(name)
-            entry, message = accepted.get(name), failure.get("message", "")
+            # The attribute `message` holds only the start of a long explanation.
+            message = "\n".join(line for line in (failure.text or "").splitlines() if line.startswith("E "))
+            entry = accepted.get(name)
             if entry and entry["message"] in message:
                 print(f"accepted: {test}: {entry['reason']}")
             else:
