@@ -24,6 +24,10 @@ unexpected-methods = ["GET", "PUT", "POST", "DELETE", "OPTIONS", "PATCH", "TRACE
 # A value of the right type may still be out of range, or contradict another.
 [checks.positive_data_acceptance]
 expected-statuses = ["2xx", 400, 404, 409, 412, 422]
+# A workflow's name may contain slashes, so with another method this path names the workflow "ID/deactivate".
+[[operations]]
+include-path = "/admin/api/v1/workflows/{id}/deactivate"
+checks.unsupported_method.enabled = false
 """
 # An export is a stream of YAML documents, and schemathesis by itself reads only a single one. It also copies empty ids
 # from responses into paths, against their minLength, and its client then shortens the path to that of another route.
@@ -72,6 +76,8 @@ def test_schemathesis_finds_no_mismatch(tools, tmp_path, clustered):
         (tmp_path / "hooks.py").write_text(HOOKS)
         url = f"{base_url(node)}/admin/api/v1/openapi.json"
         options = ["--checks", "all", "--max-examples", EXAMPLES, "--continue-on-failure"]
+        if not clustered:  # The other operations do not depend on a cluster.
+            options += ["--include-path-regex", "cluster|sync|failover|backup|restore|audit|status"]
         header = f"Authorization: Bearer {node.token}"
         print(run(tools, "schemathesis", "run", url, "-H", header, *options, cwd=tmp_path))
         assert not node.dead()
