@@ -24,10 +24,10 @@ unexpected-methods = ["GET", "PUT", "POST", "DELETE", "OPTIONS", "PATCH", "TRACE
 # A value of the right type may still be out of range, or contradict another.
 [checks.positive_data_acceptance]
 expected-statuses = ["2xx", 400, 404, 409, 412, 422]
-# A workflow's name may contain slashes, so with another method this path names the workflow "ID/deactivate".
+# A workflow's name may contain slashes, so with GET, PUT or DELETE this path names the workflow "ID/deactivate".
 [[operations]]
 include-path = "/admin/api/v1/workflows/{id}/deactivate"
-checks.unsupported_method.enabled = false
+phases.coverage.unexpected-methods = ["OPTIONS", "PATCH", "TRACE"]
 """
 # An export is a stream of YAML documents, and schemathesis by itself reads only a single one. It also copies empty ids
 # from responses into paths, against their minLength, and its client then shortens the path to that of another route.
