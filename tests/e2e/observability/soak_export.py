@@ -159,7 +159,8 @@ def outage(cluster: Elastic, sink: Sink, traffic: Traffic) -> None:
 
 
 def test_duckdb_computes_the_bill_of_usage_summary_despite_faults(sink: Sink) -> None:
-    with elastic(**export_to(HOST)) as cluster:
+    # A leaf that stops during the outage retries for its whole drain time.
+    with elastic(**export_to(HOST), AURORA_SERVER_DRAIN_TIMEOUT="20s") as cluster:
         hubs, traffic = cluster.nodes, Traffic(cluster)
         leaves = [cluster.join(name, CLUSTER_HUB="never") for name in ("l1", "l2")]
         assert [cluster.status(leaf)["role"] for leaf in leaves] == ["leaf"] * 2
