@@ -157,6 +157,17 @@ def test_a_company_proxy_and_authority_are_used(machine):
         shutil.rmtree(certificates.directory)
 
 
+@pytest.mark.parametrize("machine", ["python"], indirect=True)
+def test_an_untrusted_certificate_names_the_flag(machine):
+    certificates = Certificates()
+    gateway = Gateway(context=certificates.server_context("gateway", "IP:127.0.0.1"))
+    try:
+        assert "--ca-file" in machine.run("login", f"https://127.0.0.1:{gateway.port}", code=1)
+    finally:
+        gateway.stop()
+        shutil.rmtree(certificates.directory)
+
+
 @pytest.mark.parametrize("kinds", [BOTH, ("win32", "win32")])
 def test_ten_callers_cause_one_refresh(kinds, tmp_path, gateway):
     machines = [Machine(kind, tmp_path) for kind in kinds]

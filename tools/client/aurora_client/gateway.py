@@ -108,7 +108,10 @@ def call(url: str, ca_file: str, form: dict[str, str] | None = None) -> Response
                 raise http.client.IncompleteRead(b"", response.length)
             return Response(response.status, parse_object(body))
     except urllib.error.URLError as error:
-        return Response(failure=f"cannot reach {url}: {error.reason}", sent=False)
+        failure = f"cannot reach {url}: {error.reason}"
+        if isinstance(error.reason, ssl.SSLCertVerificationError):
+            failure += "; if the gateway has a private CA, run login with --ca-file FILE"
+        return Response(failure=failure, sent=False)
     except (OSError, ValueError, http.client.HTTPException) as error:
         return Response(failure=f"no response from {url}: {type(error).__name__}")
 
