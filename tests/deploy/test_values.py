@@ -359,3 +359,19 @@ def test_leaves_are_the_same_pod_without_a_claim_and_the_autoscaler_scales_them(
     target = one(docs, "HorizontalPodAutoscaler")["spec"]["scaleTargetRef"]
     assert (target["kind"], target["name"]) == ("Deployment", deployment["metadata"]["name"])
     assert "cluster.enabled" in refusal({"leaves": {"enabled": True}, "cluster": {"enabled": False}, "replicaCount": 1})
+
+
+def test_both_processes_accept_the_sign_in_values_of_the_manual(tmp_path: Path) -> None:
+    section = Path(ROOT, "docs/kubernetes.md").read_text().split("## Developer sign-in\n")[1]
+    docs = render(yaml.safe_load(section.split("```")[1].removeprefix("yaml")))
+    files = chart.Pod(docs, tmp_path)
+    (tmp_path / "company-ca/ca.pem").write_text(chart.self_signed()["ca.crt"])
+    settings = tmp_path / "config/aurora.toml"
+    text = settings.read_text()
+    (ca_file,) = re.findall(r'ca_file = "(.*)"', text)
+    for container in containers(docs).values():
+        mounted = files.path(container, ca_file)
+        assert Path(mounted).is_file()
+        settings.write_text(text.replace(ca_file, mounted))
+        checked = files.run(container, "--check-config")
+        assert checked.returncode == 0, checked.stderr

@@ -25,7 +25,7 @@ def run_examples(r: Release, page: str, folder: str = ".", values: str = "") -> 
     (r.home / "FOLDER").mkdir()
     for name, text in {**certificate(), "openai.key": "first"}.items():
         (r.home / folder / name).write_text(text)
-    prologue = f"cd {folder}; trap 'jobs -pr | xargs -r kill' EXIT\n"
+    prologue = f"export XDG_CONFIG_HOME=$PWD/config; cd {folder}; trap 'jobs -pr | xargs -r kill' EXIT\n"
     output = r.check("bash", "-euo", "pipefail", "-c", prologue + script.replace("REGISTRY", "example.com"))
     for expected in re.findall(r"# prints: (.*)", script):
         must(expected in output, f"{expected} is missing in {output[-600:]}")

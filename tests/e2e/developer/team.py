@@ -29,7 +29,7 @@ def running_team(folder, providers="", make_balancer=RoundRobin, **env):
             "https://ai.example.com": balancer.url,
             "https://id.example.com": idp.issuer,
             "aurora-developers": "aurora",
-            '"developers=engineering"': '"platform=engineering", "search=engineering"',
+            '"engineering=eng"': '"platform=eng", "search=eng"',
             "/etc/aurora/sign-in.secret": f"{folder}/secret",
         }.items():
             settings = settings.replace(example, own)

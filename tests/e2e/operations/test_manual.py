@@ -245,6 +245,8 @@ def check_command(page: Path, words: list[str]) -> None:
     if program.startswith("aurora"):
         verbs = list(itertools.takewhile(lambda word: not word.startswith(("-", "https:")), words[1:]))
         usage = subprocess.run([f"{BIN}/{program}", *verbs, "--help"], capture_output=True, text=True).stdout
+        if "[OPTIONS] ID\n" in usage:
+            verbs.pop()  # The last word is that argument.
         assert " ".join([program, *verbs]) in usage and all(flag in usage for flag in flags)
     if program.startswith("tools/"):
         assert all(f'"{flag}"' in (ROOT / program).read_text() for flag in flags)
