@@ -15,6 +15,9 @@ constexpr std::string_view kEntriesAfter =
     "SELECT l.seq, l.previous, l.later, a.at_ms, l.hash, a.actor, a.action, a.kind, a.id, a.detail, l.address, "
     "l.value_before, l.value_after FROM audit_link l JOIN audit_admin a ON a.seq = l.seq WHERE l.seq > ?1 "
     "ORDER BY l.seq";
+constexpr std::string_view kCopiedEntriesAfter =
+    "SELECT seq, previous, later, at_ms, hash, actor, action, kind, id, detail, address, value_before, value_after "
+    "FROM entry WHERE uid = ?1 AND seq > ?2 ORDER BY seq";
 // The newer report decides whether a log is closed: a node may start again.
 constexpr std::string_view kPutLog =
     "INSERT INTO log VALUES (?1, ?2, ?3, ?4, ?5, ?6, 0) ON CONFLICT (uid) DO UPDATE SET node_id = ?2, last_seq = ?3, "
@@ -58,11 +61,7 @@ absl::StatusOr<std::vector<CopiedLog>> ReadLogs(sqlite::Statement& s) {
   }
 }
 
-}  // namespace
-
-absl::StatusOr<Excerpt> ReadAfter(sqlite::Database& db, int64_t seq, size_t bytes_max) {
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(kEntriesAfter));
-  rows.Bind(1, seq);
+absl::StatusOr<Excerpt> ReadExcerpt(sqlite::Statement& rows, size_t bytes_max) {
   Excerpt excerpt;
   while (true) {
     AURORA_ASSIGN_OR_RETURN(const bool more, rows.Step());
@@ -79,6 +78,13 @@ absl::StatusOr<Excerpt> ReadAfter(sqlite::Database& db, int64_t seq, size_t byte
     excerpt.bytes += kEntryOverheadBytes;
     excerpt.entries.push_back(std::move(entry));
   }
+}
+
+}  // namespace
+
+absl::StatusOr<Excerpt> ReadAfter(sqlite::Database& db, int64_t seq, size_t bytes_max) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(kEntriesAfter));
+  return ReadExcerpt(rows.Bind(1, seq), bytes_max);
 }
 
 uint64_t DigestOf(const CopiedLog& log) {
@@ -183,6 +189,12 @@ absl::StatusOr<sqlite::Database*> Copies::Select(const std::string& uid) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement* const select, Prepared("UPDATE selected SET uid = ?1"));
   AURORA_RETURN_IF_ERROR(select->BindText(1, uid).Run());
   return &db_;
+}
+
+absl::StatusOr<Excerpt> Copies::EntriesAfter(const std::string& uid, int64_t seq, size_t bytes_max) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement* const rows, Prepared(kCopiedEntriesAfter));
+  const sqlite::ResetGuard reset(*rows);
+  return ReadExcerpt(rows->BindText(1, uid).Bind(2, seq), bytes_max);
 }
 
 absl::Status Copies::Archive(int64_t before_ms) {

@@ -77,6 +77,8 @@ class Copies {
   absl::Status Append(std::span<const Continuation> logs);
   // The database in which the functions of query.h and verify.h find this log, until the next call.
   absl::StatusOr<sqlite::Database*> Select(const std::string& uid);
+  // Like ReadAfter on a selected log, but cheap enough for the thousands of logs in one response.
+  absl::StatusOr<Excerpt> EntriesAfter(const std::string& uid, int64_t seq, size_t bytes_max);
   // Archives the logs of nodes that were last heard before this time, except for the latest kFormerLogsMax.
   absl::Status Archive(int64_t before_ms);
   // The entry at which a log was archived, also if its node has returned since. Empty if it never was.

@@ -38,10 +38,8 @@ absl::StatusOr<std::vector<audit::CopiedLog>> LogsIn(audit::Copies& copies, v1::
   return logs;
 }
 
-// Adds the entries of `log` after `seq` to the response. `room`: the bytes that it may still grow by.
-absl::Status AddExcerpt(sqlite::Database& db, const audit::CopiedLog& log, int64_t seq, size_t* room,
-                        v1::AuditCopiesResponse* response) {
-  AURORA_ASSIGN_OR_RETURN(audit::Excerpt excerpt, audit::ReadAfter(db, seq, *room));
+// `room`: the bytes that the response may still grow by.
+void AddExcerpt(const audit::CopiedLog& log, audit::Excerpt excerpt, size_t* room, v1::AuditCopiesResponse* response) {
   *room -= std::min(*room, excerpt.bytes + log.uid.size() + log.node_id.size());
   response->set_more(*room == 0);
   v1::AuditCopy* const copy = response->add_logs();
@@ -60,7 +58,6 @@ absl::Status AddExcerpt(sqlite::Database& db, const audit::CopiedLog& log, int64
       out->add_texts(std::move(text));
     }
   }
-  return absl::OkStatus();
 }
 
 }  // namespace
@@ -148,7 +145,8 @@ absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopie
   v1::AuditCopiesResponse response;
   size_t room = traffic::kAnswerBytes;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps()));
-  AURORA_RETURN_IF_ERROR(AddExcerpt(db, own, known[own.uid].last_seq(), &room, &response));
+  AURORA_ASSIGN_OR_RETURN(audit::Excerpt written, audit::ReadAfter(db, known[own.uid].last_seq(), room));
+  AddExcerpt(own, std::move(written), &room, &response);
   response.set_own_only(request.own_only());
   response.set_all(request.all());
   *response.mutable_range() = request.range();
@@ -165,8 +163,8 @@ absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopie
   for (const audit::CopiedLog& log : logs) {
     if (room > 0 && (request.all() || IsGone(log, now_ms)) && log.heard_ms >= OldestMs() &&
         Continues(log, known[log.uid])) {
-      AURORA_ASSIGN_OR_RETURN(sqlite::Database* const copy, Select(log.uid));
-      AURORA_RETURN_IF_ERROR(AddExcerpt(*copy, log, known[log.uid].last_seq(), &room, &response));
+      AURORA_ASSIGN_OR_RETURN(audit::Excerpt copied, copies->EntriesAfter(log.uid, known[log.uid].last_seq(), room));
+      AddExcerpt(log, std::move(copied), &room, &response);
     }
   }
   return response;
