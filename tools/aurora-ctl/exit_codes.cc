@@ -21,6 +21,9 @@ std::string WhyUnreachable(const std::string& message) {
   if (Has(message, "Permission denied")) {
     return "the socket is for the node's own user and root: become one of them, or name HOST:PORT with --addr";
   }
+  if (Has(message, "Deadline Exceeded")) {
+    return "check that aurora-controlplane runs there; if it is busy, allow more time with --timeout";
+  }
   return "check that aurora-controlplane runs there, or name another with --addr";
 }
 

@@ -213,7 +213,7 @@ int AuditVerify(Session& session, const std::string& node) {
   v1::VerifyAuditRequest request;
   request.set_node_id(node);
   v1::VerifyAuditResponse response;
-  session.client->AllowAtLeast(20'000);  // two rounds of questions to all nodes
+  session.client->AllowAtLeast(120'000);  // It reads every log, also those of all former nodes.
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
