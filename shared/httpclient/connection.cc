@@ -307,4 +307,8 @@ absl::StatusOr<Answer> Connection::Send(std::string_view request, size_t body_by
   }
 }
 
+bool IsCertificateError(const absl::Status& status) {
+  return Std(status.message()).find("(certificate: ") != std::string_view::npos;  // tls::Session::Fail adds it
+}
+
 }  // namespace aurora::httpclient

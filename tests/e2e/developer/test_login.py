@@ -7,12 +7,13 @@ import json
 import os
 import shutil
 import signal
+import subprocess
 import threading
 from pathlib import Path
 from urllib.parse import parse_qsl, urlencode, urlsplit
 
 import pytest
-from support.node import request, until
+from support.node import BIN, request, until
 from support.upstream import Certificates, ConnectProxy, Upstream
 
 from developer.machine import BOTH, PROGRAMS, Machine, finish, shown
@@ -157,12 +158,14 @@ def test_a_company_proxy_and_authority_are_used(machine):
         shutil.rmtree(certificates.directory)
 
 
-@pytest.mark.parametrize("machine", ["python"], indirect=True)
 def test_an_untrusted_certificate_names_the_flag(machine):
     certificates = Certificates()
     gateway = Gateway(context=certificates.server_context("gateway", "IP:127.0.0.1"))
     try:
-        assert "--ca-file" in machine.run("login", f"https://127.0.0.1:{gateway.port}", code=1)
+        url = f"https://127.0.0.1:{gateway.port}"
+        assert "--ca-file" in machine.run("login", url, code=1)
+        command = [f"{BIN}/aurora-ctl", "sign-in", "test", url]
+        assert b"--issuer-ca" in subprocess.run(command, env=machine.env, capture_output=True, check=False).stderr
     finally:
         gateway.stop()
         shutil.rmtree(certificates.directory)

@@ -138,7 +138,7 @@ void AddAccess(CLI::App& app, std::function<int(Session&)>& action) {
     verb->add_option("--issuer", login_flags->issuer, "OpenID issuer; default: the node's");
     verb->add_option("--client-id", login_flags->client_id, "OAuth client id");
     verb->add_option("--scopes", login_flags->scopes, "Scopes, separated by spaces");
-    verb->add_option("--issuer-ca", login_flags->ca_file, "CA certificate (PEM) of the issuer");
+    verb->add_option("--issuer-ca", login_flags->ca_file, "CA certificate (PEM) of the issuer or the gateway");
     verb->add_flag("--use-proxy", login_flags->use_proxy, "Reach the issuer through HTTPS_PROXY");
     verb->add_flag("!--no-browser", login_flags->browser, "Print the URL instead of opening a browser");
   }

@@ -107,7 +107,11 @@ Response Call(const std::string& url, const std::string& ca_file, const std::opt
   const absl::StatusOr<http::Url> at = http::ParseBaseUrl(url);
   const auto connection = at.ok() ? Connect(*at, ca_file) : at.status();
   if (!connection.ok()) {
-    return {.failure = "cannot reach " + url + ": " + std::string(connection.status().message()), .sent = false};
+    std::string failure = "cannot reach " + url + ": " + std::string(connection.status().message());
+    if (httpclient::IsCertificateError(connection.status())) {
+      failure += "; if the gateway has a private CA, run login with --ca-file FILE";
+    }
+    return {.failure = failure, .sent = false};
   }
   const std::string body = form ? EncodeForm(*form) : "";
   std::string request = (form ? "POST " : "GET ") + at->path + " HTTP/1.1\r\nHost: " + at->authority +
