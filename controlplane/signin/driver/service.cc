@@ -5,6 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "controlplane/admin/handlers/access/serve.h"
 #include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/admin/handlers/policy/reference_finder.h"
 #include "controlplane/signin/driver/fetch.h"
 #include "controlplane/signin/driver/policy.h"
 #include "shared/config/openid/network.h"
@@ -153,6 +154,15 @@ void Service::ReadPolicy(const std::string& person, const std::string& resource,
         }
         Deliver<Result>(done, status.ok() ? *policy : Unavailable("This node cannot read its policy. Try again."));
       });
+}
+
+void Service::IsKeyMissing(const std::string& name, Done<bool> done) {
+  deps_.store->Read(
+      [name](store::Reader& reader) {
+        const absl::StatusOr<admin::KeysByName> found = admin::FindUsableKeys(reader, {name});
+        return found.ok() && found->empty() ? NotFound(name) : found.status();
+      },
+      [this, done](const absl::Status& status) { Deliver<bool>(done, absl::IsNotFound(status)); });
 }
 
 // Through the admin API, which passes the call from a leaf to its hub and notes it in the audit log.

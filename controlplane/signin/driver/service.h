@@ -41,6 +41,7 @@ class Service final : private Driver {
   void LiveNodes(Done<std::vector<std::string>> done) override;
   void Ask(const std::string& node, std::string message, Duration within, Done<std::string> done) override;
   void ReadPolicy(const std::string& person, const std::string& resource, Done<absl::StatusOr<Policy>> done) override;
+  void IsKeyMissing(const std::string& name, Done<bool> done) override;
   void EndSession(const Access& access, int64_t keep_until_s, const std::string& address,
                   Done<absl::Status> done) override;
   void Report(Event event, const std::string& person, const std::string& detail) override;

@@ -253,7 +253,7 @@ void Authorization::OnCallback(const Call& call) {
     respond(Deny(*flow, code.status()));
   } else if (flow->step == Step::kIdentityProvider) {
     const auto next = [this, respond](Flow& same, const IdentityProvider::Result& result) {
-      same.product == Product::kTrialReport ? EndTrial(same, result, respond) : OnAccount(same, result, respond);
+      same.product == Product::kTrialReport ? CheckTrialKey(same, result, respond) : OnAccount(same, result, respond);
     };
     idp_.Redeem(flow->attempt, *code, Then<IdentityProvider::Result>(*flow, respond, next));
   } else {
@@ -266,14 +266,24 @@ void Authorization::OnCallback(const Call& call) {
   }
 }
 
-void Authorization::EndTrial(Flow& flow, const IdentityProvider::Result& login, const Respond& respond) {
+void Authorization::CheckTrialKey(Flow& flow, const IdentityProvider::Result& login, const Respond& respond) {
+  const auto next = [this, login, respond](Flow& same, bool is_missing) { EndTrial(same, login, is_missing, respond); };
+  if (login.account.ok()) {
+    context_.driver.IsKeyMissing(KeyOf(context_.settings, *login.account), Then<bool>(flow, respond, next));
+  } else {
+    next(flow, false);
+  }
+}
+
+void Authorization::EndTrial(Flow& flow, const IdentityProvider::Result& login, bool is_key_missing,
+                             const Respond& respond) {
   if (!login.account.ok() || !login.tokens.has_value() || login.tokens->refresh_token.empty()) {
-    flow.report = TrialReport(context_.settings, login, nullptr);
+    flow.report = TrialReport(context_.settings, login, nullptr, is_key_missing);
     respond(Approve(flow));
     return;
   }
-  const auto next = [this, login, respond](Flow& same, const IdentityProvider::Result& refresh) {
-    same.report = TrialReport(context_.settings, login, &refresh);
+  const auto next = [this, login, is_key_missing, respond](Flow& same, const IdentityProvider::Result& refresh) {
+    same.report = TrialReport(context_.settings, login, &refresh, is_key_missing);
     respond(Approve(same));
   };
   idp_.Refresh(login.tokens->refresh_token, Then<IdentityProvider::Result>(flow, respond, next));

@@ -40,7 +40,8 @@ class Authorization {
   void BeginAttempt(Flow& flow, Step step, const std::string& redirect_uri, const std::string& issuer) const;
   void GoToIdentityProvider(Flow& flow, const Respond& respond);
   void RedirectToIdentityProvider(const Flow& flow, const Respond& respond);
-  void EndTrial(Flow& flow, const IdentityProvider::Result& login, const Respond& respond);
+  void CheckTrialKey(Flow& flow, const IdentityProvider::Result& login, const Respond& respond);
+  void EndTrial(Flow& flow, const IdentityProvider::Result& login, bool is_key_missing, const Respond& respond);
   void OnAccount(Flow& flow, const IdentityProvider::Result& result, const Respond& respond);
   void BeginSession(Flow& flow, const UpstreamTokens& tokens, const Policy& policy, const Respond& respond);
   void GoToMcpServer(Flow& flow, const Respond& respond);

@@ -104,6 +104,8 @@ class Driver {
   // An error says why no token may be issued at present.
   virtual void ReadPolicy(const std::string& person, const std::string& resource,
                           Done<absl::StatusOr<Policy>> done) = 0;
+  // True if it is certain that no usable API key has this name or id.
+  virtual void IsKeyMissing(const std::string& name, Done<bool> done) = 0;
   // Stores it durably, and replicates it.
   virtual void EndSession(const Access& access, int64_t keep_until_s, const std::string& address,
                           Done<absl::Status> done) = 0;

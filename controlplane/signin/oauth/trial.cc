@@ -7,7 +7,6 @@
 #include "shared/signin/person.h"
 
 namespace aurora::signin {
-namespace {
 
 std::string KeyOf(const Settings& settings, const Account& account) {
   const auto rule = std::ranges::find_first_of(settings.groups, account.groups);
@@ -15,10 +14,8 @@ std::string KeyOf(const Settings& settings, const Account& account) {
   return index < settings.keys.size() ? settings.keys[index] : settings.default_key;
 }
 
-}  // namespace
-
 std::string TrialReport(const Settings& settings, const IdentityProvider::Result& login,
-                        const IdentityProvider::Result* refresh) {
+                        const IdentityProvider::Result* refresh, bool is_key_missing) {
   nlohmann::json report;
   if (login.claims.has_value()) {
     const nlohmann::json& claims = login.claims->all();
@@ -31,6 +28,9 @@ std::string TrialReport(const Settings& settings, const IdentityProvider::Result
   report["person"] = PersonSegment(login.account->name);
   report["key"] = KeyOf(settings, *login.account);
   report["rule"] = login.account->groups.empty() ? "server.jwt.default_key" : "group " + login.account->groups.front();
+  if (is_key_missing) {
+    report["warning"] = "This key does not exist, so requests are rejected. Create it with aurora-ctl keys create.";
+  }
   if (refresh == nullptr) {
     report["refresh"] = "no refresh token was issued, so a session lasts 12 hours";
   } else if (!refresh->account.ok()) {

@@ -8,8 +8,11 @@
 
 namespace aurora::signin {
 
+// The name or id of the API key that the account's requests use.
+std::string KeyOf(const Settings& settings, const Account& account);
+
 // A JSON object. `refresh`: null if none was tried.
 std::string TrialReport(const Settings& settings, const IdentityProvider::Result& login,
-                        const IdentityProvider::Result* refresh);
+                        const IdentityProvider::Result* refresh, bool is_key_missing);
 
 }  // namespace aurora::signin

@@ -95,6 +95,14 @@ def test_a_recipe_gives_a_key_and_a_role_until_the_person_leaves_the_group(start
     assert 'aurora_dashboard_sign_ins_total{result="failed"} 1\n' in metrics
 
 
+def test_a_trial_warns_of_a_key_that_does_not_exist(start):
+    site = start("Okta")
+    assert "warning" not in trial(Visitor("ann"), site.url)[1]
+    site.node.ctl("keys", "deactivate", "eng")
+    code, report = trial(Visitor("ann"), site.url)
+    assert (code, report["key"], report["refresh"]) == (0, "eng", "ok") and "does not exist" in report["warning"]
+
+
 def test_unknown_groups_are_named_and_unreadable_ones_give_no_default_role(start):
     site = start("Okta", AURORA_ADMIN_OIDC_DEFAULT_ROLE="viewer")
     site.idp.groups = ["/engineering", "sales"]

@@ -31,6 +31,7 @@ struct ScriptedDriver final : Driver {
   void ReadPolicy(const std::string&, const std::string&, Done<absl::StatusOr<Policy>>) override {
     AURORA_CHECK(false);
   }
+  void IsKeyMissing(const std::string&, Done<bool>) override { AURORA_CHECK(false); }
   void EndSession(const Access&, int64_t, const std::string&, Done<absl::Status>) override { AURORA_CHECK(false); }
   void Report(Event, const std::string&, const std::string&) override {}
 

@@ -111,6 +111,22 @@ NameSet IdleScopes(const std::vector<ReferenceFinder::Row>& rows, const config::
 
 }  // namespace
 
+absl::StatusOr<KeysByName> FindUsableKeys(store::Reader& reader, const NameSet& names) {
+  KeysByName found;
+  AURORA_RETURN_IF_ERROR(ForEachRow(reader, schema::kAuthKey, [&](const store::Entry& entry) {
+    v1::AuthKeyResolved key;
+    if (!key.ParseFromString(*entry.resolved) || key.has_deactivated_at()) {
+      return;
+    }
+    for (const std::string& text : NameSet{entry.id, key.spec().name()}) {
+      if (names.contains(text)) {
+        found[text].push_back(entry.id);
+      }
+    }
+  }));
+  return found;
+}
+
 ReferenceFinder::ReferenceFinder(std::string policy_path, std::string traffic_path, Settings settings,
                                  AskRegions ask_regions)
     : policy_path_(std::move(policy_path)),
@@ -330,36 +346,24 @@ absl::Status ReferenceFinder::CollectJwt(std::vector<std::string>& out) {
   if (!settings_.jwt.enabled()) {
     return absl::OkStatus();
   }
-  struct Wanted {
-    std::string setting;
-    std::vector<std::string> keys = {};  // ids
-  };
-  std::map<std::string, Wanted, std::less<>> wanted;  // by name or id
+  NameSet names;
+  std::map<std::string, std::string> setting_of;
   for (const config::Jwt::Rule& rule : settings_.jwt.Rules()) {
-    wanted.emplace(rule.key, Wanted{"server.jwt.keys: " + rule.group + "=" + rule.key});
+    names.insert(rule.key);
+    setting_of.emplace(rule.key, "server.jwt.keys: " + rule.group + "=" + rule.key);
   }
-  if (!settings_.jwt.default_key.empty()) {
-    wanted.emplace(settings_.jwt.default_key, Wanted{"server.jwt.default_key: " + settings_.jwt.default_key});
+  if (const std::string& name = settings_.jwt.default_key; !name.empty()) {
+    names.insert(name);
+    setting_of.emplace(name, "server.jwt.default_key: " + name);
   }
-  AURORA_RETURN_IF_ERROR(ForEachRow(*reader_, schema::kAuthKey, [&wanted](const store::Entry& entry) {
-    v1::AuthKeyResolved key;
-    if (!key.ParseFromString(*entry.resolved) || key.has_deactivated_at()) {
-      return;
-    }
-    for (const std::string& text : NameSet{entry.id, key.spec().name()}) {
-      if (const auto found = wanted.find(text); found != wanted.end()) {
-        found->second.keys.push_back(entry.id);
-      }
-    }
-  }));
-  for (const auto& [text, one] : wanted) {
-    if (one.keys.empty()) {
-      out.push_back(
-          absl::StrCat(one.setting, ": no usable API key \"", text, "\" is here, so these tokens are rejected"));
-    } else if (one.keys.size() > 1) {
-      out.push_back(absl::StrCat(one.setting, ": ", one.keys.size(), " keys have this name or id, such as ",
-                                 one.keys[0], " and ", one.keys[1],
-                                 ", so these tokens may map to the wrong one; rename or revoke the others"));
+  AURORA_ASSIGN_OR_RETURN(KeysByName found, FindUsableKeys(*reader_, names));
+  for (const auto& [name, setting] : setting_of) {
+    const std::vector<std::string>& ids = found[name];
+    if (ids.empty()) {
+      out.push_back(absl::StrCat(setting, ": no usable API key \"", name, "\" is here, so these tokens are rejected"));
+    } else if (ids.size() > 1) {
+      out.push_back(absl::StrCat(setting, ": ", ids.size(), " keys have this name or id, such as ", ids[0], " and ",
+                                 ids[1], ", so these tokens may map to the wrong one; rename or revoke the others"));
     }
   }
   return absl::OkStatus();

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +19,10 @@
 #include "shared/config/openid/jwt.h"
 
 namespace aurora::admin {
+
+// For each name or id of server.jwt, the ids of the keys that have it and are not revoked.
+using KeysByName = std::map<std::string, std::vector<std::string>>;
+absl::StatusOr<KeysByName> FindUsableKeys(store::Reader& reader, const NameSet& names);
 
 class ReferenceFinder {
  public:

@@ -132,6 +132,9 @@ struct World {
                     Done<absl::StatusOr<Policy>> done) override {
       Post([this, done] { done(w.policy); });
     }
+    void IsKeyMissing(const std::string& /*name*/, Done<bool> done) override {
+      Post([done] { done(false); });
+    }
     void EndSession(const Access& access, int64_t /*keep_until_s*/, const std::string& /*address*/,
                     Done<absl::Status> done) override {
       std::vector<uint64_t>& ended = w.policy.sign_out.ended;
