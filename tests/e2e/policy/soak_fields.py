@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import Any
 
@@ -52,15 +53,25 @@ def is_newer(field: Json) -> bool:
     return tuple(map(int, field.get("since", "0").split("."))) > (0, 3, 0)
 
 
+def has_newer_type(kind: str, entity: Json) -> bool:
+    """The field that configures a type of guardrail has that type's name."""
+    return any(field["name"] == entity.get("type") and is_newer(field) for field in fields.settable(f"{kind}Spec"))
+
+
 def outcome(node: Node, kind: str, entity: Json) -> tuple[int, Json]:
     response = fields.write(node, kind, entity)
     if response.status < 300 and kind == "Pricing":  # a price cannot be replaced
         fields.clear(node, kind)
-    return response.status, {name: value for name, value in response.json().items() if name not in OF_THE_NODE}
+    body = response.json()
+    if "error" in body:
+        body["error"]["message"] = set(re.findall(r"[^\s,;]+", body["error"]["message"]))
+    return response.status, {name: value for name, value in body.items() if name not in OF_THE_NODE}
 
 
 def keeps(new: Any, old: Any) -> bool:
-    """A response may only have gained members."""
+    """A response may only have gained members, and an error message words, such as new choices."""
+    if isinstance(new, set) and isinstance(old, set):
+        return new >= old
     if isinstance(new, dict) and isinstance(old, dict):
         return all(name in new and keeps(new[name], value) for name, value in old.items())
     if isinstance(new, list) and isinstance(old, list):
@@ -72,6 +83,8 @@ def keeps(new: Any, old: Any) -> bool:
 def test_each_boundary_value_has_the_released_result(shared: Node, released: Node, kind: str) -> None:
     differences, statuses = [], []
     for entity in fields.samples(kind, shared.host):
+        if has_newer_type(kind, entity):
+            continue
         for steps, field, _ in reversed(list(fields.walk(f"{kind}Spec", entity))):
             if is_newer(field):
                 del fields.at(entity, steps[:-1])[steps[-1]]
@@ -80,6 +93,8 @@ def test_each_boundary_value_has_the_released_result(shared: Node, released: Nod
                 changed = fields.with_value(entity, steps, other)
                 if field.get("fixed") and len(str(other)) > 1000:
                     continue  # it does not fit into a URL
+                if has_newer_type(kind, changed):
+                    continue
                 new, old = outcome(shared, kind, changed), outcome(released, kind, changed)
                 statuses.append(old[0])
                 if not keeps(list(new), list(old)):
