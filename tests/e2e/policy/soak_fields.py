@@ -64,7 +64,9 @@ def outcome(node: Node, kind: str, entity: Json) -> tuple[int, Json]:
         fields.clear(node, kind)
     body = response.json()
     if "error" in body:
-        body["error"]["message"] = set(re.findall(r"[^\s,;]+", body["error"]["message"]))
+        # A new field can turn the list of all fields into a suggestion.
+        message = re.sub("(?<=no such field).*", "", body["error"]["message"])
+        body["error"]["message"] = set(re.findall(r"[^\s,;]+", message))
     return response.status, {name: value for name, value in body.items() if name not in OF_THE_NODE}
 
 
