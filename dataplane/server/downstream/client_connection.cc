@@ -55,6 +55,7 @@ void ClientConnection::OnWireData(std::span<char> bytes) {
 void ClientConnection::Process(std::string_view in) {
   for (bool more = true; more;) {
     if (phase_ == Phase::kFlushing || phase_ == Phase::kLingering || phase_ == Phase::kClosed) {
+      KeepLingering();
       break;  // the data is not needed
     }
     // Bytes are decoded in the order of their arrival, and a client that takes no responses gets no further ones.

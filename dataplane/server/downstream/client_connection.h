@@ -153,6 +153,7 @@ class ClientConnection final : private loop::WireObserver,
   void NextRequest();
   void AwaitRequest();
   void CloseAfterFlush(bool linger);
+  void KeepLingering();
   void FlushDone();
   void Close();
 
@@ -171,6 +172,7 @@ class ClientConnection final : private loop::WireObserver,
   std::unique_ptr<ParkedUpstream> parked_;
   std::string pipelined_;
   size_t discarded_ = 0;
+  Instant lingers_since_;
   Duration last_idle_;  // with close_when_done_: how long it still waits for a request
   Phase phase_ = Phase::kIdle;
   http::Method method_ = http::Method::kOther;

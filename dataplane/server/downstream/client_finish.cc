@@ -100,8 +100,18 @@ void ClientConnection::FlushDone() {
     return;
   }
   phase_ = Phase::kLingering;
+  lingers_since_ = loop_.context.now;
   wire_.Resume();
   loop_.Arm(*this, loop_.context.now + loop_.options.linger_timeout);
+}
+
+// Many clients read the response only after they have sent the whole body, which takes long on a slow link.
+void ClientConnection::KeepLingering() {
+  constexpr Duration kPauseMax = Duration::Seconds(5);  // These are nginx's lingering_timeout and lingering_time.
+  constexpr Duration kTotalMax = Duration::Seconds(30);
+  if (phase_ == Phase::kLingering && !request_over_ && !websocket_) {
+    loop_.Arm(*this, std::min(loop_.context.now + kPauseMax, lingers_since_ + kTotalMax));
+  }
 }
 
 void ClientConnection::Close() {

@@ -81,6 +81,16 @@ def test_a_key_over_its_share_gets_429_while_another_key_is_served(small):
     assert {response.status for response in statuses} <= {200, 429}
 
 
+def test_a_client_on_a_slow_link_reads_its_rejection_after_the_upload(small):
+    size = 4 << 20
+    head = f"POST /v1/chat/completions HTTP/1.1\r\nhost: g\r\nx-api-key: wrong\r\ncontent-length: {size}\r\n\r\n"
+    with socket.create_connection(small.proxy, 30) as client:
+        client.sendall(head.encode() + b" " * (size // 2))
+        began = time.monotonic()
+        until(lambda: client.send(b" ") and time.monotonic() > began + 6, "the upload has outlasted a pause", 30)
+        assert client.recv(12) == b"HTTP/1.1 401"
+
+
 def test_unpriced_models_of_budgeted_keys_are_listed_and_can_be_rejected(small):
     key = small.create_key("budgeted", "--user-path", "/priced")[1]
 
