@@ -109,7 +109,7 @@ void ClientConnection::FlushDone() {
 void ClientConnection::KeepLingering() {
   constexpr Duration kPauseMax = Duration::Seconds(5);  // These are nginx's lingering_timeout and lingering_time.
   constexpr Duration kTotalMax = Duration::Seconds(30);
-  if (phase_ == Phase::kLingering && !request_over_ && !websocket_) {
+  if (phase_ == Phase::kLingering && !head_begun_ && !request_over_ && !websocket_) {
     loop_.Arm(*this, std::min(loop_.context.now + kPauseMax, lingers_since_ + kTotalMax));
   }
 }
