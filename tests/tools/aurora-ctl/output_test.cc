@@ -106,6 +106,7 @@ TEST_CASE("a port that is not the admin gRPC port, or speaks no TLS, is named as
   CHECK(explain("Trying to connect an http1.x server").ends_with("want the admin gRPC port (admin.grpc_listen, 7948)"));
   CHECK(explain("Ssl handshake failed: wrong version").find("--ca-cert turns TLS on") != std::string::npos);
   CHECK(explain("Socket closed").ends_with("with --ca-cert"));
+  CHECK(explain("Deadline Exceeded").ends_with("with --timeout"));
   CHECK(explain("unix:/x: Permission denied").find("the node's own user and root") != std::string::npos);
   CHECK(explain("Connection refused").ends_with("or name another with --addr"));
 }
