@@ -307,8 +307,10 @@ absl::StatusOr<Answer> Connection::Send(std::string_view request, size_t body_by
   }
 }
 
-bool IsCertificateError(const absl::Status& status) {
-  return Std(status.message()).find("(certificate: ") != std::string_view::npos;  // tls::Session::Fail adds it
+bool IsUnknownIssuer(const absl::Status& status) {
+  const std::string_view message = Std(status.message());  // tls::Session::Fail quotes OpenSSL's verdict.
+  return message.find("issuer certificate)") != std::string_view::npos ||
+         message.find("(certificate: self-signed") != std::string_view::npos;
 }
 
 }  // namespace aurora::httpclient

@@ -67,7 +67,7 @@ class Connection {
   std::unique_ptr<Channel> channel_;
 };
 
-// Whether a connection has failed because the server's certificate was not accepted.
-bool IsCertificateError(const absl::Status& status);
+// Whether a connection has failed because no trusted CA has signed the server's certificate.
+bool IsUnknownIssuer(const absl::Status& status);
 
 }  // namespace aurora::httpclient

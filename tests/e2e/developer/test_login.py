@@ -164,6 +164,8 @@ def test_an_untrusted_certificate_names_the_flag(machine):
     try:
         url = f"https://127.0.0.1:{gateway.port}"
         assert "--ca-file" in machine.run("login", url, code=1)
+        wrong_name = machine.run("login", f"https://localhost:{gateway.port}", "--ca-file", certificates.ca, code=1)
+        assert "mismatch" in wrong_name and "--ca-file" not in wrong_name
         command = [f"{BIN}/aurora-ctl", "sign-in", "test", url]
         assert b"--issuer-ca" in subprocess.run(command, env=machine.env, capture_output=True, check=False).stderr
     finally:

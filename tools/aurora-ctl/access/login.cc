@@ -95,7 +95,7 @@ absl::StatusOr<std::string> SignIn(const Session& session, const LoginFlags& fla
 }
 
 int FailSignIn(const Session& session, const absl::Status& status) {
-  if (httpclient::IsCertificateError(status)) {
+  if (httpclient::IsUnknownIssuer(status)) {
     return session.Fail(kError, std::string(status.message()) + "; if it has a private CA, add --issuer-ca FILE");
   }
   return session.Fail(absl::IsUnauthenticated(status) ? kForbidden : kError, Std(status.message()));

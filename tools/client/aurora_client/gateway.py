@@ -19,6 +19,7 @@ from .errors import UsageError
 
 CLIENT_ID = "aurora-cli"
 BODY_BYTES_MAX = 64 << 10
+UNKNOWN_ISSUER = (2, 18, 19, 20)  # These are OpenSSL's X509_V_ERR codes for a missing or self-signed issuer.
 ADDRESS = re.compile(r"(https?)://([\w.-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?(/[\w./~-]*)?", re.ASCII | re.IGNORECASE)
 
 
@@ -109,7 +110,7 @@ def call(url: str, ca_file: str, form: dict[str, str] | None = None) -> Response
             return Response(response.status, parse_object(body))
     except urllib.error.URLError as error:
         failure = f"cannot reach {url}: {error.reason}"
-        if isinstance(error.reason, ssl.SSLCertVerificationError):
+        if isinstance(error.reason, ssl.SSLCertVerificationError) and error.reason.verify_code in UNKNOWN_ISSUER:
             failure += "; if the gateway has a private CA, run login with --ca-file FILE"
         return Response(failure=failure, sent=False)
     except (OSError, ValueError, http.client.HTTPException) as error:

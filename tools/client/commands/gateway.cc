@@ -108,7 +108,7 @@ Response Call(const std::string& url, const std::string& ca_file, const std::opt
   const auto connection = at.ok() ? Connect(*at, ca_file) : at.status();
   if (!connection.ok()) {
     std::string failure = "cannot reach " + url + ": " + std::string(connection.status().message());
-    if (httpclient::IsCertificateError(connection.status())) {
+    if (httpclient::IsUnknownIssuer(connection.status())) {
       failure += "; if the gateway has a private CA, run login with --ca-file FILE";
     }
     return {.failure = failure, .sent = false};
