@@ -102,15 +102,17 @@ std::string SelectBatches(const sqlite::IdRange& range) {
          OrderOf(range);
 }
 
-absl::Status ReadBatch(const Statement& batch, const sqlite::IdRange& range, std::vector<UsageRow>* rows) {
+absl::Status ReadBatch(const Statement& batch, std::vector<UsageRow>* rows) {
   absl::Status decoded = DecodeUsageBatch(batch.Blob(1), rows);
   if (decoded.ok() && (rows->empty() || rows->back().id != batch.Int64(0))) {
     decoded = DataLoss("a usage batch is not the one its id names");
   }
-  if (range.descending) {
-    std::reverse(rows->begin(), rows->end());
-  }
   return decoded.ok() ? decoded : WithContext("usage up to " + std::to_string(batch.Int64(0)), decoded);
+}
+
+// Counts in the direction of the range. Rows are large, so reversing a batch would be slow.
+const UsageRow& NthRow(const std::vector<UsageRow>& rows, size_t n, const sqlite::IdRange& range) {
+  return rows[range.descending ? rows.size() - 1 - n : n];
 }
 
 UsageRow UnpackedRow(const Statement& s) {
@@ -179,8 +181,9 @@ absl::StatusOr<bool> VisitPacked(sqlite::Database& db, const sqlite::IdRange& ra
     if (!text.empty() && BatchLacks(batches.Blob(1), text)) {
       continue;
     }
-    AURORA_RETURN_IF_ERROR(ReadBatch(batches, range, &rows));
-    for (const UsageRow& row : rows) {
+    AURORA_RETURN_IF_ERROR(ReadBatch(batches, &rows));
+    for (size_t n = 0; n < rows.size(); ++n) {
+      const UsageRow& row = NthRow(rows, n, range);
       if (row.id >= range.first && row.id <= range.last && !visit(row)) {
         return false;
       }
@@ -225,7 +228,7 @@ class Cursor final : public sqlite::RowCursor {
   absl::StatusOr<bool> NextPacked() {
     while (true) {
       while (next_ < rows_.size()) {
-        row_ = &rows_[next_++];
+        row_ = &NthRow(rows_, next_++, range_);
         if (row_->id >= range_.first && row_->id <= range_.last) {
           return true;
         }
@@ -240,7 +243,7 @@ class Cursor final : public sqlite::RowCursor {
         return false;
       }
       next_ = 0;
-      AURORA_RETURN_IF_ERROR(ReadBatch(batches_, range_, &rows_));
+      AURORA_RETURN_IF_ERROR(ReadBatch(batches_, &rows_));
     }
   }
 
@@ -304,7 +307,7 @@ absl::Status ForUsageRows(sqlite::Database& db, std::span<const int64_t> ids, Us
       rows.clear();
       batch.Reset();
       AURORA_ASSIGN_OR_RETURN(const bool found, batch.Bind(1, id).Step());
-      AURORA_RETURN_IF_ERROR(found ? ReadBatch(batch, {}, &rows) : absl::OkStatus());
+      AURORA_RETURN_IF_ERROR(found ? ReadBatch(batch, &rows) : absl::OkStatus());
     }
     const auto row = std::ranges::lower_bound(rows, id, {}, &UsageRow::id);
     if (row != rows.end() && row->id == id && !visit(*row)) {

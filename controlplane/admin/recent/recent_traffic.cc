@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 #include <deque>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -90,17 +91,27 @@ class Grouper {
     std::array<uint32_t, kWindowMinutes + 1> per_minute = {};
   };
 
+  // It runs for each row, so the string is sized only once.
+  void SetKey(const std::array<uint8_t, 4>& flags, std::span<const std::string_view> names) {
+    size_t size = flags.size();
+    for (const std::string_view name : names) {
+      size += name.size() + 1;
+    }
+    key_.resize(size);
+    char* at = std::copy(flags.begin(), flags.end(), key_.data());
+    for (const std::string_view name : names) {
+      at = std::copy(name.begin(), name.end(), at);
+      *at++ = '\0';
+    }
+  }
+
   // Null: there are too many groups.
   Group* GroupOf(const schema::UsageRow& row) {
     const std::array names = {row.auth_key_id, row.user_path, row.endpoint, RequestedModel(row, scratch_),
                               row.provider,    row.model};
     const bool served = row.status < 400;
     const bool client_credential = row.cost_source == kCostOfClient;
-    key_.assign({static_cast<char>(served), static_cast<char>(row.session.empty()),
-                 static_cast<char>(client_credential), static_cast<char>(row.service_tier)});
-    for (const std::string_view name : names) {
-      key_.append(name).push_back('\0');
-    }
+    SetKey({served, row.session.empty(), client_credential, static_cast<uint8_t>(row.service_tier)}, names);
     if (const auto found = by_key_.find(key_); found != by_key_.end()) {
       return found->second;
     }

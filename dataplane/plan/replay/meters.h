@@ -10,6 +10,7 @@
 #include <tuple>
 #include <vector>
 
+#include "absl/container/node_hash_map.h"
 #include "dataplane/plan/replay/decider.h"
 
 namespace aurora::plan {
@@ -46,7 +47,7 @@ class Meters {
   Meter& MeterOf(const CoveringLimit& covering);
 
   const Spending& spending_;
-  std::map<std::pair<uint64_t, std::string>, Meter> meters_;  // by the limit's id and owner
+  absl::node_hash_map<std::pair<uint64_t, std::string>, Meter> meters_;  // by the limit's id and owner
 };
 
 }  // namespace aurora::plan
