@@ -441,7 +441,7 @@ int Run(const std::vector<std::string>& arguments,
   app.add_option("--context", globals.context, "Saved context to use");
   app.add_option("--node", globals.node, "Forward the call to this member");
   app.add_option("--if-match", globals.if_match, "Write only if the entity still has this tag of `get --etag`");
-  app.add_option("--timeout", globals.timeout, "Timeout per call (default 10s; backups 10m)");
+  app.add_option("--timeout", globals.timeout, "Timeout per call (default 10s; backups 10m; audit verify at least 2m)");
   app.add_option("-o,--output", globals.output)
       ->transform(CLI::IsMember({"table", "wide", "json", "yaml", "csv"}, CLI::ignore_case))
       ->capture_default_str();
