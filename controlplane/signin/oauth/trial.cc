@@ -29,7 +29,7 @@ std::string TrialReport(const Settings& settings, const IdentityProvider::Result
   report["key"] = KeyOf(settings, *login.account);
   report["rule"] = login.account->groups.empty() ? "server.jwt.default_key" : "group " + login.account->groups.front();
   if (is_key_missing) {
-    report["warning"] = "This key does not exist, so requests are rejected. Create it with aurora-ctl keys create.";
+    report["warning"] = "This key does not exist or is revoked, so requests are rejected. Run aurora-ctl keys create.";
   }
   if (refresh == nullptr) {
     report["refresh"] = "no refresh token was issued, so a session lasts 12 hours";
