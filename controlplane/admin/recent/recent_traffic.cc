@@ -4,10 +4,12 @@
 #include <array>
 #include <chrono>
 #include <deque>
+#include <memory_resource>
 #include <span>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "controlplane/admin/usage/usage_log.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "shared/base/status.h"
@@ -52,7 +54,10 @@ class Grouper {
     ++group->per_minute[static_cast<size_t>(std::clamp<int64_t>(age, 0, kWindowMinutes))];
     ++group->requests;
     for (size_t i = 0; row.cost_source != schema::kCostOfCacheHit && i < group->sums.size(); ++i) {
-      group->sums[i] += static_cast<uint64_t>(row.*schema::kReplayedSums[i]);
+      // Most amounts are zero, and touching their sums would cost cache misses.
+      if (const int64_t amount = row.*schema::kReplayedSums[i]; amount != 0) {
+        group->sums[i] += static_cast<uint64_t>(amount);
+      }
     }
   }
 
@@ -78,9 +83,10 @@ class Grouper {
 
  private:
   static constexpr size_t kFramingBytes = 3;  // the tag and length of a field
+  static constexpr size_t kFlags = 4;         // the bytes of a key before its names
 
   struct Group {
-    std::array<std::string, 6> names;
+    std::array<std::string_view, 6> names;  // parts of its key
     bool served = false;
     bool has_session = false;
     bool client_credential = false;
@@ -92,7 +98,7 @@ class Grouper {
   };
 
   // It runs for each row, so the string is sized only once.
-  void SetKey(const std::array<uint8_t, 4>& flags, std::span<const std::string_view> names) {
+  void SetKey(const std::array<uint8_t, kFlags>& flags, std::span<const std::string_view> names) {
     size_t size = flags.size();
     for (const std::string_view name : names) {
       size += name.size() + 1;
@@ -124,14 +130,18 @@ class Grouper {
                                               .client_credential = client_credential,
                                               .service_tier = static_cast<uint8_t>(row.service_tier),
                                               .first = first_keys_.contains(row.auth_key_id)});
-    std::copy(names.begin(), names.end(), group.names.begin());
-    return by_key_[key_] = &group;
+    char* const key = static_cast<char*>(keys_.allocate(key_.size(), 1));
+    key_.copy(key, key_.size());
+    for (size_t i = 0, at = kFlags; i < names.size(); at += names[i++].size() + 1) {
+      group.names[i] = {key + at, names[i].size()};
+    }
+    return by_key_[std::string_view(key, key_.size())] = &group;
   }
 
-  uint32_t IndexOf(const std::string& name) {
+  uint32_t IndexOf(std::string_view name) {
     const auto [found, added] = name_indexes_.try_emplace(name, static_cast<uint32_t>(out_.names_size()));
     if (added) {
-      out_.add_names(name);
+      out_.add_names(name.data(), name.size());
       bytes_ += name.size() + kFramingBytes;
     }
     return found->second;
@@ -166,7 +176,8 @@ class Grouper {
   std::string key_;
   std::string scratch_;
   std::deque<Group> groups_;
-  StringMap<Group*> by_key_;
+  std::pmr::monotonic_buffer_resource keys_;  // Each row reads a key, so they lie close together.
+  absl::flat_hash_map<std::string_view, Group*, TransparentHash> by_key_;
   int64_t omitted_ = 0;
   v1::RecentTraffic out_;
   StringMap<uint32_t> name_indexes_;
