@@ -15,7 +15,7 @@ set(AURORA_LIGHT_MODULES
 
 # With AURORA_QUICK_BUILD these get -O1. They loop over all rows of a policy or run in a simulator, but not for a request.
 set(AURORA_MEDIUM_MODULES
-    capacity_sim_world cluster_election cluster_hubs cluster_roster connection_sim_world election_sim_world
+    admin_sums capacity_sim_world cluster_election cluster_hubs cluster_roster connection_sim_world election_sim_world
     gossip_swim gossip_wire httpd json membership_sim_world policy_kinds policy_replication policy_store
     day_sim_world quota_sim_world replication_sim_world snapshot_builder sync_codec changes_alarm plan_replay)
 
