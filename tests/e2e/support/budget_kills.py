@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 import random
+import sqlite3
 import threading
 import time
 from collections import Counter
@@ -48,9 +49,9 @@ class Kills:
         hub, is_hub = next(node for node in run.cluster.nodes if node is not victim), victim in run.cluster.nodes
         leaves = [node for node in run.cluster.running() if node not in run.cluster.nodes]
         run.await_connected()
+        if loses_disk:
+            self.await_copies(victim)
         excess_before, bound_before, rows_before = self.reconcile(hub), run.excess_max[WHOLE], self.rows(hub)
-        # The other nodes may not have copied the latest of these rows.
-        on_disk = self.rows(hub, victim.extra_env["CLUSTER_NODE_ID"]) if loses_disk else Counter()
         sent, signalled, dead = self.kill_under_load(victim)
         recover()
         run.await_connected()
@@ -59,8 +60,7 @@ class Kills:
             return Counter(one.kind for one in sent) + rows_before - self.rows(hub)
 
         of_victim = Counter(one.kind for one in sent if one.node is victim)
-        until(lambda: missing() <= of_victim + on_disk, "only the killed node has lost rows", 30)
-        print(f"{(missing() - of_victim).total()} earlier rows are lost")
+        until(lambda: missing() <= of_victim, "only the killed node has lost rows", 30)
         recent = [one for one in sent if one.began < dead and one.ended > signalled - CLAIM_CONFIRMED_WITHIN]
         lost, repeated = missing(), Counter(one.kind for one in recent if is_hub and one.node in leaves)
         self.allow(hub, lost + repeated)
@@ -71,6 +71,23 @@ class Kills:
             f"{victim.extra_env['CLUSTER_NODE_ID']} killed: of {len(sent)} requests, {lost.total()} have no row and "
             f"{repeated.total()} may count twice; {excess:.0f} of at most {bound} micro-USD"
         )
+
+    def await_copies(self, victim: Node) -> None:
+        """Otherwise the disk takes the last repricing with it, and the report returns to the older prices."""
+        run, source = self.run, victim.extra_env["CLUSTER_NODE_ID"]
+
+        def blocks(node: Node) -> list[tuple[int, bytes]]:
+            query = "SELECT last_id, header FROM block WHERE source = ? ORDER BY last_id"
+            with closing(sqlite3.connect(f"file:{node.state}/usage_sums.db?mode=rw", uri=True)) as db:
+                return db.execute(query, (source,)).fetchall()
+
+        def copied() -> bool:
+            own = blocks(victim)
+            return bool(own) and own[-1][0] >= now_us and all(blocks(hub) == own for hub in run.cluster.nodes)
+
+        now_us = time.time() * 10**6
+        run.send(victim, run.keys[0]["value"], run.MODELS[0])  # Its block is counted after every earlier change.
+        until(copied, f"all hubs have the usage of {source}", 90)
 
     def kill_under_load(self, victim: Node) -> tuple[list[Sent], float, float]:
         """Returns the requests that reached a node, and the times between which the victim died."""
@@ -104,10 +121,9 @@ class Kills:
                 one.result()
         return sent, signalled, dead
 
-    def rows(self, hub: Node, node_id: str = "") -> Counter[Kind]:
+    def rows(self, hub: Node) -> Counter[Kind]:
         rows: Counter[Kind] = Counter()
-        query = "usage/summary?group_by=auth_key,provider,model" + (f"&node_id={node_id}" if node_id else "")
-        for group in admin(hub, "GET", query)["groups"]:
+        for group in admin(hub, "GET", "usage/summary?group_by=auth_key,provider,model")["groups"]:
             key_id, provider, model = group["values"]
             rows[key_id, f"{provider}/{model}"] = group["requests"] - group["errors"]
         return rows
