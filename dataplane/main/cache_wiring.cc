@@ -9,6 +9,7 @@ static_assert(static_cast<int>(cache::Readers::kAll) == static_cast<int>(config:
               static_cast<int>(cache::Readers::kUserPath) == static_cast<int>(config::CacheScope::kUserPath));
 
 CacheWiring::CacheWiring(const config::Config& config, metrics::Registry& registry, ControlCalls& calls)
+    // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): The member owns the store.
     : responses_(SharedStore::Make(config.server.kept_responses_bytes)) {
   if (config.cache.max_bytes > 0) {
     cache_ = std::make_shared<loop::SharedAnswers>(

@@ -209,7 +209,8 @@ Cell& Folding::RaiseFold(Index limit, const Cell& to) {
 void Folding::CountOverflow(const Cell& heard, Index limit) {
   Book& book = *books_[limit].book;
   const uint32_t slot = WindowOf(books_[limit].id) == Window::kMinute ? heard.ends : heard.slot;
-  Cell& folded = book.Folded(slot) != nullptr ? *book.Folded(slot) : book.Add(kFolded, slot, heard.ends);
+  Cell* const existing = book.Folded(slot);
+  Cell& folded = existing != nullptr ? *existing : book.Add(kFolded, slot, heard.ends);
   book.BeginEra(time_.era);
   book.Set(folded, std::min(folded.units + heard.units, kUnitsMax));
   folded.unsaved = 1;
