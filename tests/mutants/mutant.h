@@ -9,7 +9,7 @@ namespace aurora {
 
 inline bool Mutant(long number) {
   static const long on = [] {
-    const char* const text = std::getenv("AURORA_MUTANT");
+    const char* const text = std::getenv("AURORA_MUTANT");  // NOLINT(concurrency-mt-unsafe): It is read only once.
     return text == nullptr ? 0L : std::strtol(text, nullptr, 10);
   }();
   return on == number;

@@ -20,9 +20,8 @@
 #include "shared/base/check.h"
 #include "tests/fuzz/linear.h"
 
+namespace aurora::dialect {
 namespace {
-
-using namespace aurora::dialect;
 
 void CheckJson(std::string_view text) {
   JsonTree tree;
@@ -218,3 +217,5 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   return 0;
 }
+
+}  // namespace aurora::dialect

@@ -10,9 +10,8 @@
 #include "dataplane/proxy/handler/event_reader.h"
 #include "shared/base/check.h"
 
+namespace aurora::mcp {
 namespace {
-
-using namespace aurora::mcp;
 
 bool IsJson(const std::string& text) {
   aurora::dialect::JsonTree tree;
@@ -66,3 +65,5 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   return 0;
 }
+
+}  // namespace aurora::mcp

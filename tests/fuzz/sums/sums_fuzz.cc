@@ -6,9 +6,8 @@
 #include "controlplane/admin/sums/rollups.h"
 #include "shared/base/check.h"
 
+namespace aurora::sums {
 namespace {
-
-using namespace aurora::sums;
 
 Cells Decoded(const Selection& selection, std::string_view bytes) {
   Cells cells(selection);
@@ -50,3 +49,5 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   CheckReport("team,auth_key,hour", bytes, cost);
   return 0;
 }
+
+}  // namespace aurora::sums

@@ -19,7 +19,7 @@ Events Decode(std::string_view bytes, size_t piece, bool masked, size_t limit) {
   Events events;
   for (size_t at = 0; at < bytes.size(); at += piece) {
     std::string_view in = bytes.substr(at, piece);
-    for (Decoder::Event event; (event = decoder.Next(in, arena)) != Decoder::Event::kNeedMore;) {
+    for (Decoder::Event event{}; (event = decoder.Next(in, arena)) != Decoder::Event::kNeedMore;) {
       events.emplace_back(event, decoder.payload());
       if (event == Decoder::Event::kError) {
         return events;

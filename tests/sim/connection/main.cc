@@ -68,6 +68,7 @@ size_t TakeInvariant(std::vector<char*>& arguments) {
 
 }  // namespace
 
+// NOLINTNEXTLINE(bugprone-exception-escape): An exception aborts the run, which is a failure like any other.
 int main(int argc, char** argv) {
   constexpr const char* kUsage = "connection-sim [--seeds N] [--seed S] [--invariant 1..15] [--abort]";
   std::vector<char*> arguments(argv, argv + argc);
