@@ -81,18 +81,18 @@ def check(root: Path, build: Path, files: list[str], everything: bool = False) -
     """Requires the generated headers of `build`. With `everything`, files that have a result are checked again."""
     present = digests(root, [path for path in files if path.endswith((".cc", ".h"))])
     stored = map(str.split, (root / RESULTS).read_text().splitlines())
-    states = {path: state for path, digest, state in stored if present.get(path) == digest}
-    wanted = [path for path in present if everything or path not in states]
+    clean = {path for path, digest in stored if present.get(path) == digest}
+    wanted = [path for path in present if everything or path not in clean]
     flags = compiler_flags(build)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         units = {pool.submit(check_unit, root, flags, unit): unit for unit in grouped(wanted, feature_of)}
         for future in as_completed(units):
             unit, (passed, findings) = units[future], future.result()
             print(f"{findings}clang-tidy {feature_of(unit[0])}: {len(passed)} of {len(unit)} files pass", flush=True)
-            states = {path: states[path] for path in states if path not in unit} | dict.fromkeys(passed, "passed")
-            (root / RESULTS).write_text("".join(f"{path} {present[path]} {states[path]}\n" for path in sorted(states)))
-    failed, baseline = len(present) - len(states), list(states.values()).count("baseline")
-    print(f"lint: clang-tidy checked {len(wanted)} of {len(present)} files; {failed} failed, {baseline} are baseline")
+            clean = clean.difference(unit).union(passed)
+            (root / RESULTS).write_text("".join(f"{path} {present[path]}\n" for path in sorted(clean)))
+    failed = len(present) - len(clean)
+    print(f"lint: clang-tidy checked {len(wanted)} of {len(present)} files; {failed} failed")
     if wanted:
         print(f"lint: commit {RESULTS}, so that other clones do not check these files again")
     return failed == 0
