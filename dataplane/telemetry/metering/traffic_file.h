@@ -27,7 +27,7 @@ class TrafficFile {
   // is deleted as a whole.
   static constexpr size_t kBatchRows = 4096;
   static constexpr Duration kBatchSpan = Duration::Seconds(1);
-  static constexpr size_t kRowsPerPause = 32;
+  static constexpr size_t kRowsPerPause = 64;
 
   // `pause` is called now and then between two rows of Add.
   static absl::StatusOr<std::unique_ptr<TrafficFile>> Open(const std::string& path,

@@ -24,7 +24,7 @@ constexpr int64_t kVacuumPages = 4000;
 // while requests wait. So it yields after some rows, which costs nothing if nobody waits. A lower priority would not
 // help: with all cores busy the writer would get no time, and rows would be lost.
 constexpr size_t kHurryFrom = UsageRing::kCapacity / 4;
-// Records of one ring in one transaction, about 40 us of work. Committed records free their places in the ring.
+// Records of one ring in one transaction. Committed records free their places in the ring.
 constexpr size_t kBatch = 256;
 constexpr size_t kKeepWhileFailing = UsageRing::kCapacity / 2;
 
@@ -185,7 +185,7 @@ class Writer::Thread {
     }
   }
 
-  // An idle writer looks at its disk only every `retry_every`.
+  // The writer looks at its disk every `retry_every`, even if it is idle.
   bool HasWork() const {
     const bool records = std::ranges::any_of(rings_, [](const UsageRing* ring) { return ring->Readable() > 0; });
     const std::lock_guard lock(mu_);
@@ -193,9 +193,9 @@ class Writer::Thread {
   }
 
   absl::Status WriteAll() {
-    AURORA_RETURN_IF_ERROR(CheckSpace());
-    AURORA_RETURN_IF_ERROR(OpenIfClosed());
-    if (Clock::now() >= next_watch_) {
+    if (file_ == nullptr || Clock::now() >= next_watch_) {
+      AURORA_RETURN_IF_ERROR(CheckSpace());
+      AURORA_RETURN_IF_ERROR(OpenIfClosed());
       next_watch_ = Clock::now() + Chrono(options_.retry_every);
       const absl::Status in_place = file_->db().CheckInPlace();
       if (!in_place.ok()) {
@@ -227,7 +227,7 @@ class Writer::Thread {
     return absl::OkStatus();
   }
 
-  // Yields between rows, unless a ring is filling up or the writer is to stop.
+  // Yields the core, unless a ring is filling up or the writer is to stop.
   void Pause() const {
     for (const UsageRing* ring : rings_) {
       if (ring->Readable() >= kHurryFrom) {
@@ -272,7 +272,9 @@ class Writer::Thread {
       AURORA_RETURN_IF_ERROR(Insert(counts));
     } else if (rows > 0 || news) {
       AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(file_->db()));
+      Pause();
       AURORA_RETURN_IF_ERROR(Insert(counts));
+      Pause();  // The commit is the longest step and cannot be divided, so it runs alone.
       if (news) {
         AURORA_RETURN_IF_ERROR(file_->AddToCounter(kLostRing, lost.dropped_ring - saved_ring_));
         AURORA_RETURN_IF_ERROR(file_->AddToCounter(kLostDisk, lost.dropped_disk - saved_disk_));
@@ -280,6 +282,7 @@ class Writer::Thread {
       AURORA_RETURN_IF_ERROR(std::move(tx).Commit());
       saved_ring_ = lost.dropped_ring;
       saved_disk_ = lost.dropped_disk;
+      Pause();
     }
     for (size_t r = 0; r < rings_.size(); ++r) {
       Consume(*rings_[r], counts[r]);

@@ -1,7 +1,7 @@
 // Writer: writes finished requests to traffic.db, on a thread of its own. Source: shared/schema/traffic_db.h.
 // Thread: the constructor opens the file on the caller's thread; everything later runs on the writer's, including
 // on_alarm. The Save functions and counters may be called from any thread.
-// Units: every 50 ms a transaction of at most 2048 records of each ring, with pauses so that no request waits for it.
+// Units: every 50 ms transactions of at most 256 records of each ring, with pauses in which requests are served.
 // Every 60 s old rows are deleted in batches of 2000.
 // Errors: never fatal. While the file cannot be written (error, disk nearly full, directory missing), the alarm is on
 // and the file is opened again each second. Each ring then keeps its newest 2048 records; older ones are dropped and
