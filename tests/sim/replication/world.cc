@@ -664,8 +664,10 @@ void World::Fault(double x, int a) {
 void World::CollectTombstones(int a) {
   Node& n = node(a);
   auto& db = n.writer->db();
-  (void)db.Execute("DELETE FROM change WHERE seq IN (SELECT seq FROM row WHERE kind = 'Alias' AND dead = 1)");
-  (void)db.Execute("DELETE FROM row WHERE kind = 'Alias' AND dead = 1");
+  // The newest change stays, because it is the head of the feed. The core reads until it has reached that head.
+  const std::string tombstones = "FROM row WHERE kind = 'Alias' AND dead = 1 AND seq < (SELECT max(seq) FROM change)";
+  (void)db.Execute("DELETE FROM change WHERE seq IN (SELECT seq " + tombstones + ")");
+  (void)db.Execute("DELETE " + tombstones);
   n.Refresh(true);
 }
 
