@@ -38,6 +38,19 @@ struct Notes {
   bool empty() const {
     return lists.empty() && !errors.has_value() && !unpriced.has_value() && events.empty() && texts.empty();
   }
+
+  // Takes back older notes that could not be written. Where a newer list exists, that one stays.
+  void PutBack(Notes older) {
+    lists.merge(older.lists);
+    if (!errors.has_value()) {
+      errors = std::move(older.errors);
+    }
+    if (!unpriced.has_value()) {
+      unpriced = std::move(older.unpriced);
+    }
+    events.insert(events.begin(), older.events.begin(), older.events.end());
+    texts.insert(texts.begin(), older.texts.begin(), older.texts.end());
+  }
 };
 
 }  // namespace aurora::metering

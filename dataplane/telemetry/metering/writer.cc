@@ -354,11 +354,7 @@ class Writer::Thread {
     }();
     if (!status.ok()) {
       const std::lock_guard lock(mu_);
-      notes_.lists.merge(notes.lists);  // if a newer list of the same provider exists, that one stays
-      notes_.errors = notes_.errors.has_value() ? std::move(notes_.errors) : std::move(notes.errors);
-      notes_.unpriced = notes_.unpriced.has_value() ? std::move(notes_.unpriced) : std::move(notes.unpriced);
-      notes_.events.insert(notes_.events.begin(), notes.events.begin(), notes.events.end());
-      notes_.texts.insert(notes_.texts.begin(), notes.texts.begin(), notes.texts.end());
+      notes_.PutBack(std::move(notes));
       TrimEvents();
     }
     return status;
