@@ -19,14 +19,14 @@ PLAIN = 'label: "Lamps", default: "none", max: 5'
 
 
 def without_rule(schema: Schema) -> list[str]:
-    """Returns the fields after 0.3.0 that do not say what happens beside an older node."""
-    lines = map(str.split, (HERE / "fields_of_0.3.0.txt").read_text().splitlines()[1:])
+    """Returns the fields after 0.4.0 that do not say what happens beside an older node."""
+    lines = map(str.split, (HERE / "fields_of_0.4.0.txt").read_text().splitlines()[1:])
     released = {name: set(map(int, numbers)) for name, *numbers in lines}
     missing = []
     for name, message in schema.items():
         for field in message["fields"]:
             since = tuple(map(int, field.get("since", message.get("since", "0")).split(".")))
-            if "number" in field and field["number"] not in released.get(name, ()) and since <= (0, 3, 0):
+            if "number" in field and field["number"] not in released.get(name, ()) and since <= (0, 4, 0):
                 missing.append(f"{name}.{field['name']}")
     return missing
 
@@ -48,9 +48,10 @@ class Declarations(unittest.TestCase):
         files = with_fields(
             AliasTarget=f"int64 lamps = 900 [(field) = {{{PLAIN}}}];",
             CapacitySpec=f"int64 lamps = 900 [(field) = {{{PLAIN}}}];",
-            McpPin=f'int64 lamps = 900 [(field) = {{{PLAIN}, since: "0.4.0", on_older_node: ACCEPT}}];',
+            RateLimits=f'int64 lamps = 900 [(field) = {{{PLAIN}, since: "0.4.0", on_older_node: ACCEPT}}];',
+            McpPin=f'int64 lamps = 900 [(field) = {{{PLAIN}, since: "0.5.0", on_older_node: ACCEPT}}];',
         )
-        self.assertEqual(without_rule(collect(files)), ["AliasTarget.lamps", "CapacitySpec.lamps"])
+        self.assertEqual(without_rule(collect(files)), ["RateLimits.lamps", "AliasTarget.lamps", "CapacitySpec.lamps"])
 
     def test_an_incomplete_field_stops_the_build(self) -> None:
         files = with_fields(
