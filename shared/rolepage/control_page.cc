@@ -134,6 +134,17 @@ bool ControlPage::unstored() const {
   return IsUnstored(mapped_.page());
 }
 
+void ControlPage::SetHoldsRevocations(bool holds) {
+  Page& page = mapped_.page();
+  page.control.holds_revocations.store(holds ? page.data.start_nonce.load() : 0);
+}
+
+bool ControlPage::holds_revocations() const {
+  const Page& page = mapped_.page();
+  const uint64_t nonce = page.control.holds_revocations.load();
+  return nonce != 0 && nonce == page.data.start_nonce.load();
+}
+
 void ControlPage::SetLeader(const Leader& leader) {
   ControlHalf& control = mapped_.page().control;
   SeqWrite(control.leader_version, [&] {

@@ -69,6 +69,9 @@ class ControlPage {
   // While it is set, the running data plane admits no requests. It outlasts this process, but not a start of the node.
   void SetUnstored(bool unstored);
   bool unstored() const;
+  // While it is set, a starting data plane waits for the revocations that are only in memory. It lasts like unstored.
+  void SetHoldsRevocations(bool holds);
+  bool holds_revocations() const;
   // Holds for the data plane that runs now.
   void SetLeaf(bool leaf, bool outlasts_hubs);
   void SetLeader(const Leader& leader);

@@ -117,6 +117,15 @@ bool DataPage::left_unstored() const {
   return problem().empty() && mapped_.page().control.unstored.load(std::memory_order_acquire) != 0;
 }
 
+bool DataPage::holds_revocations() const {
+  if (!problem().empty()) {
+    return false;
+  }
+  // A control plane of version 0.4 does not clear the word, so that of an earlier start ends with catching up.
+  const uint64_t nonce = mapped_.page().control.holds_revocations.load();
+  return nonce != 0 && (nonce == start_nonce() || !synced());
+}
+
 uint64_t DataPage::sync_ok_until() const {
   return problem().empty() ? mapped_.page().control.sync_ok_until_ns.load(std::memory_order_acquire)
                            : 0;

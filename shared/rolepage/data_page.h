@@ -57,6 +57,8 @@ class DataPage {
   bool unstored() const { return problem().empty() && IsUnstored(mapped_.page()); }
   // The same as the last control plane left it, also for an earlier data plane.
   bool left_unstored() const;
+  // The control plane has revocations that are not on disk, or had them when it ended.
+  bool holds_revocations() const;
   // Absent if the page is, or if it was being written.
   std::optional<Leader> leader() const;
   uint64_t term() const;  // 0 when absent

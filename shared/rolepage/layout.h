@@ -53,6 +53,8 @@ struct ControlHalf {
   Word leaf;
   // Equal to start_nonce while this leaf may serve after sync_ok_until_ns. Set before `leaf`.
   Word outlasts_hubs;
+  // Equal to start_nonce while the node enforces revocations that are not on its disk. Version 0.4 leaves it 0.
+  Word holds_revocations;
 };
 
 struct DataHalf {
