@@ -97,6 +97,7 @@ struct Server {
   int loops = 0;  // 0 = one per core
   Duration drain_grace = Duration::Seconds(5);
   Duration drain_timeout = Duration::Seconds(120);
+  Duration stop_timeout;  // when the supervisor kills a process that it has stopped; 0: unknown
   TlsFiles tls;
   ServerLimits limits;
   bool revoke_running_streams = true;

@@ -58,6 +58,9 @@ void ControlPage::Adopt(const BootId& boot_id) {
   if (alone || !rewritten_.empty()) {
     control.synced.store(0, std::memory_order_release);
     control.sync_ok_until_ns.store(0, std::memory_order_release);
+    SetCordon(CordonScope::kNone);
+    SetCordonUntil(0);
+    SetOthersServeUntil(0);
   }
   uint64_t largest = control.close_seq.load(std::memory_order_relaxed);
   for (const Word& slot : page.data.close_seq) {
@@ -160,6 +163,30 @@ void ControlPage::SetNearest(const Leader& node) {
     StoreText(control.near_id, node.node_id);
     StoreText(control.near_address, node.address);
   });
+}
+
+void ControlPage::SetCordon(CordonScope scope) {
+  Page& page = mapped_.page();
+  const uint64_t nonce = page.data.start_nonce.load();
+  page.control.cordoned_any_region.store(scope == CordonScope::kAnyRegion ? nonce : 0, std::memory_order_release);
+  page.control.cordoned.store(scope == CordonScope::kNone ? 0 : nonce, std::memory_order_release);
+}
+
+CordonScope ControlPage::cordon() const {
+  const Page& page = mapped_.page();
+  const uint64_t nonce = page.data.start_nonce.load();
+  if (nonce == 0 || page.control.cordoned.load() != nonce) {
+    return CordonScope::kNone;
+  }
+  return page.control.cordoned_any_region.load() == nonce ? CordonScope::kAnyRegion : CordonScope::kRegion;
+}
+
+void ControlPage::SetCordonUntil(uint64_t ns) {
+  mapped_.page().control.cordon_until_ns.store(ns, std::memory_order_release);
+}
+
+void ControlPage::SetOthersServeUntil(uint64_t ns) {
+  mapped_.page().control.others_serve_until_ns.store(ns, std::memory_order_release);
 }
 
 void ControlPage::AnnounceCommit() {

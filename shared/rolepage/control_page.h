@@ -46,6 +46,9 @@ struct DataState {
   uint64_t export_lost_ns = 0;
 };
 
+// Where a node must serve for the cordon of this one to be in effect.
+enum class CordonScope : uint8_t { kNone, kRegion, kAnyRegion };
+
 class ControlPage {
  public:
   // `boot_id`: for tests; otherwise the kernel's boot id is used.
@@ -77,6 +80,13 @@ class ControlPage {
   void SetLeader(const Leader& leader);
   // The nearest node that serves; only id and address count.
   void SetNearest(const Leader& node);
+
+  // A cordon outlasts a restart of either process, but not a start of the node.
+  void SetCordon(CordonScope scope);
+  CordonScope cordon() const;
+  // These two are deadlines, so that they lapse if this process dies or hangs.
+  void SetCordonUntil(uint64_t ns);
+  void SetOthersServeUntil(uint64_t ns);
 
   // Any thread: policy was committed. Wakes the data plane, so that it need not wait for its next poll.
   void AnnounceCommit();

@@ -103,6 +103,15 @@ uint64_t DataPage::active_until() const {
   return problem().empty() ? until : 0;
 }
 
+bool DataPage::CordonInEffect(uint64_t now_ns) const {
+  const ControlHalf& control = mapped_.page().control;
+  return problem().empty() && control.cordoned.load() == start_nonce() && now_ns < control.cordon_until_ns.load();
+}
+
+bool DataPage::OthersServe(uint64_t now_ns) const {
+  return problem().empty() && now_ns < mapped_.page().control.others_serve_until_ns.load();
+}
+
 bool DataPage::leaf() const {
   const Page& page = mapped_.page();
   const uint64_t nonce = problem().empty() ? page.control.leaf.load(std::memory_order_acquire) : 0;

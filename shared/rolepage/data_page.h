@@ -69,6 +69,11 @@ class DataPage {
   std::optional<Leader> nearest() const;
   uint64_t nearest_version() const;
 
+  // Returns true if an operator has cordoned this node, and another node takes its traffic.
+  bool CordonInEffect(uint64_t now_ns) const;
+  // Returns true if the control plane has recently seen another node that serves.
+  bool OthersServe(uint64_t now_ns) const;
+
   // How many commits the control plane has announced.
   uint32_t commits() const;
   // Sleeps until commits() is no longer `seen`, `timeout` is over, or WakeWaiters is called.

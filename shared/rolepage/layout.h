@@ -55,6 +55,11 @@ struct ControlHalf {
   Word outlasts_hubs;
   // Equal to start_nonce while the node enforces revocations that are not on its disk. Version 0.4 leaves it 0.
   Word holds_revocations;
+  // Version 0.4 leaves the next four 0. The first two equal start_nonce while they are set.
+  Word cordoned;
+  Word cordoned_any_region;
+  Word cordon_until_ns;        // the cordon is in effect until then; renewed while another node takes the traffic
+  Word others_serve_until_ns;  // renewed while another node serves, which allows a long drain
 };
 
 struct DataHalf {

@@ -82,6 +82,8 @@ class ClusterApi {
                      Reply<v1::DrainNodeResponse> reply) = 0;
   virtual void Undrain(const std::string& actor, const std::string& node_id,
                        Reply<v1::UndrainNodeResponse> reply) = 0;
+  virtual void Cordon(const v1::CordonNodeRequest& request, Reply<v1::CordonNodeResponse> reply) = 0;
+  virtual void Uncordon(const v1::UncordonNodeRequest& request, Reply<v1::UncordonNodeResponse> reply) = 0;
   virtual void AddVoters(const std::string& actor, const v1::AddVotersRequest& request,
                          Reply<v1::AddVotersResponse> reply) = 0;
   virtual void RemoveVoters(const std::string& actor, const v1::RemoveVotersRequest& request,

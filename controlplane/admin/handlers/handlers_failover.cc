@@ -39,6 +39,20 @@ void ClusterCalls::Handle(const Caller& c, const v1::UndrainNodeRequest& r, Repl
               [&](ClusterApi& cluster, auto to) { cluster.Undrain(c.actor, r.node_id(), std::move(to)); });
 }
 
+void ClusterCalls::Handle(const Caller& c, const v1::CordonNodeRequest& r, Reply<v1::CordonNodeResponse> reply) {
+  reply = Audited(deps_, c, {"cordon", "Node", r.node_id(), "", true}, std::move(reply),
+                  [](const v1::CordonNodeResponse& response) { return response.node_id(); });
+  WithCluster(deps_.cluster, std::move(reply),
+              [&](ClusterApi& cluster, auto to) { cluster.Cordon(r, std::move(to)); });
+}
+
+void ClusterCalls::Handle(const Caller& c, const v1::UncordonNodeRequest& r, Reply<v1::UncordonNodeResponse> reply) {
+  reply = Audited(deps_, c, {"uncordon", "Node", r.node_id(), "", true}, std::move(reply),
+                  [](const v1::UncordonNodeResponse& response) { return response.node_id(); });
+  WithCluster(deps_.cluster, std::move(reply),
+              [&](ClusterApi& cluster, auto to) { cluster.Uncordon(r, std::move(to)); });
+}
+
 void ClusterCalls::Handle(const Caller& c, const v1::AddVotersRequest& r, Reply<v1::AddVotersResponse> reply) {
   reply = Audited(deps_, c, {"add", "Voters", absl::StrJoin(r.node_ids(), ", "), "", true}, std::move(reply));
   WithCluster(deps_.cluster, std::move(reply),

@@ -271,6 +271,13 @@ void AskNode(Call call) {
   Show(call, request);
 }
 
+void CordonNode(Call call) {
+  if (v1::CordonNodeRequest request; OptionalBody(call, &request)) {
+    request.set_node_id(call.id);
+    Show(call, request);
+  }
+}
+
 // ---- The table ----
 
 constexpr std::string_view kPage = kPageParameters;
@@ -359,6 +366,8 @@ constexpr std::array kRoutes = {
           {"DrainNode"}},
     Route{Method::kPost, "cluster/nodes/:node_id/undrain", "",
           AskNode<v1::UndrainNodeRequest>, {"UndrainNode"}},
+    Route{Method::kPost, "cluster/nodes/:node_id/cordon", "", CordonNode, {"CordonNode"}},
+    Route{Method::kPost, "cluster/nodes/:node_id/uncordon", "", AskNode<v1::UncordonNodeRequest>, {"UncordonNode"}},
     Route{Method::kGet, "cluster/join-tokens", kPage, Query<v1::ListJoinTokensRequest>,
           {"ListJoinTokens"}},
     Route{Method::kPost, "cluster/join-tokens", "", Ask<v1::CreateJoinTokenRequest>,

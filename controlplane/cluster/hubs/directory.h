@@ -36,6 +36,8 @@ struct Leaf {
   std::string gossip_addr = {};
   std::string sync_addr = {};
   std::string data_plane = "down";
+  bool cordoned = false;
+  bool unready = false;
   std::string problem = {};
   std::vector<std::string> gossip_keys = {};
   Duration timeout = {};      // it has failed when it has had no hub for this long

@@ -137,6 +137,14 @@ void ClusterImpl::Undrain(const std::string& actor, const std::string& node_id,
   OnLoopLater(reply, [this, actor, node_id, reply] { commands_.BeginUndrain(actor, node_id, reply); });
 }
 
+void ClusterImpl::Cordon(const v1::CordonNodeRequest&, admin::Reply<v1::CordonNodeResponse> reply) {
+  reply(absl::UnimplementedError("this version cannot cordon nodes"));
+}
+
+void ClusterImpl::Uncordon(const v1::UncordonNodeRequest&, admin::Reply<v1::UncordonNodeResponse> reply) {
+  reply(absl::UnimplementedError("this version cannot uncordon nodes"));
+}
+
 void ClusterImpl::AddVoters(const std::string& actor, const v1::AddVotersRequest& request,
                             admin::Reply<v1::AddVotersResponse> reply) {
   OnLoopLater(reply, [this, actor, request, reply] { commands_.BeginAddVoters(actor, request, reply); });

@@ -54,6 +54,8 @@ struct NodeView {
   std::string role;  // single | peer | leaf | witness | guest
   std::string data_plane;
   bool drained = false;
+  bool cordoned = false;
+  bool unready = false;
   std::string advertise_url;
   std::string gossip_addr;
   std::string sync_addr;

@@ -51,6 +51,8 @@ struct RosterConfig {
 struct LocalState {
   std::string data_plane = "down";
   bool drained = false;
+  bool cordoned = false;
+  bool unready = false;
   uint64_t load = 0;
   int64_t lag_ms = 0;
   std::vector<std::string> gossip_keys;

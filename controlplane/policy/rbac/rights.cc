@@ -71,6 +71,8 @@ constexpr std::array kCalls = {
     CallRule{"TransferLeadership", kOperate},
     CallRule{"DrainNode", kOperate},
     CallRule{"UndrainNode", kOperate},
+    CallRule{"CordonNode", kOperate},
+    CallRule{"UncordonNode", kOperate},
     CallRule{"AddVoters", kOperate},
     CallRule{"RemoveVoters", kOperate},
     CallRule{"UnsafeRecover", kOperate},

@@ -47,6 +47,9 @@ class Ops {
   }
   void SetDraining() { draining_ = true; }
   bool draining() const { return draining_; }
+  // True while a cordon is in effect: load balancers and clients should use other nodes.
+  void SetCordoned(bool cordoned) { cordoned_ = cordoned; }
+  bool cordoned() const { return cordoned_.load(std::memory_order_relaxed); }
   // Why there is no policy to serve with, in the reader's words; "" = there is one.
   void SetPolicyProblem(std::string_view problem);
   // What is wrong with the policy file while the last good policy is still used; "" = nothing. /readyz answers 200 and
@@ -74,6 +77,7 @@ class Ops {
   const size_t loop_count_;
   std::unique_ptr<std::atomic<int64_t>[]> ticks_;
   std::atomic<bool> draining_{false};
+  std::atomic<bool> cordoned_{false};
   std::atomic<bool> discovering_{false};
   std::atomic<bool> counting_{true};
   std::atomic<bool> stale_{false};

@@ -27,6 +27,7 @@ struct Options {
   // Adds to the number of sessions and returns it. All loops share it, because connections are divided unevenly.
   std::function<int64_t(int64_t change)> count = [](int64_t) { return 0; };
   Duration lifetime = Duration::Seconds(3600);
+  Duration drain_timeout = Duration::Seconds(120);  // how long a Realtime session in use may delay a drain
 };
 
 // The sessions of one loop.

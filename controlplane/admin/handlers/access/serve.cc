@@ -52,6 +52,8 @@ void HandleOrForward(Handlers& handlers, const Caller& caller, const AnyMessage&
   const std::unique_ptr<AnyMessage> sent = CopyOfMessage(request);
   NameThisNode<v1::DrainNodeRequest>(handlers, sent.get());
   NameThisNode<v1::UndrainNodeRequest>(handlers, sent.get());
+  NameThisNode<v1::CordonNodeRequest>(handlers, sent.get());
+  NameThisNode<v1::UncordonNodeRequest>(handlers, sent.get());
   const auto send = here ? &Handlers::PassToHub : &Handlers::Forward;
   (handlers.*send)(caller, std::string(method.name), sent->SerializeAsString(),
                    [&method, reply = std::move(reply)](const absl::StatusOr<std::string>& bytes) mutable {
