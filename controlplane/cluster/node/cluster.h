@@ -34,6 +34,10 @@ namespace aurora::store {
 class Store;
 }  // namespace aurora::store
 
+namespace aurora::v1 {
+class Revocation;
+}  // namespace aurora::v1
+
 namespace aurora::cluster {
 
 // Everything pointed to must outlive the cluster. `election` must have finished its queue before `mailbox` is
@@ -55,13 +59,15 @@ struct ClusterDeps {
   std::function<roster::LocalState()> local;  // state of the data plane and load; the cluster fills in the keys
   // The last condition for a starting data plane. It is polled once all others hold.
   std::function<bool()> may_serve = [] { return true; };
+  // Receives each revocation that this node cannot store in time.
+  std::function<void(const v1::Revocation&)> on_held_revocation = [](const v1::Revocation&) {};
 };
 
 class Cluster : public admin::ClusterApi {
  public:
   static absl::StatusOr<std::unique_ptr<Cluster>> Open(ClusterDeps deps);
 
-  // Tells every peer that this node leaves, then runs `done`, after 2 s at most. Destroy the cluster then.
+  // Tells every peer that this node leaves, then runs `done`, after 4 s at most. Destroy the cluster then.
   virtual void Leave(std::function<void()> done) = 0;
   // Hands leadership over if this node leads and another node can lead, then runs `done`, after half a second at most.
   virtual void StepDown(std::function<void()> done) = 0;

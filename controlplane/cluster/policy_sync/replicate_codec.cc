@@ -265,6 +265,7 @@ absl::StatusOr<std::optional<replication::Frame>> Unchecked(v1::ReplicateFrame& 
     case v1::ReplicateFrame::kAnswer:
     case v1::ReplicateFrame::kLeaves:
     case v1::ReplicateFrame::kClaims:
+    case v1::ReplicateFrame::kRevocations:
     case v1::ReplicateFrame::kCheckRequest:  // the owner of the stream answers these, not the replication core
     case v1::ReplicateFrame::kCheckAnswer:
     case v1::ReplicateFrame::FRAME_NOT_SET:

@@ -92,7 +92,9 @@ std::vector<std::string> Ops::Reasons() const {
     }
   }
   if (const std::string_view why = WhyNot(admission(), unstored_); !why.empty()) {
-    reasons.emplace_back(why);
+    const std::lock_guard lock(mutex_);
+    const bool has_cause = admission() == exchange::Admission::kUnsynced && !unsynced_cause_.empty();
+    reasons.emplace_back(has_cause ? std::string_view(unsynced_cause_) : why);
   }
   if (discovering_) {
     reasons.emplace_back("starting: discovering the providers' models");

@@ -65,6 +65,11 @@ class Ops {
     stale_ = stale;
     unstored_ = unstored;
   }
+  // Replaces the usual reason for Admission::kUnsynced; "" = the usual one.
+  void SetUnsyncedCause(std::string_view cause) {
+    const std::lock_guard lock(mutex_);
+    unsynced_cause_ = cause;
+  }
   exchange::Admission admission() const { return admission_.load(std::memory_order_relaxed); }
   // `role` is called for every answer that depends on it, from any thread. Set it before the loops start. Without it
   // the node counts as a single node.
@@ -86,6 +91,7 @@ class Ops {
   mutable std::mutex mutex_;
   std::string policy_problem_ = "starting: policy is not loaded yet";  // guarded by mutex_
   std::string policy_warning_;  // guarded by mutex_
+  std::string unsynced_cause_;  // guarded by mutex_
   std::function<Role()> role_;
 };
 

@@ -12,12 +12,17 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
 #include "controlplane/admin/handlers/access/caller.h"
 #include "controlplane/policy/store/store.h"
 #include "shared/crypto/sha256.h"
+
+namespace aurora::v1 {
+class Revocation;
+}  // namespace aurora::v1
 
 namespace aurora::admin {
 
@@ -31,6 +36,8 @@ class TokenBook {
   // Has the store tell of each change.
   void Follow(store::StoreOptions* options);
   void Begin(store::Store* store);
+  // Enforces a revocation that is not stored yet; other kinds are ignored. It stays, because no token is ever revived.
+  void Hold(const v1::Revocation& revocation);
 
   // Who has this secret; absent: nobody.
   absl::StatusOr<std::optional<Caller>> Find(std::string_view secret) const;
@@ -50,6 +57,8 @@ class TokenBook {
   void LoadIfStale();
   absl::Status Load(store::Reader& reader);
   std::shared_ptr<const Book> book() const;
+  bool IsTokenHeld(std::string_view id) const;
+  bool IsSecretHeld(const crypto::Digest& digest) const;
   bool Ended(int64_t at_ms) const { return at_ms != 0 && unix_ms_() >= at_ms; }
 
   const std::function<int64_t()> unix_ms_;
@@ -57,6 +66,8 @@ class TokenBook {
   std::atomic<bool> stale_ = true;
   mutable std::mutex mutex_;
   std::shared_ptr<const Book> book_ = std::make_shared<const Book>();  // guarded by mutex_
+  std::set<std::string, std::less<>> held_tokens_;                     // guarded by mutex_
+  std::map<crypto::Digest, int64_t> held_secrets_;                     // when each ends; guarded by mutex_
 };
 
 }  // namespace aurora::admin
