@@ -30,6 +30,7 @@ enum class FailoverMode { kSingleNode, kActivePassive, kActiveActive };
 enum class ClusterRole { kMember, kWitness };
 enum class HubChoice : uint8_t { kAuto, kAlways, kNever };
 enum class PassiveBehavior { kForward, kReject };
+enum class ProviderForwarding : uint8_t { kAuto, kRegion, kAny, kOff };
 enum class ElectionProfile { kLan, kAggressive };
 enum class StalePolicy { kServe, kRefuse };
 enum class OnProxyPort { kAuto, kTrue, kFalse };
@@ -72,6 +73,7 @@ struct Cluster {
   std::string bootstrap_hint;
   int priority = 100;
   PassiveBehavior passive_behavior = PassiveBehavior::kForward;
+  ProviderForwarding provider_forwarding = ProviderForwarding::kAuto;
   ElectionProfile election_profile = ElectionProfile::kLan;
   Duration voter_timeout = Duration::Seconds(300);  // Duration::Max(): forever
   Duration max_staleness = Duration::Seconds(300);

@@ -43,6 +43,8 @@ struct Leaf {
   Duration timeout = {};      // it has failed when it has had no hub for this long
   bool serves_stale = false;  // otherwise it stops serving then
   bool hub = false;           // it was a hub, and only leaves knew it
+  std::vector<std::string> provider_faults = {};
+  std::vector<std::string> provider_warnings = {};
   bool operator==(const Leaf&) const = default;
 };
 
