@@ -32,7 +32,7 @@ def test_an_older_node_follows_an_undo_and_opens_the_files_after_a_rollback():
         old.ctl("sync", "verify")
         history = changes(first)
 
-        switch(first, released.programs(released.LATEST))
+        switch(first, released.programs("0.3.0"))
         assert first.chat(company.keys["ads"], "chat").status == 200
         assert released.admin(first, "GET", "usage/log?node_id=n2")["entries"]
         first.ctl("audit", "verify")

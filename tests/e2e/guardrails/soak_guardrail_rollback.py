@@ -29,7 +29,7 @@ NEW = {
 
 def of_latest_release(host: str, **env: str) -> Versioned:
     node = Versioned(host=host, **env)
-    node.provider, node.programs = host, released.programs(released.LATEST)
+    node.provider, node.programs = host, released.programs("0.3.0")
     return node
 
 
@@ -66,7 +66,7 @@ def test_an_older_node_neither_skips_a_new_type_nor_enforces_a_monitor() -> None
         before = placeholder(last, "enforced")
         assert restores(last, keys["enforced"], before)
 
-        switch(last, released.programs(released.LATEST))
+        switch(last, released.programs("0.3.0"))
         rejected = last.chat(keys["enforced"], text="ann@acme.io")
         assert rejected.status == 400 and b"needs Aurora 0.4.0" in rejected.body
         for path in ("watched", "flow"):

@@ -13,9 +13,11 @@ from typing import Any
 
 import pytest
 from support.clock import shifted_clock
+from support.collector import Collector
 from support.elastic import eventually
+from support.exporting import export_to
 from support.node import BIN, Node, free_address, until
-from support.released import HAVE_LEAVES, LATEST, SIGN_IN, STORED_PROVIDER, admin, chat_in_session, rows
+from support.released import HAVE_HISTORY, HAVE_LEAVES, HAVE_SIGN_IN, SIGN_IN, STORED_PROVIDER, admin, chat_in_session, rows
 
 DATA = Path(__file__).parent / "data"  # made by released.py
 # The archives age, and what is in them must not expire.
@@ -56,7 +58,7 @@ def test_policy_of_every_kind_is_still_there(upgraded: Upgraded) -> None:
     held = {f"{kind} {name}" for kind, name in rows(upgraded)}
     assert set(upgraded.told["rows"]) <= held
     kinds = {row.split()[0] for row in upgraded.told["rows"]}
-    assert len(kinds) == (12 if upgraded.release == LATEST else 10), kinds
+    assert len(kinds) == (12 if upgraded.release in HAVE_SIGN_IN else 10), kinds
     shown = {
         "aliases/usual": ("name", "usual"),
         "models/stored/demo": ("display_name", "kept"),
@@ -117,8 +119,9 @@ def test_what_a_hub_has_stored_of_other_nodes_is_still_there(release: str) -> No
         assert json.loads(node.ctl("audit", "verify", check=False).stdout)["good"]
 
 
-def test_sign_in_tokens_sign_outs_and_agent_sessions_continue() -> None:
-    with started_on(LATEST, then=True, **SIGN_IN) as node:
+@pytest.mark.parametrize("release", HAVE_SIGN_IN)
+def test_sign_in_tokens_sign_outs_and_agent_sessions_continue(release: str) -> None:
+    with started_on(release, then=True, **SIGN_IN) as node:
         ann, bob = (node.told["tokens"][name]["access_token"] for name in ("ann", "bob"))
         eventually(lambda: node.models(ann).status, 200)
         assert node.models(bob).status == 401
@@ -127,11 +130,35 @@ def test_sign_in_tokens_sign_outs_and_agent_sessions_continue() -> None:
         assert chat_in_session(node, ann, "another").status == 200
 
 
-def test_a_backup_of_a_cluster_restores_keys_spent_totals_usage_and_audit_logs() -> None:
-    with started_on(LATEST, then=True, only=".backup") as node:
+@pytest.mark.parametrize("release", HAVE_SIGN_IN)
+def test_a_backup_of_a_cluster_restores_keys_spent_totals_usage_and_audit_logs(release: str) -> None:
+    with started_on(release, then=True, only=".backup") as node:
         restored, made = json.loads(node.ctl("backup", "restore", "whole", "--new-cluster").stdout), node.told["backup"]
         assert restored["usage_requests_added"] == made["usage_requests"] > 0
         assert restored["audit_entries_added"] == made["audit_entries"] > 0
         eventually(lambda: node.models(node.told["kept"]).status, 200)
         assert node.models(node.told["revoked"]).status == 401
         eventually(lambda: [one["left"] for one in admin(node, "GET", "limits?auth_key=eng")["limits"]], [99])
+
+
+@pytest.mark.parametrize("release", HAVE_HISTORY)
+def test_an_earlier_change_can_be_undone_and_tags_are_still_counted(release: str) -> None:
+    with started_on(release, then=True) as node:
+        assert admin(node, "GET", "aliases/changed")["targets"][0]["model"] == "demo/demo-slow"
+        node.ctl("undo", node.told["change"])
+        assert admin(node, "GET", "aliases/changed")["targets"][0]["model"] == "demo/demo"
+
+        eventually(lambda: len(admin(node, "GET", "usage/log?tag=nightly")["entries"]), 2)
+        eventually(lambda: admin(node, "GET", "usage/summary?tag=nightly")["total"]["requests"], 2)
+
+
+@pytest.mark.parametrize("release", HAVE_HISTORY)
+def test_the_export_continues_at_its_cursor(release: str) -> None:
+    host = free_address()
+    collector = Collector(host)
+    try:
+        with started_on(release, OTEL_BSP_SCHEDULE_DELAY="50", **export_to(host)) as node:
+            until(lambda: collector.find(request_id=node.told["unexported"]), "the backlog is exported", 30)
+            assert not collector.find(request_id=node.told["exported"])
+    finally:
+        collector.stop()

@@ -26,9 +26,11 @@ from support.node import BIN, Node, until
 from support.sign_in import Company, IdentityProvider, sign_in_settings
 
 WITH_LEAVES = "0.2.0+f879983"  # it reports 0.2.0 too
-LATEST = "0.3.0"
-HAVE_LEAVES = (WITH_LEAVES, LATEST)
-COMMITS = {"0.1.0": "1ac5c3b", "0.2.0": "5b87486", WITH_LEAVES: "f879983", LATEST: "5feee35"}
+LATEST = "0.4.0"
+HAVE_HISTORY = ("0.4.0",)  # and tags, and the export of records
+HAVE_SIGN_IN = ("0.3.0", *HAVE_HISTORY)  # and agent sessions, and backups of a whole cluster
+HAVE_LEAVES = (WITH_LEAVES, *HAVE_SIGN_IN)
+COMMITS = {"0.1.0": "1ac5c3b", "0.2.0": "5b87486", WITH_LEAVES: "f879983", "0.3.0": "5feee35", "0.4.0": "60ff689"}
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAMS = ("aurora-dataplane", "aurora-controlplane")
 TARGETS = (*PROGRAMS, "aurora-ctl")
@@ -40,6 +42,7 @@ STORED = (".db", ".pb", ".counts", ".backup")
 PUBLIC_HOST, ISSUER_HOST = "127.79.0.4", "127.79.0.5"
 PUBLIC_URL = f"http://{PUBLIC_HOST}:8080"
 SIGN_IN = sign_in_settings(PUBLIC_URL, f"http://{ISSUER_HOST}:9500")
+EXPORT = {"AURORA_TELEMETRY_RECORDS": "true", "OTEL_EXPORTER_OTLP_LOGS_ENDPOINT": f"http://{PUBLIC_HOST}:4318/v1/logs"}
 DOCUMENTS = """
 kind: Guardrail
 name: no-secrets
@@ -150,6 +153,33 @@ def add_sessions(cluster: Elastic, idp: IdentityProvider) -> dict[str, Any]:
     return {"tokens": tokens}
 
 
+def add_change(node: Node) -> dict[str, Any]:
+    """Changes the target of an alias, so that the history has something to undo."""
+    for model in ("demo/demo", "demo/demo-slow"):
+        admin(node, "PUT", "aliases/changed", {"targets": [{"model": model}]})
+    return {"change": json.loads(node.ctl("changes", "--limit", "1").stdout)["changes"][0]["id"]}
+
+
+def add_tagged_requests(node: Node, key: str) -> dict[str, Any]:
+    """Sends two requests with a tag, and leaves the export's cursor between them."""
+    from support.collector import Collector  # Most users of this module should not pay for importing gRPC.
+
+    def send() -> str:
+        headers = {"authorization": f"Bearer {key}", "x-aurora-tags": "nightly"}
+        return str(node.request(node.proxy, "POST", "/v1/chat/completions", CHAT, headers).headers["x-request-id"])
+
+    collector = Collector(PUBLIC_HOST)
+    try:
+        exported = send()
+        until(lambda: collector.find(request_id=exported), "the request is exported", 60)
+    finally:
+        collector.stop()
+
+    unexported = send()
+    until(lambda: len(admin(node, "GET", "usage/log?tag=nightly")["entries"]) == 2, "both requests are logged")
+    return {"exported": exported, "unexported": unexported}
+
+
 @contextmanager
 def identity_provider() -> Iterator[IdentityProvider]:
     idp = IdentityProvider(f"{PUBLIC_URL}/oauth/callback", ISSUER_HOST)
@@ -176,7 +206,9 @@ def keep(version: str, target: Path) -> None:
         node.provider, node.programs = host, programs(version)
         return node
 
-    settings = SIGN_IN if version == LATEST else {}
+    settings = SIGN_IN if version in HAVE_SIGN_IN else {}
+    if version in HAVE_HISTORY:
+        settings = settings | EXPORT
     with identity_provider() as idp, elastic(make=make, hosts=[PUBLIC_HOST], names=["n1"], **settings) as cluster:
         (node,) = cluster.nodes
         write_policy(node)
@@ -185,10 +217,12 @@ def keep(version: str, target: Path) -> None:
             assert node.chat(kept).status == 200
         node.ctl("keys", "deactivate", revoked[0])
         until(lambda: node.models(revoked[1]).status == 401, "the revoked key is refused")
-        told = add_sessions(cluster, idp) if version == LATEST else {}
+        told = add_sessions(cluster, idp) if version in HAVE_SIGN_IN else {}
         if version in HAVE_LEAVES:
             add_former_nodes(cluster, kept)
-        if version == LATEST:
+        if version in HAVE_HISTORY:
+            told |= add_change(node) | add_tagged_requests(node, kept)
+        if version in HAVE_SIGN_IN:
             told["backup"] = json.loads(node.ctl("backup", "create", "whole").stdout)
         node.end()
         told["ended_at"] = time.time()
