@@ -243,3 +243,17 @@ def test_voters_are_added_and_removed_again(browser: Browser, led: Cluster, memb
     browser.click("text=Remove voters…")
     submitted("dialog >> text='These vote now: n1, n2, n3.'")
     quiet(browser, "409", "503")
+
+
+def test_three_pages_name_a_node_that_cannot_use_a_provider(browser: Browser, sealed: Cluster) -> None:
+    node = sealed.nodes[0]
+    reason = "node n2 cannot reach provider openai (dns: no such name), but n1 can"
+    warning = "node n3 lacks provider azure, which the settings of n1 define"
+    status = sealed.status(node) | {"state": "degraded", "reasons": [reason], "warnings": [warning]}
+    sign_in(browser, f"http://{node.host}:7949", node.token, "cluster")
+    browser.send(fulfil={"url": "**/cluster/status", "json": status})
+
+    for page in ("overview", "providers", "cluster"):
+        browser.goto(f"http://{node.host}:7949/admin/dashboard/{page}")
+        for text in (reason, warning):
+            browser.see(f"li:has-text('{text}')")

@@ -24,7 +24,8 @@ export function usePolled<T>(key: readonly unknown[], path: string, refresh: Ref
   });
 }
 
-export const useClusterStatus = (refresh: Refresh) => usePolled<ClusterStatus>(["cluster", "status"], "cluster/status", refresh);
+export const useClusterStatus = (refresh: Refresh, enabled = true) =>
+  usePolled<ClusterStatus>(["cluster", "status"], "cluster/status", refresh, enabled);
 
 export const useClusterNodes = (refresh: Refresh, enabled: boolean) =>
   usePolled<{ nodes: ClusterNode[] }>(["cluster", "nodes"], "cluster/nodes", refresh, enabled);

@@ -35,6 +35,7 @@ export interface ClusterOn {
   healthy_count: number;
   state: string;
   reasons: string[];
+  warnings?: string[];
   converged: boolean;
   max_lag_ms: number;
 }

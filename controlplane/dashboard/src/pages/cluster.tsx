@@ -10,7 +10,7 @@ import { NodeTable } from "../cluster/table";
 import { ClusterTabs } from "../cluster/tabs";
 import { VoterActions } from "../cluster/voters";
 import { ActionButton } from "../components/action";
-import { Badge, Empty, Sentence, Skeleton, Tile, Trouble } from "../components/basics";
+import { Badge, Empty, Sentence, Skeleton, Tile, Trouble, type Tone } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
 import { millis, span } from "../format";
@@ -18,6 +18,25 @@ import { useParam } from "../router";
 
 const kReasonsShown = 8; // the loss of a zone gives one for each of its nodes
 const kKeys = [["cluster"], ["events"], ["node"]];
+
+function Notice({ title, tone, texts }: { title: string; tone: Tone; texts: string[] }) {
+  if (texts.length === 0) return null;
+  return (
+    <div className={`notice tone-${tone}`}>
+      <div>
+        <strong>{title}</strong>
+        <ul>
+          {texts.slice(0, kReasonsShown).map((text) => (
+            <li key={text}>
+              <Sentence text={text} />
+            </li>
+          ))}
+          {texts.length > kReasonsShown && <li>and {texts.length - kReasonsShown} more</li>}
+        </ul>
+      </div>
+    </div>
+  );
+}
 
 function Tiles({ status }: { status: ClusterOn }) {
   const state = stateOf(status);
@@ -177,21 +196,8 @@ function On({ status, nodes, refresh }: { status: ClusterOn; nodes: ClusterNode[
   return (
     <>
       <Announce status={status} />
-      {status.reasons.length > 0 && (
-        <div className={`notice tone-${stateOf(status).tone}`}>
-          <div>
-            <strong>Needs attention</strong>
-            <ul>
-              {status.reasons.slice(0, kReasonsShown).map((reason) => (
-                <li key={reason}>
-                  <Sentence text={reason} />
-                </li>
-              ))}
-              {status.reasons.length > kReasonsShown && <li>and {status.reasons.length - kReasonsShown} more</li>}
-            </ul>
-          </div>
-        </div>
-      )}
+      <Notice title="Needs attention" tone={stateOf(status).tone} texts={status.reasons} />
+      <Notice title="Warnings" tone="warn" texts={status.warnings ?? []} />
       <Tiles status={status} />
       <NodeTable nodes={nodes} opened={opened} open={open} />
       <div className="section-head below">

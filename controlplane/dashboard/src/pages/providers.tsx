@@ -3,8 +3,9 @@ import { useState } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
 import { useEverywhere } from "../api/everywhere";
-import { usePolicy } from "../api/hooks";
+import { useClusterStatus, usePolicy } from "../api/hooks";
 import { lastHours } from "../api/range";
+import { providerFaults } from "../cluster/faults";
 import { ActionButton } from "../components/action";
 import { Badge, Empty, Skeleton, Trouble, type Tone } from "../components/basics";
 import { Menu, type MenuItem } from "../components/menu";
@@ -13,6 +14,7 @@ import { PageHead } from "../components/shell";
 import { Cut, Search, Table, type Column } from "../components/table";
 import { toast } from "../components/toast";
 import { compact, millis, percent, spent } from "../format";
+import { Warnings } from "../keys/written";
 import { DeleteDialog, EditDialog } from "../policy/dialogs";
 import { kKinds, type Entity } from "../policy/kinds";
 import { PolicyWarnings } from "../policy/warnings";
@@ -23,7 +25,7 @@ import { Missing } from "../traffic/missing";
 import { Whereto } from "../traffic/whereto";
 import { useUsage, type UsageGroup } from "../usage/api";
 
-const kKeys = [["providers"], ["usage"]];
+const kKeys = [["providers"], ["usage"], ["cluster"]];
 const kHours = 24;
 const kToneOrder: Tone[] = ["bad", "warn", "ok", "info", "idle"];
 const kKind = kKinds.find((kind) => kind.path === "providers")!;
@@ -118,6 +120,7 @@ export default function Providers() {
   const refresh = useRefresh();
   const status = useEverywhere<{ providers: ProviderState[] }>("providers/status", refresh);
   const usage = useUsage({ group_by: "provider", with_attempts: "true" }, lastHours(kHours), refresh);
+  const faults = providerFaults(useClusterStatus(refresh).data?.data);
   const health = useProviderHealth(refresh).data?.data.providers ?? [];
   const [search, setSearch] = useParam("q", "");
   const [sort, setSort] = useParam("sort", "health");
@@ -169,6 +172,7 @@ export default function Providers() {
         </ActionButton>
       </div>
       <PolicyWarnings />
+      {faults.length > 0 && <Warnings of={faults} />}
       <Missing nodes={parts} what="Their provider health is not shown." />
       {status.data === undefined ? (
         status.error === null ? (

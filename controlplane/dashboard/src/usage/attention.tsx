@@ -1,9 +1,10 @@
 // What needs attention now: failing requests and providers, exhausted budgets, nodes that are down, and models without a price.
 import type { ReactNode } from "react";
 
-import { useClusterNodes, useNodeStatus, usePolled, type Refresh } from "../api/hooks";
+import { useClusterNodes, useClusterStatus, useNodeStatus, usePolled, type Refresh } from "../api/hooks";
 import { lastHours } from "../api/range";
 import type { ClusterNode } from "../api/types";
+import { providerFaults } from "../cluster/faults";
 import { Badge, Sentence, type Tone } from "../components/basics";
 import { Link } from "../components/shell";
 import { compact, count } from "../format";
@@ -22,6 +23,7 @@ interface Finding {
   tone: Tone;
   label: string;
   names: string[];
+  separator?: string;
   to: string;
   action: string;
 }
@@ -73,15 +75,18 @@ export function Attention({ refresh }: { refresh: Refresh }) {
   const team = useTeam() !== ""; // it may see neither providers nor nodes
   const providers = useProviderHealth(refresh, !team);
   const nodes = useClusterNodes(refresh, !team);
+  const cluster = useClusterStatus(refresh, !team);
   const limits = usePolled<{ limits: LimitState[] }>(["limits", "most used"], `limits?search=micro_usd&sort=-used&page_size=${kBudgetsRead}`, refresh);
   const models = useUsage({ group_by: "provider,model", sort: "-unpriced", page_size: "50" }, lastHours(24), refresh);
   const status = useNodeStatus(refresh, !team);
   const requests = useRequests({ page_size: String(kLatestRead) }, lastHours(0.25), refresh);
   const alarms = status.data?.data.alarms ?? [];
-  const checks = Object.entries({ requests, budgets: limits, prices: models, ...(team ? {} : { providers, nodes, alarms: status }) });
+  const checks = Object.entries({ requests, budgets: limits, prices: models, ...(team ? {} : { providers, nodes, cluster, alarms: status }) });
   const unknown = checks.filter(([, query]) => query.error !== null).map(([name]) => name);
   const busy = checks.some(([, query]) => query.isPending);
   const findings = findingsOf(providers.data?.data.providers ?? [], limits.data?.data.limits ?? [], nodes.data?.data.nodes ?? [], models.data?.data.groups ?? [], team);
+  const faults = providerFaults(cluster.data?.data);
+  if (faults.length > 0) findings.unshift({ tone: "warn", label: "Provider access", names: faults, separator: "; ", to: "/cluster", action: "See the cluster" });
   if (alarms.length === 0) findings.unshift(...recentFailures(requests.data?.data.entries ?? []));
   return (
     <ul className="card attention" aria-label="Needs attention" aria-busy={busy}>
@@ -93,10 +98,10 @@ export function Attention({ refresh }: { refresh: Refresh }) {
           {undoable ? <UndoButton changes={[change_id]} /> : <Link to="/requests">See requests</Link>}
         </Row>
       ))}
-      {findings.map(({ tone, label, names, to, action }) => (
+      {findings.map(({ tone, label, names, separator = ", ", to, action }) => (
         <Row key={label} tone={tone} label={label}>
           <span className="wrap-any">
-            {names.slice(0, kNamed).join(", ")}
+            {names.slice(0, kNamed).join(separator)}
             {names.length > kNamed && <span className="muted"> and {names.length >= kBudgetsRead ? "many" : count(names.length - kNamed)} more</span>}
           </span>
           <Link to={to}>{action}</Link>
