@@ -111,6 +111,60 @@ tests:
       - expr: ALERTS{alertname="AuroraEventLoopSlow", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
+  # AuroraNodeCannotReachProvider
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_node_provider_fault{provider="openai",instance="a",cause="dns",namespace="ai",job="aurora"}', values: '1x5 stale'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraNodeCannotReachProvider", alertstate="firing"}
+        eval_time: 2m
+        exp_samples: []
+      - expr: ALERTS{alertname="AuroraNodeCannotReachProvider", alertstate="firing"}
+        eval_time: 4m
+        exp_samples:
+          - labels: 'ALERTS{alertname="AuroraNodeCannotReachProvider",alertstate="firing",namespace="ai",job="aurora",severity="warning",provider="openai",instance="a",cause="dns"}'
+            value: 1
+      - expr: ALERTS{alertname="AuroraNodeCannotReachProvider", alertstate="firing"}
+        eval_time: 8m
+        exp_samples: []
+  # AuroraNodeProviderMismatch
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_node_provider_mismatch{provider="openai",instance="a",cause="missing",namespace="ai",job="aurora"}', values: '1x20'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraNodeProviderMismatch", alertstate="firing"}
+        eval_time: 10m
+        exp_samples: []
+      - expr: ALERTS{alertname="AuroraNodeProviderMismatch", alertstate="firing"}
+        eval_time: 16m
+        exp_samples:
+          - labels: 'ALERTS{alertname="AuroraNodeProviderMismatch",alertstate="firing",namespace="ai",job="aurora",severity="warning",provider="openai",instance="a",cause="missing"}'
+            value: 1
+  # One sick node is no fault of the provider, and does not hide one.
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_node_provider_fault{provider="openai",instance="a",cause="dns",namespace="ai",job="aurora"}', values: '1x30'}
+      - {series: 'aurora_upstream_requests_total{provider="openai",instance="a",outcome="connect_error",namespace="ai",job="aurora"}', values: '0+60x30'}
+      - {series: 'aurora_upstream_requests_total{provider="other",instance="a",outcome="connect_error",namespace="ai",job="aurora"}', values: '0+60x30'}
+      - {series: 'aurora_upstream_requests_total{provider="openai",instance="b",outcome="success",namespace="ai",job="aurora"}', values: '0+60x30'}
+      - {series: 'aurora_provider_up{provider="openai",instance="a",namespace="ai",job="aurora"}', values: '0x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraProviderErrorRatio", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+      - expr: ALERTS{alertname="AuroraProviderCircuitOpen", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_node_provider_fault{provider="openai",instance="a",cause="dns",namespace="ai",job="aurora"}', values: '1x30'}
+      - {series: 'aurora_upstream_requests_total{provider="openai",instance="b",outcome="server_error",namespace="ai",job="aurora"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraProviderErrorRatio", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="AuroraProviderErrorRatio",alertstate="firing",namespace="ai",job="aurora",severity="warning",provider="openai"}'
+            value: 1
   # AuroraProviderErrorRatio
   - interval: 1m
     input_series:

@@ -50,10 +50,35 @@ groups:
 
   - name: aurora-providers
     rules:
+      - alert: AuroraNodeCannotReachProvider
+        # The range keeps the alert pending while a fault alternates between two causes.
+        expr: max_over_time(aurora_node_provider_fault[1m]) == 1
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ or $labels.pod $labels.instance }} cannot reach provider {{ $labels.provider }} ({{ $labels.cause }}),
+            but another node can
+          runbook: docs/runbooks/README.md#auroranodecannotreachprovider
+      - alert: AuroraNodeProviderMismatch
+        # Settings differ during every rollout that changes a provider.
+        expr: aurora_node_provider_mismatch == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Provider {{ $labels.provider }} is {{ $labels.cause }} in the settings of
+            {{ or $labels.pod $labels.instance }}, compared with another node
+          runbook: docs/runbooks/README.md#auroranodeprovidermismatch
       - alert: AuroraProviderErrorRatio
+        # The failures of a node with a fault of its own say nothing about the provider. They have the label "other"
+        # if that node could never list the provider's models.
         expr: |
           sum by (namespace, job, provider) (
-            rate(aurora_upstream_requests_total{outcome=~"server_error|timeout|connect_error"}[10m]))
+            rate(aurora_upstream_requests_total{outcome=~"server_error|timeout|connect_error"}[10m])
+              unless on (namespace, job, instance, provider) aurora_node_provider_fault
+              unless on (namespace, job, instance, provider)
+                label_replace(group by (namespace, job, instance) (aurora_node_provider_fault), "provider", "other", "", ""))
             / sum by (namespace, job, provider) (rate(aurora_upstream_requests_total[10m])) > 0.2
           and sum by (namespace, job, provider) (rate(aurora_upstream_requests_total[10m])) > 0.1
         for: 10m
@@ -62,7 +87,10 @@ groups:
           summary: "Provider {{ $labels.provider }} fails {{ $value | humanizePercentage }} of its calls"
           runbook: docs/runbooks/README.md#auroraprovidererrorratio
       - alert: AuroraProviderCircuitOpen
-        expr: max by (namespace, job, provider) (aurora_provider_up) == 0
+        # A node that has not called the provider, such as a standby, may report no circuit.
+        expr: |
+          max by (namespace, job, provider) (aurora_provider_up) == 0
+          unless on (namespace, job, provider) aurora_node_provider_fault
         for: 5m
         labels: {severity: warning}
         annotations:
