@@ -17,7 +17,16 @@ from support.collector import Collector
 from support.elastic import eventually
 from support.exporting import export_to
 from support.node import BIN, Node, free_address, until
-from support.released import HAVE_HISTORY, HAVE_LEAVES, HAVE_SIGN_IN, SIGN_IN, STORED_PROVIDER, admin, chat_in_session, rows
+from support.released import (
+    HAVE_HISTORY,
+    HAVE_LEAVES,
+    HAVE_SIGN_IN,
+    SIGN_IN,
+    STORED_PROVIDER,
+    admin,
+    chat_in_session,
+    rows,
+)
 
 DATA = Path(__file__).parent / "data"  # made by released.py
 # The archives age, and what is in them must not expire.

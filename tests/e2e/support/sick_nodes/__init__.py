@@ -1,0 +1,1 @@
+"""Nodes that stay alive while something of theirs breaks: the rig and the rows of tools/bench --nodes."""
