@@ -1,0 +1,140 @@
+#include "dataplane/routing/detours/detours.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace aurora::detours {
+namespace {
+
+constexpr Duration kAvoidPeerFor = Duration::Seconds(5);
+
+// A peer routes by its own region, so it could choose a target that only_in_regions forbids here.
+bool MayEscapeRegion(const Peer& peer, const model::Catalog& catalog, std::string_view model) {
+  if (peer.same_region) {
+    return false;
+  }
+  // A ticket has the name from the usage record, which cuts a long one.
+  if (model.empty() || model.size() >= decltype(model::UsageRecord::requested_model)::kBytesMax) {
+    return !peer.excluded.empty() || !catalog.elsewhere.empty();
+  }
+
+  const auto is_excluded = [&peer](std::string_view name) {
+    return std::ranges::any_of(peer.excluded, [name](const ProviderNames& names) { return names.Includes(name); });
+  };
+  const auto alias = catalog.aliases.find(model);
+  if (alias == catalog.aliases.end()) {
+    return catalog.elsewhere.contains(model) || is_excluded(model);
+  }
+  return catalog.elsewhere.contains(model) ||
+         std::ranges::any_of(alias->second.targets, is_excluded, &model::AliasTarget::model);
+}
+
+bool IsKnownHere(const model::Catalog& catalog, std::string_view model) {
+  const size_t slash = model.find('/');
+  return catalog.models_by_name.contains(model) ||
+         (slash != std::string_view::npos && catalog.provider_by_name.contains(model.substr(0, slash)));
+}
+
+}  // namespace
+
+void Detours::Adopt(std::shared_ptr<const Table> table) {
+  table_ = std::move(table);
+  troubled_ = false;
+  unlisted_.clear();
+  for (const auto& [provider, path] : table_->paths) {
+    troubled_ = troubled_ || path.lost || path.unlisted;
+    if (path.unlisted) {
+      unlisted_.push_back(&path);
+    }
+  }
+}
+
+const Path* Detours::Find(std::string_view provider) const {
+  const auto found = table_->paths.find(provider);
+  return found == table_->paths.end() ? nullptr : &found->second;
+}
+
+const Path* Detours::FindLost(std::string_view provider) const {
+  const Path* const path = troubled_ ? Find(provider) : nullptr;
+  return path != nullptr && path->lost ? path : nullptr;
+}
+
+const Path* Detours::FindUnlisted(std::string_view model) const {
+  const auto found = std::ranges::find_if(unlisted_, [model](const Path* path) { return path->names.Includes(model); });
+  return found == unlisted_.end() ? nullptr : *found;
+}
+
+// Routing has silently skipped the targets that this node does not know, and would make a fallback the first choice.
+const Path* Detours::FindForAlias(const model::Catalog& catalog, const routing::Route& route) const {
+  for (const model::AliasTarget& target : route.alias->targets) {
+    const bool comes_later = route.count > 0 && target.order > route.AliasTargetAt(0)->order;
+    if (target.role != model::TargetRole::kRegular || comes_later || IsKnownHere(catalog, target.model)) {
+      continue;
+    }
+    if (const Path* const path = FindUnlisted(target.model); path != nullptr) {
+      return path;
+    }
+  }
+  return nullptr;
+}
+
+const Path* Detours::FindForModel(const model::Catalog& catalog, const routing::Route& route,
+                                  std::string_view model) const {
+  if (const Path* const path = route.alias == nullptr ? nullptr : FindForAlias(catalog, route); path != nullptr) {
+    return path;
+  }
+  if (route.count > 0) {
+    return FindLost(catalog.providers[route.candidates[0].provider].name);
+  }
+  return route.alias == nullptr ? FindUnlisted(model) : nullptr;
+}
+
+bool Detours::MayTake(const Peer& peer, const Ticket& ticket, const model::Catalog& catalog, Instant now) const {
+  if (ticket.lists_models && !peer.has_all_providers) {
+    return false;
+  }
+  if (table_->moves_lease) {
+    return true;  // The active node's region applies, whichever it is.
+  }
+
+  const auto avoided = avoided_until_.find(peer.id);
+  if (avoided != avoided_until_.end() && now < avoided->second) {
+    return false;
+  }
+  return std::ranges::count(ticket.tried, peer.id) == 0 && !MayEscapeRegion(peer, catalog, ticket.model);
+}
+
+Step Detours::Next(const Ticket& ticket, const model::Catalog& catalog, Instant now, Rng& rng) const {
+  const Path* const path = Find(ticket.provider);
+  if (path == nullptr || now - ticket.since >= kWaitMax) {
+    return {};
+  }
+  const bool works_again = !path->lost && !path->unlisted && path->verified >= ticket.since;
+  if (works_again) {
+    return {};
+  }
+
+  // The load spreads evenly over the peers of this region. Others get requests only if there is none.
+  Step step;
+  uint64_t best = 0;
+  for (const Path::Hop& hop : path->hops) {
+    if (!MayTake(*hop.peer, ticket, catalog, now)) {
+      continue;
+    }
+    step.waits = true;
+    const uint64_t rank = (rng.Next() >> 1) | (hop.peer->same_region ? uint64_t{1} << 63 : 0);
+    if (hop.confirmed && !table_->moves_lease && rank >= best) {
+      best = rank;
+      step.peer = hop.peer;
+    }
+  }
+  step.waits = step.waits && step.peer == nullptr;
+  return step;
+}
+
+void Detours::Avoid(uint64_t peer_id, Instant now) {
+  std::erase_if(avoided_until_, [now](const auto& entry) { return entry.second <= now; });
+  avoided_until_[peer_id] = now + kAvoidPeerFor;
+}
+
+}  // namespace aurora::detours

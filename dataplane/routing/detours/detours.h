@@ -1,0 +1,84 @@
+// Detours: decides for the requests of one loop which of them leave this node because it cannot use their provider, and
+// where they go. Source: docs/protocols/reach.md. Thread: one loop. Pure. Errors: none.
+// Lifetime: a Path is valid until the next Adopt.
+// Always: only connections and probes decide, never a provider's response.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/routing/detours/table.h"
+#include "dataplane/routing/router/route.h"
+#include "shared/base/rng.h"
+
+namespace aurora::detours {
+
+// How long a request waits for probes or for the lease before this node tries it after all.
+inline constexpr Duration kWaitMax = Duration::Seconds(15);
+
+// Receives what the loops observe. Its methods are called on every loop's thread.
+class Observer {
+ public:
+  virtual ~Observer() = default;
+  // A connection to the provider has failed or is slow, so it should be probed now.
+  virtual void Suspect(std::string_view provider) = 0;
+  // A request has needed the provider.
+  virtual void Used(std::string_view provider) = 0;
+  // A request has been sent to a peer.
+  virtual void Forwarded() = 0;
+};
+
+// One request that is leaving this node.
+struct Ticket {
+  std::string provider;
+  std::string model;  // as the client has named it; "": the request names none
+  Instant since;
+  bool lists_models = false;
+  std::vector<uint64_t> tried = {};  // the peers that have not taken it
+};
+
+// What a request does next. With neither member set, this node serves it after all.
+struct Step {
+  std::shared_ptr<const Peer> peer = nullptr;
+  bool waits = false;
+};
+
+class Detours {
+ public:
+  explicit Detours(Observer& observer) : observer_(observer) {}
+
+  void Adopt(std::shared_ptr<const Table> table);
+  const Table& table() const { return *table_; }
+  Observer& observer() const { return observer_; }
+  // False while this node can use every provider that its peers can, which spares requests all further checks.
+  bool troubled() const { return troubled_; }
+
+  // Returns null if no peer reaches the provider.
+  const Path* Find(std::string_view provider) const;
+  // Returns a path only if this node is known not to reach the provider.
+  const Path* FindLost(std::string_view provider) const;
+  // Returns a path if the target that a healthy node would try first for `model` is out of this node's reach. `route`
+  // has no candidate if this node does not know the name.
+  const Path* FindForModel(const model::Catalog& catalog, const routing::Route& route, std::string_view model) const;
+
+  Step Next(const Ticket& ticket, const model::Catalog& catalog, Instant now, Rng& rng) const;
+  // No connection to the peer could be made, so it gets no requests for a few seconds.
+  void Avoid(uint64_t peer_id, Instant now);
+
+ private:
+  const Path* FindUnlisted(std::string_view model) const;
+  const Path* FindForAlias(const model::Catalog& catalog, const routing::Route& route) const;
+  bool MayTake(const Peer& peer, const Ticket& ticket, const model::Catalog& catalog, Instant now) const;
+
+  Observer& observer_;
+  std::shared_ptr<const Table> table_ = std::make_shared<const Table>();
+  std::vector<const Path*> unlisted_;
+  std::map<uint64_t, Instant> avoided_until_;  // by peer
+  bool troubled_ = false;
+};
+
+}  // namespace aurora::detours

@@ -1,0 +1,2 @@
+aurora_module(routing_reach SOURCES findings.cc monitor.cc paths.cc reachability.cc
+  DEPS aurora::base aurora::base_types aurora::routing_detours)

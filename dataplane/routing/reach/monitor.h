@@ -1,0 +1,75 @@
+// Monitor: finds out which providers this node reaches, compares that with the reports of its peers, and concludes who
+// should serve what. The driver passes events in, and calls Step after them and several times a second.
+// Source: docs/protocols/reach.md. Thread: one owner. Pure. Errors: none.
+// Bounds: the first kProvidersMax providers by name are probed, 64 at a time.
+// Always: a node without peers probes nothing, and a provider with a loopback address is never probed.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "dataplane/routing/detours/table.h"
+#include "dataplane/routing/reach/findings.h"
+#include "dataplane/routing/reach/view.h"
+
+namespace aurora::reach {
+
+struct Probe {
+  std::string provider;
+  uint64_t identity = 0;
+};
+
+struct Conclusions {
+  Report report;
+  std::shared_ptr<const detours::Table> table;
+  std::vector<Finding> findings;
+  std::vector<std::string> successors;  // empty unless this node is the active one
+  std::string startup_problem;          // always empty once the node has been ready
+};
+
+struct Outbox {
+  std::vector<Probe> probes;               // Each needs one call of OnResult.
+  std::optional<Conclusions> conclusions;  // absent: the previous ones still hold
+};
+
+class Monitor {
+ public:
+  Monitor(Settings settings, Rng rng) : view_{std::move(settings)}, rng_(rng) {}
+
+  void SetInventory(Inventory inventory);
+  void SetPeer(const std::string& node_id, Peer peer);
+  // Forgets all other peers.
+  void KeepPeers(const Names& node_ids);
+  void SetReady(bool ready);
+  // In active_passive: whether this node holds the lease.
+  void SetActive(bool active);
+
+  // These two are those of detours::Observer.
+  void Suspect(std::string_view provider);
+  void Used(std::string_view provider, Instant now);
+  void OnResult(const Probe& probe, const ProbeResult& result, Instant now);
+
+  Outbox Step(Instant now);
+
+ private:
+  void Expire(Instant now);
+  void WeighEvidence();
+  Report MakeReport() const;
+  Conclusions Conclude(Instant now);
+
+  View view_;
+  Rng rng_;
+  bool changed_ = true;
+  bool ready_ = false;
+  bool has_been_ready_ = false;
+  bool active_ = false;
+  Instant move_due_ = Instant::Never();  // by when the lease should have moved
+  bool move_overdue_ = false;
+};
+
+}  // namespace aurora::reach

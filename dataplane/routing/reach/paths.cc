@@ -1,0 +1,165 @@
+#include "dataplane/routing/reach/paths.h"
+
+#include <algorithm>
+#include <memory>
+#include <tuple>
+#include <utility>
+
+namespace aurora::reach {
+namespace {
+
+// The peers' use counts too, because a former active node remembers what the new one has not been asked for yet.
+Names ProvidersInUse(const View& view) {
+  Names names;
+  for (const auto& [provider, at] : view.used) {
+    names.insert(provider);
+  }
+  for (const auto& [node_id, peer] : view.peers) {
+    for (const auto& [provider, report] : peer.report.providers) {
+      if (report.in_use) {
+        names.insert(provider);
+      }
+    }
+  }
+  return names;
+}
+
+// Returns true if no request that this node serves would fail on the peer.
+bool Covers(const View& view, const Peer& peer, const Names& in_use) {
+  return std::ranges::all_of(in_use, [&](const std::string& provider) {
+    if (!view.inventory.defined.contains(provider) || !view.Reaches(provider)) {
+      return true;
+    }
+    const ProviderReport* const report = peer.report.Find(provider);
+    return report != nullptr && report->reached;
+  });
+}
+
+bool IsEligible(const View& view, const Peer& peer, const Names& in_use) {
+  if (view.settings.scope == Scope::kNone || !peer.report.ready) {
+    return false;
+  }
+  return !view.settings.moves_lease || (peer.can_lead && Covers(view, peer, in_use));
+}
+
+// Returns true if an eligible peer may serve this provider's requests instead of this node.
+bool Offers(const View& view, const Peer& peer, std::string_view provider) {
+  const ProviderReport* const report = view.Counterpart(provider, peer);
+  if (report == nullptr || !report->reached) {
+    return false;
+  }
+  const bool defined = view.inventory.defined.contains(provider);
+  if (defined && !view.probed.contains(provider)) {
+    return false;
+  }
+
+  const bool in_scope = peer.same_region || view.settings.scope == Scope::kAny;
+  if (!view.settings.moves_lease) {
+    return in_scope;
+  }
+  // Any failover may take the lease to another region. But regions may have other providers on purpose.
+  return !report->unsteady && (in_scope || defined);
+}
+
+std::shared_ptr<const detours::Peer> Describe(const View& view, const Peer& peer) {
+  auto out = std::make_shared<detours::Peer>();
+  model::Provider& address = out->address;
+  address.name = "peer";
+  address.slot = detours::kPeerSlot;
+  address.tls = view.settings.peer_tls;
+  address.timeouts.connect = Duration::Seconds(2);
+  address.host = peer.host;
+  address.port = peer.port;
+  address.authority = peer.host + ":" + std::to_string(peer.port);
+  out->id = std::hash<std::string>()(address.authority);
+
+  out->same_region = peer.same_region;
+  out->has_all_providers = std::ranges::all_of(
+      view.inventory.defined, [&peer](const auto& own) { return peer.report.providers.contains(own.first); });
+  for (const auto& [provider, report] : peer.report.providers) {
+    if (view.inventory.excluded.contains(provider)) {
+      out->excluded.push_back({provider, report.definition.models});
+    }
+  }
+  return out;
+}
+
+void AddHop(const View& view, const ProviderReport& of_peer, std::shared_ptr<const detours::Peer> peer,
+            detours::Path& path) {
+  bool confirmed = true;
+  if (const auto own = view.probed.find(path.names.provider); own == view.probed.end()) {
+    path.missing = path.unlisted = true;
+  } else {
+    const Reachability::State& state = own->second.state();
+    // A list that the provider refuses to this node is no reason for a detour.
+    const bool list_out_of_reach = !state.reached || (state.recently_lost && !view.settings.moves_lease);
+    path.unlisted = list_out_of_reach && view.inventory.unlisted.contains(path.names.provider);
+    path.lost = state.lost;
+    path.verified = state.verified;
+    confirmed = HasWitnessed(of_peer, state.doubt) || state.unanswered || (path.unlisted && !state.lost);
+  }
+
+  path.dialect = provider::InfoOf(of_peer.definition.type).dialect;
+  if (path.unlisted && of_peer.definition.models.size() > path.names.models.size()) {
+    path.names.models = of_peer.definition.models;
+  }
+  path.hops.push_back({std::move(peer), confirmed});
+}
+
+// Returns true if it is certain that the peer reaches the provider and this node does not.
+bool Gains(const View& view, const Peer& peer, std::string_view provider) {
+  if (!Offers(view, peer, provider)) {
+    return false;
+  }
+  const auto own = view.probed.find(provider);
+  return own == view.probed.end() ||
+         (own->second.state().own_fault && HasWitnessed(*peer.report.Find(provider), own->second.state().doubt));
+}
+
+}  // namespace
+
+detours::Table MakeTable(const View& view) {
+  detours::Table table;
+  table.moves_lease = view.settings.moves_lease;
+  const Names in_use = ProvidersInUse(view);
+  for (const auto& [node_id, peer] : view.peers) {
+    if (!IsEligible(view, peer, in_use)) {
+      continue;
+    }
+    const std::shared_ptr<const detours::Peer> described = Describe(view, peer);
+    for (const auto& [provider, report] : peer.report.providers) {
+      if (Offers(view, peer, provider)) {
+        detours::Path& path = table.paths[provider];
+        path.names.provider = provider;
+        AddHop(view, report, described, path);
+      }
+    }
+  }
+  return table;
+}
+
+std::vector<std::string> Successors(const View& view) {
+  const Names in_use = ProvidersInUse(view);
+  // The one that gains most comes first, so that the lease moves only once.
+  std::vector<std::tuple<int64_t, bool, std::string>> ranked;
+  for (const auto& entry : view.peers) {
+    const Peer& peer = entry.second;
+    if (!view.settings.moves_lease || !IsEligible(view, peer, in_use)) {
+      continue;
+    }
+    const int64_t gained = std::ranges::count_if(in_use, [&](const auto& name) { return Gains(view, peer, name); });
+    if (gained > 0) {
+      ranked.emplace_back(-gained, !peer.same_region, entry.first);
+    }
+  }
+  std::ranges::sort(ranked);
+
+  std::vector<std::string> node_ids;
+  node_ids.reserve(ranked.size());
+  for (auto& entry : ranked) {
+    node_ids.push_back(std::get<std::string>(std::move(entry)));
+  }
+  return node_ids;
+}
+
+}  // namespace aurora::reach

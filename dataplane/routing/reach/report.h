@@ -1,0 +1,68 @@
+// Report: what a node tells its peers about its providers. Source: proto/aurora/v1/reach.proto. Thread: values.
+// Bounds: kProvidersMax providers with kModelsMax models in all.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "shared/provider/types.h"
+
+namespace aurora::reach {
+
+inline constexpr size_t kProvidersMax = 256;
+inline constexpr size_t kModelsMax = 8192;
+inline constexpr size_t kWitnessedMax = 2048;
+
+template <class Value>
+using ByName = std::map<std::string, Value, std::less<>>;
+
+// What a node's settings and policy say about a provider.
+struct Definition {
+  uint64_t identity = 0;  // a hash of its type and URL
+  provider::Type type = provider::Type::kOpenAi;
+  bool loopback = false;  // Every node means another server by it.
+  bool from_settings = false;
+  std::vector<uint32_t> models = {};  // detours::ModelHash of each, sorted
+
+  bool operator==(const Definition&) const = default;
+};
+
+struct ProviderReport {
+  Definition definition;
+  bool reached = false;
+  bool in_use = false;    // Requests have needed it recently. Set only in active_passive.
+  bool unsteady = false;  // The node has only just recovered from a fault of its own.
+  // A random number while the node's connections fail or hang, otherwise 0. It asks the peers to probe now.
+  uint64_t doubt = 0;
+  // The doubts of peers after which a probe of this node has begun and succeeded. They need no common clock.
+  std::vector<uint64_t> witnessed = {};
+
+  bool operator==(const ProviderReport&) const = default;
+};
+
+struct Report {
+  const ProviderReport* Find(std::string_view provider) const {
+    const auto found = providers.find(provider);
+    return found == providers.end() ? nullptr : &found->second;
+  }
+
+  bool ready = false;  // as its /readyz says
+  ByName<ProviderReport> providers = {};
+
+  bool operator==(const Report&) const = default;
+};
+
+// Another node whose data plane runs.
+struct Peer {
+  std::string host;  // with `port`, where it takes forwarded requests
+  uint16_t port = 0;
+  bool same_region = true;
+  bool can_lead = false;
+  Report report = {};
+};
+
+}  // namespace aurora::reach

@@ -1,0 +1,96 @@
+#include "dataplane/routing/reach_driver/codec.h"
+
+#include <algorithm>
+#include <string>
+
+#include "dataplane/routing/health/ids.h"
+#include "shared/base/lower_case.h"
+#include "shared/base/utf8.h"
+#include "shared/config/hostport.h"
+
+namespace aurora::reach {
+namespace {
+
+// A hub passes on the findings of all its leaves in one frame.
+constexpr int kFindingsMax = 4;
+constexpr size_t kFindingBytesMax = 320;
+
+std::string EncodeReport(const Report& report) {
+  v1::ReachReport out;
+  out.set_ready(report.ready);
+  for (const auto& [name, one] : report.providers) {
+    v1::ReachReport::Provider& to = *out.add_providers();
+    to.set_name(name);
+    to.set_identity(one.definition.identity);
+    to.set_type(std::string(provider::InfoOf(one.definition.type).name));
+    to.set_loopback(one.definition.loopback);
+    to.set_from_settings(one.definition.from_settings);
+    to.mutable_models()->Add(one.definition.models.begin(), one.definition.models.end());
+    to.set_reached(one.reached);
+    to.set_in_use(one.in_use);
+    to.set_unsteady(one.unsteady);
+    to.set_doubt(one.doubt);
+    to.mutable_witnessed()->Add(one.witnessed.begin(), one.witnessed.end());
+  }
+  return out.SerializeAsString();
+}
+
+// Most types that a later version may add speak OpenAI's protocol.
+provider::Type TypeNamed(std::string_view name) {
+  const auto* const found = std::ranges::find(provider::kTypes, name, &provider::TypeInfo::name);
+  return found == std::end(provider::kTypes) ? provider::Type::kOpenAi : found->type;
+}
+
+Report DecodeReport(const std::string& bytes) {
+  v1::ReachReport in;
+  if (!in.ParseFromString(bytes)) {
+    return {};
+  }
+
+  Report report{.ready = in.ready()};
+  for (const v1::ReachReport::Provider& from : in.providers()) {
+    ProviderReport& one = report.providers[from.name()];
+    one = {.definition = {.identity = from.identity(),
+                          .type = TypeNamed(from.type()),
+                          .loopback = from.loopback(),
+                          .from_settings = from.from_settings(),
+                          .models = {from.models().begin(), from.models().end()}},
+           .reached = from.reached(),
+           .in_use = from.in_use(),
+           .unsteady = from.unsteady(),
+           .doubt = from.doubt(),
+           .witnessed = {from.witnessed().begin(), from.witnessed().end()}};
+    std::ranges::sort(one.definition.models);
+  }
+  return report;
+}
+
+}  // namespace
+
+v1::ReachState EncodeState(const Conclusions& conclusions) {
+  v1::ReachState state;
+  state.set_report(EncodeReport(conclusions.report));
+  for (const Finding& finding : conclusions.findings) {
+    auto& list = finding.degrades ? *state.mutable_faults() : *state.mutable_warnings();
+    if (list.size() < kFindingsMax) {
+      list.Add(ValidUtf8(finding.text.substr(0, kFindingBytesMax)));
+    }
+  }
+  state.mutable_successors()->Add(conclusions.successors.begin(), conclusions.successors.end());
+  state.set_version(health::IdBelow(0, state.SerializeAsString()));
+  return state;
+}
+
+Peer DecodePeer(const v1::ReachPeer& peer, std::string_view own_region) {
+  const absl::StatusOr<config::HostPort> address = config::ParseHostPort(peer.address());
+  if (!address.ok()) {
+    return {};
+  }
+  return {.host = address->host,
+          .port = address->port,
+          .same_region = Utf8ToLower(peer.region()) == Utf8ToLower(own_region),
+          .can_lead = peer.can_lead(),
+          .report = DecodeReport(peer.report())};
+}
+
+}  // namespace aurora::reach

@@ -1,0 +1,420 @@
+// Monitors that exchange their encoded reports in simulated time, and the detours that follow from their tables.
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "dataplane/routing/detours/detours.h"
+#include "dataplane/routing/reach/monitor.h"
+#include "dataplane/routing/reach_driver/codec.h"
+#include "dataplane/routing/reach_driver/inventory.h"
+#include "tests/support/test.h"
+
+namespace aurora::reach {
+namespace {
+
+constexpr Duration kStep = Duration::Millis(50);
+
+Inventory With(std::initializer_list<const char*> providers) {
+  Inventory inventory;
+  for (const std::string name : providers) {
+    inventory.defined[name] = {.identity = 1, .from_settings = true, .models = {detours::ModelHash("model-" + name)}};
+  }
+  return inventory;
+}
+
+struct Silent final : detours::Observer {
+  void Suspect(std::string_view /*provider*/) override {}
+  void Used(std::string_view /*provider*/) override {}
+  void Forwarded() override {}
+};
+
+struct Node {
+  Node(const Settings& settings, uint64_t seed) : id(settings.node_id), monitor(settings, Rng(seed)) {}
+
+  std::string id;
+  Monitor monitor;
+  std::string region = "eu";
+  bool voter = true;
+  bool connected = true;  // Its reports reach the others.
+  ByName<Cause> faults;
+  std::multimap<Instant, std::pair<Probe, Cause>> probes;  // by their end
+  Conclusions latest;
+  std::string report;
+  int probes_made = 0;
+  int reports_sent = 0;
+};
+
+struct Cluster {
+  explicit Cluster(Settings given = {}, size_t size = 3) : settings(std::move(given)) {
+    while (nodes.size() < size) {
+      Add(With({"a", "b"}));
+    }
+    Run(Duration::Seconds(1));
+  }
+
+  Node& Add(Inventory inventory, const std::string& region = "eu") {
+    settings.node_id = "n" + std::to_string(nodes.size());
+    Node& node = nodes.emplace_back(settings, nodes.size() + 1);
+    node.region = region;
+    node.monitor.SetInventory(std::move(inventory));
+    std::ranges::for_each(nodes, [this](const Node& other) { Broadcast(other); });
+    return node;
+  }
+
+  void Broadcast(const Node& from) {
+    v1::ReachPeer peer;
+    peer.set_address(from.id + ":7950");
+    peer.set_region(from.region);
+    peer.set_can_lead(from.voter);
+    peer.set_report(from.report);
+    for (Node& to : nodes) {
+      if (&to != &from && from.connected) {
+        to.monitor.SetPeer(from.id, DecodePeer(peer, to.region));
+      }
+    }
+  }
+
+  void Step(Node& node) {
+    while (!node.probes.empty() && node.probes.begin()->first <= now) {
+      const auto [probe, cause] = node.probes.extract(node.probes.begin()).mapped();
+      node.monitor.OnResult(probe, {cause, "why"}, now);
+    }
+    node.monitor.SetActive(settings.moves_lease && node.id == active);
+    Outbox out = node.monitor.Step(now);
+    for (const Probe& probe : out.probes) {
+      const Cause cause = node.faults[probe.provider];
+      node.probes.emplace(now + (cause == Cause::kTimeout ? Duration::Seconds(3) : kStep), std::pair(probe, cause));
+      ++node.probes_made;
+    }
+    if (!out.conclusions.has_value()) {
+      return;
+    }
+
+    node.latest = *std::move(out.conclusions);
+    node.monitor.SetReady(node.latest.startup_problem.empty());
+    findings += node.latest.findings.size();
+    if (const std::string report = EncodeState(node.latest).report(); report != node.report) {
+      node.report = report;
+      ++node.reports_sent;
+      Broadcast(node);
+    }
+    if (!node.latest.successors.empty() && lease_can_move) {
+      active = node.latest.successors.front();
+      ++moves;
+    }
+  }
+
+  void Run(Duration time) {
+    for (const Instant end = now + time; now < end; now = now + kStep) {
+      std::ranges::for_each(nodes, [this](Node& node) { Step(node); });
+    }
+  }
+
+  // The fault begins, and a request meets it.
+  void Break(size_t node, const std::string& provider, Cause cause = Cause::kConnect) {
+    nodes[node].faults[provider] = cause;
+    nodes[node].monitor.Suspect(provider);
+    nodes[node].monitor.Used(provider, now);
+  }
+
+  detours::Detours DetoursOf(size_t node) {
+    detours::Detours detours(silent);
+    detours.Adopt(nodes[node].latest.table);
+    return detours;
+  }
+
+  // Returns "here", "wait" or the id of a peer.
+  std::string Where(size_t node, const detours::Ticket& ticket) {
+    const detours::Step step = DetoursOf(node).Next(ticket, catalog, now, rng);
+    if (step.peer != nullptr) {
+      return step.peer->address.host;
+    }
+    return step.waits ? "wait" : "here";
+  }
+  std::string Where(size_t node, const std::string& provider) {
+    return Where(node, {provider, "model-" + provider, now});
+  }
+
+  Settings settings;
+  std::deque<Node> nodes;
+  Instant now = Instant::FromMicros(1'000'000'000);
+  Rng rng{7};
+  Silent silent;
+  model::Catalog catalog;
+  std::string active = "n0";
+  bool lease_can_move = true;
+  int moves = 0;
+  size_t findings = 0;
+};
+
+const Settings kActivePassive{.node_id = "", .moves_lease = true};
+
+TEST_CASE("a healthy cluster probes each provider every ten seconds and sends no report") {
+  Cluster cluster;
+  const Node& node = cluster.nodes[0];
+  const int reports = node.reports_sent;
+  cluster.Run(Duration::Seconds(60));
+  CHECK(node.probes_made == 2 * 7);
+  CHECK(node.reports_sent == reports);
+  CHECK_FALSE(cluster.DetoursOf(0).troubled());
+  CHECK(Cluster({}, 1).nodes[0].probes_made == 0);
+}
+
+TEST_CASE("a sick node is named without any traffic, and no longer once it has recovered") {
+  Cluster cluster;
+  cluster.nodes[1].faults["a"] = Cause::kTimeout;
+  cluster.Run(Duration::Seconds(20));
+  REQUIRE(cluster.nodes[1].latest.findings.size() == 1);
+  CHECK(cluster.nodes[1].latest.findings[0].text == "node n1 cannot reach provider a (timeout: why), but n0 can");
+  CHECK(cluster.nodes[0].latest.findings.empty());
+  CHECK(cluster.DetoursOf(1).FindLost("b") == nullptr);
+
+  cluster.nodes[1].faults.clear();
+  cluster.Run(Duration::Seconds(8));
+  CHECK(cluster.nodes[1].latest.findings.empty());
+  CHECK_FALSE(cluster.DetoursOf(1).troubled());
+}
+
+TEST_CASE("requests wait for a witness and then spread over the healthy peers only") {
+  Cluster cluster({}, 4);
+  cluster.Break(0, "a");
+  cluster.nodes[1].faults["a"] = Cause::kTimeout;
+  CHECK(cluster.Where(0, "a") == "wait");
+  cluster.Run(Duration::Millis(400));
+  Names chosen;
+  for (int i = 0; i < 40; ++i) {
+    chosen.insert(cluster.Where(0, "a"));
+  }
+  CHECK(chosen == Names{"n2", "n3"});
+}
+
+TEST_CASE("after a single failed connection the request stays on its node") {
+  Cluster cluster;
+  const detours::Ticket ticket{"a", "model-a", cluster.now};
+  cluster.Break(0, "a", Cause::kNone);
+  cluster.Run(Duration::Millis(200));
+  CHECK(cluster.Where(0, ticket) == "here");
+}
+
+TEST_CASE("a peer that cannot be connected to is avoided for five seconds") {
+  Cluster cluster({}, 2);
+  cluster.Break(0, "a");
+  cluster.Run(Duration::Seconds(1));
+  detours::Detours detours = cluster.DetoursOf(0);
+  const auto next = [&](Instant at) { return detours.Next({"a", "", at}, cluster.catalog, at, cluster.rng); };
+  detours.Avoid(next(cluster.now).peer->id, cluster.now);
+  CHECK(next(cluster.now).peer == nullptr);
+  CHECK_FALSE(next(cluster.now).waits);
+  CHECK(next(cluster.now + Duration::Seconds(5)).peer != nullptr);
+}
+
+TEST_CASE("a node without its control plane falls back on the last reports") {
+  Cluster cluster({}, 2);
+  cluster.nodes[0].connected = false;
+  cluster.Break(0, "a");
+  cluster.Run(Duration::Seconds(8));
+  CHECK(cluster.Where(0, "a") == "n1");
+}
+
+TEST_CASE("neither the start nor the end of a provider's outage names a node or moves the lease") {
+  const Cause cause = GENERATE(Cause::kConnect, Cause::kTimeout);
+  const Settings settings = GENERATE(Settings(), Settings(kActivePassive));
+  Cluster cluster(settings);
+  for (int round = 0; round < 12; ++round) {
+    std::ranges::for_each(cluster.nodes, [cause](Node& node) { node.faults["a"] = cause; });
+    cluster.Break(0, "a", cause);
+    cluster.Run(Duration::Seconds(4));
+    CHECK(cluster.Where(0, "a") == "here");
+    cluster.Run(Duration::Millis(350) * round);
+    std::ranges::for_each(cluster.nodes, [](Node& node) { node.faults.clear(); });
+    cluster.Run(Duration::Seconds(5));
+  }
+  CHECK(cluster.findings == 0);
+  CHECK(cluster.moves == 0);
+}
+
+TEST_CASE("a provider with another URL is reported by the odd node and gets no detour") {
+  Cluster cluster;
+  Inventory other = With({"a", "b"});
+  other.defined["a"].identity = 2;
+  cluster.nodes[2].monitor.SetInventory(other);
+  cluster.Break(2, "a");
+  cluster.Run(Duration::Seconds(10));
+  CHECK(cluster.Where(2, "a") == "here");
+  REQUIRE(cluster.nodes[2].latest.findings.size() == 1);
+  CHECK(cluster.nodes[2].latest.findings[0].cause == Cause::kDifferent);
+  CHECK(cluster.nodes[0].latest.findings.empty());
+}
+
+TEST_CASE("a node uses a peer for a provider that it lacks, unless that is local, deleted or forbidden here") {
+  Cluster cluster({}, 0);
+  Inventory all = With({"a", "b", "local", "deleted", "encrypted", "regional"});
+  all.defined["local"].loopback = true;
+  all.defined["deleted"].from_settings = all.defined["encrypted"].from_settings = false;
+  cluster.Add(all);
+  Inventory few = With({"b"});
+  few.unusable = {"encrypted"};
+  few.excluded = {"regional"};
+  cluster.Add(few);
+  cluster.Run(Duration::Seconds(1));
+
+  const detours::Detours detours = cluster.DetoursOf(1);
+  for (const char* const model : {"model-a", "MODEL-A", "a/unlisted", "model-encrypted"}) {
+    CHECK(detours.FindForModel(cluster.catalog, {}, model) != nullptr);
+  }
+  for (const char* const model : {"typo", "model-local", "local/x", "model-deleted", "model-regional"}) {
+    CHECK(detours.FindForModel(cluster.catalog, {}, model) == nullptr);
+  }
+  CHECK(cluster.Where(1, "a") == "n0");
+}
+
+TEST_CASE("an alias prefers its first target on a peer to a fallback on this node") {
+  Cluster cluster;
+  cluster.Add(With({"b"}));
+  cluster.Run(Duration::Seconds(1));
+  cluster.catalog.providers.emplace_back().name = "b";
+  cluster.catalog.provider_by_name["b"] = 0;
+  model::Alias alias{.name = "chat", .targets = {{.model = "a/x"}, {.model = "b/x", .order = 1}}};
+  routing::Route route;
+  route.alias = &alias;
+  route.candidates[route.count++].target = 1;
+  CHECK(cluster.DetoursOf(3).FindForModel(cluster.catalog, route, "chat") != nullptr);
+  alias.targets[0].order = 2;
+  CHECK(cluster.DetoursOf(3).FindForModel(cluster.catalog, route, "chat") == nullptr);
+}
+
+TEST_CASE("another region is used only if the setting and only_in_regions allow it") {
+  const Scope scope = GENERATE(Scope::kNone, Scope::kRegion, Scope::kAny);
+  Cluster cluster({.node_id = "", .scope = scope}, 0);
+  Inventory own = With({"a"});
+  own.excluded = {"us-only"};
+  cluster.Add(own);
+  cluster.Add(With({"a", "us-only"}), "us");
+  cluster.Break(0, "a");
+  cluster.Run(Duration::Seconds(1));
+  CHECK(cluster.Where(0, "a") == (scope == Scope::kAny ? "n1" : "here"));
+  CHECK(cluster.nodes[0].latest.findings.size() == 1);
+
+  cluster.catalog.aliases["chat"].targets = {{.model = "model-a"}, {.model = "model-us-only"}};
+  cluster.catalog.aliases["split"].targets = {{.model = "model-a"}};
+  cluster.catalog.elsewhere["split"] = "us";
+  for (const char* const model : {"chat", "split", "model-us-only", ""}) {
+    CHECK(cluster.Where(0, {"a", model, cluster.now}) == "here");
+  }
+}
+
+TEST_CASE("the lease moves once, to a voter, and does not return") {
+  Cluster cluster(kActivePassive);
+  cluster.nodes[1].voter = false;
+  cluster.Break(0, "a");
+  CHECK(cluster.Where(0, "a") == "wait");
+  cluster.Run(Duration::Seconds(1));
+  CHECK(cluster.active == "n2");
+  cluster.nodes[0].faults.clear();
+  cluster.Run(Duration::Seconds(60));
+  CHECK(cluster.moves == 1);
+}
+
+TEST_CASE("the lease does not move for a provider that is not in use") {
+  Cluster cluster(kActivePassive);
+  cluster.nodes[0].faults["a"] = Cause::kTls;
+  cluster.Run(Duration::Seconds(30));
+  CHECK(cluster.moves == 0);
+}
+
+TEST_CASE("two nodes that each miss another provider do not trade the lease") {
+  Cluster cluster(kActivePassive, 2);
+  cluster.nodes[1].faults["b"] = Cause::kDns;
+  cluster.Break(0, "a");
+  cluster.Run(Duration::Seconds(15));
+  REQUIRE(cluster.active == "n1");
+  cluster.Break(1, "b");
+  cluster.Run(Duration::Seconds(2));
+  CHECK(cluster.Where(1, "b") == "here");
+  cluster.Run(Duration::Seconds(60));
+  CHECK(cluster.moves == 1);
+}
+
+TEST_CASE("the lease does not follow a fault that alternates between nodes") {
+  Cluster cluster(kActivePassive, 2);
+  for (size_t round = 0; round < 12; ++round) {
+    cluster.Break(round % 2, "a");
+    cluster.Run(Duration::Seconds(5));
+    cluster.nodes[round % 2].faults.clear();
+  }
+  CHECK(cluster.moves == 1);
+}
+
+TEST_CASE("requests stop waiting for a lease that does not move") {
+  Cluster cluster(kActivePassive);
+  cluster.lease_can_move = false;
+  cluster.Break(0, "a");
+  cluster.Run(Duration::Seconds(14));
+  CHECK(cluster.Where(0, "a") == "wait");
+  cluster.Run(Duration::Seconds(2));
+  CHECK(cluster.Where(0, "a") == "here");
+}
+
+TEST_CASE("a starting node is unready until it reaches a provider, and a running one never is") {
+  Cluster cluster;
+  Node& node = cluster.Add(With({"a"}));
+  node.faults["a"] = Cause::kTls;
+  cluster.Run(Duration::Seconds(5));
+  CHECK(node.latest.startup_problem == "providers: this node reaches no provider (a: tls: why), but n0 reaches a");
+  node.faults.clear();
+  cluster.Run(Duration::Seconds(5));
+  CHECK(node.latest.report.ready);
+  cluster.Break(3, "a");
+  cluster.Run(Duration::Seconds(5));
+  CHECK(node.latest.report.ready);
+}
+
+TEST_CASE("a rollout stops at a node without providers, but not at one that has removed or replaced some") {
+  Cluster cluster;
+  const Node& without = cluster.Add({});
+  const Node& removed = cluster.Add(With({"b"}));
+  const Node& replaced = cluster.Add(With({"c"}));
+  const Node& other_region = cluster.Add({}, "us");
+  cluster.settings.needs_provider = false;
+  const Node& intended = cluster.Add({});
+  cluster.Run(Duration::Seconds(1));
+  CHECK_FALSE(without.latest.report.ready);
+  for (const Node* const node : {&removed, &replaced, &other_region, &intended}) {
+    CHECK(node->latest.report.ready);
+  }
+}
+
+TEST_CASE("a node that starts while the providers are down for all becomes ready") {
+  Cluster cluster;
+  cluster.Add(With({"a", "b"}));
+  for (Node& node : cluster.nodes) {
+    node.faults = {{"a", Cause::kConnect}, {"b", Cause::kConnect}};
+  }
+  cluster.Run(Duration::Seconds(1));
+  CHECK(cluster.nodes[3].latest.report.ready);
+}
+
+TEST_CASE("two spellings of one URL are the same provider") {
+  const auto identity = [](const char* host, const char* path) {
+    model::Catalog catalog;
+    model::Provider& provider = catalog.providers.emplace_back();
+    provider.host = host;
+    provider.base_path = path;
+    return InventoryOf(catalog).defined.begin()->second.identity;
+  };
+  CHECK(identity("API.example.com", "") == identity("api.example.com", "/v1"));
+  CHECK(identity("api.example.com", "/eu/v1") != identity("api.example.com", "/v1"));
+}
+
+TEST_CASE("a damaged report gives a peer that reaches nothing") {
+  v1::ReachPeer peer;
+  peer.set_address("n1:7950");
+  peer.set_report("\x08\x01\xff\xff");
+  CHECK(DecodePeer(peer, "").report == Report());
+}
+
+}  // namespace
+}  // namespace aurora::reach
