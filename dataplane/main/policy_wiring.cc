@@ -64,6 +64,37 @@ void PolicyWiring::FollowKeyFiles() {
   }
 }
 
+reach::Names PolicyWiring::UnusableProviders() const {
+  const std::lock_guard lock(mutex_);
+  return unusable_providers_;
+}
+
+reach::ByName<std::string> PolicyWiring::ProvidersWithoutToken(const model::Catalog& catalog) const {
+  reach::ByName<size_t> failing;
+  reach::ByName<std::string> errors;
+  for (const snapshot::JobReport& job : tokens_->reports()) {
+    const auto provider = catalog.provider_by_name.find(job.provider);
+    if (job.error.empty() || provider == catalog.provider_by_name.end()) {
+      continue;
+    }
+    if (++failing[job.provider] == catalog.providers[provider->second].credentials.size()) {
+      errors[job.provider] = job.error;
+    }
+  }
+  return errors;
+}
+
+void PolicyWiring::NoteUnusableProviders(const snapshot::ReaderState& state) {
+  constexpr std::string_view kPrefix = "provider ";
+  const std::lock_guard lock(mutex_);
+  unusable_providers_.clear();
+  for (const auto& [what, why] : state.problems) {
+    if (what.starts_with(kPrefix)) {
+      unusable_providers_.insert(what.substr(kPrefix.size()));
+    }
+  }
+}
+
 std::string PolicyWiring::WithNetworkHint(const std::string& error) const {
   const bool timed_out = error.find("timed out") != std::string::npos;
   return config_.in_kubernetes && timed_out ? error + "; " + std::string(model::kNetworkPolicyHint) : error;
@@ -140,6 +171,7 @@ void PolicyWiring::PolicyState(const snapshot::ReaderState& state) {
                      {{"state", snapshot::ToString(state.file)}, {"detail", state.detail}});
   }
   logged_ = state;
+  NoteUnusableProviders(state);
   metrics_.SetPolicyOk(read);
   metrics_.SetLeftOut(state.problems.size());
   metrics_.SetDecryptErrors(state.decrypt_errors);

@@ -15,6 +15,7 @@
 #include "dataplane/main/process_metrics.h"
 #include "dataplane/main/published_snapshots.h"
 #include "dataplane/main/workers.h"
+#include "dataplane/routing/reach/view.h"
 #include "dataplane/server/probes/ops.h"
 #include "dataplane/snapshot/builder/discovery.h"
 #include "dataplane/snapshot/builder/reader.h"
@@ -50,6 +51,10 @@ class PolicyWiring {
   void FollowKeyFiles();
   // True until every provider's models and access token have been requested once.
   bool discovering() const { return !discovery_->first_round_done() || !tokens_->first_round_done(); }
+  // Returns the providers that are left out of the policy because this node cannot load them.
+  reach::Names UnusableProviders() const;
+  // Returns the providers for none of whose credentials an access token can be fetched, each with an error.
+  reach::ByName<std::string> ProvidersWithoutToken(const model::Catalog& catalog) const;
 
  private:
   struct KeyFile {
@@ -64,6 +69,7 @@ class PolicyWiring {
   void StartReader(std::vector<std::string> jwt_keys);
   void Published(std::shared_ptr<const model::Snapshot> snapshot);
   void PolicyState(const snapshot::ReaderState& state);
+  void NoteUnusableProviders(const snapshot::ReaderState& state);
 
   const config::Config& config_;
   const Workers& workers_;
@@ -74,7 +80,8 @@ class PolicyWiring {
   ProcessMetrics& metrics_;
   snapshot::ReaderState logged_;  // as the log has it; of the reader's thread
   std::vector<KeyFile> key_files_;
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
+  reach::Names unusable_providers_;  // guarded by mutex_
   std::unique_ptr<snapshot::Discovery> discovery_;
   std::unique_ptr<snapshot::TokenKeeper> tokens_;
   std::unique_ptr<snapshot::Reader> reader_;  // the main thread writes it, and others read it, under mutex_

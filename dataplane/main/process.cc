@@ -137,6 +137,8 @@ absl::Status Process::Open(std::string_view version) {
   providers_.emplace(config_, loop_, workers_, snapshots_, *metering_, limits_->driver(), *calls_);
   AURORA_ASSIGN_OR_RETURN(telemetry_, TelemetryWiring::Create(config_, loops_, version, *registry_));
   jwt_.emplace(config_, loops_);
+  reach_.emplace(ReachWiring::Deps{config_, *page_, workers_, snapshots_, *metering_, ops_, *mailbox_}, *calls_,
+                 *registry_);
   AURORA_RETURN_IF_ERROR(StartWorkers());
   AURORA_RETURN_IF_ERROR(OpenOps());
   StartMetering();
@@ -195,6 +197,7 @@ Worker::Options Process::WorkerOptions(size_t index, const loop::ServerOptions& 
   cache_->Wire(worker);
   agents_->Wire(worker);
   failover_->Wire(worker);
+  reach_->Wire(worker);
   return worker;
 }
 
@@ -210,6 +213,7 @@ absl::Status Process::StartWorkers() {
     peers = *std::move(bound);
   }
   role_.emplace(config_, *page_, workers_, ops_, limits_->driver(), *mailbox_);
+  role_->WatchSync(reach_->AwaitsPeers());
   cache_.emplace(config_, *registry_, *calls_);
   agents_.emplace(config_.server, workers_, *metering_, *calls_);
   failover_.emplace(config_.cluster, *page_);
@@ -277,7 +281,8 @@ void Process::StartPolicy() {
 
 void Process::Tick() {
   prices_->SaveUnpriced();
-  role_->WatchSync();
+  reach_->Tick(*policy_);
+  role_->WatchSync(reach_->AwaitsPeers());
   role_->PublishRolePage();
   role_->WatchRolePage(*metrics_);
   policy_->RetireSnapshots();

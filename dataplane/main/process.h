@@ -29,6 +29,7 @@
 #include "dataplane/main/process_metrics.h"
 #include "dataplane/main/provider_wiring.h"
 #include "dataplane/main/published_snapshots.h"
+#include "dataplane/main/reach_wiring.h"
 #include "dataplane/main/role_wiring.h"
 #include "dataplane/main/telemetry_wiring.h"
 #include "dataplane/main/tls_wiring.h"
@@ -95,6 +96,7 @@ class Process {
   std::optional<TelemetryWiring> telemetry_;
   ExportWiring export_;
   std::optional<JwtWiring> jwt_;
+  std::optional<ReachWiring> reach_;
   std::optional<RoleWiring> role_;
   std::optional<CacheWiring> cache_;
   std::optional<AgentWiring> agents_;

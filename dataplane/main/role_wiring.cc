@@ -25,7 +25,6 @@ RoleWiring::RoleWiring(const config::Config& config, rolepage::DataPage& page, c
       mailbox_(mailbox),
       sync_gate_({cluster_.enabled, cluster_.stale_policy == config::StalePolicy::kRefuse}) {
   ops_.SetRoleSource([this] { return RoleNow(); });
-  WatchSync();
 }
 
 void RoleWiring::Wire(Worker::Options& worker) {
@@ -48,10 +47,11 @@ void RoleWiring::ConsiderServingAlone() {
   }
 }
 
-void RoleWiring::WatchSync() {
+void RoleWiring::WatchSync(bool awaits_peers) {
   ConsiderServingAlone();
-  const probes::SyncSays says{page_.problem().empty(), page_.synced(), page_.sync_ok_until(),
-                              page_.unstored(),        page_.leaf(),   page_.outlasts_hubs()};
+  probes::SyncSays says{page_.problem().empty(), page_.synced(), page_.sync_ok_until(),
+                        page_.unstored(),        page_.leaf(),   page_.outlasts_hubs()};
+  says.synced = says.synced && !awaits_peers;
   const exchange::Admission admission = sync_gate_.Look(says, rolepage::BoottimeNs());
   limits_.ExpectHub(sync_gate_.leaf());
   limits_.SetServing(admission != exchange::Admission::kUnsynced);

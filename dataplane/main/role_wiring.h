@@ -24,8 +24,8 @@ class RoleWiring {
              limits::Driver& limits, uv::Mailbox& mailbox);
 
   void Wire(Worker::Options& worker);
-  // Call these three on every tick.
-  void WatchSync();
+  // Call these three on every tick, and the first also before the loops start. `awaits_peers`: as in ReachWiring.
+  void WatchSync(bool awaits_peers);
   void PublishRolePage();
   void WatchRolePage(ProcessMetrics& metrics);
 

@@ -14,6 +14,7 @@
 #include "dataplane/main/process_metrics.h"
 #include "dataplane/main/unknown_parameters.h"
 #include "dataplane/routing/pacing/metrics.h"
+#include "dataplane/routing/reach_driver/metrics.h"
 #include "dataplane/server/loop/failover_metrics.h"
 #include "dataplane/server/loop/metrics.h"
 #include "dataplane/server/loop/shared_answers.h"
@@ -118,6 +119,16 @@ Families Gate() {
   }).Collect();
 }
 
+Families Reach() {
+  std::vector<reach::Finding> findings;
+  for (int cause = 1; cause <= static_cast<int>(reach::Cause::kDifferent); ++cause) {
+    findings.push_back({.provider = "p", .cause = static_cast<reach::Cause>(cause), .text = ""});
+  }
+  reach::Metrics source;
+  source.SetFindings(std::move(findings));
+  return source.Collect();
+}
+
 Families ControlPlane(const TempDir& dir) {
   Families out = metrics::Registry("controlplane", "0", "").prometheus().Collect();
   const auto page = rolepage::ControlPage::Open(dir.Path("role.page"));
@@ -183,6 +194,7 @@ std::vector<MetricGroup> MetricGroups() {
        "On port 9091 as well, with `cluster.failover_mode = \"active_passive\"`. With `active_active` there are all "
        "but `aurora_gate_open`.",
        Gate()},
+      {"Data plane, in a cluster", "On port 9091 as well, in `active_active` and `active_passive`.", Reach()},
       {"Control plane", "On port 9092 (`metrics.controlplane_listen`).", ControlPlane(dir)},
       {"Control plane, in a cluster", "On port 9092 as well, with `cluster.enabled` only.", Cluster(false)},
       {"Control plane, election",

@@ -106,6 +106,7 @@ void ClusterImpl::OnSecond() {
   roster_driver_.TellSync();
   limits_.TellLimits();
   node_.failover->OnSecond();
+  reach_.Review();
   node_.failover->SetPenalty(static_cast<uint32_t>(std::max(0, node_.gossip->Stats().health)));
   commands_.relay().OnSecond(uv::Loop::Now());
   join_auth_.KeepMembersKey(seconds_);

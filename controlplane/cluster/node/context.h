@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "aurora/v1/reach.pb.h"
 #include "controlplane/cluster/failover/failover.h"
 #include "controlplane/cluster/node/cluster.h"
 #include "controlplane/cluster/node/gossip_ring.h"
@@ -47,6 +48,7 @@ struct NodeContext {
   const config::Cluster& settings;
   const bool leaf_serves_stale;  // the settings let this node, as a leaf, keep serving without a hub
   GossipRing ring;
+  v1::ReachState reach;  // as the data plane has last reported it
   std::unique_ptr<roster::Roster> roster;
   std::unique_ptr<failover::Failover> failover;
   std::unique_ptr<streams::Links> links;

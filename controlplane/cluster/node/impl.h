@@ -20,6 +20,7 @@
 #include "controlplane/cluster/node/limits.h"
 #include "controlplane/cluster/node/metrics.h"
 #include "controlplane/cluster/node/questions.h"
+#include "controlplane/cluster/node/reach.h"
 #include "controlplane/cluster/node/role.h"
 #include "controlplane/cluster/node/roster_driver.h"
 #include "controlplane/cluster/node/status_report.h"
@@ -151,6 +152,7 @@ class ClusterImpl final : public Cluster {
   GossipWatch gossip_watch_{node_, role_, roster_driver_, limits_};
   GossipKeys keys_{node_, role_, roster_driver_};
   JoinAuth join_auth_{node_, role_};
+  ReachLink reach_{node_, role_};
   Questions questions_{node_, role_, *this};
   FailoverReport failover_report_{node_, role_};
   FailoverCommands commands_{node_, role_, roster_driver_, questions_, failover_report_};

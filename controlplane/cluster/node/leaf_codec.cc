@@ -29,6 +29,8 @@ void PutLeaves(std::span<const hubs::Leaf> leaves, LeafEntries* out) {
     entry.set_sync_addr(leaf.sync_addr);
     entry.set_data_plane(leaf.data_plane);
     entry.set_problem(leaf.problem);
+    entry.mutable_provider_faults()->Add(leaf.provider_faults.begin(), leaf.provider_faults.end());
+    entry.mutable_provider_warnings()->Add(leaf.provider_warnings.begin(), leaf.provider_warnings.end());
     entry.mutable_gossip_key_fingerprints()->Add(leaf.gossip_keys.begin(), leaf.gossip_keys.end());
     entry.set_timeout_ms(static_cast<uint32_t>(leaf.timeout.millis()));
     entry.set_serves_stale(leaf.serves_stale);
@@ -54,6 +56,8 @@ std::vector<hubs::Leaf> LeavesOf(const LeafEntries& entries) {
                       .timeout = Duration::Millis(entry.timeout_ms()),
                       .serves_stale = entry.serves_stale(),
                       .hub = entry.hub()});
+    leaves.back().provider_faults = {entry.provider_faults().begin(), entry.provider_faults().end()};
+    leaves.back().provider_warnings = {entry.provider_warnings().begin(), entry.provider_warnings().end()};
   }
   return leaves;
 }

@@ -74,7 +74,12 @@ void HubRole::TellAttached() {
   }
   std::vector<hubs::Leaf> attached;
   for (const roster::LeafView& leaf : node_.roster->View(uv::Loop::Now()).leaves) {
-    attached.push_back(LeafOf(leaf));
+    hubs::Leaf& entry = attached.emplace_back(LeafOf(leaf));
+    if (const streams::PeerState* link = node_.links->Find(entry.uid); link != nullptr && link->heartbeat != nullptr) {
+      const v1::Heartbeat& heartbeat = *link->heartbeat;
+      entry.provider_faults = {heartbeat.provider_faults().begin(), heartbeat.provider_faults().end()};
+      entry.provider_warnings = {heartbeat.provider_warnings().begin(), heartbeat.provider_warnings().end()};
+    }
   }
   if (attached == attached_) {
     return;

@@ -392,6 +392,9 @@ v1::Heartbeat HubRole::ToFrame() const {
     heartbeat.mutable_leader()->set_node_id(leader.node_id);
     heartbeat.mutable_leader()->set_peer_addr(leader.address);
   }
+  heartbeat.set_reach(node_.reach.report());
+  *heartbeat.mutable_provider_faults() = node_.reach.faults();
+  *heartbeat.mutable_provider_warnings() = node_.reach.warnings();
   return heartbeat;
 }
 

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "controlplane/cluster/node/reach.h"
+
 namespace aurora::cluster {
 namespace {
 
@@ -62,6 +64,7 @@ v1::GetClusterStatusResponse StatusReport::OwnStatus() const {
   for (const std::string& reason : view.reasons) {
     out.add_reasons(reason);
   }
+  AddProviderFindings(node_, role_, out);
   if (view.cluster_id.empty() && !node_.settings.bootstrap_hint.empty()) {
     out.add_reasons(node_.settings.bootstrap_hint);
   }

@@ -62,6 +62,7 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
       role_.TellAttached();
       role_.FollowLeader();
       limits_.TellLimits();  // a data plane may have gone or come
+      reach_.Review();
     } else if (frame.has_gossip_key_change()) {
       keys_.OnKeyChange(peer, frame.gossip_key_change());
     } else if (frame.has_join_token()) {
@@ -81,6 +82,7 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     ++links_down_;
     node_.sync->ControlDown(peer.uid);
     commands_.relay().OnDown(peer.uid);
+    reach_.Review();
     // otherwise this node is the one that leaves
     const bool leaving = reason == streams::ByeReason::kLeaving && !node_.leaving;
     roster_driver_.Step(

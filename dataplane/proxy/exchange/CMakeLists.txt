@@ -1,5 +1,5 @@
 aurora_module(proxy_exchange
-  SOURCES delivery.cc dispatch.cc ending.cc exchange.cc filter_chain.cc hedging.cc intake.cc intake_body.cc
+  SOURCES delivery.cc detour.cc dispatch.cc ending.cc exchange.cc filter_chain.cc hedging.cc intake.cc intake_body.cc
           intake_objects.cc pacing.cc state.cc workflow.cc
           attempts/attempts.cc attempts/errors.cc attempts/fallback.cc attempts/text_calls.cc attempts/upstream_request.cc
           request/body_edits.cc request/client_request.cc request/scan.cc
@@ -9,5 +9,6 @@ aurora_module(proxy_exchange
        aurora::http_headers aurora::http_payload aurora::http_response_writer aurora::objects_isolation aurora::proxy_admission
        aurora::proxy_settlement aurora::routing_auth aurora::routing_health aurora::routing_router
        aurora::telemetry_tracing aurora::translate_file_fetch aurora::translate_translator aurora::translate_protocols
-       aurora::base_scan aurora::http_roles aurora::routing_capacity aurora::routing_retries aurora::proxy_self_service)
+       aurora::base_scan aurora::http_roles aurora::routing_capacity aurora::routing_retries aurora::proxy_self_service
+       aurora::routing_detours)
 # The stages call each other for every request, so they must be in one unit.

@@ -20,6 +20,10 @@ namespace aurora::capacity {
 class Scheduler;  // dataplane/routing/capacity/pacer.h
 }
 
+namespace aurora::detours {
+class Detours;  // dataplane/routing/detours/detours.h
+}
+
 namespace aurora::heads {
 class Cors;  // which web pages may call (dataplane/http/headers/cors.h)
 }
@@ -79,6 +83,7 @@ struct Context : admission::Environment {
   uint64_t (*boottime_ns)() = [] { return uint64_t{0}; };  // only a provider with `stamp` needs this clock
   uint64_t term = 0;  // the role page's leader term
   const Gate* gate = nullptr;   // null: serving needs no lease (every mode except active_passive)
+  detours::Detours* detours = nullptr;  // null: no other node could serve this node's requests
   uint64_t admitted_ns = 0;     // CLOCK_BOOTTIME of the latest Look() that let a request through to a provider
   Rng rng{1};
   memory::BufferPool* buffers = nullptr;  // its buffers have the padding that simdjson needs

@@ -8,7 +8,7 @@ namespace aurora::exchange {
 namespace {
 
 // Before a retry, this much of the failed response is read so that its connection can be reused.
-constexpr uint32_t kDiscardBytesMax = 64 * 1024;
+constexpr uint16_t kDiscardBytesMax = UINT16_MAX;
 constexpr Duration kDiscardTimeMax = Duration::Millis(500);
 
 bool IsRedirect(int status) {
@@ -134,6 +134,7 @@ Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, 
 
 Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
   s_.lane->phase = Phase::kRelay;
+  s_.may_detour = false;
   if (s_.workflows != nullptr && !s_.workflows->differ) [[unlikely]] {
     s_.workflows.reset();
   }
@@ -161,7 +162,8 @@ Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
   Workflow(s_).ShowBudget(head.status < 400 && !source.provider->client_credential);
   // The key names the first target and its workflow.
   const CacheLookup* const cache =
-      s_.attempts.on_first_target() && (s_.workflows == nullptr || !s_.workflows->switched) ? &s_.cache : nullptr;
+      s_.attempts.targets().current() == 0 && (s_.workflows == nullptr || !s_.workflows->switched) ? &s_.cache
+                                                                                                   : nullptr;
   return OnRelayed(attempt.relay.Begin(head, source, cache, out), out);
 }
 
@@ -175,7 +177,7 @@ Ended Delivery::OnBody(std::string_view bytes, Outbox& out) {
   if (s_.lane->phase != Phase::kDiscard) {
     return {};
   }
-  s_.discard_left -= static_cast<uint32_t>(std::min<size_t>(s_.discard_left, bytes.size()));
+  s_.discard_left -= static_cast<uint16_t>(std::min<size_t>(s_.discard_left, bytes.size()));
   return s_.discard_left > 0 ? Ended() : OnEnd(false, out);
 }
 

@@ -49,6 +49,9 @@ Ended Dispatch::Start(Outbox& out) {
   }
   s_.queued == nullptr ? s_.attempts.Start(s_.request.stream(), s_.request.model())
                        : s_.attempts.StartAt(*s_.queued->granted, s_.request.stream());
+  if (s_.may_detour && Detour(s_).BeforeAttempt(out)) [[unlikely]] {
+    return {};
+  }
   if (s_.switches_workflows() && Workflow(s_).IsOutdated()) [[unlikely]] {
     return Workflow(s_).Switch(out);
   }

@@ -149,6 +149,9 @@ bool EndAttempt(State& s, const Ending& ending, Outbox& out) {
 }  // namespace
 
 void Conclude(State& s, Ending ending, Outbox& out) {
+  if (s.may_detour && Detour(s).AfterFailure(ending.failure, out)) [[unlikely]] {
+    return;
+  }
   while (EndAttempt(s, ending, out)) {
     const Ended next = Dispatch(s).Retry(s.attempts.RetryDelay(), out);
     if (!next) {
@@ -198,6 +201,8 @@ void SettleAttempt(State& s, Outbox& out) {
       (record.tokens.input + record.tokens.output == 0 && ending.unreported_output == 0 && !abandoned)) {
     return;
   }
+  // Another node would begin with the first target again, and a former active node would report "not executed".
+  s.may_detour = s.may_detour && s.context.gate == nullptr && latest.provider->resilience.resend_unanswered;
   ending.executed = ending.executed || abandoned;
   ending.discarded = ending.discarded || abandoned;
   record.queue_ms = 0;  // the request's own row has them

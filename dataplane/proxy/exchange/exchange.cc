@@ -141,6 +141,16 @@ void Exchange::WriteRefused(Outbox& out) {
   Take(*state_, Dispatch(*state_).OnWriteRefused(out), out);
 }
 
+void Exchange::AllowDetour() {
+  state_->may_detour = true;
+}
+
+void Exchange::DetoursChanged(Outbox& out) {
+  if (state_->may_detour) {
+    Detour(Enter(*state_, out)).OnNewTable(out);
+  }
+}
+
 void Exchange::UpstreamFailed(UpstreamFailure failure, std::string_view detail, Outbox& out) {
   Take(*state_, Delivery(Enter(*state_, out)).OnFailure(failure, detail, out), out);
 }

@@ -49,6 +49,10 @@ class Exchange {
   void UpstreamReady(bool reused, Outbox& out);
   // The driver did not write the output of UpstreamReady: the loop had stalled, and the gate was closed by then.
   void WriteRefused(Outbox& out);
+  // Before RequestHead: the driver has saved the headers, so it can act on Outbox::detour.
+  void AllowDetour();
+  // Context::detours has a new table.
+  void DetoursChanged(Outbox& out);
   // After Outbox::hand_over: the body before any filter, whether it was decompressed, the hash of the caller's key, and
   // the dialect for errors.
   std::string_view held_body() const;

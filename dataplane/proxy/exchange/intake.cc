@@ -129,7 +129,11 @@ Ended Intake::OnEnd(Outbox& out) {
 
 Ended Intake::RouteAndFilter(Outbox& out) {
   s_.context.health->RequestStarted(s_.context.now);
-  if (Rejected rejected = Route()) {
+  const Rejected rejected = Route();
+  if (s_.may_detour && Detour(s_).AfterRouting(rejected, out)) [[unlikely]] {
+    return {};
+  }
+  if (rejected) {
     return rejected;
   }
   return s_.context.snapshot->objects == nullptr ? Workflow(s_).Begin(out) : CheckObjects(out);

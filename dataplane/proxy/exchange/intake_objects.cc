@@ -22,7 +22,7 @@ Ended OnObjectsChecked(State& s, objects::ObjectCheck& check, Outbox& out) {
   if (!check.unsealed.body.has_value()) {
     return Workflow(s).Begin(out);
   }
-  if (s.context.gate != nullptr) {
+  if (s.may_hand_over()) {
     s.KeepRequest(&State::Workflows::received);
   }
   s.request.ReplaceBody(*check.unsealed.body);

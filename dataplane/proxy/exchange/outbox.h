@@ -15,6 +15,10 @@
 #include "dataplane/base/types/usage_record.h"
 #include "dataplane/filter/step.h"
 
+namespace aurora::detours {
+struct Path;
+}
+
 namespace aurora::forward {
 class Forward;
 }
@@ -47,6 +51,8 @@ class ClientPieces {
 struct Outbox {
   const model::Provider* dial = nullptr;  // take a pooled connection or connect; answer with UpstreamReady/Failed.
                                           // Valid as long as the exchange holds its Snapshot.
+  // With hand_over: the gate is not the reason, but this provider, which another node reaches.
+  const detours::Path* detour = nullptr;
   // What a PendingCall shares. Its reply goes to Exchange::Replied, unless it is cancelled first.
   std::shared_ptr<const steps::CallData> ask;
   // The usage of attempts that another one follows. They are recorded, but are no requests of a client.
@@ -85,6 +91,7 @@ struct Outbox {
     hand_over = gate_closed = reset_client = false;
     parking = 0;
     dial = nullptr;
+    detour = nullptr;
     ask = nullptr;
     failed_attempts.clear();
     upstream.Clear();

@@ -119,6 +119,25 @@ class Dispatch {
   State& s_;
 };
 
+// Hands the request to the driver if another node reaches its provider and this one does not. Each method requires
+// State::may_detour, and returns true if it has done so.
+class Detour {
+ public:
+  explicit Detour(State& state) : s_(state) {}
+  // It comes before the filters and the limits, so that only the serving node runs them while the fault is known.
+  bool AfterRouting(const Rejected& rejected, Outbox& out);
+  bool BeforeAttempt(Outbox& out);
+  bool AfterFailure(AttemptFailure failure, Outbox& out);
+  // Ends the wait for a connection that will not come.
+  void OnNewTable(Outbox& out);
+
+ private:
+  bool Possible() const;
+  bool Take(const detours::Path* path, Outbox& out);
+
+  State& s_;
+};
+
 // Keeps attempts within the quotas of their providers (docs/capacity.md).
 class Pacing {
  public:

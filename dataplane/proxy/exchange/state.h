@@ -118,6 +118,7 @@ struct State {
                : attempts.deadline();
   }
   bool replayable() const { return request.held() && !client.committed(); }
+  bool may_hand_over() const { return context.gate != nullptr || may_detour; }
   bool switches_workflows() const { return workflows != nullptr && workflows->differ; }
   bool races() const { return hedge != nullptr && hedge->running(); }
   bool budgets() const { return switches_workflows() ? workflows->budget : filters.features().budget; }
@@ -128,9 +129,10 @@ struct State {
   admission::Admission admission{context};
   settlement::Settlement settlement{context};
   ClientRequest request{context};
-  [[no_unique_address]] Attempts attempts{context, first_lane.latest};  // The next two fit into its padding.
+  [[no_unique_address]] Attempts attempts{context, first_lane.latest};  // The next three fit into its padding.
+  bool may_detour = false;
   uint8_t without_responses = 0;                   // bit mask: the targets that have responded to /responses with 404
-  uint32_t discard_left = 0;                       // bytes, in kDiscard
+  uint16_t discard_left = 0;                       // bytes, in kDiscard
   std::unique_ptr<objects::ObjectAccess> objects;  // null: no stored object is concerned
   std::unique_ptr<Workflows> workflows;            // null: all targets have the same one
   RequestFilters filters;

@@ -106,7 +106,7 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
     return result.rejection;
   }
   const bool replaces = result.verdict == steps::Verdict::kReplace;
-  if (replaces && s_.context.gate != nullptr && s_.workflows == nullptr) {
+  if (replaces && s_.may_hand_over() && s_.workflows == nullptr) {
     s_.KeepRequest(&State::Workflows::body);
   }
   if (replaces) {

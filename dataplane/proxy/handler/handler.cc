@@ -159,6 +159,20 @@ void Handler::Finish(model::Outcome outcome, Outbox& out) {
   out.finished = true;
 }
 
+bool Handler::TakeDetour(const detours::Path* path, Outbox& out) {
+  if (path == nullptr) {
+    return false;
+  }
+
+  finished_ = true;
+  settlement::Ending unused;
+  Summarize(unused);  // It also releases what the handler has counted.
+  out.close_upstream = true;
+  out.hand_over = true;
+  out.detour = path;
+  return true;
+}
+
 void ContinueIfExpected(const http::Head& head, Outbox& out) {
   if (head.expect_continue && head.minor_version != 0) {
     ClientResponse::Continue(out);

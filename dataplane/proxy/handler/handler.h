@@ -32,6 +32,8 @@ class Handler {
   Handler(const Handler&) = delete;
   Handler& operator=(const Handler&) = delete;
 
+  // As in Exchange.
+  void AllowDetour() { may_detour_ = true; }
   void RequestHead(const http::Head& head, Outbox& out);
   virtual void RequestBody(std::string_view bytes, Outbox& out) = 0;
   virtual void RequestEnd(Outbox& /*out*/) {}
@@ -63,6 +65,7 @@ class Handler {
 
   const model::UsageRecord& record() const { return settlement_.record(); }
   memory::Owner owner() const { return admission_.owner(); }
+  const model::SecretHash& key_hash() const { return admission_.key_hash(); }
   memory::BodyLease& lease() { return lease_; }
 
  protected:
@@ -92,6 +95,9 @@ class Handler {
   // For text that this node has written. That of a server must pass ResponseFilters.
   static Approved Own(std::string_view text) { return OwnMessage::Of(text); }
   void Finish(model::Outcome outcome, Outbox& out);
+  // Unless `path` is null, ends a request without a body unsettled, so that another node serves it, and returns true.
+  // Requires may_detour().
+  bool TakeDetour(const detours::Path* path, Outbox& out);
 
   Context& context() const { return context_; }
   const routes::RouteInfo& route() const { return route_; }
@@ -103,6 +109,7 @@ class Handler {
   const ClientResponse& client() const { return client_; }
   bool draining() const { return draining_; }
   bool finished() const { return finished_; }
+  bool may_detour() const { return may_detour_; }
 
  private:
   void WatchExpiry();
@@ -119,6 +126,7 @@ class Handler {
   bool woken_ = false;
   bool draining_ = false;
   bool finished_ = false;
+  bool may_detour_ = false;
 };
 
 // Tells a client that waits for 100 Continue to send its body.

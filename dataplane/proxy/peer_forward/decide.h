@@ -14,6 +14,7 @@ enum class Arrival : uint8_t {
   kHold,     // there is no leader to forward to: wait for one, or for our own gate to open
   kReject,   // cluster.passive_behavior = reject
   kNotHere,  // another node took this one for the active node
+  kDetour,   // this node may serve it, but cannot use its provider
 };
 
 struct Situation {

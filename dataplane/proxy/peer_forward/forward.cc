@@ -45,6 +45,14 @@ Forward::~Forward() {
   LeaveHold(HoldEnd::kCancelled);
 }
 
+void Forward::TakeBody(std::string_view body, memory::BodyLease& lease) {
+  kept_.Append(*deps_.context.buffers, body);
+  lease_.MoveFrom(lease);
+  (void)lease_.Resize(std::min<uint64_t>(lease_.bytes(), body.size()));
+  record_.request_bytes = body.size();
+  request_over_ = under_way_ = true;
+}
+
 void Forward::Begin(Arrival arrival, bool greeted, Outbox& out) {
   if (arrival == Arrival::kNotHere || arrival == Arrival::kReject) {
     close_ = close_ || (head_.expect_continue() && !greeted);  // the bytes that follow may or may not be a body
@@ -54,11 +62,13 @@ void Forward::Begin(Arrival arrival, bool greeted, Outbox& out) {
   if (head_.expect_continue() && !head_.old_client() && !greeted) {
     out.client.pieces_.Add(http::kContinue);
   }
-  if (!AwaitMemory(out)) {
+  if (!under_way_ && !AwaitMemory(out)) {
     return;
   }
-  if (arrival == Arrival::kForward) {
-    Dial(out);
+  if (arrival == Arrival::kDetour) {
+    TryNow(out);
+  } else if (arrival == Arrival::kForward) {
+    Dial(*deps_.serving.peer, deps_.serving.peer_id, out);
   } else {
     hold_until_ = deps_.context.now + deps_.rules.hold;
     Hold(Instant::Never(), out);
@@ -86,13 +96,13 @@ bool Forward::AwaitMemory(Outbox& out) {
   return grant == memory::Grant::kGranted;
 }
 
-void Forward::Dial(Outbox& out) {
+void Forward::Dial(const model::Provider& peer, uint64_t peer_id, Outbox& out) {
   state_ = State::kDialling;
   dialled_version_ = deps_.serving.version;
-  dialled_peer_ = deps_.serving.peer_id;
+  dialled_peer_ = peer_id;
   upstream_ = true;
   deadline_ = Instant::Never();  // the upstream connection has a time limit of its own
-  out.dial = deps_.serving.peer;
+  out.dial = &peer;
 }
 
 void Forward::Keep(std::string_view bytes, Outbox& out) {
@@ -109,6 +119,20 @@ void Forward::Keep(std::string_view bytes, Outbox& out) {
   }
 }
 
+// An active node that has lost its provider hands over its lease, and returns even the largest request unexecuted.
+bool Forward::MayKeepForReplay(size_t bytes) {
+  if (bytes <= kReplayMax) {
+    return true;
+  }
+  const uint64_t expected = std::max<uint64_t>(bytes, head_.content_length());
+  if (!authenticated_ || expected > deps_.context.options.body_bytes_max ||
+      lease_.Resize(expected + kBufferMax) != memory::Grant::kGranted) {
+    return false;
+  }
+  kept_.Reserve(*deps_.context.buffers, head_.content_length());
+  return true;
+}
+
 void Forward::RequestBody(std::string_view bytes, Outbox& out) {
   record_.request_bytes += bytes.size();
   switch (state_) {
@@ -121,7 +145,7 @@ void Forward::RequestBody(std::string_view bytes, Outbox& out) {
     case State::kSending:
     case State::kRelaying:
       first_write_ = false;
-      if (replayable_ && kept_.size() + bytes.size() <= kReplayMax && state_ == State::kSending) {
+      if (replayable_ && state_ == State::kSending && MayKeepForReplay(kept_.size() + bytes.size())) {
         kept_.Append(*deps_.context.buffers, bytes);
       } else {
         replayable_ = false;
@@ -174,7 +198,10 @@ void Forward::UpstreamReady(bool, Outbox& out) {
   }
   LeaveHold(HoldEnd::kForwarded);
   state_ = State::kSending;
-  first_write_ = true;
+  first_write_ = under_way_ = true;
+  if (detour_ != nullptr) {
+    deps_.context.detours->observer().Forwarded();
+  }
   if (head_text_.empty()) {
     head_.AppendForPeer(head_text_, record_.request_id.view());
   }
@@ -206,6 +233,9 @@ void Forward::UpstreamFailed(UpstreamFailure failure, std::string_view detail, O
   switch (state_) {
     case State::kDialling:
       deps_.observer.ConnectFailed(failure);
+      if (detour_ != nullptr) {
+        deps_.context.detours->Avoid(dialled_peer_, deps_.context.now);
+      }
       Later(Duration::Millis(kPauseMs * std::min<int64_t>(++tries_, kPauseSteps)), out);
       return;
     case State::kSending: {
@@ -261,11 +291,13 @@ void Forward::Hold(Instant retry_at, Outbox& out) {
     held_ = true;
     held_since_ = deps_.context.now;
     held_bytes_ = 0;
-    if (!deps_.budget.TakeBytes(kept_.size())) {
+    // The budget for bodies in flight has admitted these already, and a few of them would fill the one for holds.
+    const size_t bytes = under_way_ ? 0 : kept_.size();
+    if (!deps_.budget.TakeBytes(bytes)) {
       Refuse("Too many requests are waiting for an active node.", HoldEnd::kOverLimit, out);
       return;
     }
-    held_bytes_ = kept_.size();
+    held_bytes_ = bytes;
   }
   deadline_ = std::min(hold_until_, retry_at);
 }
@@ -293,7 +325,7 @@ bool Forward::KeyWorks(Outbox& out) {
 }
 
 void Forward::TryNow(Outbox& out) {
-  if (!KeyWorks(out)) {
+  if (!KeyWorks(out) || (detour_ != nullptr && FollowDetour(out))) {
     return;
   }
   if (deps_.serving.here) {
@@ -304,7 +336,7 @@ void Forward::TryNow(Outbox& out) {
     out.hand_over = true;
     out.resume_client = true;
   } else if (deps_.serving.peer != nullptr) {
-    Dial(out);
+    Dial(*deps_.serving.peer, deps_.serving.peer_id, out);
   } else {
     Hold(Instant::Never(), out);
   }

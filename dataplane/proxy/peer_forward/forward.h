@@ -3,7 +3,8 @@
 // Source: docs/protocols/failover.md#traffic. Thread: pure; the loop's. Time: Context::now. Borrowing: like an
 // Exchange.
 // Bounds: a request waits at most Rules::hold in total. Before there is a connection, at most kBufferMax of the body is
-// read. At most kReplayMax is kept to send the request again.
+// read. Up to kReplayMax is kept to send the request again, and more while the budget for bodies in flight has room.
+// A detour also uses it, for a request whose provider only other nodes reach (forward_detour.cc).
 // Errors, in the caller's dialect: 503 no_active_node with x-aurora-not-executed if the request was certainly not
 // executed; 502 active_node_lost if nobody can know.
 // Always: the request is sent again only if no byte reached the active node or that node answered
@@ -25,6 +26,7 @@
 #include "dataplane/proxy/peer_forward/judge.h"
 #include "dataplane/proxy/peer_forward/saved_head.h"
 #include "dataplane/proxy/peer_forward/stream_position.h"
+#include "dataplane/routing/detours/detours.h"
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/base/types/usage_record.h"
 
@@ -76,6 +78,10 @@ class Forward {
   Forward(const Forward&) = delete;
   Forward& operator=(const Forward&) = delete;
 
+  // Before Begin with Arrival::kDetour. `may_follow_lease`: this node may forward the request to a new active node.
+  void SetDetour(detours::Ticket ticket, bool may_follow_lease);
+  // Before Begin, for a request that has begun as an exchange: takes its whole body, and the memory that it holds.
+  void TakeBody(std::string_view body, memory::BodyLease& lease);
   // `greeted`: the client has already been told to send its body (100 Continue).
   void Begin(Arrival arrival, bool greeted, exchange::Outbox& out);
   void RequestBody(std::string_view bytes, exchange::Outbox& out);
@@ -119,8 +125,16 @@ class Forward {
     kNew, kAwaitMemory, kDialling, kSending, kDiscarding, kHeld, kRelaying, kSwallowing, kHandedOver, kEnded,
   };
 
+  struct Detour {
+    detours::Ticket ticket;
+    std::shared_ptr<const detours::Peer> peer;  // the one that was dialled last
+    bool may_follow_lease = false;
+  };
+
   bool AwaitMemory(exchange::Outbox& out);
-  void Dial(exchange::Outbox& out);
+  bool FollowDetour(exchange::Outbox& out);
+  void Dial(const model::Provider& peer, uint64_t peer_id, exchange::Outbox& out);
+  bool MayKeepForReplay(size_t bytes);
   void Later(Duration pause, exchange::Outbox& out);
   void Hold(Instant retry_at, exchange::Outbox& out);
   void TryNow(exchange::Outbox& out);
@@ -144,6 +158,7 @@ class Forward {
 
   const Deps deps_;
   SavedHead head_;
+  std::unique_ptr<Detour> detour_;  // null: the request goes where Deps::serving says
   const model::SecretHash sha256_;
   const memory::Owner owner_;
   const bool authenticated_;
@@ -172,6 +187,7 @@ class Forward {
   bool first_write_ = false;   // only UpstreamReady has written so far
   bool replayable_ = true;     // kept_ contains the whole body received so far
   bool request_over_ = false;
+  bool under_way_ = false;     // an exchange or another node has had the request
   bool close_ = false;
   bool client_blocked_ = false;
 };

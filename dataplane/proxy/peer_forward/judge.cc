@@ -1,5 +1,7 @@
 #include "dataplane/proxy/peer_forward/judge.h"
 
+#include <algorithm>
+
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
@@ -16,7 +18,42 @@ heads::Match MatchOf(const http::Head& head, memory::Arena& arena) {
   return own != nullptr ? heads::Match{own, "", ""} : heads::FindEndpoint(http::PathOf(head.target), arena);
 }
 
+bool NeedsMissingProvider(const http::Head& head, const heads::Match& match, const model::Catalog& catalog,
+                          const detours::Path& path) {
+  const routes::RouteInfo& route = *match.endpoint;
+  if (route.handling == routes::Handling::kPassthrough) {
+    return match.path.starts_with("/p/" + path.names.provider + "/");
+  }
+  if (const http::Header* const pinned = head.Find("x-aurora-provider"); pinned != nullptr) {
+    const bool names_model =
+        route.handling != routes::Handling::kAccount && route.model_in != routes::ModelIn::kBodyOrDefault;
+    return !names_model && pinned->value == path.names.provider;
+  }
+
+  // Files and batches name no model, and go to a provider of the client's protocol.
+  const bool anthropic = !head.Value(http::HeaderId::kAnthropicVersion).empty();
+  const model::Dialect family = provider::FamilyOf(anthropic ? model::Dialect::kAnthropic : route.dialect);
+  return route.handling == routes::Handling::kAccount && path.dialect == family &&
+         std::ranges::count(catalog.providers, family, &model::Provider::dialect) == 0;
+}
+
 }  // namespace
+
+std::optional<detours::Ticket> DetourOf(const http::Head& head, const exchange::Context& context) {
+  const heads::Match match = MatchOf(head, *context.arena);
+  if (match.endpoint == nullptr || context.snapshot == nullptr) {
+    return std::nullopt;
+  }
+
+  const bool lists_models = match.endpoint->handling == routes::Handling::kModels;
+  for (const auto& [provider, path] : context.detours->table().paths) {
+    const bool lacks_models = lists_models && !path.names.models.empty();
+    if (lacks_models || (path.missing && NeedsMissingProvider(head, match, *context.snapshot->catalog, path))) {
+      return detours::Ticket{.provider = provider, .model = "", .since = context.now, .lists_models = lists_models};
+    }
+  }
+  return std::nullopt;
+}
 
 Caller CallerOf(const http::Head& head, memory::Arena& arena) {
   const std::string_view path = http::PathOf(head.target);

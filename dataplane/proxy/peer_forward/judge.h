@@ -12,6 +12,7 @@
 #include "dataplane/base/memory/owner.h"
 #include "dataplane/base/types/types.h"
 #include "dataplane/base/types/usage_record.h"
+#include "dataplane/routing/detours/detours.h"
 #include "shared/http/message.h"
 
 namespace aurora::forward {
@@ -30,6 +31,9 @@ struct Caller {
 // Absent: the exchange will refuse the request. Not authenticated: this node has just started and knows no keys yet;
 // the node that serves the request checks the key.
 std::optional<Caller> Judge(const http::Head& head, const exchange::Context& context);
+// Returns a ticket if the headers alone show that the request needs a provider that this node lacks. An exchange would
+// respond to such a request before its body. Requires Context::detours.
+std::optional<detours::Ticket> DetourOf(const http::Head& head, const exchange::Context& context);
 // Sets only dialect and endpoint.
 Caller CallerOf(const http::Head& head, memory::Arena& arena);
 

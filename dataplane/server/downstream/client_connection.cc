@@ -175,7 +175,7 @@ void ClientConnection::OnHead() {
   if (loop_.options.admin.has_value() && AdminForward::IsAdminPath(head.target) && !from_peer_) [[unlikely]] {
     admin_ = std::make_unique<AdminForward>(loop_.context, *loop_.options.admin, wire_.PeerIp(),
                                             wire_.tls());
-  } else if ((loop_.context.gate == nullptr && !PassesOn()) || MayServe(head)) {
+  } else if ((loop_.failover == nullptr && loop_.context.detours == nullptr) || StaysHere(head)) {
     Open(head);
   } else {
     websocket_ = heads::WantsWebSocket(head);
@@ -212,10 +212,16 @@ void ClientConnection::Open(const http::Head& head) {
       heads::MayHaveHandler(head) ? heads::FindHandlerRoute(head, loop_.arena) : nullptr;
   if (route == nullptr) [[likely]] {
     exchange_ = loop_.TakeExchange();
+    if (detours_left_ > 0) {
+      exchange_->AllowDetour();
+    }
     return;
   }
   websocket_ = heads::WantsWebSocket(head);
   handler_ = owner_.MakeHandler(*route, wire_, [this] { loop_.Arm(*this, loop_.context.now); });
+  if (detours_left_ > 0) {
+    handler_->AllowDetour();
+  }
 }
 
 void ClientConnection::Reply(const LocalReply& reply) {
@@ -254,7 +260,7 @@ void ClientConnection::OnFramingError(const http::Error& error) {
 void ClientConnection::DrainIfLong() {
   const Outbox& out = loop_.outbox;
   if (out.upstream.count() >= kPiecesBeforeDrain || out.client.count() >= kPiecesBeforeDrain ||
-      out.finished || out.close_upstream || out.parking != 0) {
+      out.finished || out.hand_over || out.close_upstream || out.parking != 0) {
     Drain();
   }
 }

@@ -47,7 +47,7 @@ class ClientConnection final : private loop::WireObserver,
   void Start(std::unique_ptr<uv::TcpStream> stream, std::unique_ptr<tls::Session> session);
   // The loop has a newer policy. A running request ends if its key is no longer valid.
   void PolicyChanged();
-  // Another node leads, or our own gate has opened or closed.
+  // Another node leads, our own gate has opened or closed, or the loop has a new table of detours.
   void RoleChanged();
   // As in forward::Forward.
   bool Awaits(uint64_t peer_id) const { return busy() && forward_ != nullptr && forward_->Awaits(peer_id); }
@@ -129,11 +129,11 @@ class ClientConnection final : private loop::WireObserver,
   bool PassesOn() const {
     return loop_.failover != nullptr && loop_.context.admission != exchange::Admission::kOpen;
   }
-  void HandOver();
-  void HandOverToPeer();
+  bool StaysHere(const http::Head& head);
+  void HandOver(const detours::Path* detour);
+  void HandOverToPeer(const detours::Path* detour);
   void ServeAfterAll();
   void LookAtGate();
-  forward::Arrival DecideClosed() const;
   void Reply(const LocalReply& reply);
   void OnFramingError(const http::Error& error);
   void DrainIfLong();
@@ -166,8 +166,8 @@ class ClientConnection final : private loop::WireObserver,
   std::unique_ptr<AdminForward> admin_;
   std::unique_ptr<RunningCall> call_;  // while the request waits for a reply
   std::unique_ptr<forward::Forward> forward_;
-  forward::SavedHead saved_;      // head of an admitted request; active_passive only
-  std::string_view page_lines_;   // of its caller; active_passive only
+  forward::SavedHead saved_;      // head of an admitted request that may be handed over
+  std::string_view page_lines_;   // of its caller
   upstream::UpstreamConnection* upstream_ = nullptr;
   std::unique_ptr<ParkedUpstream> parked_;
   std::string pipelined_;
@@ -179,6 +179,7 @@ class ClientConnection final : private loop::WireObserver,
   model::Endpoint begun_ = model::Endpoint::kOther;
   const model::Provider* dialled_ = nullptr;  // the provider dialled last, in the exchange's snapshot
   uint8_t dial_count_ = 0;
+  uint8_t detours_left_ = 0;
   uint8_t last_failure_ =
       loop::kFailures;               // why the next dial is a retry; kFailures = because of the answer's status
   bool request_over_ = false;  // the end of the request was reported

@@ -19,6 +19,7 @@ void ClientConnection::Drain() {
       LookAtGate();
     }
     const bool hand_over = out.hand_over;
+    const detours::Path* const detour = out.detour;
     const model::Provider* dial = out.dial;
     std::shared_ptr<const steps::CallData> ask = std::move(out.ask);
     const bool fresh = out.fresh_connection;
@@ -46,7 +47,7 @@ void ClientConnection::Drain() {
       continue;
     }
     if (hand_over) [[unlikely]] {
-      HandOver();
+      HandOver(detour);
       again = true;
       continue;
     }

@@ -1,8 +1,9 @@
-// ClientConnection, the half for active_passive clusters. A request that the gate does not admit runs as a Forward. It
-// can change between Forward and Exchange while nothing of it was executed.
+// ClientConnection, the half for clusters. A request runs as a Forward if the gate does not admit it, or if only other
+// nodes reach its provider. It can change between Forward and Exchange while nothing of it was executed.
 #include <utility>
 
 #include "dataplane/http/headers/request_id.h"
+#include "dataplane/server/loop/detours.h"
 #include "dataplane/server/loop/failover.h"
 #include "dataplane/server/downstream/client_connection.h"
 #include "shared/base/check.h"
@@ -18,15 +19,28 @@ forward::Forward::Deps ForwardDeps(loop::LoopState& loop) {
   return {loop.context, failover.serving(), failover.rules(), failover.budget(), failover.metrics()};
 }
 
-}  // namespace
+// A request that no peer has taken starts again here, where a fallback may turn out to be unreachable too.
+constexpr uint8_t kDetoursMax = 2;
 
-Arrival ClientConnection::DecideClosed() const {
-  const loop::LoopFailover& failover = *loop_.failover;
+std::unique_ptr<forward::Forward> MakeForward(loop::LoopState& loop, Arrival arrival, forward::SavedHead head,
+                                              const forward::Caller& caller, std::string_view request_id) {
+  const bool through_peer = arrival == Arrival::kDetour && loop.context.gate == nullptr;
+  return std::make_unique<forward::Forward>(through_peer ? loop.detours->ForwardDeps(loop.context) : ForwardDeps(loop),
+                                            std::move(head), caller, request_id);
+}
+
+bool MayFollowLease(const loop::LoopState& loop, bool from_peer) {
+  return !from_peer && loop.failover != nullptr && loop.failover->rules().forwards;
+}
+
+Arrival DecideClosed(const loop::LoopFailover& failover, bool from_peer) {
   return forward::Decide({.open = false,
-                           .from_peer = from_peer_,
+                           .from_peer = from_peer,
                            .forwards = failover.rules().forwards,
                            .leader_elsewhere = failover.serving().peer != nullptr});
 }
+
+}  // namespace
 
 // True: an exchange takes the request, to serve it or to refuse it as any node would. False: forward_ has taken it.
 bool ClientConnection::MayServe(const http::Head& head) {
@@ -40,7 +54,7 @@ bool ClientConnection::MayServe(const http::Head& head) {
     return true;
   }
   failover.metrics().CountRefusal(loop::GatePoint::kHeaders);
-  arrival_ = DecideClosed();
+  arrival_ = DecideClosed(*loop_.failover, from_peer_);
   forward::Caller caller = forward::CallerOf(head, *loop_.context.arena);
   if (!from_peer_) {
     const std::optional<forward::Caller> judged = forward::Judge(head, loop_.context);
@@ -55,17 +69,50 @@ bool ClientConnection::MayServe(const http::Head& head) {
   model::FixedString<64> id;
   heads::ChooseRequestId(head, loop_.context.rng, id);
   saved_.Save(head);
-  forward_ = std::make_unique<forward::Forward>(ForwardDeps(loop_), std::move(saved_), caller, id.view());
+  forward_ = MakeForward(loop_, arrival_, std::move(saved_), caller, id.view());
   return false;
 }
 
-void ClientConnection::HandOver() {
+// The result is that of MayServe, for a node of any cluster.
+bool ClientConnection::StaysHere(const http::Head& head) {
+  exchange::Context& context = loop_.context;
+  const bool has_paths = context.detours != nullptr && !context.detours->table().paths.empty();
+  // A forwarded request may wait for the lease to move, but is never forwarded again.
+  detours_left_ = has_paths && (!from_peer_ || context.gate != nullptr) ? kDetoursMax : 0;
+
+  if (context.gate != nullptr || PassesOn()) {
+    if (!MayServe(head)) {
+      return false;
+    }
+  } else if (detours_left_ > 0) {
+    page_lines_ = PageLines(loop_, head);
+    saved_.Save(head);
+  }
+  if (detours_left_ == 0 || !context.detours->troubled()) [[likely]] {
+    return true;
+  }
+
+  std::optional<detours::Ticket> ticket = forward::DetourOf(head, context);
+  std::optional<forward::Caller> caller = ticket.has_value() ? forward::Judge(head, context) : std::nullopt;
+  if (!caller.has_value() || !caller->authenticated) {
+    return true;
+  }
+  caller->page_lines = page_lines_;
+  model::FixedString<64> id;
+  heads::ChooseRequestId(head, context.rng, id);
+  arrival_ = Arrival::kDetour;
+  forward_ = MakeForward(loop_, arrival_, std::move(saved_), *caller, id.view());
+  forward_->SetDetour(*std::move(ticket), MayFollowLease(loop_, from_peer_));
+  return false;
+}
+
+void ClientConnection::HandOver(const detours::Path* detour) {
   AURORA_CHECK(upstream_ == nullptr);
   upstream_blocked_ = false;
   dial_count_ = 0;
   last_failure_ = loop::kFailures;
-  if (exchange_ != nullptr) {
-    HandOverToPeer();
+  if (forward_ == nullptr) {
+    HandOverToPeer(detour);
   } else {
     ServeAfterAll();
   }
@@ -74,32 +121,41 @@ void ClientConnection::HandOver() {
   }
 }
 
-// The gate closed before the request was written to a provider.
-void ClientConnection::HandOverToPeer() {
-  std::unique_ptr<exchange::Exchange> refused = std::move(exchange_);
-  const std::string_view body = refused->held_body();
-  saved_.SetBody(body.size(), refused->inflated());
-  const model::UsageRecord& record = refused->record();
-  forward::Caller caller;
-  caller.sha256 = refused->key_hash();
-  caller.owner = refused->owner();
-  caller.authenticated = true;
-  caller.key_id = record.auth_key_id.view();
-  caller.dialect = refused->dialect();
-  caller.endpoint = record.endpoint;
-  caller.page_lines = page_lines_;
-  arrival_ = DecideClosed();
-  forward_ =
-      std::make_unique<forward::Forward>(ForwardDeps(loop_), std::move(saved_), caller, record.request_id.view());
-  refused->lease().Release();
+// No provider has executed the request. Without `detour`, the gate has closed.
+void ClientConnection::HandOverToPeer(const detours::Path* detour) {
+  const bool session = handler_ != nullptr;
+  const model::UsageRecord& record = session ? handler_->record() : exchange_->record();
+  forward::Caller known;
+  known.sha256 = session ? handler_->key_hash() : exchange_->key_hash();
+  known.owner = caller();
+  known.authenticated = true;
+  known.key_id = record.auth_key_id.view();
+  known.dialect = session ? model::Dialect::kOpenAi : exchange_->dialect();
+  known.endpoint = record.endpoint;
+  known.page_lines = page_lines_;
+
+  const std::string_view body = session ? std::string_view() : exchange_->held_body();
+  saved_.SetBody(body.size(), !session && exchange_->inflated());
+  arrival_ = detour == nullptr ? DecideClosed(*loop_.failover, from_peer_) : Arrival::kDetour;
+  forward_ = MakeForward(loop_, arrival_, std::move(saved_), known, record.request_id.view());
+  forward_->TakeBody(body, session ? handler_->lease() : exchange_->lease());
+  if (detour != nullptr) {
+    --detours_left_;
+    forward_->SetDetour({detour->names.provider, std::string(record.requested_model.view()), loop_.context.now},
+                        MayFollowLease(loop_, from_peer_));
+  }
+
+  // This gives back what the request has reserved of its limits.
+  if (session) {
+    handler_.reset();
+  } else {
+    loop_.GiveExchange(std::move(exchange_));
+  }
   large_ = false;
-  forward_->Begin(arrival_, true, loop_.outbox);
-  forward_->RequestBody(body, loop_.outbox);  // copied, because there is no connection yet
-  forward_->RequestEnd(loop_.outbox);
-  loop_.GiveExchange(std::move(refused));
+  forward_->Begin(arrival_, /*greeted=*/true, loop_.outbox);
 }
 
-// Our own gate opened while the request waited. The request starts again, as if it had just arrived.
+// Our own gate has opened, or a detour has led to no other node. The request starts again, as if it had just arrived.
 void ClientConnection::ServeAfterAll() {
   std::string text;
   forward_->head().AppendAsReceived(text, forward_->record().request_id.view());
@@ -112,7 +168,9 @@ void ClientConnection::ServeAfterAll() {
     return;
   }
   std::unique_ptr<forward::Forward> waited = std::move(forward_);
-  loop_.context.term = loop_.failover->Look().term;
+  if (loop_.failover != nullptr) {
+    loop_.context.term = loop_.failover->Look().term;
+  }
   saved_ = std::move(waited->head());
   Open(decoder.head());
   exchange_ != nullptr ? exchange_->RequestHead(decoder.head(), loop_.outbox)
@@ -145,6 +203,9 @@ void ClientConnection::RoleChanged() {
   if (phase_ == Phase::kBusy && forward_ != nullptr) {
     forward_->RoleChanged(loop_.outbox);
     Drain();
+  } else if (phase_ == Phase::kBusy && exchange_ != nullptr) {
+    exchange_->DetoursChanged(loop_.outbox);
+    DrainIfLong();
   }
 }
 

@@ -72,6 +72,11 @@ Worker::Worker(Options options)
     state_.failover = failover_.get();
     state_.context.gate = options_.every_node_serves ? nullptr : failover_.get();
   }
+  if (options_.detour_observer != nullptr) {
+    detours_ = std::make_unique<loop::LoopDetours>(*options_.detour_observer);
+    state_.detours = detours_.get();
+    state_.context.detours = &detours_->detours();
+  }
 }
 
 Worker::~Worker() {
@@ -161,6 +166,22 @@ void Worker::Adopt(std::shared_ptr<const model::Snapshot> snapshot) {
   applied_seq_.store(seq, std::memory_order_release);
   if (options_.on_applied) {
     options_.on_applied();
+  }
+}
+
+void Worker::PublishDetours(std::shared_ptr<const detours::Table> table) {
+  Post([this, table = std::move(table)]() mutable {
+    state_.Refresh();
+    detours_->Adopt(std::move(table), state_);
+    AnnounceRoleChange();
+  });
+}
+
+void Worker::AnnounceRoleChange() {
+  for (size_t i = connections_.size(); i-- > 0;) {
+    if (i < connections_.size()) {
+      connections_[i]->RoleChanged();
+    }
   }
 }
 
@@ -297,15 +318,14 @@ void Worker::Tick() {
     state_.context.term = options_.term();
   }
   if (failover_ != nullptr && failover_->Refresh()) {
-    for (size_t i = connections_.size(); i-- > 0;) {
-      if (i < connections_.size()) {
-        connections_[i]->RoleChanged();
-      }
-    }
+    AnnounceRoleChange();
     warmth_.Tend();
   }
   if (failover_ != nullptr && !failover_->former_peers().empty()) {
-    WatchFormerPeers(now);
+    WatchFormerPeers(failover_->former_peers());
+  }
+  if (detours_ != nullptr && !detours_->former_peers().empty()) {
+    WatchFormerPeers(detours_->former_peers());
   }
   if (state_.health.changed()) {
     ReportBreakers();
@@ -321,7 +341,7 @@ void Worker::Tick() {
   }
 }
 
-void Worker::WatchFormerPeers(Instant now) {
+void Worker::WatchFormerPeers(loop::FormerPeers& peers) {
   loop::FormerPeers::Requests requests;
   requests.any_awaits = [this](uint64_t peer) {
     return std::any_of(connections_.begin(), connections_.end(), [&](const auto& c) { return c->Awaits(peer); });
@@ -333,7 +353,7 @@ void Worker::WatchFormerPeers(Instant now) {
       }
     }
   };
-  failover_->former_peers().Tick(state_.loop, now, requests);
+  peers.Tick(state_.loop, state_.context.now, requests);
 }
 
 void Worker::RecallFailures(const model::Catalog& catalog) {

@@ -18,6 +18,7 @@
 #include "dataplane/guardrails/engine/source.h"
 #include "dataplane/objects/driver/ledger_client.h"
 #include "dataplane/routing/health/hint.h"
+#include "dataplane/server/loop/detours.h"
 #include "dataplane/server/loop/failover.h"
 #include "dataplane/server/loop/state.h"
 #include "dataplane/translate/response_store/keep_step.h"
@@ -27,6 +28,7 @@
 #include "dataplane/server/downstream/running_report.h"
 #include "dataplane/server/upstream/peer_warmth.h"
 #include "dataplane/server/upstream/pool.h"
+#include "dataplane/server/upstream/prober.h"
 #include "shared/tls/context.h"
 #include "shared/uv/mailbox.h"
 
@@ -73,6 +75,8 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
     // Set in active_passive mode: this node may serve only with a lease, and other requests go to the active node.
     std::optional<loop::FailoverOptions> failover;
     bool every_node_serves = false;  // no lease decides; `failover` is used only while this node has not caught up
+    // It lives longer than the worker. Null: no request leaves this node because of its provider.
+    detours::Observer* detour_observer = nullptr;
     // Where limits are counted; null: nowhere. Both live longer than the worker.
     quota::Words* words = nullptr;
     charges::Keeper* keeper = nullptr;
@@ -99,6 +103,8 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   void Start();
 
   void Publish(std::shared_ptr<const model::Snapshot> snapshot);
+  // Requires Options::detour_observer.
+  void PublishDetours(std::shared_ptr<const detours::Table> table);
   void SetCertificate(std::shared_ptr<tls::ServerContext> context);
   void SetPeerTls(std::shared_ptr<tls::ServerContext> server, std::shared_ptr<tls::ClientContext> client);
   // Answers say Connection: close from now on, so that clients keep no connection that would be closed under them.
@@ -124,6 +130,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   // Call this on the loop's thread only.
   loop::LoopState& state() { return state_; }
   upstream::UpstreamPool& pool() { return pool_; }
+  upstream::Prober& prober() { return prober_; }
   Handlers& handlers() { return handlers_; }
   size_t connection_count() const { return connections_.size(); }
   // Bytes for slow clients that the kernel has not accepted.
@@ -155,7 +162,8 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   void ReportBreakers();
   void ReportBreaker(const model::Catalog& catalog, const health::BreakerChange& change);
   void ReportTrouble(const model::Catalog& catalog);
-  void WatchFormerPeers(Instant now);
+  void AnnounceRoleChange();
+  void WatchFormerPeers(loop::FormerPeers& peers);
   void RecallFailures(const model::Catalog& catalog);
 
   const Options options_;
@@ -167,6 +175,8 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   guard::Source guards_{options_.texts};
   std::unique_ptr<responses::Source> responses_;  // null: no answers are kept
   std::unique_ptr<loop::LoopFailover> failover_;
+  std::unique_ptr<loop::LoopDetours> detours_;
+  upstream::Prober prober_{state_};
   Handlers handlers_{state_, options_.handlers, [this](auto stream) { Accept(std::move(stream), nullptr, false); }};
   upstream::PeerWarmth warmth_;
   PeerPort peer_port_;

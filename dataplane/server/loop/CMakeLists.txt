@@ -1,5 +1,5 @@
 aurora_module(server_loop
-  SOURCES failover.cc failover_metrics.cc former_peers.cc metrics.cc shared_answers.cc spill_file.cc turns.cc
+  SOURCES detours.cc failover.cc failover_metrics.cc former_peers.cc metrics.cc shared_answers.cc spill_file.cc turns.cc
           wire.cc work_memory.cc
   DEPS aurora::base aurora::cache aurora::config aurora::proxy_exchange aurora::proxy_peer_forward
        aurora::routing_health aurora::log aurora::metrics aurora::base_types aurora::server_probes aurora::rolepage

@@ -38,6 +38,7 @@ class UpstreamPool;
 
 namespace aurora::loop {
 
+class LoopDetours;
 class LoopFailover;
 
 struct ServerOptions {
@@ -221,6 +222,7 @@ struct LoopState {
   // Who may serve instead of this node; null unless there is a cluster. If a lease decides who serves, it is equal to
   // context.gate.
   LoopFailover* failover = nullptr;
+  LoopDetours* detours = nullptr;  // set together with context.detours
   std::map<std::string, uint64_t> refused;  // requests without a valid API key in this second, by address
   bool draining = false;  // answers say Connection: close
 };

@@ -75,6 +75,11 @@ void Ops::SetPolicyProblem(std::string_view problem) {
   policy_problem_ = problem;
 }
 
+void Ops::SetProviderProblem(std::string_view problem) {
+  std::lock_guard lock(mutex_);
+  provider_problem_ = problem;
+}
+
 void Ops::SetPolicyWarning(std::string_view warning) {
   std::lock_guard lock(mutex_);
   policy_warning_ = warning;
@@ -89,6 +94,9 @@ std::vector<std::string> Ops::Reasons() const {
     std::lock_guard lock(mutex_);
     if (!policy_problem_.empty()) {
       reasons.push_back(policy_problem_);
+    }
+    if (!provider_problem_.empty()) {
+      reasons.push_back(provider_problem_);
     }
   }
   if (const std::string_view why = WhyNot(admission(), unstored_); !why.empty()) {

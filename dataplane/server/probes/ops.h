@@ -55,6 +55,8 @@ class Ops {
   // What is wrong with the policy file while the last good policy is still used; "" = nothing. /readyz answers 200 and
   // mentions it.
   void SetPolicyWarning(std::string_view warning);
+  // Why this node, which is starting, would serve worse than its peers; "" = it would not.
+  void SetProviderProblem(std::string_view problem);
   void SetDiscovering(bool discovering) { discovering_ = discovering; }
   // False: other nodes have not told yet what they spent of limits and budgets.
   void SetCounting(bool counting) { counting_ = counting; }
@@ -91,6 +93,7 @@ class Ops {
   mutable std::mutex mutex_;
   std::string policy_problem_ = "starting: policy is not loaded yet";  // guarded by mutex_
   std::string policy_warning_;  // guarded by mutex_
+  std::string provider_problem_;  // guarded by mutex_
   std::string unsynced_cause_;  // guarded by mutex_
   std::function<Role()> role_;
 };

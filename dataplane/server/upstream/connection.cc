@@ -5,11 +5,9 @@
 #include <iterator>
 #include <utility>
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include "dataplane/server/loop/failover.h"
+#include "dataplane/server/upstream/liveness.h"
 #include "dataplane/server/upstream/outbound_proxy.h"
 #include "dataplane/server/upstream/pool.h"
 #include "shared/base/check.h"
@@ -17,35 +15,6 @@
 namespace aurora::upstream {
 
 using exchange::UpstreamFailure;
-
-namespace {
-
-// Keeps the connection known to NAT gateways and firewalls between: a model may think for minutes without a byte.
-void KeepAlive(int fd) {
-  const int on = 1;
-  const int idle_s = 30;
-  const int interval_s = 15;
-  setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-  setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
-  setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
-}
-
-// Makes TCP notice a machine that has disappeared. Otherwise a request would wait until its time limit, because an
-// answer may rightly take minutes.
-void NoticeDeadPeer(int fd) {
-  const int on = 1;
-  const int idle_s = 3;
-  const int interval_s = 2;
-  const int probes = 3;
-  const unsigned unacknowledged_ms = 9000;
-  setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-  setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
-  setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
-  setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
-  setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &unacknowledged_ms, sizeof unacknowledged_ms);
-}
-
-}  // namespace
 
 UpstreamConnection::UpstreamConnection(loop::LoopState& loop, UpstreamPool& pool, uint32_t pool_index)
     : loop_(loop),
@@ -74,7 +43,7 @@ void UpstreamConnection::Start(const model::Provider& provider, UpstreamUser& us
   dialling_ = std::make_unique<Dialling>();
   dialling_->host = provider.host;
   dialling_->port = provider.port;
-  to_peer_ = provider.slot == loop::kPeerSlot;
+  to_peer_ = IsPeer(provider);
   // the certificate of another node is checked by its CA, not by its name
   dialling_->server_name = to_peer_ ? std::string() : provider.host;
   dialling_->tls = std::move(tls);
@@ -196,9 +165,10 @@ void UpstreamConnection::StartTls() {
 void UpstreamConnection::Stand() {
   state_ = State::kBusy;
   if (to_peer_) {
-    NoticeDeadPeer(wire_.fd());
+    WatchPeerSocket(wire_.fd());
   } else {
-    KeepAlive(wire_.fd());
+    WatchProviderSocket(wire_.fd());
+    pool_.OnConnected(pool_index_);
   }
   dialling_.reset();
   loop_.timers.Disarm(*this);
@@ -211,6 +181,23 @@ bool UpstreamConnection::ended() const {
   return n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR);
 }
 
+void UpstreamConnection::CheckSend() {
+  if (state_ != State::kBusy) {
+    return;
+  }
+
+  const SendProgress progress = ProgressOfSend(wire_.fd());
+  awaits_ack_ = progress != SendProgress::kAcknowledged;
+  const bool was_stalled = std::exchange(stalled_, progress == SendProgress::kStalled);
+  if (progress == SendProgress::kDead || (stalled_ && !was_stalled)) {
+    pool_.OnSilence(*this);
+  }
+  if (progress == SendProgress::kDead) {
+    wire_.Abort();  // Otherwise the kernel would still deliver the request if the network returned.
+    Fail(UpstreamFailure::kReset, "connection timed out");
+  }
+}
+
 void UpstreamConnection::Lease(UpstreamUser& user) {
   AURORA_DCHECK(state_ == State::kIdle);
   state_ = State::kBusy;
@@ -220,6 +207,7 @@ void UpstreamConnection::Lease(UpstreamUser& user) {
 
 void UpstreamConnection::Idle() {
   state_ = State::kIdle;
+  awaits_ack_ = false;
   user_ = nullptr;
   ChargeTo({});
   idle_since_ = loop_.context.now;
@@ -231,6 +219,7 @@ void UpstreamConnection::Idle() {
 }
 
 bool UpstreamConnection::Write(const exchange::Pieces& pieces) {
+  awaits_ack_ = true;
   if (absolute_ != nullptr && absolute_->at_start) [[unlikely]] {
     return WriteAbsolute(pieces);
   }
@@ -396,9 +385,13 @@ void UpstreamConnection::OnWireFailed(UpstreamFailure failure, std::string_view 
   if (state_ == State::kConnecting) {
     dialling_->last_error = detail;
     TryNextAddress();
-  } else {
-    Fail(state_ == State::kTunnelling ? UpstreamFailure::kProxy : failure, detail);
+    return;
   }
+  const bool went_silent = !to_peer_ && dialling_ == nullptr && MeansSilence(detail);
+  if (went_silent) {
+    pool_.OnSilence(*this);  // It comes first, so that a retry takes none of the other dead connections.
+  }
+  Fail(state_ == State::kTunnelling ? UpstreamFailure::kProxy : failure, detail);
 }
 
 void UpstreamConnection::OnWireDrained() {
@@ -420,6 +413,8 @@ void UpstreamConnection::OnDeadline() {
     TryNextAddress();
   } else if (state_ == State::kConnecting && !wire_.open()) {
     Fail(UpstreamFailure::kConnect, dialling_->last_error);
+  } else if (state_ == State::kResolving) {
+    Fail(UpstreamFailure::kTimeout, kDnsTimedOut);
   } else {
     Fail(UpstreamFailure::kTimeout,
          state_ == State::kHandshaking ? "TLS handshake timed out" : "connect timed out");

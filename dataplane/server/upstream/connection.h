@@ -20,6 +20,8 @@
 
 namespace aurora::upstream {
 
+inline constexpr std::string_view kDnsTimedOut = "DNS lookup timed out";
+
 // The sender of a request on the connection. OnUpstreamBatch ends a group of Head/Body/End calls; carry out the outbox
 // then.
 class UpstreamUser {
@@ -61,6 +63,7 @@ class UpstreamConnection final : private loop::WireObserver, private loop::Timer
   void Upgrade() { upgraded_ = true; }
   // True if the peer has closed an idle connection, even if the loop has not read that yet.
   bool ended() const;
+  std::string PeerIp() const { return wire_.PeerIp(); }
   bool blocked() const { return wire_.blocked(); }
   void ChargeTo(memory::Owner owner) { wire_.charge().PassTo(owner); }
   void Pause() { wire_.Pause(); }
@@ -121,6 +124,8 @@ class UpstreamConnection final : private loop::WireObserver, private loop::Timer
   void ResponseData(std::string_view in);
   void UpgradedData(std::string_view in);
   void Stand();
+  // Fails the connection if the provider has stopped acknowledging what was written.
+  void CheckSend();
   void Fail(exchange::UpstreamFailure failure, std::string_view detail);
   bool WriteAbsolute(const exchange::Pieces& pieces);
 
@@ -137,6 +142,8 @@ class UpstreamConnection final : private loop::WireObserver, private loop::Timer
   bool upgraded_ = false;
   bool to_peer_ = false;
   bool write_failed_ = false;
+  bool awaits_ack_ = false;  // CheckSend has not seen the last write acknowledged
+  bool stalled_ = false;
   Instant idle_since_;
   UpstreamUser* user_ = nullptr;
   std::unique_ptr<Dialling> dialling_;

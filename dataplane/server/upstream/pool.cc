@@ -9,11 +9,18 @@
 namespace aurora::upstream {
 namespace {
 
-// What is no provider comes first: files that clients name, the active node, the control plane.
-constexpr uint32_t kOthers = 3;
-static_assert(model::kFileSlot + kOthers == 0 && loop::kPeerSlot + kOthers == 1 && model::kNoSlot + kOthers == 2);
+// What is no provider comes first: probes, peers, files that clients name, the active node, the control plane.
+constexpr uint32_t kOthers = 5;
+static_assert(kProbeSlot + kOthers == 0 && detours::kPeerSlot + kOthers == 1 && model::kFileSlot + kOthers == 2 &&
+              loop::kPeerSlot + kOthers == 3 && model::kNoSlot + kOthers == 4);
+
+constexpr Duration kSlowDial = Duration::Millis(500);
 
 }  // namespace
+
+bool IsPeer(const model::Provider& provider) {
+  return provider.slot == loop::kPeerSlot || provider.slot == detours::kPeerSlot;
+}
 
 UpstreamPool::~UpstreamPool() {
   for (const auto& connection : all_) {
@@ -29,12 +36,16 @@ uint32_t UpstreamPool::TargetOf(const model::Provider& provider) {
   if (targets_[index] == nullptr) {
     targets_[index] = std::make_unique<Target>();
     if (index >= kOthers) {
+      targets_[index]->provider = provider.name;
       targets_[index]->metrics = &loop_.metrics.Provider(provider);
     }
   }
   Target& target = *targets_[index];
   if (target.host != provider.host || target.port != provider.port || target.tls != provider.tls ||
       target.ca_file != provider.ca_file) [[unlikely]] {
+    if (provider.slot == detours::kPeerSlot) {
+      return index;  // All peers share one target, as the servers of a pool do.
+    }
     target.host = provider.host;
     target.port = provider.port;
     target.tls = provider.tls;
@@ -77,11 +88,9 @@ UpstreamConnection* UpstreamPool::Take(const model::Provider& provider, bool fre
   *reused = false;
   const uint32_t index = TargetOf(provider);
   Target& target = *targets_[index];
-  // A request sent to a node that has died may not be sent again. So connections that the peer has closed are not used.
-  while (provider.slot == loop::kPeerSlot && !target.idle.empty() && target.idle.back()->ended()) {
-    Close(*target.idle.back());
-  }
-  const auto server = address.empty() ? 0 : static_cast<uint32_t>(std::hash<std::string_view>()(address));
+  target.used = true;
+  const std::string_view name = provider.slot == detours::kPeerSlot ? provider.authority : address;
+  const auto server = name.empty() ? 0 : static_cast<uint32_t>(std::hash<std::string_view>()(name));
   if (server != 0) [[unlikely]] {
     const auto found = std::find_if(target.idle.rbegin(), target.idle.rend(),
                                     [server](const UpstreamConnection* idle) { return idle->server_ == server; });
@@ -92,6 +101,11 @@ UpstreamConnection* UpstreamPool::Take(const model::Provider& provider, bool fre
   }
   if (!fresh && !target.idle.empty()) {
     UpstreamConnection* connection = target.idle.back();
+    // A request that was sent to a node that has died may not be sent again, so a closed connection is not used.
+    if (connection->to_peer_ && connection->ended()) [[unlikely]] {
+      Close(*connection);
+      return Take(provider, /*fresh=*/true, user, reused, problem, address);
+    }
     target.idle.pop_back();
     connection->Lease(user);
     *reused = true;
@@ -100,8 +114,9 @@ UpstreamConnection* UpstreamPool::Take(const model::Provider& provider, bool fre
     }
     return connection;
   }
+  target.dials_since = std::min(target.dials_since, loop_.context.now);
   std::shared_ptr<tls::ClientContext> trust;
-  if (provider.slot == loop::kPeerSlot) {
+  if (IsPeer(provider)) {
     trust = peer_trust_;
     if (provider.tls && trust == nullptr) {
       *problem = "cluster.tls is not loaded";
@@ -164,6 +179,39 @@ void UpstreamPool::Sweep() {
            target->idle.front()->idle_since() < oldest) {
       Close(*target->idle.front());
     }
+    if (target != nullptr && !target->provider.empty() && loop_.context.detours != nullptr) {
+      Report(*target);
+    }
+  }
+
+  // It goes backwards, because a connection that ends moves the last one into its place.
+  for (size_t i = all_.size(); i-- > 0;) {
+    if (i < all_.size() && all_[i]->awaits_ack_ && !all_[i]->to_peer_) {
+      all_[i]->CheckSend();
+    }
+  }
+}
+
+void UpstreamPool::Report(Target& target) {
+  detours::Observer& observer = loop_.context.detours->observer();
+  if (std::exchange(target.used, false)) {
+    observer.Used(target.provider);
+  }
+  if (target.dials_since <= loop_.context.now - kSlowDial) {
+    target.dials_since = Instant::Never();
+    observer.Suspect(target.provider);
+  }
+}
+
+void UpstreamPool::OnSilence(const UpstreamConnection& connection) {
+  const Target& target = *targets_[connection.pool_index()];
+  for (UpstreamConnection* const idle : std::vector(target.idle)) {
+    if (idle != &connection && idle->server_ == connection.server_) {
+      Close(*idle);
+    }
+  }
+  if (loop_.context.detours != nullptr && !target.provider.empty()) {
+    loop_.context.detours->observer().Suspect(target.provider);
   }
 }
 

@@ -9,12 +9,18 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/routing/detours/table.h"
 #include "dataplane/server/loop/state.h"
 #include "dataplane/server/upstream/connection.h"
 #include "dataplane/server/upstream/dns_cache.h"
 #include "shared/base/string_map.h"
 
 namespace aurora::upstream {
+
+inline constexpr model::Slot kProbeSlot = detours::kPeerSlot - 1;
+
+// Returns true if the provider stands for another node.
+bool IsPeer(const model::Provider& provider);
 
 class UpstreamPool {
  public:
@@ -32,8 +38,12 @@ class UpstreamPool {
   void Prepare(const model::Catalog& catalog);
   // Sets the CA and certificate for connections to other nodes; null: plain connections.
   void SetPeerTrust(std::shared_ptr<tls::ClientContext> trust) { peer_trust_ = std::move(trust); }
-  // Closes connections that were idle for too long. Call it every second.
+  // Closes connections that were idle for too long or are dead, and reports which providers are in use or do not
+  // accept connections. Call it every second.
   void Sweep();
+  void OnConnected(uint32_t pool_index) { targets_[pool_index]->dials_since = Instant::Never(); }
+  // The provider no longer acknowledges packets on this connection, so the idle ones beside it are discarded.
+  void OnSilence(const UpstreamConnection& connection);
   void CountFailure(uint32_t pool_index, exchange::UpstreamFailure failure);
   void CountRetry(const model::Provider& provider, size_t reason);
 
@@ -52,15 +62,19 @@ class UpstreamPool {
 
  private:
   struct Target {
+    std::string provider;  // "": it is none
     std::string host;
     uint16_t port = 0;
     bool tls = false;
     std::string ca_file;
     uint32_t generation = 0;
+    bool used = false;                       // since the last Sweep
+    Instant dials_since = Instant::Never();  // the first attempt to connect since the last one that succeeded
     loop::ProviderMetrics* metrics = nullptr;
     std::vector<UpstreamConnection*> idle;  // the most recently used last
   };
   uint32_t TargetOf(const model::Provider& provider);
+  void Report(Target& target);
   absl::StatusOr<std::shared_ptr<tls::ClientContext>> Trust(const std::string& ca_file);
 
   loop::LoopState& loop_;

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "dataplane/base/types/snapshot.h"
 #include "dataplane/snapshot/builder/discovery_http.h"
@@ -39,6 +40,8 @@ class TokenKeeper {
   void SetCatalog(std::shared_ptr<const model::Catalog> catalog) { jobs_.SetCatalog(std::move(catalog)); }
   // True once the tokens of all accounts are in force or could not be fetched, or the time limit has passed.
   bool first_round_done() const { return jobs_.first_round_done(); }
+  // One for each credential that needs a token.
+  std::vector<JobReport> reports() const { return jobs_.reports(); }
 
  private:
   Jobs Plan(const std::shared_ptr<const model::Catalog>& catalog) const;

@@ -6,6 +6,7 @@
 #include "dataplane/http/payload/conversation.h"
 #include "dataplane/proxy/exchange/attempts/fallback.h"
 #include "dataplane/routing/capacity/pacer.h"
+#include "dataplane/routing/detours/detours.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -31,6 +32,12 @@ bool SparesBreaker(AttemptFailure failure) {
 
 bool IsUnreachable(AttemptFailure failure) {
   return failure == AttemptFailure::kConnect || failure == AttemptFailure::kConnectTimeout;
+}
+
+// Such a failure says nothing about the provider, and must not keep the other nodes away from it.
+bool IsFaultOfThisNode(const Context& context, const model::Provider& provider) {
+  const detours::Path* const path = context.detours == nullptr ? nullptr : context.detours->FindLost(provider.name);
+  return path != nullptr && path->HasConfirmedHop();
 }
 
 void ReportRejected(const model::Credential& credential, int status, health::Health& health, Instant now) {
@@ -198,6 +205,14 @@ bool Attempts::OnFailure(AttemptFailure failure, bool replayable) {
   return failure != AttemptFailure::kNone && (Retry(failure, replayable) || Fallback(*this).Leave(replayable));
 }
 
+const detours::Path* Attempts::PathAround(AttemptFailure failure) const {
+  // One server of a pool is more likely to be down than this node is to be cut off.
+  if (!IsUnreachable(failure) || (count_ == 1 && HasOtherServer())) {
+    return nullptr;
+  }
+  return context_.detours->Find(latest_->provider->name);
+}
+
 void Attempts::OnEnded(AttemptFailure failure, bool complete) {
   if (!SparesBreaker(failure)) [[unlikely]] {
     ReportHealth(failure);
@@ -222,6 +237,9 @@ void Attempts::ReportHealth(AttemptFailure failure) {
     return;
   }
   const bool unreachable = IsUnreachable(failure);
+  if (!unreachable && IsFaultOfThisNode(context_, target.provider)) {
+    return;
+  }
   if (latest_->server != nullptr) {
     latest_->server->server()->Failed(unreachable, context_.now);
   }
@@ -240,6 +258,9 @@ void Attempts::ReportHealth(AttemptFailure failure) {
 void Attempts::ReportOutlier(health::Failure kind, AttemptFailure failure) {
   if (context_.capacity == nullptr || !routed_ || !health::Outliers::Judges(*latest_->provider) ||
       SparesBreaker(failure) || (kind == health::Failure::kLostTurn && !route().requester.cached)) {
+    return;
+  }
+  if (IsFaultOfThisNode(context_, *latest_->provider)) {
     return;
   }
   const uint64_t caller = IsUnreachable(failure) ? 0 : route().requester.caller;

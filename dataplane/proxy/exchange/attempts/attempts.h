@@ -97,6 +97,9 @@ class Attempts {
   bool OnResponse(const http::Head& head, llm::FailureClass in_body, bool replayable, bool maybe_other_account);
   // The attempt has ended without a response that can be relayed. kNone: it is nobody's fault, and is not repeated.
   bool OnFailure(AttemptFailure failure, bool replayable);
+  // Before OnFailure. Returns a path if no connection could be made, and another node may do better.
+  // Requires Context::detours.
+  const detours::Path* PathAround(AttemptFailure failure) const;
   // Empty: at once, because the next attempt goes elsewhere.
   std::optional<Duration> RetryDelay();
 
@@ -133,7 +136,6 @@ class Attempts {
   Instant deadline() const { return deadline_; }
   // The target of this attempt, or of the next one once that is decided.
   const routing::Candidate& target() const { return route().candidates[targets_.current()]; }
-  bool on_first_target() const { return targets_.current() == 0; }
   uint8_t target_bit() const { return static_cast<uint8_t>(1U << targets_.current()); }
   // Whether a failure could lead elsewhere, so that it is worth looking for one in the body of a response.
   bool has_alternative() const {

@@ -3,6 +3,7 @@
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
+#include "dataplane/routing/detours/detours.h"
 #include "shared/base/utf8.h"
 
 namespace aurora::websocket {
@@ -69,7 +70,10 @@ admission::Rejected ClientSecrets::Issue(std::string& response) {
     admission::ModelCall call{.model = model, .route = &route(), .conversation = {}, .stream = true};
     routing::Route targets;
     usage().model = model;
-    if (admission::Rejected rejected = admission().RouteByModel(call, targets, usage())) {
+    admission::Rejected rejected = admission().RouteByModel(call, targets, usage());
+    const bool peer_has_it = targets.error == routing::RouteError::kNotFound && may_detour() &&
+                             context().detours->FindForModel(admission().catalog(), targets, model) != nullptr;
+    if (rejected && !peer_has_it) {
       return rejected;
     }
   }

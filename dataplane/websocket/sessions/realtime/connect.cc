@@ -8,6 +8,7 @@
 #include "dataplane/proxy/exchange/gate.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
+#include "dataplane/routing/detours/detours.h"
 #include "dataplane/websocket/codec/handshake.h"
 #include "dataplane/websocket/sessions/realtime/session.h"
 #include "shared/base/utf8.h"
@@ -96,7 +97,12 @@ std::string PathAt(const model::Provider& provider, std::string_view model, bool
 }  // namespace
 
 void RealtimeSession::Begin(const http::Head& head, Outbox& out) {
-  if (const Rejected rejected = Admit(head)) {
+  const Rejected rejected = Admit(head);
+  if (may_detour() && (!rejected || rejected->error.code == "model_not_found") &&
+      TakeDetour(context().detours->FindForModel(admission().catalog(), attempts_.route(), model_), out)) {
+    return;
+  }
+  if (rejected) {
     Reject(*rejected, out);
   } else {
     Reserve(out);
@@ -266,6 +272,9 @@ void RealtimeSession::UpstreamFailed(exchange::UpstreamFailure failure, std::str
 }
 
 void RealtimeSession::AttemptFailed(AttemptFailure failure, std::string_view detail, Outbox& out) {
+  if (may_detour() && phase_ == Phase::kDial && TakeDetour(attempts_.PathAround(failure), out)) {
+    return;
+  }
   if (attempts_.OnFailure(failure, true)) {
     Retry(out);
   } else {

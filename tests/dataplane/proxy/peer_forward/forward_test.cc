@@ -191,6 +191,28 @@ constexpr std::string_view kNotYet =
 
 }  // namespace
 
+TEST_CASE("a large request that was not executed is sent again if the memory budget had room to keep it") {
+  const bool has_room = GENERATE(true, false);
+  const auto bodies = std::make_unique<memory::BodyBudget>(int64_t{has_room ? 64 : 16} << 20);
+  memory::BodyLease other;
+  other.Open(bodies.get(), {});
+  REQUIRE(other.Resize(8 << 20) == memory::Grant::kGranted);
+  const std::string body(6 << 20, 'x');
+  Fixture f("POST /v1/messages HTTP/1.1\r\nHost: g\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n");
+  f.context.bodies = bodies.get();
+  f.Begin(Arrival::kForward);
+  f.Ready();
+  f.Body(body);
+  f.Answer("HTTP/1.1 503 No\r\nx-aurora-not-executed: 1\r\nContent-Length: 0\r\n\r\n");
+  CHECK(f.client.empty() == has_room);
+  if (has_room) {
+    f.Lead(false, true);
+    CHECK(f.upstream.empty());
+    f.Ready();
+    CHECK(f.upstream.ends_with(body));
+  }
+}
+
 TEST_CASE("only an open gate serves, and a hop goes nowhere else") {
   for (const bool from_peer : {false, true}) {
     for (const bool forwards : {false, true}) {

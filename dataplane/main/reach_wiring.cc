@@ -1,0 +1,207 @@
+#include "dataplane/main/reach_wiring.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "dataplane/main/failover_wiring.h"
+#include "dataplane/routing/reach_driver/codec.h"
+#include "dataplane/routing/reach_driver/inventory.h"
+#include "shared/crypto/random.h"
+#include "shared/log/log.h"
+#include "shared/rolepage/boottime.h"
+
+namespace aurora::server {
+namespace {
+
+constexpr Duration kPeersKnownWithin = Duration::Seconds(1);
+// A control plane that has restarted names no peer until it has connected to them again.
+constexpr Duration kPeersOutlastStreams = Duration::Seconds(10);
+
+bool HasFaultOf(const std::vector<reach::Finding>& findings, const std::string& provider) {
+  return std::ranges::any_of(findings, [&](const auto& one) { return one.degrades && one.provider == provider; });
+}
+
+}  // namespace
+
+ReachWiring::ReachWiring(const Deps& deps, ControlCalls& calls, metrics::Registry& registry)
+    : deps_(deps),
+      enabled_(deps.config.cluster.enabled && deps.config.cluster.failover_mode != config::FailoverMode::kSingleNode),
+      monitor_(reach::SettingsOf(deps.config), Rng(crypto::RandomU64())),
+      state_(reach::EncodeState({})) {
+  if (enabled_) {
+    calls.Add(DataPlaneCall::kExchangeReach, std::bind_front(&ReachWiring::OnCall, this));
+    registry.Add(metrics_);
+  }
+}
+
+void ReachWiring::Wire(Worker::Options& worker) {
+  if (enabled_) {
+    worker.detour_observer = this;
+  }
+}
+
+bool ReachWiring::AwaitsPeers() const {
+  const bool informed = heard_of_peers_ && catalog_ != nullptr;
+  return enabled_ && !informed && uv::Loop::Now() - started_ < kPeersKnownWithin && deps_.page.ControlPlaneAlive();
+}
+
+void ReachWiring::Suspect(std::string_view provider) {
+  const std::lock_guard lock(mutex_);
+  inbox_.suspected.emplace(provider);
+}
+
+void ReachWiring::Used(std::string_view provider) {
+  const std::lock_guard lock(mutex_);
+  inbox_.used.emplace(provider);
+}
+
+void ReachWiring::OnCall(const DataPlaneCall& call, const channel::Reply& reply) {
+  v1::ReachCall news;
+  if (!news.ParseFromString(call.exchange_reach())) {
+    reply(InvalidArgument("the call cannot be read"));
+    return;
+  }
+
+  for (const v1::ReachPeer& peer : news.changed()) {
+    monitor_.SetPeer(peer.node_id(), reach::DecodePeer(peer, deps_.config.cluster.region));
+  }
+  if (news.node_ids().empty()) {
+    alone_since_ = std::min(alone_since_, uv::Loop::Now());
+  } else {
+    alone_since_ = Instant::Never();
+    monitor_.KeepPeers({news.node_ids().begin(), news.node_ids().end()});
+  }
+  heard_of_peers_ = true;
+
+  // The control plane has cancelled its previous call.
+  waiting_call_ = reply;
+  Step();
+  if (news.known_version() != state_.version()) {
+    Respond();
+  }
+}
+
+void ReachWiring::Respond() {
+  if (waiting_call_) {
+    std::exchange(waiting_call_, nullptr)(state_.SerializeAsString());
+  }
+}
+
+void ReachWiring::FollowPolicy(const PolicyWiring& policy) {
+  std::shared_ptr<const model::Catalog> catalog = deps_.snapshots.Catalog();
+  if (catalog == nullptr) {
+    return;
+  }
+  if (reach::Names unusable = policy.UnusableProviders(); catalog != catalog_ || unusable != inventory_.unusable) {
+    catalog_ = std::move(catalog);
+    inventory_ = reach::InventoryOf(*catalog_);
+    inventory_.unusable = std::move(unusable);
+    monitor_.SetInventory(inventory_);
+  }
+
+  const auto known = std::exchange(token_errors_, policy.ProvidersWithoutToken(*catalog_));
+  for (const auto& [provider, error] : token_errors_) {
+    if (!known.contains(provider)) {
+      const reach::Probe probe{provider, inventory_.defined[provider].identity};
+      monitor_.OnResult(probe, {reach::Cause::kToken, error}, uv::Loop::Now());
+    }
+  }
+}
+
+void ReachWiring::Tick(const PolicyWiring& policy) {
+  if (!enabled_) {
+    return;
+  }
+
+  const Instant now = uv::Loop::Now();
+  if (alone_since_ != Instant::Never() && now - alone_since_ >= kPeersOutlastStreams) {
+    monitor_.KeepPeers({});
+  }
+  monitor_.SetReady(catalog_ != nullptr && deps_.ops.Answer("/readyz", now).status == 200);
+  monitor_.SetActive(NeedsLease(deps_.config.cluster) && deps_.page.GateOpen(rolepage::BoottimeNs()));
+  FollowPolicy(policy);
+  Step();
+}
+
+void ReachWiring::Step() {
+  if (catalog_ == nullptr) {
+    return;
+  }
+
+  Inbox inbox;
+  {
+    const std::lock_guard lock(mutex_);
+    std::swap(inbox, inbox_);
+  }
+  const Instant now = uv::Loop::Now();
+  for (const std::string& provider : inbox.used) {
+    monitor_.Used(provider, now);
+  }
+  for (const std::string& provider : inbox.suspected) {
+    monitor_.Suspect(provider);
+  }
+  for (auto& [probe, result] : inbox.results) {
+    // A connection is of no use without an access token.
+    const auto token_error = token_errors_.find(probe.provider);
+    if (result.cause == reach::Cause::kNone && token_error != token_errors_.end()) {
+      result = {reach::Cause::kToken, token_error->second};
+    }
+    monitor_.OnResult(probe, result, now);
+  }
+
+  reach::Outbox out = monitor_.Step(now);
+  for (const reach::Probe& probe : out.probes) {
+    StartProbe(probe);
+  }
+  if (out.conclusions.has_value()) {
+    Publish(*std::move(out.conclusions));
+  }
+}
+
+void ReachWiring::StartProbe(const reach::Probe& probe) {
+  const auto done = [this, probe](reach::ProbeResult result) {
+    const std::lock_guard lock(mutex_);
+    inbox_.results.emplace_back(probe, std::move(result));
+    (void)deps_.mailbox.Post([this] { Step(); });  // If the mailbox is full, the next tick takes the result.
+  };
+
+  Worker& worker = deps_.workers.first();
+  const uint32_t index = catalog_->provider_by_name.find(probe.provider)->second;
+  worker.Post([&worker, catalog = catalog_, index, done] { worker.prober().Start(catalog->providers[index], done); });
+}
+
+void ReachWiring::Publish(reach::Conclusions conclusions) {
+  for (const auto& worker : deps_.workers.all()) {
+    worker->PublishDetours(conclusions.table);
+  }
+  deps_.ops.SetProviderProblem(conclusions.startup_problem);
+
+  const uint64_t previous = state_.version();
+  state_ = reach::EncodeState(conclusions);
+  if (state_.version() != previous) {
+    Respond();
+  }
+
+  LogChanges(conclusions.findings);
+  metrics_->SetFindings(conclusions.findings);
+  findings_ = std::move(conclusions.findings);
+}
+
+void ReachWiring::LogChanges(const std::vector<reach::Finding>& findings) const {
+  for (const reach::Finding& finding : findings) {
+    if (finding.degrades && !HasFaultOf(findings_, finding.provider)) {
+      log::Warn(finding.text, {{"event", "node_provider_fault"}});
+      deps_.metering.writer().SaveEvent("warning", "node_provider_fault", finding.text);
+    }
+  }
+
+  for (const reach::Finding& finding : findings_) {
+    if (finding.degrades && !HasFaultOf(findings, finding.provider)) {
+      const std::string text = "this node no longer has a fault of its own with provider " + finding.provider;
+      log::Info(text, {{"event", "node_provider_fault_ended"}});
+      deps_.metering.writer().SaveEvent("info", "node_provider_fault_ended", text);
+    }
+  }
+}
+
+}  // namespace aurora::server

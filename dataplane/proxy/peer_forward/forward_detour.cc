@@ -1,0 +1,42 @@
+// Forward, for a request that this node may serve but whose provider it cannot use (docs/protocols/reach.md).
+#include <utility>
+
+#include "dataplane/proxy/peer_forward/forward.h"
+
+namespace aurora::forward {
+
+void Forward::SetDetour(detours::Ticket ticket, bool may_follow_lease) {
+  detours::Observer& observer = deps_.context.detours->observer();
+  observer.Used(ticket.provider);
+  observer.Suspect(ticket.provider);
+  detour_ = std::make_unique<Detour>(Detour{std::move(ticket), nullptr, may_follow_lease});
+}
+
+// Returns false if the detour has ended, and the request goes on like any other that has waited.
+bool Forward::FollowDetour(exchange::Outbox& out) {
+  exchange::Context& context = deps_.context;
+  if (!deps_.serving.here) {
+    const bool may_follow = std::exchange(detour_, nullptr)->may_follow_lease;
+    hold_until_ = context.now + deps_.rules.hold;
+    if (!may_follow) {
+      Refuse("This node is not the active one.", HoldEnd::kRefused, out);
+    }
+    return !may_follow;
+  }
+
+  detours::Step step = context.detours->Next(detour_->ticket, *context.snapshot->catalog, context.now, context.rng);
+  hold_until_ = Instant::Never();  // A detour that takes too long ends on this node, and not with an error.
+  if (step.peer != nullptr) {
+    detour_->peer = std::move(step.peer);
+    detour_->ticket.tried.push_back(detour_->peer->id);
+    Dial(detour_->peer->address, detour_->peer->id, out);
+    return true;
+  }
+
+  // It takes no part of the hold budget, because it would otherwise wait for a connection with the same memory.
+  state_ = State::kHeld;
+  deadline_ = detour_->ticket.since + detours::kWaitMax;
+  return step.waits;
+}
+
+}  // namespace aurora::forward
