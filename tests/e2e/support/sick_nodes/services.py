@@ -104,6 +104,8 @@ class Provider(Handler):
 
     def do_POST(self) -> None:
         body = self.read_body()
+        if self.headers["authorization"] not in ("Bearer key", "Bearer token"):
+            return self.respond({"error": {"message": "Invalid credential"}}, 401)
         if self.node in self.server.denied:
             error = {"code": "unsupported_country_region_territory", "message": "Country not supported"}
             return self.respond({"error": error}, 403)
