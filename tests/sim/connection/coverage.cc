@@ -140,6 +140,8 @@ void Coverage::Add(const History& history, const Kernel& kernel) {
   AddAttempts(history);
   AddWaits(history);
   Count("connections that a provider did not accept", "", history.failed_connects);
+  Count("requests that a sick node sent through its peer", "", history.detours);
+  Count("leases that a sick node gave up", "", history.lease_moved_at == Instant::Never() ? 0 : 1);
   for (size_t verdict = 0; verdict < kVerdictNames.size(); ++verdict) {
     Count("webhook and judge calls: ", kVerdictNames[verdict],
           static_cast<uint64_t>(std::ranges::count(history.verdicts, static_cast<Verdict>(verdict))));

@@ -23,6 +23,11 @@ bool History::Disturbed(const Request& request) const {
                         incident == Incident::kTakeover ||
                         (incident == Incident::kDrain && ConnectionOf(request).plan.transport == Transport::kHttp);
   const Instant end = request.rows.empty() ? request.over : std::max(request.over, request.rows.back()->at);
+  // As with kStepDown, what a former active node has begun may fail.
+  const bool may_have_begun = scenario.sickness.lost != Sickness::kAll || PromptOf(request).api == Api::kMcp;
+  if (lease_moved_at <= end && may_have_begun) {
+    return true;
+  }
   return ConnectionOf(request).gave_up || (!harmless && incident_at <= end) ||
          scenario.kernel.job_delay_max > kProviderTimeout;
 }

@@ -158,6 +158,8 @@ struct History {
   std::deque<Attempt> attempts;
   std::deque<Row> rows;
   Instant incident_at = Instant::Never();
+  Instant lease_moved_at = Instant::Never();  // away from a sick node
+  size_t detours = 0;
   size_t uncounted_bytes = 0;          // the most by which the bytes that wait for clients exceeded the memory budget's
   std::vector<std::string> leftovers;  // what had not ended when the run did
   bool disguise_passed = false;        // a provider has found the secret in one

@@ -5,6 +5,7 @@
 
 #include "tests/sim/connection/capacity_invariants.h"
 #include "tests/sim/connection/disguises.h"
+#include "tests/sim/connection/sickness.h"
 
 namespace aurora::connsim {
 namespace {
@@ -488,7 +489,8 @@ std::vector<Violation> CheckInvariants(const History& history) {
                                                                      &RequestCheck::With<CheckStarvation>,
                                                                      &RequestCheck::With<CheckPace>,
                                                                      &RequestCheck::With<CheckStaleDispatch>,
-                                                                     &RequestCheck::With<CheckAccess>};
+                                                                     &RequestCheck::With<CheckAccess>,
+                                                                     &RequestCheck::With<CheckDetour>};
   std::vector<Violation> violations;
   for (const Request& request : history.requests) {
     if (MayBeUnguarded(history, request)) {

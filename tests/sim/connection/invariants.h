@@ -11,7 +11,7 @@
 
 namespace aurora::connsim {
 
-inline constexpr std::array<std::string_view, 15> kInvariantNames = {"nothing passes a guardrail unchecked",
+inline constexpr std::array<std::string_view, 16> kInvariantNames = {"nothing passes a guardrail unchecked",
                                                                      "all content comes from one attempt",
                                                                      "a cache hit equals a complete response",
                                                                      "each attempt is settled once",
@@ -25,7 +25,8 @@ inline constexpr std::array<std::string_view, 15> kInvariantNames = {"nothing pa
                                                                      "no waiting request starves",
                                                                      "retries and hedges consume capacity",
                                                                      "nothing is sent for a client that has left",
-                                                                     "spillover gives no wider access"};
+                                                                     "spillover gives no wider access",
+                                                                     "a peer serves what a sick node cannot"};
 
 struct Violation {
   size_t invariant = 0;  // from 1

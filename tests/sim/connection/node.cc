@@ -80,7 +80,7 @@ struct Node::Parts {
   std::unique_ptr<server::Worker> worker;
 };
 
-Node::Node(History& history, uint64_t seed, bool passive, Limits* limits)
+Node::Node(History& history, uint64_t seed, bool passive, Limits* limits, detours::Observer* sick)
     : history_(history), parts_(std::make_unique<Parts>(BudgetBytes(history.scenario))) {
   parts_->ops.SetPolicyProblem("");
   server::Worker::Options options;
@@ -100,7 +100,8 @@ Node::Node(History& history, uint64_t seed, bool passive, Limits* limits)
     Record(record);
     return true;
   };
-  if (passive) {
+  options.detour_observer = sick;
+  if (passive && (sick == nullptr || history.scenario.sickness.moves_lease)) {
     options.failover = PassiveOptions(parts_->held);
   }
   parts_->worker = std::make_unique<server::Worker>(std::move(options));
@@ -147,6 +148,12 @@ void Node::Record(const model::UsageRecord& record) {
 void Node::Publish(std::shared_ptr<const model::Snapshot> snapshot) {
   if (parts_->worker != nullptr) {
     parts_->worker->Publish(std::move(snapshot));
+  }
+}
+
+void Node::PublishDetours(std::shared_ptr<const detours::Table> table) {
+  if (parts_->worker != nullptr) {
+    parts_->worker->PublishDetours(std::move(table));
   }
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "dataplane/base/types/snapshot.h"
+#include "dataplane/routing/detours/detours.h"
 #include "tests/sim/connection/history.h"
 
 namespace aurora::connsim {
@@ -15,12 +16,13 @@ class Limits;
 
 class Node {
  public:
-  // `limits`: null if none are counted.
-  Node(History& history, uint64_t seed, bool passive, Limits* limits);
+  // `limits`: null if none are counted. `sick`: null unless the scenario's Sickness applies to this node.
+  Node(History& history, uint64_t seed, bool passive, Limits* limits, detours::Observer* sick = nullptr);
   ~Node();
 
   // All of these do nothing after Shutdown.
   void Publish(std::shared_ptr<const model::Snapshot> snapshot);
+  void PublishDetours(std::shared_ptr<const detours::Table> table);
   void Drain();
   void Shutdown();
   // For a passive node.

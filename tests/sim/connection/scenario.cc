@@ -313,6 +313,12 @@ Scenario::Scenario(uint64_t seed) {
   keeps_requests = Chance(rng, 88);
   incident = passive_node && incident == kNone && Chance(rng, 40) ? kStepDown : incident;
   incident = incident == kNewPolicy && seed % 2 == 0 ? kNoGuardrails : incident;
+  if (passive_node && incident != kTakeover && incident != kStepDown && Chance(rng, 55)) {
+    sickness = {.lost = Pick<uint8_t>(rng, {Sickness::kAll, Sickness::kAll, Sickness::kAll, 1, 2, 6}),
+                .drops = Chance(rng, 40),
+                .known = Chance(rng, 30),
+                .moves_lease = Chance(rng, 30)};
+  }
 }
 
 Script Scenario::ChooseScript(Rng& rng, const Prompt& prompt, const Script* previous, bool repeat) const {
@@ -392,6 +398,7 @@ std::string Scenario::Describe() const {
   for (size_t i = 0; i < targets.size(); ++i) {
     text += Cat(ProviderName(i), ": ", kVendorNames[static_cast<size_t>(targets[i].vendor)],
                 targets[i].flaky ? ", flaky" : "", targets[i].paced ? ", paced" : "", targets[i].pool ? ", pool" : "",
+                sickness.HasLost(i) ? ", lost by the second node" : "",
                 "; guardrails: ", NamesOf(targets[i].guards, kGuardNames), "\n");
   }
   for (size_t i = 0; i < prompts.size(); ++i) {

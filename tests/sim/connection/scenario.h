@@ -251,6 +251,17 @@ enum class Focus : uint8_t {
   kFlood,         // a stream exceeds kWithheldBytesMax, and its webhook's on_error is allow
 };
 
+// The second node may serve, but cannot connect to some providers.
+struct Sickness {
+  static constexpr uint8_t kAll = (1U << kProviders) - 1;
+  bool HasLost(size_t target) const { return (lost >> target & 1U) != 0; }
+
+  uint8_t lost = 0;          // a bit for each provider; 0: the node is an ordinary passive one
+  bool drops = false;        // Connections hang instead of being refused.
+  bool known = false;        // Probes have found the fault before the first request.
+  bool moves_lease = false;  // active_passive
+};
+
 struct Scenario {
   explicit Scenario(uint64_t seed);
   // `previous`: of the request's previous attempt; null: this is its first.
@@ -271,6 +282,7 @@ struct Scenario {
   bool keeps_requests = true;  // there is memory to keep them for a retry
   bool passive_node = false;
   bool leader_known = true;  // to the passive node, from the start
+  Sickness sickness;
 
   bool resends = false;         // resilience.resend_unanswered
   bool strict_breaker = false;  // one failure opens it

@@ -12,6 +12,7 @@
 #include "tests/sim/connection/node.h"
 #include "tests/sim/connection/policy.h"
 #include "tests/sim/connection/servers.h"
+#include "tests/sim/connection/sickness.h"
 
 namespace aurora::connsim {
 namespace {
@@ -38,6 +39,7 @@ class World {
   History history_;
   Servers servers_;
   const std::unique_ptr<Limits> limits_ = scenario_.limits ? std::make_unique<Limits>() : nullptr;
+  const std::unique_ptr<SickNode> sick_ = scenario_.sickness.lost == 0 ? nullptr : std::make_unique<SickNode>(history_);
   std::list<Client> clients_;
   std::list<Node> nodes_;  // the active one, then the passive one if there is one
   uint64_t policies_ = 0;
@@ -54,9 +56,11 @@ World::World(uint64_t seed, bool trace)
   }
   nodes_.emplace_back(history_, seed, false, limits_.get());
   if (scenario_.passive_node) {
-    nodes_.emplace_back(history_, seed + 1, true, limits_.get());
+    nodes_.emplace_back(history_, seed + 1, true, limits_.get(), sick_.get());
   }
-  if (scenario_.incident == Incident::kStepDown) {
+  if (sick_ != nullptr) {
+    sick_->Start(nodes_.back());
+  } else if (scenario_.incident == Incident::kStepDown) {
     nodes_.back().TakeOver();
   } else if (scenario_.passive_node) {
     kernel_.After(scenario_.leader_known ? Duration() : kernel_.UpTo(Duration::Seconds(4)), [this] {
@@ -72,7 +76,7 @@ void World::Publish(bool with_key) {
   const std::shared_ptr<const model::Snapshot> snapshot =
       MakeSnapshot(scenario_, ++policies_, with_key, limits_ == nullptr ? model::CountedLimits() : limits_->of_key());
   for (Node& node : nodes_) {
-    node.Publish(snapshot);
+    node.Publish(sick_ != nullptr && &node == &nodes_.back() ? sick_->CutOff(*snapshot) : snapshot);
   }
 }
 
@@ -184,7 +188,8 @@ std::vector<Violation> World::Run(Coverage& coverage) {
     // What a gateway has written may still be on its way to a server.
     bool arrived = false;
     kernel_.After(Duration::Millis(100), [&arrived] { arrived = true; });
-    const Duration patience = Duration::Seconds(15) + scenario_.kernel.job_delay_max * 2;
+    const int nodes_with_jobs = sick_ == nullptr ? 1 : 2;  // A request that is handed over runs its jobs again.
+    const Duration patience = Duration::Seconds(15) + scenario_.kernel.job_delay_max * 2 * nodes_with_jobs;
     if (!RunUntil(patience, [&] { return arrived && Leftovers().empty(); })) {
       history_.leftovers.push_back("after the clients have left there remain: " + Leftovers());
     }

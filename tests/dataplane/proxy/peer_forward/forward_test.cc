@@ -408,8 +408,9 @@ TEST_CASE("bodies that wait are counted, and one too many is refused") {
   CHECK(f.observer.holds == std::vector<HoldEnd>{HoldEnd::kOverLimit});
 }
 
-TEST_CASE("a long body is streamed, and then not-executed is relayed instead of acted on") {
+TEST_CASE("a body above the limit is streamed, and then not-executed is relayed instead of acted on") {
   Fixture f("POST /v1/embeddings HTTP/1.1\r\nHost: g\r\nTransfer-Encoding: chunked\r\n\r\n");
+  f.context.options.body_bytes_max = 1'400'000;
   f.Begin(Arrival::kForward);
   f.Ready();
   f.upstream.clear();
