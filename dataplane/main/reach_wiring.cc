@@ -23,6 +23,25 @@ bool HasFaultOf(const std::vector<reach::Finding>& findings, const std::string& 
 
 }  // namespace
 
+class ReachWiring::LoopObserver final : public detours::Observer {
+ public:
+  LoopObserver(ReachWiring& wiring, size_t loop) : wiring_(wiring), loop_(loop) {}
+
+  void Suspect(std::string_view provider) override {
+    const std::lock_guard lock(wiring_.mutex_);
+    wiring_.inbox_.suspected.emplace(provider, loop_);
+  }
+  void Used(std::string_view provider) override {
+    const std::lock_guard lock(wiring_.mutex_);
+    wiring_.inbox_.used.emplace(provider);
+  }
+  void Forwarded() override { wiring_.metrics_->CountForwarded(); }
+
+ private:
+  ReachWiring& wiring_;
+  const size_t loop_;
+};
+
 ReachWiring::ReachWiring(const Deps& deps, ControlCalls& calls, metrics::Registry& registry)
     : deps_(deps),
       enabled_(deps.config.cluster.enabled && deps.config.cluster.failover_mode != config::FailoverMode::kSingleNode),
@@ -36,23 +55,13 @@ ReachWiring::ReachWiring(const Deps& deps, ControlCalls& calls, metrics::Registr
 
 void ReachWiring::Wire(Worker::Options& worker) {
   if (enabled_) {
-    worker.detour_observer = this;
+    worker.detour_observer = observers_.emplace_back(std::make_unique<LoopObserver>(*this, worker.index)).get();
   }
 }
 
 bool ReachWiring::AwaitsPeers() const {
   const bool informed = heard_of_peers_ && catalog_ != nullptr;
   return enabled_ && !informed && uv::Loop::Now() - started_ < kPeersKnownWithin && deps_.page.ControlPlaneAlive();
-}
-
-void ReachWiring::Suspect(std::string_view provider) {
-  const std::lock_guard lock(mutex_);
-  inbox_.suspected.emplace(provider);
-}
-
-void ReachWiring::Used(std::string_view provider) {
-  const std::lock_guard lock(mutex_);
-  inbox_.used.emplace(provider);
 }
 
 void ReachWiring::OnCall(const DataPlaneCall& call, const channel::Reply& reply) {
@@ -137,10 +146,14 @@ void ReachWiring::Step() {
   for (const std::string& provider : inbox.used) {
     monitor_.Used(provider, now);
   }
-  for (const std::string& provider : inbox.suspected) {
+  for (const auto& [provider, loop] : inbox.suspected) {
+    if (ProbeSite& site = sites_[provider]; !site.failing) {
+      site.loop = loop;
+    }
     monitor_.Suspect(provider);
   }
   for (auto& [probe, result] : inbox.results) {
+    sites_[probe.provider].failing = result.cause != reach::Cause::kNone;
     // A connection is of no use without an access token.
     const auto token_error = token_errors_.find(probe.provider);
     if (result.cause == reach::Cause::kNone && token_error != token_errors_.end()) {
@@ -165,7 +178,7 @@ void ReachWiring::StartProbe(const reach::Probe& probe) {
     (void)deps_.mailbox.Post([this] { Step(); });  // If the mailbox is full, the next tick takes the result.
   };
 
-  Worker& worker = deps_.workers.first();
+  Worker& worker = *deps_.workers.all()[sites_[probe.provider].loop];
   const uint32_t index = catalog_->provider_by_name.find(probe.provider)->second;
   worker.Post([&worker, catalog = catalog_, index, done] { worker.prober().Start(catalog->providers[index], done); });
 }

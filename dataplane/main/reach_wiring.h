@@ -1,6 +1,6 @@
-// ReachWiring: drives the reach::Monitor. It runs its probes on the first loop, exchanges reports through the control
+// ReachWiring: drives the reach::Monitor. It runs its probes on the loops, exchanges reports through the control
 // plane, and publishes its conclusions to the loops, /readyz, the metrics and the log. Source: docs/protocols/reach.md.
-// Thread: the main thread; the loops call the methods of detours::Observer. Errors: none.
+// Thread: the main thread; the loops call what Wire gives them. Errors: none.
 // Always: without a control plane the last known peers stay in use.
 #pragma once
 
@@ -19,7 +19,7 @@
 
 namespace aurora::server {
 
-class ReachWiring final : private detours::Observer {
+class ReachWiring {
  public:
   // All of these are valid for as long as its methods are called.
   struct Deps {
@@ -43,14 +43,18 @@ class ReachWiring final : private detours::Observer {
  private:
   // What the loops have reported since the last Step.
   struct Inbox {
-    reach::Names suspected;
+    reach::ByName<size_t> suspected;  // with the index of the loop
     reach::Names used;
     std::vector<std::pair<reach::Probe, reach::ProbeResult>> results;
   };
 
-  void Suspect(std::string_view provider) override;
-  void Used(std::string_view provider) override;
-  void Forwarded() override { metrics_->CountForwarded(); }
+  class LoopObserver;
+
+  // Each loop has its own DNS cache, so probes run on the loop that has had the failure until they succeed there.
+  struct ProbeSite {
+    size_t loop = 0;
+    bool failing = false;
+  };
 
   void OnCall(const DataPlaneCall& call, const channel::Reply& reply);
   void Respond();
@@ -68,6 +72,8 @@ class ReachWiring final : private detours::Observer {
   std::shared_ptr<const model::Catalog> catalog_;  // null: no policy is loaded yet
   reach::Inventory inventory_;
   reach::ByName<std::string> token_errors_;
+  reach::ByName<ProbeSite> sites_;
+  std::vector<std::unique_ptr<detours::Observer>> observers_;
   std::vector<reach::Finding> findings_;
   v1::ReachState state_;
   channel::Reply waiting_call_;  // empty: the control plane does not wait for a new state
