@@ -18,6 +18,7 @@ bool IsRedirect(int status) {
 }  // namespace
 
 Ended Delivery::OnHead(const http::Head& head, Outbox& out) {
+  s_.may_detour = false;  // Another node would send the request to this provider again.
   if (s_.lane->phase != Phase::kAwaitHead || (head.status >= 100 && head.status < 200 && head.status != 101)) {
     return {};
   }
@@ -134,7 +135,6 @@ Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, 
 
 Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
   s_.lane->phase = Phase::kRelay;
-  s_.may_detour = false;
   if (s_.workflows != nullptr && !s_.workflows->differ) [[unlikely]] {
     s_.workflows.reset();
   }
