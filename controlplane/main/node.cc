@@ -35,6 +35,7 @@
 #include "controlplane/cluster/policy_sync/propagation.h"
 #include "controlplane/signin/driver/service.h"
 #include "controlplane/webhooks/sender/sender.h"
+#include "shared/config/drain.h"
 #include "shared/config/secret_file.h"
 #include "shared/log/log.h"
 #include "shared/rolepage/control_page.h"
@@ -445,7 +446,7 @@ void Node::Impl::OnSignal(int signum) {
     Drain();
     return;
   }
-  const Duration drain_max = config_.server.drain_grace + config_.server.drain_timeout;
+  const Duration drain_max = config_.server.drain_grace + config::DrainTimeoutsOf(config_).while_others_serve;
   departure_.emplace(loop_, Departure::Deps{*cluster_, *handlers_, *page_, drain_max}, [this] { Drain(); });
 }
 

@@ -19,6 +19,7 @@ void AgentWiring::Wire(Worker::Options& worker) {
   };
   options.sockets.message_bytes_max = static_cast<size_t>(server_.limits.websocket_message_max_bytes);
   options.sockets.sessions_max = server_.limits.websocket_sessions_max;
+  options.sockets.drain_timeout = server_.drain_timeout;
   options.sockets.count = [this](int64_t change) { return socket_count_ += change; };
 }
 

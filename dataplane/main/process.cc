@@ -19,6 +19,7 @@
 #include "shared/crypto/sha256.h"
 #include "shared/log/log.h"
 #include "shared/process/cpu_limit.h"
+#include "shared/rolepage/boottime.h"
 
 namespace aurora::server {
 namespace {
@@ -320,7 +321,9 @@ void Process::Stopping() {
     log::Flush();
     std::_Exit(1);
   }
-  log::Info("draining", {{"grace", config_.server.drain_grace}, {"timeout", config_.server.drain_timeout}});
+  log::Info("draining", {{"grace", config_.server.drain_grace},
+                         {"timeout", drain_timeouts_.alone},
+                         {"timeout_while_others_serve", drain_timeouts_.while_others_serve}});
   ops_.SetDraining();
   page_->SetDraining(true);
   for (const auto& worker : workers_.all()) {
@@ -353,16 +356,23 @@ void Process::Advance() {
       worker->StopAccepting(std::min(config_.server.drain_grace, kIdleMax));
     }
     phase_ = Phase::kDraining;
-    phase_ends_ = now + config_.server.drain_timeout;
+    phase_ends_ = now + drain_timeouts_.alone;
+    long_drain_ends_ = now + drain_timeouts_.while_others_serve;
   }
   const bool awaits_leaves = phase_ != Phase::kServing && AwaitsLeaves(now);
   if (phase_ != Phase::kDraining) {
     return;
   }
   const bool drained = std::ranges::all_of(workers_.all(), [](const auto& one) { return one->drained(); });
-  if ((!drained || awaits_leaves) && now < phase_ends_) {
+  const Instant deadline = page_->OthersServe(rolepage::BoottimeNs()) ? long_drain_ends_ : phase_ends_;
+  if ((!drained || awaits_leaves) && now < deadline) {
     return;
   }
+
+  // The export has the rest of the short drain. A collector that is down must not hold each node for the long one.
+  constexpr Duration kExportAfterLongDrain = Duration::Seconds(30);
+  phase_ends_ = std::clamp(now + kExportAfterLongDrain, phase_ends_, deadline);
+
   uint64_t cut = 0;
   for (const auto& worker : workers_.all()) {
     worker->Stop();

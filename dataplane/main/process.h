@@ -3,7 +3,8 @@
 // and metrics. The Workers have loops of their own for traffic.
 // Shutdown after the first SIGTERM: the node reports that it is not ready, and `draining` in the role page. It
 // answers with Connection: close. After drain_grace it accepts no further connections. When no connection is left or
-// drain_timeout is over, the rest is cut and reported; exit 0. A second SIGTERM ends the process at once.
+// the drain timeout is over, the rest is cut and reported; exit 0. It may be longer while another node serves.
+// A second SIGTERM ends the process at once.
 // Within the same time, a hub also waits for the requests of leaves that it has admitted.
 // Errors: Create says in one line what to change; main prints it and exits 2.
 #pragma once
@@ -36,6 +37,7 @@
 #include "dataplane/main/workers.h"
 #include "dataplane/server/downstream/key_watch.h"
 #include "shared/config/config.h"
+#include "shared/config/drain.h"
 #include "shared/httpd/server.h"
 #include "shared/metrics/metrics.h"
 #include "shared/rolepage/data_page.h"
@@ -74,6 +76,7 @@ class Process {
 
   const config::Config config_;
   const size_t loops_ = LoopCount(config_.server);
+  const config::DrainTimeouts drain_timeouts_ = config::DrainTimeoutsOf(config_);
   const Instant started_ = uv::Loop::Now();
   uv::Loop loop_;
   std::optional<rolepage::LockFile> lock_;
@@ -117,6 +120,7 @@ class Process {
   Instant stopping_since_;
   Instant leaves_settled_;  // Never(): this hub holds requests of leaves
   Instant phase_ends_;
+  Instant long_drain_ends_;  // replaces phase_ends_ of the drain while another node serves
 };
 
 }  // namespace aurora::server

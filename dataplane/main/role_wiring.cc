@@ -78,6 +78,7 @@ void RoleWiring::PublishRolePage() {
     page_.SetApplied({.epoch = epoch, .seq = seq});
   }
   page_.SetInFlight(static_cast<uint64_t>(std::max<int64_t>(in_flight, 0)));
+  ops_.SetCordoned(page_.CordonInEffect(rolepage::BoottimeNs()));
   page_.SetReady(ops_.Answer("/readyz", uv::Loop::Now()).status == 200);
 }
 

@@ -270,13 +270,14 @@ class Builder {
     WithId(Leaf(nodes, "get", "Show one entry", [this](Session& s) { return NodesGet(s, f_.id); }));
     WithId(Leaf(nodes, "remove", "Remove a node that failed or left",
                 [this](Session& s) { return NodesRemove(s, f_.id); }));
-    CLI::App* drain = Leaf(nodes, "drain", "Transfer leadership and keep the node from leading",
+    CLI::App* drain = Leaf(nodes, "drain", "Transfer leadership and keep the node from leading; see also cordon",
                            [this](Session& s) { return NodesDrain(s, f_.self ? "" : f_.id, true); });
     CLI::Option* which = drain->add_option("ID", f_.id);
     drain->add_flag("--self", f_.self, "Drain the node that you are connected to")->excludes(which);
     Leaf(nodes, "undrain", "Let a node lead again; default: the connected node",
          [this](Session& s) { return NodesDrain(s, f_.id, false); })
         ->add_option("ID", f_.id);
+    AddCordons(*nodes, action_);
     Failover();
     CLI::App* sync = Group("sync", "Inspect policy replication");
     Leaf(sync, "status", "Show whether this node has caught up", [](Session& s) { return SyncStatus(s); });

@@ -196,7 +196,9 @@ DataPlane Failover::LookAtDataPlane() {
     return DataPlane::kFrozen;
   }
   const bool leads = role_ == Role::kLeader || role_ == Role::kDraining;
-  return data->ready && !data->draining && (!drained_ || leads) ? DataPlane::kReady : DataPlane::kNotReady;
+  // A cordon moves only traffic. Otherwise a cluster whose leaves serve could be left without a leader.
+  const bool ready = data->ready || deps_.page->cordon() != rolepage::CordonScope::kNone;
+  return ready && !data->draining && (!drained_ || leads) ? DataPlane::kReady : DataPlane::kNotReady;
 }
 
 void Failover::OnPoll() {

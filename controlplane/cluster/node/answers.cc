@@ -137,12 +137,12 @@ void ClusterImpl::Undrain(const std::string& actor, const std::string& node_id,
   OnLoopLater(reply, [this, actor, node_id, reply] { commands_.BeginUndrain(actor, node_id, reply); });
 }
 
-void ClusterImpl::Cordon(const v1::CordonNodeRequest&, admin::Reply<v1::CordonNodeResponse> reply) {
-  reply(absl::UnimplementedError("this version cannot cordon nodes"));
+void ClusterImpl::Cordon(const v1::CordonNodeRequest& request, admin::Reply<v1::CordonNodeResponse> reply) {
+  OnLoopLater(reply, [this, request, reply] { rotation_.Cordon(request, reply); });
 }
 
-void ClusterImpl::Uncordon(const v1::UncordonNodeRequest&, admin::Reply<v1::UncordonNodeResponse> reply) {
-  reply(absl::UnimplementedError("this version cannot uncordon nodes"));
+void ClusterImpl::Uncordon(const v1::UncordonNodeRequest& request, admin::Reply<v1::UncordonNodeResponse> reply) {
+  OnLoopLater(reply, [this, request, reply] { rotation_.Uncordon(request, reply); });
 }
 
 void ClusterImpl::AddVoters(const std::string& actor, const v1::AddVotersRequest& request,

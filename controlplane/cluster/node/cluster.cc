@@ -62,6 +62,7 @@ absl::Status ClusterImpl::Open() {
   gossip_watch_.MeetStoredNodes();
   second_.StartRepeating(kSecond);
   OnSecond();
+  rotation_.Start();
   roster_driver_.Arm();
   return absl::OkStatus();
 }

@@ -14,6 +14,7 @@
 #include "controlplane/cluster/node/cluster.h"
 #include "controlplane/cluster/node/gossip_ring.h"
 #include "controlplane/cluster/policy_sync/policy_sync.h"
+#include "controlplane/cluster/roster/ready_nodes.h"
 #include "controlplane/cluster/transport/links.h"
 #include "controlplane/cluster/transport/server.h"
 #include "controlplane/gossip/driver/gossip.h"
@@ -56,6 +57,7 @@ struct NodeContext {
   std::unique_ptr<streams::ControlServer> server;
   std::unique_ptr<gossip::Gossip> gossip;
   bool leaving = false;
+  std::vector<roster::ReadyNode> ready_sample;  // what this hub reports to its leaves
 };
 
 }  // namespace aurora::cluster

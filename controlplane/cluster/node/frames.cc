@@ -68,6 +68,8 @@ v1::Heartbeat ToProto(const roster::PeerHeartbeat& heartbeat, const std::string&
   out.set_role(role);
   out.set_data_plane(heartbeat.data_plane);
   out.set_drained(heartbeat.drained);
+  out.set_cordoned(heartbeat.cordoned);
+  out.set_unready(heartbeat.unready);
   out.set_problem(heartbeat.problem);
   out.set_load(heartbeat.load);
   out.set_lag_ms(heartbeat.lag_ms);
@@ -108,6 +110,8 @@ roster::PeerHeartbeat FromProto(const v1::Heartbeat& heartbeat) {
   out.role = heartbeat.role();
   out.data_plane = heartbeat.data_plane();
   out.drained = heartbeat.drained();
+  out.cordoned = heartbeat.cordoned();
+  out.unready = heartbeat.unready();
   out.problem = heartbeat.problem();
   out.load = heartbeat.load();
   out.lag_ms = heartbeat.lag_ms();

@@ -23,6 +23,7 @@
 #include "controlplane/cluster/node/reach.h"
 #include "controlplane/cluster/node/role.h"
 #include "controlplane/cluster/node/roster_driver.h"
+#include "controlplane/cluster/node/rotation.h"
 #include "controlplane/cluster/node/status_report.h"
 #include "shared/uv/timer.h"
 
@@ -154,6 +155,7 @@ class ClusterImpl final : public Cluster {
   JoinAuth join_auth_{node_, role_};
   ReachLink reach_{node_, role_};
   Questions questions_{node_, role_, *this};
+  Rotation rotation_{node_, role_, roster_driver_, questions_};
   FailoverReport failover_report_{node_, role_};
   FailoverCommands commands_{node_, role_, roster_driver_, questions_, failover_report_};
   StatusReport status_{node_, role_, gossip_watch_, join_auth_, questions_, failover_report_};

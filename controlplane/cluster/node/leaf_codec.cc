@@ -28,6 +28,8 @@ void PutLeaves(std::span<const hubs::Leaf> leaves, LeafEntries* out) {
     entry.set_gossip_addr(leaf.gossip_addr);
     entry.set_sync_addr(leaf.sync_addr);
     entry.set_data_plane(leaf.data_plane);
+    entry.set_cordoned(leaf.cordoned);
+    entry.set_unready(leaf.unready);
     entry.set_problem(leaf.problem);
     entry.mutable_provider_faults()->Add(leaf.provider_faults.begin(), leaf.provider_faults.end());
     entry.mutable_provider_warnings()->Add(leaf.provider_warnings.begin(), leaf.provider_warnings.end());
@@ -51,6 +53,8 @@ std::vector<hubs::Leaf> LeavesOf(const LeafEntries& entries) {
                       .gossip_addr = entry.gossip_addr(),
                       .sync_addr = entry.sync_addr(),
                       .data_plane = entry.data_plane(),
+                      .cordoned = entry.cordoned(),
+                      .unready = entry.unready(),
                       .problem = entry.problem(),
                       .gossip_keys = {entry.gossip_key_fingerprints().begin(), entry.gossip_key_fingerprints().end()},
                       .timeout = Duration::Millis(entry.timeout_ms()),

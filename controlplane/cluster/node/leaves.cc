@@ -26,6 +26,8 @@ hubs::Leaf LeafOf(const roster::LeafView& view) {
           .gossip_addr = node.gossip_addr,
           .sync_addr = node.sync_addr,
           .data_plane = node.data_plane,
+          .cordoned = node.cordoned,
+          .unready = node.unready,
           .problem = view.problems.empty() ? "" : view.problems.front(),
           .gossip_keys = node.gossip_keys,
           .timeout = view.timeout,
@@ -57,6 +59,8 @@ roster::NodeView ViewOf(const hubs::Directory::Entry& entry) {
   node.status = StatusOf(entry.state);
   node.role = leaf.hub ? "peer" : "leaf";
   node.data_plane = entry.IsMember() ? leaf.data_plane : "down";
+  node.cordoned = entry.IsMember() && leaf.cordoned;
+  node.unready = entry.IsMember() && leaf.unready;
   node.advertise_url = leaf.advertise_url;
   node.gossip_addr = leaf.gossip_addr;
   node.sync_addr = leaf.sync_addr;

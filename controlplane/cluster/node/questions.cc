@@ -182,6 +182,10 @@ void Questions::OnRoutedQuestion(const std::string& method, const std::string& r
   if (method == kPromoteQuestion) {
     role_.OnPromotionRequest();
     respond(std::string());
+  } else if (v1::CordonNodeRequest cordon; method == kCordonCall && cordon.ParseFromString(request)) {
+    api_.Cordon(cordon, Encoding<v1::CordonNodeResponse>(std::move(respond)));
+  } else if (v1::UncordonNodeRequest uncordon; method == kUncordonCall && uncordon.ParseFromString(request)) {
+    api_.Uncordon(uncordon, Encoding<v1::UncordonNodeResponse>(std::move(respond)));
   } else if (!for_hubs) {
     answerer_(method, request, std::move(respond));
   } else if (role_.leaf()) {

@@ -21,6 +21,8 @@ namespace aurora::cluster {
 inline constexpr std::string_view kNodesQuestion = "Nodes";
 inline constexpr std::string_view kStatusQuestion = "Status";
 inline constexpr std::string_view kPromoteQuestion = "Promote";
+inline constexpr std::string_view kCordonCall = "Cordon";
+inline constexpr std::string_view kUncordonCall = "Uncordon";
 
 class Questions {
  public:

@@ -386,6 +386,12 @@ membership::NodeMeta HubRole::GossipMeta() const {
 
 v1::Heartbeat HubRole::ToFrame() const {
   v1::Heartbeat heartbeat = ToProto(node_.roster->Heartbeat(), RoleNow());
+  for (const roster::ReadyNode& node : node_.ready_sample) {
+    v1::ReadyNode& ready = *heartbeat.add_ready_nodes();
+    ready.set_node_id(node.node_id);
+    ready.set_region(node.region);
+    ready.set_cordoned(node.cordoned);
+  }
   if (node_.Exclusive() && !attached_.empty()) {
     const failover::LeaderAddress& leader = node_.failover->leader_address();
     heartbeat.mutable_leader()->set_term(leader.term);

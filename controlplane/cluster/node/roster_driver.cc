@@ -168,6 +168,8 @@ void RosterDriver::TellLocal() {
   }
   local.lag_ms = node_.sync->Lag().millis();
   local.drained = node_.failover->drained();
+  local.cordoned = node_.deps.page->cordon() != rolepage::CordonScope::kNone;
+  local.unready = !node_.deps.page->Data().value_or(rolepage::DataState()).ready;
   Step([&](Instant now, int64_t wall, auto& out) { node_.roster->SetLocal(now, wall, std::move(local), out); });
 }
 

@@ -74,6 +74,9 @@ v1::GetClusterStatusResponse StatusReport::OwnStatus() const {
   if (std::string lost = role_.LostWarning(); !lost.empty()) {
     out.add_warnings(std::move(lost));
   }
+  for (std::string& warning : roster::CordonWarnings(view)) {
+    out.add_warnings(std::move(warning));
+  }
   // Such a seed is why a fresh node waits. A member works without it.
   for (const std::string& trouble : gossip_watch_.seed_troubles()) {
     *(view.cluster_id.empty() ? out.add_reasons() : out.add_warnings()) = trouble;
@@ -100,6 +103,9 @@ v1::ListNodesResponse StatusReport::OwnNodes() const {
     to->set_role(node.role);
     to->set_data_plane(node.data_plane);
     to->set_drained(node.drained);
+    if (node.cordoned) {
+      to->set_cordoned(true);
+    }
     to->set_advertise_url(node.advertise_url);
     to->set_gossip_addr(node.gossip_addr);
     to->set_sync_addr(node.sync_addr);

@@ -13,7 +13,7 @@ const NodeView* Nearest(const ClusterView& view) {
   }
   const auto order = [&](const NodeView& node) {
     const bool region = node.region == self->region;
-    return std::tuple(!(region && node.zone == self->zone), !region,
+    return std::tuple(!region, node.cordoned || node.unready, !(region && node.zone == self->zone),
                       std::hash<std::string>()(self->node_id + "/" + node.node_id));
   };
   const NodeView* best = nullptr;
@@ -23,6 +23,11 @@ const NodeView* Nearest(const ClusterView& view) {
     if (serves && (best == nullptr || order(node) < order(*best))) {
       best = &node;
     }
+  }
+
+  // A cordoned node can serve a request itself, which is better than a doubtful peer or another region.
+  if (self->cordoned && best != nullptr && (best->cordoned || best->unready || best->region != self->region)) {
+    return nullptr;
   }
   return best;
 }

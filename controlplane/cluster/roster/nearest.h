@@ -10,6 +10,7 @@
 namespace aurora::roster {
 
 // Null: no other node serves. Only nodes that live, serve and are not drained count.
+// Within a region, those that are cordoned or not ready come last.
 const NodeView* Nearest(const ClusterView& view);
 
 }  // namespace aurora::roster

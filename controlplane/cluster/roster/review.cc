@@ -217,6 +217,8 @@ PeerHeartbeat Roster::Heartbeat() const {
   out.role = RoleOf(self_);
   out.data_plane = local_.data_plane;
   out.drained = local_.drained;
+  out.cordoned = local_.cordoned;
+  out.unready = local_.unready;
   out.problem = local_.problem;
   out.load = local_.load;
   out.lag_ms = local_.lag_ms;
@@ -275,6 +277,8 @@ NodeView Roster::ViewOf(Instant now, const Peer& peer) const {
   if (peer.heartbeat.has_value() && (view.status == Status::kAlive || view.status == Status::kSuspect)) {
     view.data_plane = peer.heartbeat->data_plane;
     view.drained = peer.heartbeat->drained;
+    view.cordoned = peer.heartbeat->cordoned;
+    view.unready = peer.heartbeat->unready;
     view.lag_ms = peer.heartbeat->lag_ms;
     view.load = peer.heartbeat->load;
     view.gossip_keys = peer.heartbeat->gossip_keys;

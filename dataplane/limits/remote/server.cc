@@ -170,9 +170,13 @@ void Server::Forget(Leaf& leaf) {
 }
 
 bool Server::HoldsRequests(Instant taken_before) const {
-  const auto is_earlier = [taken_before](const auto& request) { return request.second.taken < taken_before; };
+  // A session books only itself, as one request. Nothing of that is refunded, and it may last for an hour.
+  const auto is_estimate = [](const quota::Booking& booking) { return booking.units > 1; };
+  const auto is_awaited = [&](const auto& request) {
+    return request.second.taken < taken_before && std::ranges::any_of(request.second.bookings, is_estimate);
+  };
   return std::ranges::any_of(leaves_,
-                             [&](const auto& leaf) { return std::ranges::any_of(leaf.second.requests, is_earlier); });
+                             [&](const auto& leaf) { return std::ranges::any_of(leaf.second.requests, is_awaited); });
 }
 
 void Server::Expire(Instant now) {

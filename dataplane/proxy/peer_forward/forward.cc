@@ -135,6 +135,9 @@ bool Forward::MayKeepForReplay(size_t bytes) {
 
 void Forward::RequestBody(std::string_view bytes, Outbox& out) {
   record_.request_bytes += bytes.size();
+  if (head_.websocket()) {
+    client_frames_.Advance(bytes);
+  }
   switch (state_) {
     case State::kAwaitMemory:
     case State::kDialling:

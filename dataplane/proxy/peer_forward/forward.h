@@ -22,6 +22,7 @@
 #include "dataplane/proxy/exchange/exchange.h"
 #include "dataplane/proxy/exchange/outbox.h"
 #include "dataplane/proxy/peer_forward/decide.h"
+#include "dataplane/proxy/peer_forward/frame_position.h"
 #include "dataplane/proxy/peer_forward/hold_budget.h"
 #include "dataplane/proxy/peer_forward/judge.h"
 #include "dataplane/proxy/peer_forward/saved_head.h"
@@ -111,6 +112,9 @@ class Forward {
   // That node leads no more and does not react.
   void PeerFrozen(uint64_t peer_id, exchange::Outbox& out);
   void ShutDown(exchange::Outbox& out);
+  // Ends a WebSocket session after its turn, and an MCP stream of notifications. Other requests continue. It has no
+  // effect in the middle of a frame or an event, so the driver repeats it.
+  void EndSession(exchange::Outbox& out);
 
   const model::UsageRecord& record() const { return record_; }
   // After Outbox::hand_over: our own gate is open, and the request starts again here as an Exchange.
@@ -170,6 +174,8 @@ class Forward {
   memory::BodyLease lease_;  // for kept_ and the socket's write queue
   answer::AnswerWriter writer_;
   StreamPosition position_;
+  FramePosition client_frames_;
+  bool sent_drain_notice_ = false;
   Instant began_;
   Instant deadline_ = Instant::Never();
   Instant hold_until_ = Instant::Never();

@@ -56,6 +56,16 @@ std::string_view SavedHead::target() const {
   return std::string_view(text_).substr(begin, text_.find(' ', begin) - begin);
 }
 
+bool SavedHead::ListensToMcp() const {
+  const std::string_view text = text_;
+  for (size_t at = text.find('\n'); at != std::string_view::npos; at = text.find('\n', at + 1)) {
+    if (http::StartsWithIgnoreCase(text.substr(at + 1), "mcp-method: subscriptions/listen\r")) {
+      return true;
+    }
+  }
+  return method_ == http::Method::kGet;
+}
+
 void SavedHead::SetBody(uint64_t size, bool inflated) {
   if (body_ != http::Head::Body::kNone) {
     body_ = http::Head::Body::kLength;

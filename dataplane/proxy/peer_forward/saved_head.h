@@ -31,6 +31,8 @@ class SavedHead {
   bool websocket() const { return websocket_; }  // it is a handshake, and keeps the headers that say so
   bool expect_continue() const { return expect_continue_; }
   bool names_version() const { return names_version_; }  // it has the header anthropic-version
+  // Returns true if this request, on an MCP route, opens a stream of notifications.
+  bool ListensToMcp() const;
 
  private:
   void AppendTail(std::string& out, std::string_view request_id) const;

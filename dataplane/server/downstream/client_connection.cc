@@ -150,14 +150,6 @@ Duration ClientConnection::OnTurn() {
   return tiny ? std::min(Duration(), kTinyTimeMax - (uv::Loop::Now() - began)) : Duration();
 }
 
-void ClientConnection::ProcessPipelined() {
-  std::string bytes = std::exchange(pipelined_, {});
-  bytes.reserve(bytes.size() + uv::kReadPadding);
-  wire_.Resume();
-  AwaitRequest();
-  Process(bytes);
-}
-
 void ClientConnection::OnHead() {
   const http::Head& head = decoder_.head();
   head_begun_ = false;
@@ -185,7 +177,9 @@ void ClientConnection::OnHead() {
   last_failure_ = loop::kFailures;
   client_blocked_ = upstream_blocked_ = false;
   const bool crowded = wire_.tls() && !websocket_ && loop_.context.bodies != nullptr && loop_.context.bodies->crowded();
-  if (loop_.draining || close_when_done_ || crowded) {
+  // A client on a keep-alive connection would never ask the balancer for another node. A new session may stay.
+  const bool moves_client = loop_.ops.cordoned() && handler_ == nullptr;
+  if (loop_.draining || close_when_done_ || crowded || moves_client) {
     Step([](auto& e) { e.CloseAfterResponse(); });
   }
   if (exchange_ != nullptr) [[likely]] {
@@ -320,7 +314,11 @@ void ClientConnection::OnDeadline() {
       return;
     case Phase::kIdle:
       if (!pipelined_.empty() && !wire_.blocked()) {
-        ProcessPipelined();
+        std::string bytes = std::exchange(pipelined_, {});
+        bytes.reserve(bytes.size() + uv::kReadPadding);
+        wire_.Resume();
+        AwaitRequest();
+        Process(bytes);
         return;
       }
       if (head_begun_ && !decoder_.idle()) {
@@ -369,6 +367,23 @@ void ClientConnection::CloseWhenDone(Duration idle) {
     AwaitRequest();
   } else if (phase_ == Phase::kBusy) {
     Step([](auto& e) { e.CloseAfterResponse(); });
+  }
+}
+
+void ClientConnection::EndSession() {
+  if (phase_ != Phase::kBusy) {
+    return;
+  }
+
+  // A Realtime conversation cannot continue on another connection, so only a shutdown ends it.
+  if (begun_ == model::Endpoint::kRealtime && !close_when_done_) {
+    return;
+  }
+  if (forward_ != nullptr) {
+    forward_->EndSession(loop_.outbox);
+    Drain();
+  } else if (handler_ != nullptr) {
+    handler_->CloseAfterResponse();
   }
 }
 

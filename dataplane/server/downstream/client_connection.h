@@ -56,6 +56,8 @@ class ClientConnection final : private loop::WireObserver,
   void ShutDown();
   // The next answer whose head is not out yet is the last. Without one, the connection is closed after `idle`.
   void CloseWhenDone(Duration idle);
+  // Ends a WebSocket session or an MCP stream of notifications at a point where its client can connect again.
+  void EndSession();
   // Ends the running request; the client sees an abort.
   void Cut();
   size_t queued_bytes() const { return wire_.queued_bytes(); }
@@ -112,7 +114,6 @@ class ClientConnection final : private loop::WireObserver,
   }
 
   void Process(std::string_view in);
-  void ProcessPipelined();
   void OnHead();
   bool TakeTurn();
   void PaceReading();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "dataplane/http/headers/request_id.h"
+#include "dataplane/server/downstream/cordon.h"
 #include "dataplane/server/loop/detours.h"
 #include "dataplane/server/loop/failover.h"
 #include "dataplane/server/downstream/client_connection.h"
@@ -47,7 +48,8 @@ bool ClientConnection::MayServe(const http::Head& head) {
   loop::LoopFailover& failover = *loop_.failover;
   page_lines_ = PageLines(loop_, head);
   const exchange::GateLook look = failover.Look();
-  const bool open = look.open && (!from_peer_ || loop_.context.admission == exchange::Admission::kOpen);
+  const bool diverted = !from_peer_ && CordonDiverts(loop_, wire_);
+  const bool open = look.open && !diverted && (!from_peer_ || loop_.context.admission == exchange::Admission::kOpen);
   if (open) {
     loop_.context.term = look.term;
     saved_.Save(head);
@@ -80,7 +82,7 @@ bool ClientConnection::StaysHere(const http::Head& head) {
   // A forwarded request may wait for the lease to move, but is never forwarded again.
   detours_left_ = has_paths && (!from_peer_ || context.gate != nullptr) ? kDetoursMax : 0;
 
-  if (context.gate != nullptr || PassesOn()) {
+  if (context.gate != nullptr || PassesOn() || CordonDiverts(loop_, wire_)) {
     if (!MayServe(head)) {
       return false;
     }

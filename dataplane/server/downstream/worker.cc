@@ -234,6 +234,15 @@ void Worker::ClosePorts(Duration idle, int tries) {
   ports_closed_.store(true);
 }
 
+// A connection may remove itself from the list.
+void Worker::EndSessions() {
+  for (size_t i = connections_.size(); i-- > 0;) {
+    if (i < connections_.size()) {
+      connections_[i]->EndSession();
+    }
+  }
+}
+
 void Worker::Stop() {
   if (!thread_.joinable()) {
     return;
@@ -332,6 +341,10 @@ void Worker::Tick() {
   }
   if (++tick_count_ % (Duration::Seconds(1).millis() / tick_every_.millis()) != 0) {
     return;
+  }
+  const bool was_cordoned = std::exchange(cordoned_, options_.ops->cordoned());
+  if (ports_closed_.load() || (cordoned_ && !was_cordoned)) {
+    EndSessions();
   }
   pool_.Sweep();
   warmth_.Tend();

@@ -158,6 +158,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   void Adopt(std::shared_ptr<const model::Snapshot> snapshot);
   void ClosePorts(Duration idle, int tries);
   void Shut();
+  void EndSessions();
   void ReportProviders(const model::Catalog& catalog);
   void ReportBreakers();
   void ReportBreaker(const model::Catalog& catalog, const health::BreakerChange& change);
@@ -183,6 +184,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   uv::Mailbox mailbox_;
   uv::Mailbox verdicts_;  // of a leaf's hub and of the pacer; so many that they could fill mailbox_
   uv::Timer tick_;
+  bool cordoned_ = false;  // as of the last tick
   Instant tick_due_ = Instant::Never();
   const Duration tick_every_ = options_.clustered || options_.failover.has_value() ? kTick : kStandaloneTick;
   int64_t tick_count_ = 0;

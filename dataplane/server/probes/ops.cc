@@ -90,6 +90,9 @@ std::vector<std::string> Ops::Reasons() const {
   if (draining_) {
     reasons.emplace_back("draining: the process is shutting down");
   }
+  if (cordoned_) {
+    reasons.emplace_back("cordoned: other nodes take the traffic until `aurora-ctl nodes uncordon`");
+  }
   {
     std::lock_guard lock(mutex_);
     if (!policy_problem_.empty()) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/proxy/exchange/drain_notice.h"
 #include "dataplane/websocket/codec/handshake.h"
 #include "shared/base/utf8.h"
 
@@ -95,6 +96,9 @@ void Session::ReadClient(Outbox& out) {
         SendFrame(Opcode::kPong, Own(decoder.payload()), out);
         break;
       case Decoder::Event::kPong:
+        if (decoder.payload() == exchange::kDrainNotice) {
+          CloseAfterResponse();
+        }
         break;
       case Decoder::Event::kClose:
       case Decoder::Event::kError:

@@ -26,7 +26,8 @@ const std::vector<Column> kNodeColumns = {{"NODE", "node_id"},
                                           {"URL", "advertise_url", true},
                                           {"GOSSIP", "gossip_addr", true},
                                           {"SYNC", "sync_addr", true},
-                                          {"LAG-MS", "lag_ms", true}};
+                                          {"LAG-MS", "lag_ms", true},
+                                          {"CORDONED", "cordoned"}};
 
 const std::vector<Column> kGossipKeyColumns = {
     {"FINGERPRINT", "fingerprint"}, {"PRIMARY", "primary"}, {"SOURCE", "source"}, {"MISSING-ON", "missing_on"}};

@@ -51,6 +51,7 @@ export interface ClusterNode {
   role: string;
   is_leader: boolean;
   drained?: boolean;
+  cordoned?: boolean;
   may_serve_stale?: boolean;
   data_plane: string;
   advertise_url: string;

@@ -41,6 +41,7 @@ function Name({ node, open }: { node: ClusterNode; open: (id: string) => void })
       {node.role === "active" && !node.is_leader && <Chip>Active</Chip>}
       {node.role === "standby" && <Chip>Standby</Chip>}
       {node.drained === true && <Chip title="It does not lead until it is undrained or restarted">Drained</Chip>}
+      {node.cordoned === true && <Chip title="It takes traffic only while no other node is ready">Cordoned</Chip>}
     </span>
   );
 }

@@ -293,14 +293,29 @@ void RealtimeSession::Retry(Outbox& out) {
 }
 
 Instant RealtimeSession::Deadline() const {
-  return std::min({Session::Deadline(), deadline_, provider_.deadline(), ends_at(),
+  return std::min({Session::Deadline(), deadline_, provider_.deadline(), ends_at(), DrainDeadline(),
                    check_ == nullptr ? Instant::Never() : check_->call.deadline(),
                    output_waits() ? output_->call().deadline() : Instant::Never()});
+}
+
+Instant RealtimeSession::DrainDeadline() const {
+  if (drain_ends_ == Instant::Never() || phase_ != Phase::kRelay) {
+    return Instant::Never();
+  }
+  if (!turns_.empty() || asked_) {
+    return drain_ends_;
+  }
+
+  constexpr Duration kIdleAfter = Duration::Seconds(10);
+  return std::min(drain_ends_, last_event_at_ + kIdleAfter);
 }
 
 void RealtimeSession::OnTick(Outbox& out) {
   const Instant now = context().now;
   Session::OnTick(out);
+  if (draining()) {
+    drain_ends_ = std::min(drain_ends_, now + options().drain_timeout);
+  }
   if (finished() || (phase_ != Phase::kRelay && now < deadline_)) {
     return;
   }
@@ -314,6 +329,8 @@ void RealtimeSession::OnTick(Outbox& out) {
   } else if (phase_ != Phase::kRelay) {
     out.close_upstream = true;
     AttemptFailed(AttemptFailure::kConnectTimeout, "", out);
+  } else if (now >= DrainDeadline()) {
+    ShutDown(out);
   } else if (now >= ends_at()) {
     SendError({400, "session_expired", "A session lasts at most 60 minutes.", ""}, "", out);
     Close(kGoingAway, "session_expired", out);

@@ -63,6 +63,7 @@ void RealtimeSession::SendToProvider(Opcode opcode, std::string_view payload, Ou
 }
 
 void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
+  last_event_at_ = context().now;
   if (type == "input_audio_buffer.append") {
     input_.audio_bytes += event["audio"].text().size();
     transcription_.AddAudio(event["audio"].text().size());
@@ -245,6 +246,7 @@ void RealtimeSession::ReadProvider(Outbox& out) {
 }
 
 void RealtimeSession::OnProviderEvent(std::string_view text, Outbox& out) {
+  last_event_at_ = context().now;
   Rejected rejected;
   if (FiltersOutput()) {
     rejected = FilterOutput(text, out);

@@ -75,6 +75,8 @@ class RealtimeSession final : public Session {
   void Retry(Outbox& out);
   void OnTick(Outbox& out) override;
   Instant Deadline() const override;
+  // Returns when a drain closes this session, which would never end on its own.
+  Instant DrainDeadline() const;
   void OnPolicyChanged(Outbox& out) override;
   // False: the session has been ended.
   bool PassGate(Outbox& out);
@@ -122,6 +124,8 @@ class RealtimeSession final : public Session {
   const OnTurn on_turn_;
   Phase phase_ = Phase::kAwaitLimits;
   Instant deadline_ = Instant::Never();  // of the phase, or until a turn's limits are asked again
+  Instant drain_ends_ = Instant::Never();
+  Instant last_event_at_ = context().now;  // in either direction
   exchange::Attempts::Latest attempt_;
   exchange::Attempts attempts_{context(), attempt_};
   std::unique_ptr<Opening> opening_;

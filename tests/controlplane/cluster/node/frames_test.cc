@@ -51,6 +51,8 @@ TEST_CASE("a Heartbeat comes back with founding, keys, roster and removals") {
   heartbeat.role = "peer";
   heartbeat.data_plane = "draining";
   heartbeat.drained = true;
+  heartbeat.cordoned = true;
+  heartbeat.unready = true;
   heartbeat.load = 9;
   heartbeat.lag_ms = 4;
   heartbeat.cluster_id = "c1";

@@ -34,6 +34,17 @@ TEST_CASE("the nearest node is in the zone, else in the region, else anywhere") 
   CHECK(nearest().empty());
 }
 
+TEST_CASE("a cordoned node passes requests only to a ready, uncordoned node of its region") {
+  ClusterView view;
+  view.nodes = {At("a", "eu", "1"), At("b", "us", "1"), At("c", "eu", "2"), At("d", "eu", "1")};
+  view.nodes[0].self = view.nodes[0].cordoned = view.nodes[3].cordoned = true;
+  CHECK(Nearest(view) == &view.nodes[2]);
+  view.nodes[2].unready = true;
+  CHECK(Nearest(view) == nullptr);
+  view.nodes.resize(2);
+  CHECK(Nearest(view) == nullptr);
+}
+
 TEST_CASE("nodes of one zone do not all choose the same one") {
   std::set<std::string> chosen;
   for (int self = 0; self < 8; ++self) {

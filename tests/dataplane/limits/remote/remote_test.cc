@@ -83,9 +83,9 @@ struct Rig {
 TEST_CASE("a hub holds a request until it ends or its leaf is silent, and tells it from later ones") {
   Rig rig(1, 1, 60);
   const Server& hub = *rig.servers[0];
-  const Ticket first = rig.Ask(0, kDay).first;
+  const Ticket first = rig.Ask(0, kDay, 10).first;
   const Instant between = rig.hubs.now().at;
-  REQUIRE(rig.Ask(0, kDay).second == Kind::kAdmitted);
+  REQUIRE(rig.Ask(0, kDay, 10).second == Kind::kAdmitted);
   rig.Run(2 * kLeafSilence.millis());
   CHECK(hub.HoldsRequests(between));
   rig.End(0, first, 1);
@@ -95,6 +95,13 @@ TEST_CASE("a hub holds a request until it ends or its leaf is silent, and tells 
   rig.loses_claims = [](quota::NodeId) { return true; };
   rig.Run(kLeafSilence.millis() + 100);
   CHECK(!hub.HoldsRequests(Instant::Never()));
+}
+
+TEST_CASE("a hub does not wait for a session, which has no estimate") {
+  Rig rig(1, 1, 60);
+  REQUIRE(rig.Ask(0, kDay).second == Kind::kAdmitted);
+  REQUIRE(rig.Ask(0, kRunning).second == Kind::kAdmitted);
+  CHECK(!rig.servers[0]->HoldsRequests(Instant::Never()));
 }
 
 TEST_CASE("256 and 1024 leaves that ask at once get the limit, and at most one more for each further hub") {

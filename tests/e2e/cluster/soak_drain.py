@@ -1,0 +1,86 @@
+"""Drains with the times of the chart and the systemd units: tests/e2e/run soak_drain.py -n 4 -rP"""
+
+import json
+import signal
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
+
+import pytest
+from support.elastic import PLANES, elastic, eventually
+from support.failover import ActivePassive
+from support.node import BIN, Node
+from support.released import Versioned, programs
+
+SUPERVISED = {"AURORA_SERVER_STOP_TIMEOUT": "660s", "AURORA_SERVER_DRAIN_GRACE": "5s"}
+WORDS = 12_000  # The demo provider streams these for ten minutes.
+
+
+@contextmanager
+def supervised(mode: str) -> Iterator[ActivePassive]:
+    cluster = ActivePassive(mode=mode, **SUPERVISED)
+    try:
+        for node in cluster.nodes:
+            cluster.launch(node)
+        for node in cluster.nodes:
+            node.wait_ready(60)
+        eventually(lambda: [cluster.status(node).get("state") for node in cluster.nodes], ["healthy"] * 3, 60)
+        cluster.key = json.loads(cluster.nodes[0].ctl("keys", "create", "--name", "a", "--wait", "all").stdout)["value"]
+        yield cluster
+    finally:
+        cluster.stop()
+
+
+def stop_during_calls(nodes: list[Node], key: str) -> tuple[list[bytes], float]:
+    """Stops the nodes while each has a call. Returns how the calls ended, and the seconds until all had exited."""
+    calls = [node.open_stream(key, words=WORDS) for node in nodes]
+    children = [node.children[plane] for node in nodes for plane in PLANES]
+    began = time.monotonic()
+    for child in children:
+        child.send_signal(signal.SIGTERM)
+
+    def ending(index: int) -> bytes:
+        connection, response = calls[index]
+        with closing(connection):
+            return response.read()[-400:]
+
+    with ThreadPoolExecutor(len(calls)) as pool:
+        endings = list(pool.map(ending, range(len(calls))))
+    assert [child.wait(25) for child in children] == [0] * len(children)
+    took = time.monotonic() - began
+    print(f"{len(nodes)} nodes stopped after {took:.0f} s")
+    return endings, took
+
+
+@pytest.mark.parametrize("mode", ["active_active", "active_passive"])
+def test_a_call_of_ten_minutes_finishes_and_is_recorded_while_another_node_serves(mode: str) -> None:
+    with supervised(mode) as cluster:
+        # In active_passive these are the active node and a standby that relays to it.
+        *stopped, stays = sorted(cluster.nodes, key=lambda node: node.get_status(node.proxy, "/active"))
+        endings, took = stop_during_calls(stopped, cluster.key)
+        assert all(b"[DONE]" in ending and b"error" not in ending for ending in endings), endings
+        assert took > 595
+        eventually(lambda: int(cluster.rest(stays, "GET", "usage/summary").json()["total"]["requests"]), 2)
+
+
+@pytest.mark.parametrize("mode", ["active_active", "active_passive"])
+def test_a_cluster_that_stops_as_a_whole_drains_for_two_minutes(mode: str) -> None:
+    with supervised(mode) as cluster:
+        endings, took = stop_during_calls(cluster.nodes, cluster.key)
+        assert all(b"shutting_down" in ending for ending in endings), endings
+        assert 120 < took < 160
+
+
+def test_a_node_of_the_last_release_takes_the_traffic_but_cannot_be_cordoned() -> None:
+    def make(host: str, **env: str) -> Versioned:
+        node = Versioned(host=host, **env)
+        node.provider, node.programs = host, programs("0.4.0") if env["CLUSTER_NODE_ID"] == "old" else BIN
+        return node
+
+    with elastic(make, names=["new", "old"]) as cluster:
+        new = cluster.nodes[0]
+        key = json.loads(new.ctl("keys", "create", "--name", "a", "--wait", "all").stdout)["value"]
+        assert "old runs a version before 0.5.0" in new.ctl("nodes", "cordon", "old", check=False).stderr
+        new.ctl("nodes", "cordon")
+        assert (new.get_status(new.proxy), new.chat(key).status) == (503, 200)
