@@ -43,8 +43,9 @@ dataPlane:
   drain:
     # After SIGTERM: /readyz returns 503 while connections are still accepted, so endpoints can catch up (AURORA_SERVER_DRAIN_GRACE).
     graceSeconds: 5
-    # Time for running requests to finish after that (AURORA_SERVER_DRAIN_TIMEOUT).
-    timeoutSeconds: 120
+    # Time for running requests to finish after that (AURORA_SERVER_DRAIN_TIMEOUT). null: until 30 s before the end of
+    # terminationGracePeriodSeconds while another node serves, and otherwise at most 120 s.
+    timeoutSeconds: null
   # No CPU limit: a throttled event loop stalls every stream on it.
   resources:
     requests: {cpu: 500m, memory: 256Mi}
@@ -87,6 +88,9 @@ cluster:
   electionProfile: lan
   # active_passive: what a node that is not active does with a request: forward it, or reject it with 503.
   passiveBehavior: forward
+  # Through which peers a node sends requests for a provider that it cannot reach: those of its region, any, or off.
+  # auto: region, but off if the client port has TLS and the cluster has none.
+  providerForwarding: auto
   # CLUSTER_REGION and CLUSTER_ZONE. Voters are spread over zones, and providers can be bound to regions.
   region: ""
   zone: ""
@@ -390,8 +394,8 @@ serviceAccount:
   name: ""
   annotations: {}
 
-# Must be longer than the drain (5 s + 120 s) and 30 s for the control plane to close its databases.
-terminationGracePeriodSeconds: 180
+# Allows a call of ten minutes, and 30 s for the control plane to leave. A pod stops as soon as its last request ends.
+terminationGracePeriodSeconds: 660
 # How long a new pod must be ready before the next one is replaced. Above 0, newer versions of Kubernetes (1.37) stop all
 # pods at once in an upgrade that begins before they were ready for so long.
 minReadySeconds: 0

@@ -225,7 +225,7 @@ spec:
       automountServiceAccountToken: false
       # Links would come as variables that may look like ours.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 180
+      terminationGracePeriodSeconds: 660
       securityContext:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
@@ -254,6 +254,10 @@ spec:
               value: info
             - name: AURORA_LOG_FORMAT
               value: json
+            - name: AURORA_SERVER_STOP_TIMEOUT
+              value: 660s
+            - name: AURORA_SERVER_DRAIN_GRACE
+              value: 5s
             - name: AURORA_ADMIN_ON_PROXY_PORT
               value: "false"
             - name: AURORA_ENCRYPTION_KEY_FILE
@@ -268,6 +272,8 @@ spec:
               value: lan
             - name: CLUSTER_PASSIVE_BEHAVIOR
               value: forward
+            - name: CLUSTER_PROVIDER_FORWARDING
+              value: auto
             - name: CLUSTER_PEER_LISTEN
               value: :7950
             - name: CLUSTER_ADVERTISE_ADDR
@@ -383,6 +389,10 @@ spec:
               value: info
             - name: AURORA_LOG_FORMAT
               value: json
+            - name: AURORA_SERVER_STOP_TIMEOUT
+              value: 660s
+            - name: AURORA_SERVER_DRAIN_GRACE
+              value: 5s
             - name: AURORA_ENCRYPTION_KEY_FILE
               value: /etc/aurora/secrets/encryption-key
             - name: CLUSTER_ENABLED
@@ -395,6 +405,8 @@ spec:
               value: lan
             - name: CLUSTER_PASSIVE_BEHAVIOR
               value: forward
+            - name: CLUSTER_PROVIDER_FORWARDING
+              value: auto
             - name: CLUSTER_PEER_LISTEN
               value: :7950
             - name: CLUSTER_ADVERTISE_ADDR
@@ -419,10 +431,6 @@ spec:
               value: :9091
             - name: AURORA_SERVER_LOOPS
               value: "2"
-            - name: AURORA_SERVER_DRAIN_GRACE
-              value: 5s
-            - name: AURORA_SERVER_DRAIN_TIMEOUT
-              value: 120s
           ports:
             - {name: http, containerPort: 8080, protocol: TCP}
             - {name: peer, containerPort: 7950, protocol: TCP}

@@ -12,7 +12,7 @@ from collections.abc import Callable
 import yaml
 from cases import CASES, DEBUG, KEEP, ONE_NODE, case
 from release import APP_KEY, CHART, KEY, Release, must, until
-from traffic import Provider, chat, load, repeated, serves
+from traffic import Provider, chat, load, long_calls, repeated, serves
 
 STORED = "stored/gpt-4o"
 WithProvider = Callable[[Release, Provider], None]
@@ -93,6 +93,17 @@ def starts(r: Release, _: Provider) -> None:
 
     until(recovered, "the new pods serve")
     r.figures.append(f"outage {longest:.0f} s")
+
+
+@in_both_modes("drain: calls of five minutes survive a rolling update")
+def long_drain(r: Release, provider: Provider) -> None:
+    r.install()
+    key, pods = r.new_key(), r.uids()
+    began = time.monotonic()
+    with load(r, key), long_calls(r, provider, key):
+        r.upgrade(*DEBUG, "--timeout", "25m")
+        r.figures.append(f"rollout {time.monotonic() - began:.0f} s")
+    must(not pods & r.uids(), "a pod was not replaced")
 
 
 @in_both_modes("operations: a wrong image or setting fails the install, which can be repeated")
@@ -261,10 +272,9 @@ def policy(r: Release, _: Provider) -> None:
     must(r.uids() == pods, "policy has replaced a pod")
 
 
-@in_both_modes("upgrade: from 0.3.0 by Helm and back, under load")
-def by_helm(r: Release, provider: Provider) -> None:
+def by_helm(r: Release, provider: Provider, version: str) -> None:
     r.base["providers"] = {"apiKeys": {"OPENAI_API_KEY": "first"}, "env": {"OPENAI_BASE_URL": provider.url}}
-    r.install(chart=r.released("0.3.0"))
+    r.install(chart=r.released(version))
     store_provider(r, provider)
     secrets, key = r.generated(), r.new_key()
     with load(r, key, STORED), load(r, key):
@@ -275,10 +285,27 @@ def by_helm(r: Release, provider: Provider) -> None:
         r.helm("rollback", r.name, 1, "--wait")
         r.settled()
     must(r.generated() == secrets, "the rollback has changed a secret")
-    must("0.3.0" in r.ctl("version"), "the rollback has kept the new image")
+    must(version in r.ctl("version"), "the rollback has kept the new image")
 
 
-@in_both_modes("upgrade: from 0.3.0 by template and apply and back, under load")
+in_both_modes("upgrade: from 0.4.0 by Helm and back, under load")(functools.partial(by_helm, version="0.4.0"))
+in_both_modes("older: from 0.3.0 by Helm and back, under load")(functools.partial(by_helm, version="0.3.0"))
+
+
+@in_both_modes("upgrade: from 0.4.0 by template and apply and back, under load")
+def last_by_apply(r: Release, provider: Provider) -> None:
+    old = r.released("0.4.0")
+    r.apply(chart=old)
+    store_provider(r, provider)
+    secrets = r.generated()
+    with load(r, r.new_key(), STORED):
+        r.apply(prune=True)
+        r.apply(chart=old, prune=True)
+    must(r.generated() == secrets, "a secret has changed")
+    must("0.4.0" in r.ctl("version"), "the rollback has kept the new image")
+
+
+@in_both_modes("older: from 0.3.0 by template and apply and back, under load")
 def by_apply(r: Release, provider: Provider) -> None:
     old = r.apply(chart=r.released("0.3.0"))
     store_provider(r, provider)
@@ -337,11 +364,14 @@ def deleted_keys(r: Release) -> None:
     must("encryption-key" in r.secret(), "the printed command does not allow new keys")
 
 
-@case("upgrade: values that pin the image of 0.3.0 still work")
-def pinned(r: Release) -> None:
+def pinned(r: Release, version: str) -> None:
     configure(r)
-    r.install("--set", "image.tag=0.3.0,replicaCount=1")
+    r.install("--set", f"image.tag={version},replicaCount=1")
     serves(r, r.new_key())
+
+
+CASES["upgrade: values that pin the image of 0.4.0 still work"] = functools.partial(pinned, version="0.4.0")
+CASES["older: values that pin the image of 0.3.0 still work"] = functools.partial(pinned, version="0.3.0")
 
 
 @case("chart: clustering comes later, then more nodes with TLS, and keys stay valid")

@@ -22,7 +22,8 @@ from api import PLACES, Api, Doc, path_of
 ROOT = Path(__file__).resolve().parents[3]
 CHART = ROOT / "deploy/k8s/aurora"
 VERSION = yaml.safe_load((CHART / "Chart.yaml").read_text())["version"]
-COMMITS = {"0.1.0": "1ac5c3b", "0.3.0": "5feee35"}  # A case that has a version in its name gets that image.
+# A case that has a version in its name gets that image.
+COMMITS = {"0.1.0": "1ac5c3b", "0.3.0": "5feee35", "0.4.0": "60ff689"}
 SHELL_IMAGE = "localhost/bash:1"
 T = TypeVar("T")
 APP_KEY = "9f2c41d87ab3605e1c7d94f0b8a2e653"
@@ -107,7 +108,7 @@ class Release:
             text=True,
             env=self.environment,
             cwd=self.home,
-            timeout=900,
+            timeout=1800,
         )
 
     def check(self, *args: object, text: str = "") -> str:

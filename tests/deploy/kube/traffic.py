@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import contextlib
 import http.client
 import http.server
@@ -12,24 +13,27 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
+from api import Doc
 from release import Release, must, until
 
 IPV6 = os.environ.get("KUBE_FAMILY") == "6"
 NODE = "fd00:99::1" if IPV6 else "10.99.0.1"
 WORDS = 10
+LONG = "Think for five minutes."
+LONG_SECONDS = 300
 
 
 class Completions(http.server.BaseHTTPRequestHandler):
     server: Provider
 
-    def reply(self, status: int, kind: str, parts: list[str]) -> None:
+    def reply(self, status: int, kind: str, parts: list[str], pace: float = 0.1) -> None:
         self.send_response(status)
         self.send_header("content-type", kind)
         self.send_header("content-length", str(sum(map(len, parts))))
         self.end_headers()
         for part in parts:
             self.wfile.write(part.encode())
-            time.sleep(0.1)  # The pace keeps streams open while pods stop.
+            time.sleep(pace)  # The pace keeps streams open while pods stop.
 
     def authorized(self) -> bool:
         valid = self.headers["authorization"] in {f"Bearer {key}" for key in self.server.keys}
@@ -44,13 +48,16 @@ class Completions(http.server.BaseHTTPRequestHandler):
             self.reply(200, "application/json", ['{"object": "list", "data": [{"id": "gpt-4o", "object": "model"}]}'])
 
     def do_POST(self) -> None:
-        self.rfile.read(int(self.headers["content-length"]))
+        long = LONG.encode() in self.rfile.read(int(self.headers["content-length"]))
         if not self.authorized():
             return
         self.server.last_keys[self.client_address[0]] = self.headers["authorization"].split()[1]
         choices = [{"delta": {"content": "word "}}] * WORDS + [{"delta": {}, "finish_reason": "stop"}]
         chunks = [{"id": "c", "object": "chat.completion.chunk", "choices": [{"index": 0, **c}]} for c in choices]
-        self.reply(200, "text/event-stream", [f"data: {data}\n\n" for data in [*map(json.dumps, chunks), "[DONE]"]])
+        events = [f"data: {data}\n\n" for data in [*map(json.dumps, chunks), "[DONE]"]]
+        if long:
+            self.server.long_callers.append(self.client_address[0])
+        self.reply(200, "text/event-stream", events, LONG_SECONDS / (len(events) - 1) if long else 0.1)
 
     def log_message(self, *_: object) -> None:
         pass
@@ -64,16 +71,18 @@ class Provider(http.server.ThreadingHTTPServer):
         super().__init__((NODE, 0), Completions)
         self.keys = {"first"}
         self.last_keys: dict[str, str] = {}  # by the address of the pod
+        self.long_callers: list[str] = []
         self.url = f"http://{f'[{NODE}]' if IPV6 else NODE}:{self.server_port}/v1"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
-def chat(r: Release, key: str, model: str = "openai/gpt-4o", text: str = "Hello") -> str:
-    """Streams one response through the Service. Returns "ok", or what went wrong."""
+def chat(r: Release, key: str, model: str = "openai/gpt-4o", text: str = "Hello", pod_ip: str = "") -> str:
+    """Streams one response through the Service, or from a pod. Returns "ok", or what went wrong."""
     body = json.dumps({"model": model, "stream": True, "messages": [{"role": "user", "content": text}]})
     headers = {"authorization": f"Bearer {key}", "content-type": "application/json"}
+    host, port = (pod_ip, 8080) if pod_ip else (f"{r.full}.{r.namespace}.svc", 80)
     try:
-        with contextlib.closing(http.client.HTTPConnection(f"{r.full}.{r.namespace}.svc", timeout=30)) as connection:
+        with contextlib.closing(http.client.HTTPConnection(host, port, timeout=30)) as connection:
             connection.request("POST", "/v1/chat/completions", body, headers)
             response = connection.getresponse()
             received = response.read().decode()
@@ -113,3 +122,30 @@ def repeated(r: Release, what: str, call: Callable[[], str], clients: int) -> It
 def load(r: Release, key: str, model: str = "openai/gpt-4o") -> contextlib.AbstractContextManager[None]:
     serves(r, key, model)
     return repeated(r, "streams", lambda: chat(r, key, model), clients=4)
+
+
+@contextlib.contextmanager
+def long_calls(r: Release, provider: Provider, key: str) -> Iterator[None]:
+    """Gives each pod two calls of five minutes shortly before a rolling update stops it. All must end well."""
+    calls: list[concurrent.futures.Future[str]] = []
+    pods = r.pods()[::-1]  # A StatefulSet replaces its last pod first.
+
+    with concurrent.futures.ThreadPoolExecutor(2 * len(pods) + 1) as pool:
+
+        def call(pod: Doc) -> None:
+            calls.extend(pool.submit(chat, r, key, text=LONG, pod_ip=pod["status"]["podIP"]) for _ in range(2))
+            until(lambda: len(provider.long_callers) >= len(calls), "the long calls have begun")
+
+        def follow_rollout() -> None:
+            for pod in pods[1:]:
+                concurrent.futures.wait(calls)  # The pod before it stops now.
+                call(pod)
+
+        call(pods[0])
+        follower = pool.submit(follow_rollout)
+        yield
+        follower.result()
+
+    failed = [result for future in calls if (result := future.result()) != "ok"]
+    r.figures.append(f"{len(failed)} of {len(calls)} calls of {LONG_SECONDS} s failed")
+    must(not failed, str(failed[:3]))

@@ -22,6 +22,12 @@
 {{- end }}
 - {name: AURORA_LOG_LEVEL, value: {{ .Values.log.level | quote }}}
 - {name: AURORA_LOG_FORMAT, value: {{ .Values.log.format | quote }}}
+# The control plane waits for the drain, so both processes need its times.
+- {name: AURORA_SERVER_STOP_TIMEOUT, value: "{{ int .Values.terminationGracePeriodSeconds }}s"}
+- {name: AURORA_SERVER_DRAIN_GRACE, value: "{{ int .Values.dataPlane.drain.graceSeconds }}s"}
+{{- if not (kindIs "invalid" .Values.dataPlane.drain.timeoutSeconds) }}
+- {name: AURORA_SERVER_DRAIN_TIMEOUT, value: "{{ int .Values.dataPlane.drain.timeoutSeconds }}s"}
+{{- end }}
 # 8080 is open to clients and never leads to the admin API, whatever address it binds.
 - {name: AURORA_ADMIN_ON_PROXY_PORT, value: "false"}
 - {name: AURORA_ENCRYPTION_KEY_FILE, value: /etc/aurora/secrets/encryption-key}
@@ -34,6 +40,9 @@
 - {name: CLUSTER_FAILOVER_MODE, value: {{ .Values.cluster.failoverMode | quote }}}
 - {name: CLUSTER_ELECTION_PROFILE, value: {{ .Values.cluster.electionProfile | quote }}}
 - {name: CLUSTER_PASSIVE_BEHAVIOR, value: {{ .Values.cluster.passiveBehavior | quote }}}
+{{- /* YAML reads a bare `off` as false, and the values of 0.4.0 have no such key. */}}
+{{- $forwarding := .Values.cluster.providerForwarding }}
+- {name: CLUSTER_PROVIDER_FORWARDING, value: {{ ternary "off" (default "auto" $forwarding) (kindIs "bool" $forwarding) | quote }}}
 - {name: CLUSTER_PEER_LISTEN, value: {{ include "aurora.listen" (dict "root" . "port" .Values.cluster.ports.peer) | quote }}}
 - {name: CLUSTER_ADVERTISE_ADDR, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
 {{- if .Values.cluster.tls.enabled }}
@@ -74,8 +83,6 @@
 - {name: AURORA_ADMIN_ON_PROXY_PORT, value: "false"}
 - {name: AURORA_METRICS_DATAPLANE_LISTEN, value: {{ include "aurora.listen" (dict "root" . "port" 9091) | quote }}}
 - {name: AURORA_SERVER_LOOPS, value: {{ .Values.dataPlane.loops | int | quote }}}
-- {name: AURORA_SERVER_DRAIN_GRACE, value: "{{ int .Values.dataPlane.drain.graceSeconds }}s"}
-- {name: AURORA_SERVER_DRAIN_TIMEOUT, value: "{{ int .Values.dataPlane.drain.timeoutSeconds }}s"}
 {{- if .Values.service.tls.existingSecret }}
 - {name: AURORA_SERVER_TLS_CERT, value: /etc/aurora/tls/server/tls.crt}
 - {name: AURORA_SERVER_TLS_KEY, value: /etc/aurora/tls/server/tls.key}
