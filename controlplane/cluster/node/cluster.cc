@@ -174,7 +174,7 @@ void ClusterImpl::Publish() {
       numbers.sync_peers.push_back({std::move(peer), traffic.bytes_in, traffic.bytes_out, synced_at});
     }
   }
-  TellNearest(node_.roster->View(uv::Loop::Now()));
+  TellNearest(rotation_.WithoutSickNodes(node_.roster->View(uv::Loop::Now())));
   metrics_->Publish(std::move(numbers));
 }
 

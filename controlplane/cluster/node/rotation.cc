@@ -78,7 +78,8 @@ void Rotation::Cordon(const v1::CordonNodeRequest& request, const admin::Reply<v
   }
 
   const CordonScope scope = request.any_region() ? CordonScope::kAnyRegion : CordonScope::kRegion;
-  if (absl::Status status = CheckSubstitute(ReadyNodes(role_.ViewWithLeaves()), scope); !status.ok()) {
+  const roster::ClusterView view = WithoutSickNodes(role_.ViewWithLeaves());
+  if (absl::Status status = CheckSubstitute(ReadyNodes(view), scope); !status.ok()) {
     reply(std::move(status));
     return;
   }
@@ -116,6 +117,20 @@ void Rotation::SetCordon(CordonScope scope) {
   }
 }
 
+roster::ClusterView Rotation::WithoutSickNodes(roster::ClusterView view) const {
+  for (roster::NodeView& node : view.nodes) {
+    const streams::PeerState* const peer = node_.links->Find(node.uid);
+    if (node.self) {
+      node.unready |= !node_.reach.faults().empty();
+    } else if (peer != nullptr && peer->up && peer->heartbeat != nullptr) {
+      node.unready |= !peer->heartbeat->provider_faults().empty();
+    } else if (const hubs::Directory::Entry* const entry = role_.directory().Find(node.node_id); entry != nullptr) {
+      node.unready |= !entry->leaf.provider_faults.empty();
+    }
+  }
+  return view;
+}
+
 std::vector<roster::ReadyNode> Rotation::ReadyNodes(const roster::ClusterView& view) const {
   std::vector<roster::ReadyNode> ready;
   for (const roster::NodeView& node : view.nodes) {
@@ -140,10 +155,10 @@ std::vector<roster::ReadyNode> Rotation::ReadyNodes(const roster::ClusterView& v
 absl::Status Rotation::CheckSubstitute(const std::vector<roster::ReadyNode>& ready, CordonScope scope) const {
   const std::string& self = node_.settings.node_id;
   if (!roster::HasSubstitute(ready, self, std::nullopt)) {
-    return FailedPrecondition(self + " cannot be cordoned: no other node is ready and uncordoned");
+    return FailedPrecondition(self + " cannot be cordoned: no other node is ready, healthy and uncordoned");
   }
   if (scope == CordonScope::kRegion && !roster::HasSubstitute(ready, self, node_.settings.region)) {
-    return FailedPrecondition(self + " cannot be cordoned: no other node of its region is ready and uncordoned; if " +
+    return FailedPrecondition(self + " cannot be cordoned: no other node of its region can take its traffic; if " +
                               "its load balancer spans regions, pass --any-region (any_region)");
   }
   return absl::OkStatus();
@@ -183,14 +198,15 @@ void Rotation::Poll() {
 void Rotation::Review() {
   rolepage::ControlPage& page = *node_.deps.page;
   const Instant now = uv::Loop::Now();
-  const std::vector<roster::ReadyNode> ready = ReadyNodes(role_.ViewWithLeaves());
+  const roster::ClusterView view = role_.ViewWithLeaves();
+  const std::vector<roster::ReadyNode> ready = ReadyNodes(WithoutSickNodes(view));
 
   auto sample = role_.attached().empty() ? std::vector<roster::ReadyNode>() : roster::SampleByRegion(ready);
   if (sample != node_.ready_sample) {
     node_.ready_sample = std::move(sample);
     node_.links->Broadcast(role_.ToFrame());
   }
-  if (OthersServe(ready)) {
+  if (OthersServe(ReadyNodes(view))) {
     page.SetOthersServeUntil(rolepage::BoottimeNs() + kOthersServeLastsNs);
   }
 

@@ -24,6 +24,8 @@ class Rotation {
   // Both pass the request on if it names another node.
   void Cordon(const v1::CordonNodeRequest& request, const admin::Reply<v1::CordonNodeResponse>& reply);
   void Uncordon(const v1::UncordonNodeRequest& request, const admin::Reply<v1::UncordonNodeResponse>& reply);
+  // Marks the nodes that have lost a provider as unready. They depend on their peers, so they cannot replace one.
+  roster::ClusterView WithoutSickNodes(roster::ClusterView view) const;
 
  private:
   bool IsSelf(const std::string& node_id) const { return node_id.empty() || node_id == node_.settings.node_id; }

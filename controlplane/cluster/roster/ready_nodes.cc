@@ -36,7 +36,7 @@ std::vector<std::string> CordonWarnings(const ClusterView& view) {
   std::vector<std::string> warnings;
   for (const NodeView& node : view.nodes) {
     if (node.cordoned && IsReady(node)) {
-      warnings.push_back(node.node_id + " is cordoned, but takes traffic until it sees another ready node");
+      warnings.push_back(node.node_id + " is cordoned, but takes traffic until it sees another healthy node");
     } else if (node.cordoned) {
       warnings.push_back(node.node_id + " is cordoned: it takes no traffic until `aurora-ctl nodes uncordon " +
                          node.node_id + "` or a restart");

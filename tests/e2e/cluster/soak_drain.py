@@ -2,24 +2,50 @@
 
 import json
 import signal
+import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from support.elastic import PLANES, elastic, eventually
 from support.failover import ActivePassive
-from support.node import BIN, Node
+from support.node import BIN, Node, free_address
 from support.released import Versioned, programs
 
 SUPERVISED = {"AURORA_SERVER_STOP_TIMEOUT": "660s", "AURORA_SERVER_DRAIN_GRACE": "5s"}
-WORDS = 12_000  # The demo provider streams these for ten minutes.
+
+
+class TenMinutes(BaseHTTPRequestHandler):
+    """Streams by the clock. The many short pauses of the demo provider grow on a busy host."""
+
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["content-length"]))
+        self.send_response(200)
+        self.send_header("content-type", "text/event-stream")
+        self.end_headers()
+
+        ends = time.monotonic() + 600
+        with suppress(ConnectionError):
+            while (left := ends - time.monotonic()) > 0:
+                self.wfile.write(b'data: {"choices":[{"index":0,"delta":{"content":"word "}}]}\n\n')
+                time.sleep(min(left, 5))
+            self.wfile.write(b'data: {"choices":[{"index":0,"delta":{},"finish_reason":"stop"}]}\n\ndata: [DONE]\n\n')
+
+    def log_message(self, *_: object) -> None:
+        pass
 
 
 @contextmanager
 def supervised(mode: str) -> Iterator[ActivePassive]:
-    cluster = ActivePassive(mode=mode, **SUPERVISED)
+    host = free_address()
+    provider = ThreadingHTTPServer((host, 9800), TenMinutes)
+    threading.Thread(target=provider.serve_forever, daemon=True).start()
+    toml = f'[providers.slow]\ntype = "openai"\nbase_url = "http://{host}:9800/v1"\napi_key = "k"\nmodels = ["m"]\n'
+
+    cluster = ActivePassive(mode=mode, toml=toml, **SUPERVISED)
     try:
         for node in cluster.nodes:
             cluster.launch(node)
@@ -30,11 +56,13 @@ def supervised(mode: str) -> Iterator[ActivePassive]:
         yield cluster
     finally:
         cluster.stop()
+        provider.shutdown()
+        provider.server_close()
 
 
 def stop_during_calls(nodes: list[Node], key: str) -> tuple[list[bytes], float]:
     """Stops the nodes while each has a call. Returns how the calls ended, and the seconds until all had exited."""
-    calls = [node.open_stream(key, words=WORDS) for node in nodes]
+    calls = [node.open_stream(key, "slow/m") for node in nodes]
     children = [node.children[plane] for node in nodes for plane in PLANES]
     began = time.monotonic()
     for child in children:
