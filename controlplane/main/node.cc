@@ -282,6 +282,7 @@ cluster::ClusterDeps Node::Impl::HandClusterDeps() {
   deps.version = version_;
   deps.epoch = epoch_;
   deps.may_serve = [this] { return cluster_ != nullptr && encryption_->MayServe(*cluster_); };
+  deps.on_held_revocation = [this](const v1::Revocation& revocation) { tokens_.Hold(revocation); };
   deps.local = [this] {
     roster::LocalState local;
     const admin::NodeFacts facts = Facts();

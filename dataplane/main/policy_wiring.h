@@ -55,6 +55,7 @@ class PolicyWiring {
   reach::Names UnusableProviders() const;
   // Returns the providers for none of whose credentials an access token can be fetched, each with an error.
   reach::ByName<std::string> ProvidersWithoutToken(const model::Catalog& catalog) const;
+  snapshot::Reader& reader() { return *reader_; }
 
  private:
   struct KeyFile {

@@ -277,6 +277,7 @@ void Process::StartPolicy() {
   policy_.emplace(PolicyWiring::Deps{config_, *page_, workers_, snapshots_, limits_->driver(), metering_->writer(),
                                      ops_, *metrics_},
                   jwt_->MappedKeys());
+  revocations_.emplace(*page_, policy_->reader(), *role_, *calls_);
   workers_.AcceptNodeHints(true);
 }
 
@@ -288,6 +289,7 @@ void Process::Tick() {
   role_->WatchRolePage(*metrics_);
   policy_->RetireSnapshots();
   policy_->FollowKeyFiles();
+  revocations_->ReleaseStored();
   capacity_->ResolvePools();
   ops_.SetDiscovering(policy_->discovering() || jwt_->AwaitsSigningKeys(uv::Loop::Now() - started_));
   limits::Driver& driver = limits_->driver();

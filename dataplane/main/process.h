@@ -31,6 +31,7 @@
 #include "dataplane/main/provider_wiring.h"
 #include "dataplane/main/published_snapshots.h"
 #include "dataplane/main/reach_wiring.h"
+#include "dataplane/main/revocation_wiring.h"
 #include "dataplane/main/role_wiring.h"
 #include "dataplane/main/telemetry_wiring.h"
 #include "dataplane/main/tls_wiring.h"
@@ -111,6 +112,7 @@ class Process {
   std::optional<PriceWiring> prices_;
   std::shared_ptr<ProcessMetrics> metrics_;
   std::optional<PolicyWiring> policy_;
+  std::optional<RevocationWiring> revocations_;
 
   std::unique_ptr<uv::Timer> tick_;
   std::unique_ptr<uv::Signal> term_;

@@ -36,22 +36,57 @@ void RoleWiring::Wire(Worker::Options& worker) {
 
 // A control plane that starts together with this process gets the time in which it would look for other members.
 void RoleWiring::ConsiderServingAlone() {
+  left_ = false;
   if (!sync_gate_.waiting() || NeedsLease(cluster_) || cluster_.stale_policy == config::StalePolicy::kRefuse ||
       uv::Loop::Now() - started_ < std::max(cluster_.join_sync_timeout, kControlPlaneStarts) ||
-      page_.ControlPlaneAlive() || page_.left_unstored()) {
+      page_.ControlPlaneAlive() || page_.left_unstored() || lacks_revocations_) {
     return;
   }
-  if (const std::optional<rolepage::ServingMark> mark = rolepage::ReadServingMark(state_dir_); mark.has_value()) {
+
+  const std::optional<rolepage::ServingMark> mark = rolepage::ReadServingMark(state_dir_);
+  if (!mark.has_value()) {
+    return;
+  }
+  left_ = mark->left;
+  if (!left_) {
     log::Warn("no control plane runs: serving with the policy on disk");
     sync_gate_.ServeAlone(mark->leaf);
   }
 }
 
+// Returns "" if the node serves, or only waits for its control plane to catch up.
+std::string RoleWiring::UnsyncedCause() const {
+  if (left_) {
+    return "unsynced: this node has left its cluster, so revocations do not wait for it; start its control plane. To "
+           "serve the stored policy anyway, including keys that were revoked since, run: " +
+           rolepage::OverrideCommand(state_dir_);
+  }
+  if (lacks_revocations_) {
+    return "unsynced: aurora.db lacks revocations that could not be written; waiting for them from the control plane";
+  }
+  return "";
+}
+
 void RoleWiring::WatchSync(bool awaits_peers) {
+  // An earlier data plane may have enforced revocations that are not on disk. This one must not serve with fewer.
+  if (!page_.holds_revocations()) {
+    lacks_revocations_ = false;
+  }
   ConsiderServingAlone();
-  probes::SyncSays says{page_.problem().empty(), page_.synced(), page_.sync_ok_until(),
-                        page_.unstored(),        page_.leaf(),   page_.outlasts_hubs()};
-  says.synced = says.synced && !awaits_peers;
+  if (const std::string cause = UnsyncedCause(); cause != unsynced_cause_) {
+    unsynced_cause_ = cause;
+    ops_.SetUnsyncedCause(cause);
+    if (!cause.empty()) {
+      log::Warn("requests are not admitted", {{"why", cause}});
+    }
+  }
+
+  const probes::SyncSays says{.present = page_.problem().empty(),
+                              .synced = page_.synced() && !awaits_peers && !lacks_revocations_,
+                              .ok_until_ns = page_.sync_ok_until(),
+                              .unstored = page_.unstored(),
+                              .leaf = page_.leaf(),
+                              .outlasts_hubs = page_.outlasts_hubs()};
   const exchange::Admission admission = sync_gate_.Look(says, rolepage::BoottimeNs());
   limits_.ExpectHub(sync_gate_.leaf());
   limits_.SetServing(admission != exchange::Admission::kUnsynced);

@@ -4,6 +4,7 @@
 // Errors: an invalid page is logged and counts as absent. Always: the published policy is one that every loop enforces.
 #pragma once
 
+#include <atomic>
 #include <string>
 
 #include "dataplane/limits/driver/driver.h"
@@ -28,9 +29,12 @@ class RoleWiring {
   void WatchSync(bool awaits_peers);
   void PublishRolePage();
   void WatchRolePage(ProcessMetrics& metrics);
+  // The loops have been sent all revocations that the control plane holds in memory. Any thread.
+  void OnRevocationsHeld() { lacks_revocations_ = false; }
 
  private:
   void ConsiderServingAlone();
+  std::string UnsyncedCause() const;
   probes::Role RoleNow() const;
 
   const config::Cluster& cluster_;
@@ -42,7 +46,10 @@ class RoleWiring {
   limits::Driver& limits_;
   uv::Mailbox& mailbox_;
   probes::SyncGate sync_gate_;
-  std::string page_problem_;  // the last one reported
+  std::string page_problem_;    // the last one reported
+  std::string unsynced_cause_;  // the same
+  std::atomic<bool> lacks_revocations_ = true;
+  bool left_ = false;  // this node would serve alone if it had not left its cluster
 };
 
 }  // namespace aurora::server

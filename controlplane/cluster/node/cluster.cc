@@ -21,6 +21,21 @@ constexpr Duration kSecond = Duration::Seconds(1);
 constexpr Duration kLeaveMax = Duration::Seconds(2);
 constexpr int kMembersEverySeconds = 10;
 
+bool SeesOtherMembers(const NodeContext& node) {
+  const auto runs = [](const gossip::Member& member) {
+    return !member.self && member.state == gossipwire::NodeState::kAlive;
+  };
+  return node.links->up_count() > 0 || std::ranges::any_of(*node.gossip->Members(), runs);
+}
+
+void SayBye(NodeContext& node, streams::ByeReason reason, const std::function<void()>& done) {
+  node.sync->Stop(reason, "the node is shutting down");
+  node.links->Shutdown(reason, "the node is shutting down");
+  if (reason != streams::ByeReason::kLeaving || !node.gossip->Leave(kLeaveMax, done)) {
+    done();
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Open(ClusterDeps deps) {
@@ -183,15 +198,17 @@ void ClusterImpl::Leave(std::function<void()> done) {
   roster_driver_.Stop();
   second_.Stop();
   questions_.Stop();
-  // A data plane that keeps serving will miss revocations, so the others must go on naming this node.
-  const std::optional<rolepage::DataState> data = node_.deps.page == nullptr ? std::nullopt : node_.deps.page->Data();
-  const bool serves_on = data.has_value() && !data->draining;
-  const streams::ByeReason reason = serves_on ? streams::ByeReason::kShutdown : streams::ByeReason::kLeaving;
-  node_.sync->Stop(reason, "the node is shutting down");
-  node_.links->Shutdown(reason, "the node is shutting down");
-  if (serves_on || !node_.gossip->Leave(kLeaveMax, done)) {
-    done();
+
+  // No revocation waits for a node that has left, so a node says so only if it cannot serve any more. Otherwise the
+  // others list it as failed. The last node of a cluster has no one to tell, and may serve alone after a restart.
+  if (node_.deps.page->DataPlaneAlive() || !SeesOtherMembers(node_)) {
+    SayBye(node_, streams::ByeReason::kShutdown, done);
+    return;
   }
+  node_.sync->gate().PrepareToLeave([this, done = std::move(done)](bool prepared) {
+    const bool cannot_serve = prepared && !node_.deps.page->DataPlaneAlive();
+    SayBye(node_, cannot_serve ? streams::ByeReason::kLeaving : streams::ByeReason::kShutdown, done);
+  });
 }
 
 std::unique_ptr<failover::Failover> ClusterImpl::MakeFailover() {

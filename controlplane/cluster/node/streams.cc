@@ -115,6 +115,8 @@ std::unique_ptr<sync::PolicySync> ClusterImpl::MakeSync(std::shared_ptr<const st
   deps.core.admit_stale = node_.settings.stale_policy == config::StalePolicy::kServe;
   deps.max_staleness = node_.settings.max_staleness;
   deps.state_dir = node_.deps.config->storage.state_dir;
+  deps.runtime_dir = node_.deps.config->storage.runtime_dir;
+  deps.on_held_revocation = node_.deps.on_held_revocation;
   deps.off_loop = [this](std::function<void()> work) {
     node_.deps.election->Submit([work = std::move(work)](identity::ElectionDb&) {
       work();

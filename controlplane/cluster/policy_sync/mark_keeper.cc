@@ -19,7 +19,7 @@ bool MarkKeeper::Begin(std::span<const replication::FeedEpoch> history) {
 void MarkKeeper::Update(bool allowed, bool admits, bool leaf) {
   std::optional<rolepage::ServingMark> mark;
   if (allowed && admits) {
-    mark = {leaf, epoch_};
+    mark = {leaf, epoch_, left_};
   } else if (allowed && inherited_) {
     mark = mark_;
   }
@@ -30,6 +30,16 @@ void MarkKeeper::Update(bool allowed, bool admits, bool leaf) {
       }
     });
   }
+}
+
+void MarkKeeper::Leave(std::function<void(bool stored)> done) {
+  off_loop_([state_dir = state_dir_, done = std::move(done)] {
+    const absl::Status status = rolepage::MarkAsLeft(state_dir);
+    if (!status.ok()) {
+      log::Warn("cannot record that this node leaves; the others will list it as failed", {{"error", status}});
+    }
+    done(status.ok());
+  });
 }
 
 }  // namespace aurora::sync

@@ -25,6 +25,10 @@ class MarkKeeper {
   bool Begin(std::span<const replication::FeedEpoch> history);
   // `allowed`: nothing forbids serving alone. `admits`: this start has policy to serve.
   void Update(bool allowed, bool admits, bool leaf);
+  // The cluster counts this node as a member again, so the next Update ends the effect of an earlier Leave.
+  void OnRejoined() { left_ = false; }
+  // Forbids serving alone until the node has rejoined. `done` runs off the loop. Call no Update afterwards.
+  void Leave(std::function<void(bool stored)> done);
 
  private:
   const std::string state_dir_;
@@ -32,6 +36,7 @@ class MarkKeeper {
   std::optional<rolepage::ServingMark> mark_;  // as last read or written
   uint64_t epoch_ = 0;
   bool inherited_ = false;
+  bool left_ = mark_.has_value() && mark_->left;
 };
 
 }  // namespace aurora::sync

@@ -6,6 +6,7 @@
 
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/policy_sync/replicate_codec.h"
+#include "controlplane/cluster/policy_sync/revocation_holder.h"
 #include "shared/log/log.h"
 #include "shared/schema/aurora_db.h"
 
@@ -93,9 +94,6 @@ PolicySync::PolicySync(PolicySyncDeps deps)
       questions_(ForQuestions()),
       tick_(*deps_.loop, [this] { Step([this](Instant now, auto& out) { core_->Tick(now, out); }); }),
       look_(*deps_.loop, [this] { OnLook(); }) {
-  if (deps_.page->unstored()) {
-    unstored_.Resume(uv::Loop::Now());
-  }
   AskStore();
   look_.Start(kLookIdle);
 }
@@ -174,11 +172,12 @@ void PolicySync::Begin(replication::StartState start) {
   start.caught_up = data.has_value() && deps_.page->synced() == data->start_nonce;
   const bool leaf = leaf_timeout_ > Duration();
   // Hubs of earlier versions have left no mark.
-  start.has_policy = mark_.Begin(start.history) || (!leaf && start.history.back().last_seq > 0);
+  start.has_policy = gate_.mark().Begin(start.history) || (!leaf && start.history.back().last_seq > 0);
   if (start.restored) {
     log::Warn("this node's policy is an older copy: it catches up with every member before it serves");
   }
   core_ = std::make_unique<replication::Replicator>(uv::Loop::Now(), deps_.core, std::move(start), deps_.seed);
+  StartHolder();
   core_->SetLeaf(leaf, outlasts_hubs_);
   core_->SetHasLeaves(has_leaves_);
   Step([this](Instant now, auto& out) {
@@ -267,7 +266,7 @@ void PolicySync::Enqueue(replication::Outbox out) {
     LookAtRevocations();
     LookAtAll();
   }
-  PublishGate(deps_.page->Data());
+  gate_.Publish(*core_, leaf_timeout_, outlasts_hubs_);
   Arm();
 }
 
@@ -277,21 +276,42 @@ void PolicySync::Carry(replication::Outbox& out) {
                                                    : log::Warn(event.text, {{"event", event.type}});
     deps_.store->AppendEvent(std::string(NameOf(event.severity)), event.type, event.text);
   }
-  for (replication::OpenFeed& open : out.feed_opens) {
-    deps_.store->OpenFeed(open.uid, std::move(open.history),
-                          [this, later = later_, token = open.token](absl::StatusOr<replication::FeedOpened> opened) {
-                            later([this, token, opened = std::move(opened)] {
-                              NoteStored(opened.status(), false);
-                              Step([&](Instant now, auto& o) { core_->OnFeedOpened(now, token, opened, o); });
-                            });
-                          });
+  CarryWrites(out);
+  for (replication::Send& send : out.sends) {
+    SendFrame(send);
   }
+  CarryReads(out);
+  for (const replication::Close& close : out.closes) {
+    links_.Close(close.uid, ReasonOf(close.reason), close.message);
+  }
+  if (out.settled) {
+    deps_.store->Settle();
+  }
+}
+
+void PolicySync::CarryWrites(replication::Outbox& out) {
+  for (const replication::OpenFeed& open : out.feed_opens) {
+    const uint64_t write = holder_->OnWriteBegan({});
+    auto on_opened = [this, open, write](const absl::StatusOr<replication::FeedOpened>& opened) {
+      gate_.NoteStored(opened.status(), /*revocation=*/false);
+      holder_->OnWriteEnded(write, opened.status());
+      if (opened.ok()) {
+        holder_->OnRead(open.uid, {open.history.back().epoch, std::ranges::max(opened->seq.values)});
+      }
+      Step([&](Instant now, auto& o) { core_->OnFeedOpened(now, open.token, opened, o); });
+    };
+    deps_.store->OpenFeed(open.uid, open.history, [later = later_, on_opened](const auto& opened) {
+      later([on_opened, opened] { on_opened(opened); });
+    });
+  }
+
   for (replication::Commit& commit : out.commits) {
     const bool revocation = !commit.rows.empty() && commit.range && commit.range->lane == replication::Lane::kRevoke;
+    const uint64_t write = holder_->OnWriteBegan(commit.rows);
     deps_.store->Merge(
         std::move(commit.rows), commit.uid, commit.range,
-        [this, later = later_, seconds = merge_seconds_, token = commit.token, revocation,
-         began = uv::Loop::Now()](absl::StatusOr<store::MergeResult> merged) {
+        [this, later = later_, seconds = merge_seconds_, token = commit.token, revocation, write, uid = commit.uid,
+         range = commit.range, began = uv::Loop::Now()](absl::StatusOr<store::MergeResult> merged) {
           replication::CommitResult result;
           result.status = merged.status();
           seconds->Observe((uv::Loop::Now() - began).seconds());
@@ -306,21 +326,15 @@ void PolicySync::Carry(replication::Outbox& out) {
             result.diverged = std::move(merged->diverged.first);
             result.parked = std::move(merged->parked_now);
           }
-          later([this, token, revocation, result = std::move(result)] {
-            NoteStored(result.status, revocation);
+          later([this, token, revocation, write, uid, range, result = std::move(result)] {
+            gate_.NoteStored(result.status, revocation);
+            holder_->OnWriteEnded(write, result.status);
+            if (result.status.ok() && range.has_value()) {
+              holder_->OnRead(uid, {range->epoch, result.cursor});
+            }
             Step([&](Instant now, auto& o) { core_->Committed(now, token, result, o); });
           });
         });
-  }
-  for (replication::Send& send : out.sends) {
-    SendFrame(send);
-  }
-  CarryReads(out);
-  for (const replication::Close& close : out.closes) {
-    links_.Close(close.uid, ReasonOf(close.reason), close.message);
-  }
-  if (out.settled) {
-    deps_.store->Settle();
   }
 }
 
@@ -422,7 +436,7 @@ void PolicySync::OnLook() {
     AskStore();
   }
   LookAtPage();
-  PublishUnstored();
+  gate_.PublishUnstored(core_.get());
   LookAtLate();
   verify_.Tick(uv::Loop::Now());
   questions_.Tick(uv::Loop::Now());

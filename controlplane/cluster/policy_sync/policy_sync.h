@@ -29,7 +29,7 @@
 #include "controlplane/cluster/policy_sync/questions.h"
 #include "controlplane/cluster/policy_sync/replicate_links.h"
 #include "controlplane/cluster/policy_sync/revocation_watch.h"
-#include "controlplane/cluster/policy_sync/unstored_watch.h"
+#include "controlplane/cluster/policy_sync/serving_gate.h"
 #include "controlplane/cluster/policy_sync/verify.h"
 #include "shared/base/time.h"
 #include "shared/rolepage/control_page.h"
@@ -37,7 +37,13 @@
 #include "shared/uv/mailbox.h"
 #include "shared/uv/timer.h"
 
+namespace aurora::v1 {
+class Revocation;
+}  // namespace aurora::v1
+
 namespace aurora::sync {
+
+class RevocationHolder;
 
 struct PolicySyncDeps {
   uv::Loop* loop = nullptr;
@@ -52,6 +58,8 @@ struct PolicySyncDeps {
   std::function<bool()> may_serve = [] { return true; };
   bool rolled_back = false;  // rollback found at this start; aurora.db may not say so yet
   std::string state_dir;
+  std::string runtime_dir;
+  std::function<void(const v1::Revocation&)> on_held_revocation;
   MarkKeeper::OffLoop off_loop;
   // "" until this node has founded or joined a cluster.
   std::function<std::string()> cluster_id;
@@ -106,6 +114,7 @@ class PolicySync {
   void Send(const std::string& uid, v1::ReplicateFrame frame);
   // The store has merged the rows of a backup. Any thread.
   void Restored();
+  ServingGate& gate() { return gate_; }
   // Sends Bye to everyone and answers waiting reports. The loop continues.
   void Stop(streams::ByeReason reason, std::string_view message);
 
@@ -142,7 +151,7 @@ class PolicySync {
   Duration Lag() const;
   bool Converged() const;
   // Why policy from other nodes is not stored; empty: it is.
-  std::string Problem() const { return unstored_.Problem(uv::Loop::Now()); }
+  std::string Problem() const { return gate_.Problem(); }
 
  private:
   // Receives answers on the store's thread; outlives this object.
@@ -185,6 +194,7 @@ class PolicySync {
   }
   void Enqueue(replication::Outbox out);
   void Carry(replication::Outbox& out);
+  void CarryWrites(replication::Outbox& out);
   void CarryReads(replication::Outbox& out);
   void SendFrame(replication::Send& send);
   void TellSkew(const store::MergeResult& merged);
@@ -198,9 +208,7 @@ class PolicySync {
   void Begin(replication::StartState start);
   bool TellApplied(replication::Outbox& out);
   void LookAtPage();
-  void PublishGate(const std::optional<rolepage::DataState>& data);
-  void NoteStored(const absl::Status& status, bool revocation);
-  void PublishUnstored();
+  void StartHolder();
   void OnLook();
   void Arm();
 
@@ -216,13 +224,14 @@ class PolicySync {
   PolicySyncDeps deps_;
   const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();
   const Sender later_ = MakeSender();
+  ServingGate gate_{deps_, later_};
   std::unique_ptr<replication::Replicator> core_;
+  std::unique_ptr<RevocationHolder> holder_;  // exists together with core_
   sync::ReplicateLinks links_;
   SyncVerify verify_;
   PeerQuestions questions_;
   RevocationWatch revocations_;
   AbsenceWatch absences_{deps_.max_staleness};
-  UnstoredWatch unstored_{deps_.max_staleness};
   std::shared_ptr<metrics::Histogram> merge_seconds_ = std::make_shared<metrics::Histogram>(metrics::kLagSeconds);
   uv::Timer tick_;
   uv::Timer look_;
@@ -232,12 +241,10 @@ class PolicySync {
   bool has_leaves_ = false;
   Duration leaf_timeout_;
   bool outlasts_hubs_ = false;
-  MarkKeeper mark_{deps_.state_dir, deps_.off_loop};
   std::set<std::string, std::less<>> leaves_;  // uids of the peers that are leaves
   std::optional<std::vector<replication::Member>> members_;
   std::vector<std::string> removed_;
   replication::Applied applied_;
-  uint64_t synced_nonce_ = 0;
   Instant retry_at_;
   Instant next_skew_;  // when the next wrong clock may be reported
   std::deque<replication::Outbox> outboxes_;

@@ -5,6 +5,7 @@
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/policy_sync/policy_sync.h"
 #include "controlplane/cluster/policy_sync/replicate_codec.h"
+#include "controlplane/cluster/policy_sync/revocation_holder.h"
 
 namespace aurora::sync {
 
@@ -48,6 +49,9 @@ sync::ReplicateCallbacks PolicySync::Hooks() {
     hello->leaf = leaves_.contains(uid);
     questions_.OnUp(uid, proto.answers_questions());
     absences_.OnBack(std::string(uid));
+    if (holder_ != nullptr) {
+      holder_->OnStreamUp(std::string(uid));
+    }
     deps_.on_stream(std::string(uid), true);
     Step([&](Instant now, auto& out) { core_->PeerUp(now, *std::move(hello), out); });
   };
@@ -59,6 +63,10 @@ sync::ReplicateCallbacks PolicySync::Hooks() {
       deps_.on_frame(std::string(uid), proto);
       return;
     }
+    if (holder_ != nullptr && proto.has_revocations()) {
+      holder_->OnFrame(std::string(uid), proto.revocations());
+      return;
+    }
     absl::StatusOr<std::optional<replication::Frame>> frame = sync::DecodeFrame(proto);
     if (!frame.ok()) {
       const std::string peer(uid);
@@ -66,7 +74,10 @@ sync::ReplicateCallbacks PolicySync::Hooks() {
       return;
     }
     if (frame->has_value()) {  // an empty result is a frame kind of a later version
-      Step([&](Instant now, auto& out) { core_->Receive(now, uid, **std::move(frame), out); });
+      Step([&](Instant now, auto& out) {
+        holder_->Observe(**frame);
+        core_->Receive(now, uid, **std::move(frame), out);
+      });
     }
   };
   hooks.down = [this](std::string_view uid, streams::ByeReason, std::string_view) {
@@ -79,6 +90,26 @@ sync::ReplicateCallbacks PolicySync::Hooks() {
     Step([&](Instant now, auto& out) { core_->Writable(now, uid, out); });
   };
   return hooks;
+}
+
+void PolicySync::StartHolder() {
+  RevocationHolder::Deps deps;
+  deps.store = deps_.store;
+  deps.page = deps_.page;
+  deps.core = core_.get();
+  deps.runtime_dir = deps_.runtime_dir;
+  deps.stall = &gate_.stall();
+  deps.later = later_;
+  deps.on_held = deps_.on_held_revocation;
+  deps.send = [this](const std::string& uid, std::string encoded) {
+    v1::ReplicateFrame frame;
+    frame.set_revocations(std::move(encoded));
+    return links_.Send(uid, std::move(frame)) == streams::Sent::kQueued;
+  };
+  deps.on_parked = [this](replication::Parked parked) {
+    Step([&](Instant now, auto& out) { core_->OnParked(now, std::move(parked), out); });
+  };
+  holder_ = std::make_unique<RevocationHolder>(*deps_.loop, std::move(deps));
 }
 
 SyncVerify::Deps PolicySync::ForVerify() {

@@ -39,7 +39,8 @@ std::string_view WhyNot(Admission admission, bool unstored) {
              "`aurora-ctl status` shows why";
     case Admission::kStale:
       if (unstored) {
-        return "stale: policy from other nodes cannot be written to aurora.db; the disk may be full or read-only";
+        return "stale: policy from other nodes cannot be written to aurora.db; the disk may be full, read-only or "
+               "hanging";
       }
       return "stale: no contact with any member for cluster.max_staleness, and cluster.stale_policy is refuse; or, on "
              "a leaf, with any hub for cluster.leaf_timeout, and that is set or a hub runs an older version";

@@ -10,10 +10,11 @@
 
 #include <sys/stat.h>
 
+#include "dataplane/snapshot/builder/held_revocations.h"
+#include "dataplane/snapshot/builder/policy_db.h"
 #include "dataplane/snapshot/builder/resolved.h"
 #include "shared/base/status.h"
 #include "shared/schema/aurora_db.h"
-#include "shared/schema/sum.h"
 #include "shared/sqlite/database.h"
 
 namespace aurora::snapshot {
@@ -43,81 +44,6 @@ struct Stamp {
     }
     return stamp;
   }
-};
-
-// An open aurora.db with its prepared statements.
-class File {
- public:
-  static absl::StatusOr<std::unique_ptr<File>> Open(const std::string& path) {
-    // Checked first, because SQLite would create an empty file.
-    AURORA_RETURN_IF_ERROR(sqlite::FileIdentity::OfPath(path).status());
-    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenAuroraForRead(path));
-    auto file = std::make_unique<File>(std::move(db));
-    AURORA_ASSIGN_OR_RETURN(
-        file->changes_,
-        file->db_.Prepare(
-            "SELECT seq, kind, id FROM change WHERE seq > ?1 ORDER BY seq LIMIT 20000"));
-    AURORA_ASSIGN_OR_RETURN(
-        file->one_, file->db_.Prepare("SELECT spec FROM resolved WHERE kind = ?1 AND id = ?2"));
-    AURORA_ASSIGN_OR_RETURN(file->all_, file->db_.Prepare("SELECT kind, id, spec FROM resolved"));
-    AURORA_ASSIGN_OR_RETURN(file->meta_,
-                            file->db_.Prepare("SELECT value FROM meta WHERE key = ?1"));
-    return file;
-  }
-
-  explicit File(sqlite::Database db) : db_(std::move(db)) {}
-
-  sqlite::Database& db() { return db_; }
-
-  absl::StatusOr<std::string> NodeUid() {
-    sqlite::ResetGuard guard(meta_);
-    meta_.BindText(1, schema::kMetaNodeUid);
-    AURORA_ASSIGN_OR_RETURN(bool row, meta_.Step());
-    return row ? std::string(meta_.Text(0)) : std::string();
-  }
-
-  absl::StatusOr<Resolved> LoadAll() {
-    sqlite::ResetGuard guard(all_);
-    Resolved out;
-    while (true) {
-      AURORA_ASSIGN_OR_RETURN(bool row, all_.Step());
-      if (!row) {
-        return out;
-      }
-      AURORA_ASSIGN_OR_RETURN(const std::string_view spec, schema::WithoutSum(schema::kSpecColumn, all_.Text(0),
-                                                                              all_.Text(1), all_.Blob(2)));
-      out.Add(all_.Text(0), all_.Text(1), spec);
-    }
-  }
-
-  // Applies the changes after `seq`. True if there may be more.
-  absl::StatusOr<bool> LoadChanges(uint64_t* seq, Builder& builder) {
-    sqlite::ResetGuard guard(changes_);
-    changes_.Bind(1, static_cast<int64_t>(*seq));
-    size_t count = 0;
-    while (true) {
-      AURORA_ASSIGN_OR_RETURN(bool row, changes_.Step());
-      if (!row) {
-        return count == 20000;
-      }
-      ++count;
-      const std::string_view kind = changes_.Text(1);
-      const std::string_view id = changes_.Text(2);
-      sqlite::ResetGuard one_guard(one_);
-      one_.BindText(1, kind).BindText(2, id);
-      AURORA_ASSIGN_OR_RETURN(bool there, one_.Step());
-      std::optional<std::string_view> spec;
-      if (there) {
-        AURORA_ASSIGN_OR_RETURN(spec, schema::WithoutSum(schema::kSpecColumn, kind, id, one_.Blob(0)));
-      }
-      builder.Apply(kind, id, spec);
-      *seq = static_cast<uint64_t>(changes_.Int64(0));
-    }
-  }
-
- private:
-  sqlite::Database db_;
-  sqlite::Statement changes_, one_, all_, meta_;
 };
 
 FileState StateOf(const absl::Status& status) {
@@ -185,6 +111,18 @@ class Reader::Thread {
     wake_.notify_all();
   }
 
+  // A change of the held revocations. Without a call, all of them are released.
+  struct Hold {
+    std::optional<v1::HoldRevocations> call;
+    std::function<void(bool enforced)> done;
+  };
+
+  void Add(Hold hold) {
+    const std::lock_guard lock(mu_);
+    holds_.push_back(std::move(hold));
+    wake_.notify_all();
+  }
+
   void Retire(std::shared_ptr<const model::Snapshot> snapshot) {
     const std::lock_guard lock(mu_);
     retired_.push_back(std::move(snapshot));
@@ -203,7 +141,7 @@ class Reader::Thread {
       std::unique_lock lock(mu_);
       const Duration pause = announced_ && file_ != nullptr ? options_.announced_poll_every : options_.poll_every;
       wake_.wait_for(lock, std::chrono::microseconds(pause.micros()),
-                     [&] { return stop_ || look_ || !changes_.empty(); });
+                     [&] { return stop_ || look_ || !changes_.empty() || !holds_.empty(); });
       called_ = std::exchange(look_, false);
       announced_ = announced_ || called_;
       unwatched_ = unwatched_ + pause;
@@ -231,11 +169,40 @@ class Reader::Thread {
         Watch();
       }
     }
+
+    const std::vector<Hold> holds = TakeHolds();
+    for (const Hold& hold : holds) {
+      publish |= Reload(hold.call.has_value() ? held_.Update(*hold.call) : held_.Clear());
+    }
+
     // Nothing is published before a file was loaded, because without keys no request could be served.
     if (publish && loaded_) {
       options_.publish(builder_.Build(seq_, Hex(seq_), epoch_));
       NoteProblems();
     }
+    for (const Hold& hold : holds) {
+      hold.done(/*enforced=*/file_ != nullptr);
+    }
+  }
+
+  std::vector<Hold> TakeHolds() {
+    const std::lock_guard lock(mu_);
+    return std::exchange(holds_, {});
+  }
+
+  // Returns true if the snapshot may have changed. After an error the file is closed, so that TryOpen loads all rows.
+  bool Reload(const std::vector<HeldRevocations::RowName>& rows) {
+    if (file_ == nullptr) {
+      return false;
+    }
+    for (const auto& [kind, id] : rows) {
+      if (const absl::Status status = file_->LoadRow(kind, id, held_, builder_); !status.ok()) {
+        Lose(status);
+        file_ = nullptr;
+        break;
+      }
+    }
+    return !rows.empty();
   }
 
   bool TakeChanges() {
@@ -251,7 +218,7 @@ class Reader::Thread {
   }
 
   bool TryOpen() {
-    auto file = File::Open(options_.path);
+    auto file = PolicyDb::Open(options_.path);
     const absl::StatusOr<bool> loaded = file.ok() ? Load(**file) : file.status();
     if (!loaded.ok()) {
       SetState(StateOf(loaded.status()), std::string(Std(loaded.status().message())));
@@ -267,7 +234,7 @@ class Reader::Thread {
   }
 
   // Loads everything in one read transaction. False = this file must not replace the present policy.
-  absl::StatusOr<bool> Load(File& file) {
+  absl::StatusOr<bool> Load(PolicyDb& file) {
     AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::BeginRead(file.db()));
     AURORA_ASSIGN_OR_RETURN(data_version_, file.db().DataVersion());
     AURORA_ASSIGN_OR_RETURN(std::string uid, file.NodeUid());
@@ -287,8 +254,9 @@ class Reader::Thread {
     }
     builder_.Clear();
     builder_.Reserve(all.size());
+    held_.ApplyAlone(builder_);
     all.ForEach([&](std::string_view kind, std::string_view id, std::string_view spec) {
-      builder_.Apply(kind, id, spec);
+      held_.Apply(kind, id, spec, builder_);
     });
     uid_ = uid;
     seq_ = head.seq;
@@ -346,7 +314,7 @@ class Reader::Thread {
       file_ = nullptr;
       return false;
     }
-    AURORA_ASSIGN_OR_RETURN(bool more, file_->LoadChanges(&seq, builder_));
+    AURORA_ASSIGN_OR_RETURN(bool more, file_->LoadChanges(&seq, held_, builder_));
     AURORA_RETURN_IF_ERROR(std::move(tx).Commit());
     *changed |= seq != seq_ || head.epoch != epoch_;
     seq_ = seq;
@@ -372,7 +340,7 @@ class Reader::Thread {
 
   // Opens the file again, because our open handle may still see old pages.
   void Recheck(const Stamp& now) {
-    auto fresh = File::Open(options_.path);
+    auto fresh = PolicyDb::Open(options_.path);
     if (!fresh.ok()) {
       Lose(fresh.status());
       return;
@@ -430,7 +398,8 @@ class Reader::Thread {
 
   // Used on the thread only.
   Builder builder_;
-  std::unique_ptr<File> file_;
+  HeldRevocations held_;
+  std::unique_ptr<PolicyDb> file_;
   int64_t data_version_ = 0;
   uint64_t seq_ = 0;
   uint64_t epoch_ = 0;
@@ -449,6 +418,7 @@ class Reader::Thread {
   ReaderState state_;                                                             // guarded by mu_
   std::vector<std::function<void(Builder&)>> changes_;           // of what no file holds; guarded by mu_
   std::vector<std::shared_ptr<const model::Snapshot>> retired_;  // guarded by mu_
+  std::vector<Hold> holds_;                                      // guarded by mu_
   std::thread thread_;
 };
 
@@ -468,6 +438,12 @@ void Reader::SetToken(std::string account, std::string token) {
 }
 void Reader::SetApiKey(std::string provider, crypto::Secret key) {
   thread_->Change([provider = std::move(provider), key = std::move(key)](Builder& b) { b.SetApiKey(provider, key); });
+}
+void Reader::HoldRevocations(const v1::HoldRevocations& call, std::function<void(bool enforced)> done) {
+  thread_->Add({call, std::move(done)});
+}
+void Reader::ReleaseRevocations() {
+  thread_->Add({std::nullopt, [](bool) {}});
 }
 void Reader::Retire(std::shared_ptr<const model::Snapshot> snapshot) {
   thread_->Retire(std::move(snapshot));

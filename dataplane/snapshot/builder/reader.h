@@ -18,6 +18,10 @@
 #include "shared/config/provider.h"
 #include "shared/crypto/secret.h"
 
+namespace aurora::v1 {
+class HoldRevocations;
+}  // namespace aurora::v1
+
 namespace aurora::snapshot {
 
 enum class FileState : uint8_t { kOpening, kOk, kMissing, kCorrupt, kReplaced, kSchema };
@@ -59,6 +63,10 @@ class Reader {
   void SetDiscovered(std::string provider, std::vector<DiscoveredModel> models);
   void SetToken(std::string account, std::string token);  // see Builder
   void SetApiKey(std::string provider, crypto::Secret key);  // see Builder
+  // Enforces revocations that the file lacks. `done` runs on the reader's thread after the snapshot was published; they
+  // are not `enforced` while the file cannot be read.
+  void HoldRevocations(const v1::HoldRevocations& call, std::function<void(bool enforced)> done);
+  void ReleaseRevocations();
   // Frees a snapshot on the reader's thread, so that no loop spends time on it.
   void Retire(std::shared_ptr<const model::Snapshot> snapshot);
   ReaderState state() const;

@@ -1,5 +1,6 @@
 /* LD_PRELOAD: a disk for election.db that is slow or full, as the file $AURORA_DISK_SHIM says: "slow MILLISECONDS" before each
  * sync, "full" for each write, anything else: a good disk. Other files are left alone.
+ * With "hang-sync" or "hang-write", each sync or write blocks until the file says something else.
  * $AURORA_DISK_SHIM_FILE names another file than election.db. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -31,9 +32,16 @@ static int state(char* word, long* number) {
   return n >= 1;
 }
 
+static void hang_while(int fd, const char* wanted) {
+  char word[16];
+  long ms;
+  while (ours(fd) && state(word, &ms) && strcmp(word, wanted) == 0) usleep(20000);
+}
+
 static void maybe_slow(int fd) {
   char word[16];
   long ms;
+  hang_while(fd, "hang-sync");
   if (ours(fd) && state(word, &ms) && strcmp(word, "slow") == 0) {
     struct timespec t = {ms / 1000, ms % 1000 * 1000000};
     nanosleep(&t, NULL);
@@ -67,6 +75,7 @@ int fdatasync(int fd) {
 
 ssize_t pwrite64(int fd, const void* data, size_t n, off64_t at) {
   REAL("pwrite64", pwrite_fn);
+  hang_while(fd, "hang-write");
   if (is_full(fd)) {
     errno = ENOSPC;
     return -1;

@@ -4,10 +4,20 @@
 #include <utility>
 
 #include "aurora/v1/policy.pb.h"
+#include "aurora/v1/revocations.pb.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
+namespace {
+
+crypto::Digest TokenDigestOf(const std::string& sha256) {
+  crypto::Digest digest{};
+  std::copy_n(sha256.begin(), std::min(sha256.size(), digest.size()), digest.begin());
+  return digest;
+}
+
+}  // namespace
 
 void TokenBook::Follow(store::StoreOptions* options) {
   // Every write and merge of a row computes its value in force.
@@ -37,6 +47,34 @@ void TokenBook::Begin(store::Store* store) {
   LoadIfStale();
 }
 
+void TokenBook::Hold(const v1::Revocation& revocation) {
+  if (revocation.kind() != schema::kAdminToken) {
+    return;
+  }
+  const std::lock_guard lock(mutex_);
+  if (revocation.ended()) {
+    held_tokens_.insert(revocation.id());
+  }
+  for (const v1::Revocation::Expiry& expiry : revocation.expiries()) {
+    int64_t& ends_ms = held_secrets_.emplace(TokenDigestOf(expiry.sha256()), expiry.not_after_unix_ms()).first->second;
+    ends_ms = std::min(ends_ms, expiry.not_after_unix_ms());
+  }
+  for (const std::string& sha256 : revocation.revoked_sha256()) {
+    held_secrets_[TokenDigestOf(sha256)] = 0;
+  }
+}
+
+bool TokenBook::IsTokenHeld(std::string_view id) const {
+  const std::lock_guard lock(mutex_);
+  return held_tokens_.contains(id);
+}
+
+bool TokenBook::IsSecretHeld(const crypto::Digest& digest) const {
+  const std::lock_guard lock(mutex_);
+  const auto held = held_secrets_.find(digest);
+  return held != held_secrets_.end() && unix_ms_() >= held->second;
+}
+
 void TokenBook::LoadIfStale() {
   store::Store* const store = store_;
   if (store == nullptr || !stale_.exchange(false)) {
@@ -63,8 +101,7 @@ absl::Status TokenBook::Load(store::Reader& reader) {
                                   .token_id = entry.id,
                                   .expires_ms = spec.expires_at().seconds() * 1000};
       for (const v1::KeySecret& s : spec.secrets()) {
-        crypto::Digest digest{};
-        std::copy_n(s.sha256().begin(), std::min(s.sha256().size(), digest.size()), digest.begin());
+        crypto::Digest digest = TokenDigestOf(s.sha256());
         fresh->secrets[digest] = {entry.id, s.not_after().seconds() * 1000 + s.not_after().nanos() / 1'000'000};
       }
     }
@@ -89,6 +126,9 @@ absl::StatusOr<std::optional<Caller>> TokenBook::Find(std::string_view secret) c
   if (!secret.starts_with(kAdminTokenPrefix) || found == now->secrets.end() || Ended(found->second.not_after_ms)) {
     return std::nullopt;
   }
+  if (IsSecretHeld(found->first) || IsTokenHeld(found->second.token_id)) {
+    return std::nullopt;
+  }
   const Caller& caller = now->callers.find(found->second.token_id)->second;
   if (Ended(caller.expires_ms)) {
     return Unauthenticated("the admin token \"" + caller.actor +
@@ -99,6 +139,9 @@ absl::StatusOr<std::optional<Caller>> TokenBook::Find(std::string_view secret) c
 }
 
 std::optional<Caller> TokenBook::FindById(std::string_view id) const {
+  if (IsTokenHeld(id)) {
+    return std::nullopt;
+  }
   const std::shared_ptr<const Book> now = book();
   const auto found = now->callers.find(id);
   return found == now->callers.end() || Ended(found->second.expires_ms) ? std::nullopt : std::optional(found->second);

@@ -2,12 +2,15 @@
 #include <chrono>
 #include <condition_variable>
 #include <filesystem>
+#include <future>
 #include <mutex>
 #include <thread>
 
+#include "aurora/v1/revocations.pb.h"
 #include "dataplane/snapshot/builder/reader.h"
 #include "shared/schema/kinds.h"
 #include "shared/schema/sum.h"
+#include "shared/signin/person.h"
 #include "tests/dataplane/snapshot/builder/policy.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/test.h"
@@ -99,6 +102,73 @@ TEST_CASE("a removed key is gone with the next snapshot, whose revision is its s
   CHECK_FALSE(watched.Has("one"));
   CHECK(watched.Has("two"));
   CHECK(watched.ascending());
+}
+
+// Returns whether the reader enforces the revocation.
+bool HoldIn(Watched& watched, const v1::Revocation& revocation) {
+  v1::HoldRevocations call;
+  *call.add_revocations() = revocation;
+  const auto enforced = std::make_shared<std::promise<bool>>();
+  std::future<bool> result = enforced->get_future();
+  watched.reader().HoldRevocations(call, [enforced](bool value) { enforced->set_value(value); });
+  return result.get();
+}
+
+TEST_CASE("a held revocation restricts every stored value of its key until it is released, and moves no position") {
+  const testing::TempDir dir;
+  PolicyFile file(dir.Path("aurora.db"));
+  file.Put(kAuthKey, "k", KeyBytes("k", {"leaked"}));
+  Watched watched(dir.Path("aurora.db"));
+  REQUIRE(watched.WaitKey("leaked"));
+  const uint64_t seq = watched.last()->seq;
+
+  v1::Revocation revocation;
+  revocation.set_kind(std::string(kAuthKey));
+  revocation.set_id("k");
+  const model::SecretHash hash = HashOf("leaked");
+  revocation.add_revoked_sha256(hash.data(), hash.size());
+  REQUIRE(HoldIn(watched, revocation));
+  CHECK_FALSE(watched.Has("leaked"));
+  CHECK(watched.last()->seq == seq);
+
+  file.Put(kAuthKey, "k", KeyBytes("k", {"leaked", "other"}));
+  REQUIRE(watched.WaitKey("other"));
+  CHECK_FALSE(watched.Has("leaked"));
+
+  revocation.set_released(true);
+  REQUIRE(HoldIn(watched, revocation));
+  CHECK(watched.Has("leaked"));
+}
+
+TEST_CASE("a held sign-out survives a full load, and is united with the stored one") {
+  const testing::TempDir dir;
+  Watched watched(dir.Path("aurora.db"));
+  const auto ending = [](uint64_t session) {
+    v1::SignOutSpec spec;
+    spec.add_ended()->set_id(session);
+    return spec.SerializeAsString();
+  };
+  const auto has_ended = [&](uint64_t session) {
+    const auto sign_outs = watched.last()->sign_outs;
+    return sign_outs != nullptr && sign_outs->Ends({.person = signin::StableHash("ann"), .id = session});
+  };
+
+  v1::Revocation revocation;
+  revocation.set_kind(std::string(schema::kSignOut));
+  revocation.set_id("ann");
+  revocation.set_sign_out(ending(9));
+  CHECK_FALSE(HoldIn(watched, revocation));  // there is no file yet
+
+  PolicyFile file(dir.Path("aurora.db"));
+  REQUIRE(watched.WaitSeq(0));
+  CHECK(has_ended(9));
+
+  const uint64_t seq = watched.last()->seq;
+  file.Put(schema::kSignOut, "ann", ending(3));
+  REQUIRE(watched.WaitSeq(seq + 1));
+  CHECK(has_ended(3));
+  CHECK(has_ended(9));
+  CHECK_FALSE(has_ended(5));
 }
 
 TEST_CASE("a row changed many times in a row ends at its last value") {
