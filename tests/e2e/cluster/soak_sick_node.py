@@ -53,6 +53,8 @@ def test_a_request_leaves_its_region_only_if_the_setting_allows_it(setting: str)
         place(rig, "us", "eu", "eu")
         rig.start()
         reset(rig)
+        if setting == "any":
+            until(lambda: rig.caller(rig.sick) == "n3", "the nearer peer has probed the provider too", 30)
         assert {rig.caller(rig.sick) for _ in range(10)} == {"n3"}
 
         rig.network.block(rig.nodes[2].host)

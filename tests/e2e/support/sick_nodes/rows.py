@@ -45,7 +45,7 @@ def forget_connections(rig: Rig) -> None:
 
 
 def remove_records(rig: Rig) -> None:
-    rig.sick.machine.resolve({})
+    rig.sick.machine.resolve({"backup.test": network.BACKUP})
 
 
 def stop_dns(rig: Rig) -> None:
@@ -115,6 +115,7 @@ def lacking(name: str, about: str, **more: Any) -> Row:
 
 
 DROPS: dict[str, Any] = {"drops_packets": True}
+TWO: dict[str, Any] = {"env": BACKUP_VARIABLES}  # With a second provider the node is ready, and can hold the lease.
 LARGE: dict[str, Any] = {"prompt_bytes": 4_000_000, "per_second": 1}
 FALLBACK: dict[str, Any] = {"env": BACKUP_VARIABLES, "policy": [add_fallback], "models": ["chat"]}
 TOKENS: dict[str, Any] = {"env": NO_PROVIDER, "prepare": [block_token_server], "models": ["azure/m"]}
@@ -125,6 +126,7 @@ ROWS = [
     unreachable("drop", "a firewall drops packets", "timeout", fault=drop, **DROPS),
     unreachable("no-route", "the default route is gone", "connect", fault=remove_route, **DROPS),
     unreachable("dns-unknown", "DNS lacks the name, from the start", "dns", prepare=[remove_records]),
+    unreachable("dns-one-of-two", "the same, for one of two providers", "dns", prepare=[remove_records], **TWO),
     unreachable("dns-silent", "DNS does not respond, from the start", "dns|timeout", prepare=[stop_dns]),
     unreachable("dns-wrong", "DNS returns a wrong address, from the start", "connect", prepare=[resolve_wrongly]),
     unreachable("no-ca", "the node lacks the provider's CA", "tls", prepare=[remove_ca], in_settings=True),
@@ -133,13 +135,13 @@ ROWS = [
     unreachable("proxy-denies", "the outbound proxy returns 403", "proxy", fault=deny_at_proxy, env=PROXY),
     unreachable("token", "the cloud's token server is unreachable, from the start", "token", **TOKENS),
     lacking("no-variables", "the node lacks the variables of the only provider"),
-    lacking("one-of-two", "the node lacks the variables of one of two providers", env=BACKUP_VARIABLES),
+    lacking("one-of-two", "the node lacks the variables of one of two providers", **TWO),
     lacking("bad-rollout", "the node restarts without the variables", script=scripts.bad_rollout, prepare=[]),
     Row("nat", "a NAT forgets the idle connections", scripts.one_sick_node, fault=forget_connections, **DROPS),
     unreachable("leaf", "reset, on a leaf", "connect", fault=reset, nodes=4, prepare=[choose_leaf]),
     lacking("leaf-no-variables", "no-variables, on a leaf", nodes=4, prepare=[choose_leaf, remove_variables]),
     unreachable("large", "reset, with turns of 4 MB", "connect", fault=reset, **LARGE),
-    lacking("large-one-of-two", "one-of-two, with turns of 4 MB", env=BACKUP_VARIABLES, **LARGE),
+    lacking("large-one-of-two", "one-of-two, with turns of 4 MB", **TWO, **LARGE),
     unreachable("six", "reset, on one of six nodes", "connect", fault=reset, nodes=6),
     unreachable("fallback", "reset, with an alias that has a fallback", "connect", fault=reset, **FALLBACK),
     lacking("fallback-one-of-two", "one-of-two, with an alias that has a fallback", **FALLBACK),

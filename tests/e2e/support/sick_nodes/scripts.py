@@ -9,6 +9,7 @@ from support.sick_nodes.rig import NO_PROVIDER
 from support.sick_nodes.trial import NOTICE_S, SLOW_S, STEADY_S, Trial
 
 FORWARDING_ENDS_S = 10
+REPAIR_S = 45  # A node caches an address for 30 s, and then needs several good probes.
 
 
 def one_sick_node(trial: Trial) -> None:
@@ -43,8 +44,8 @@ def repair(trial: Trial) -> None:
     rig = trial.rig
     rig.repair()
     repaired = time.monotonic()
-    is_healthy = trial.watch(NOTICE_S, lambda: not rig.first.status()["reasons"] and rig.sick.is_ready())
-    trial.require(is_healthy, f"the cluster was not healthy {NOTICE_S} s after the repair")
+    is_healthy = trial.watch(REPAIR_S, lambda: not rig.first.status()["reasons"] and rig.sick.is_ready())
+    trial.require(is_healthy, f"the cluster was not healthy {REPAIR_S} s after the repair")
     if is_healthy:
         trial.result.notes.append(f"healthy {time.monotonic() - repaired:.1f} s after the repair")
     trial.watch(2)

@@ -59,7 +59,7 @@ class Trial:
         self.began = time.monotonic()
         self.may_fail = 0
         self.were_ready = [node for node in rig.nodes if node.is_ready()]
-        self.term = rig.term()
+        self.term, self.leader = rig.term(), rig.leader()
 
     def require(self, holds: object, miss: str) -> None:
         if not holds and miss not in self.result.misses:
@@ -75,12 +75,10 @@ class Trial:
         self.watch(3)
 
         with self.clients.paused():
-            if self.rig.mode == "active_passive":
-                self.result.notes.append(f"{self.rig.leader()} held the lease")
             if self.row.drops_packets:
                 self.may_fail = len(self.rig.sick.machine.provider_ports())
                 self.result.notes.append(f"{self.may_fail} connections were open")
-            self.term = self.rig.term()
+            self.term, self.leader = self.rig.term(), self.rig.leader()
             fault(self.rig)
             self.began = time.monotonic()
 
@@ -125,7 +123,7 @@ class Trial:
     def limit_lease_moves(self, most: int) -> None:
         if self.rig.mode == "active_passive":
             moves = self.rig.term() - self.term
-            self.result.notes.append(f"lease moves: {moves}")
+            self.result.notes.append(f"{self.leader} held the lease; moves: {moves}")
             self.require(moves <= most, f"the lease moved {moves} times")
 
     def finish(self) -> Result:
