@@ -12,8 +12,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 from support.elastic import PLANES, elastic, eventually
 from support.failover import ActivePassive
-from support.node import BIN, Node, free_address
+from support.node import BIN, Node, free_address, until
 from support.released import Versioned, programs
+from support.sick_nodes.rig import Rig
+from support.sick_nodes.rows import reset
+from support.sick_nodes.sandbox import sandboxed
 
 SUPERVISED = {"AURORA_SERVER_STOP_TIMEOUT": "660s", "AURORA_SERVER_DRAIN_GRACE": "5s"}
 
@@ -112,3 +115,20 @@ def test_a_node_of_the_last_release_takes_the_traffic_but_cannot_be_cordoned() -
         assert "old runs a version before 0.5.0" in new.ctl("nodes", "cordon", "old", check=False).stderr
         new.ctl("nodes", "cordon")
         assert (new.get_status(new.proxy), new.chat(key).status) == (503, 200)
+
+
+@sandboxed
+def test_cordoned_nodes_serve_while_the_last_other_one_has_lost_its_provider() -> None:
+    with Rig("active_active") as rig:
+        rig.start()
+        others = [node for node in rig.nodes if node is not rig.sick]
+        for node in others:
+            node.ctl("nodes", "cordon")
+        assert [rig.caller(node) for node in rig.nodes] == ["n2"] * 3
+
+        reset(rig)
+        until(lambda: all(node.is_ready() for node in others), "the cordoned nodes are ready", 30)
+        assert {rig.caller(node) for node in rig.nodes} == {"n1", "n3"}
+
+        rig.repair()
+        until(lambda: not any(node.is_ready() for node in others), "the cordons are in effect again", 60)
