@@ -194,10 +194,10 @@ constexpr Setting kSettings[] = {
     {"server.drain_grace", Time(0, kH), "5s", TIME(server.drain_grace),
      "Time after SIGTERM during which `/readyz` returns 503 and connections are still accepted"},
     {"server.drain_timeout", Time(0, kDay), "120s", TIME(server.drain_timeout),
-     "Time for running requests to finish after `drain_grace`. If unset, `stop_timeout` can extend it."},
+     "Time for running requests to finish after `drain_grace`. If unset, `stop_timeout` can extend it"},
     {"server.stop_timeout", Time(0, 2 * kDay), "0s", TIME(server.stop_timeout),
      "Time from SIGTERM to the supervisor's SIGKILL; the chart and the systemd units set it. Unless `drain_timeout` is "
-     "set, a drain may last until 30 s before that while another node serves. 0: unknown."},
+     "set, a drain may last until 30 s before that while another node serves. 0: unknown"},
     {"server.tls.cert", Text(), "", TEXT(server.tls.cert),
      "Certificate chain (PEM) for `server.listen`; reloaded when it changes"},
     {"server.tls.key", Text(), "", TEXT(server.tls.key),

@@ -241,6 +241,7 @@ SINCE_0_1_0: dict[str, tuple[str, ...]] = {
         "hooks",
     ),
     "networkPolicy": ("podIdentity",),
+    "cluster": ("providerForwarding",),
     "auth": ("oidc", "signIn"),
     "persistence": ("annotations",),
     "service": (
