@@ -1,4 +1,4 @@
-"""Drains with the times of the chart and the systemd units: tests/e2e/run soak_drain.py -n 4 -rP"""
+"""Drains with the times of the chart and the systemd units: tests/e2e/run soak_drain.py -n 6 -rP"""
 
 import json
 import signal
