@@ -34,6 +34,9 @@ def one_sick_node(trial: Trial) -> None:
 
     if row.reason and not row.in_settings:
         repair(trial)
+    if row.drops_packets:
+        others = [one for one in trial.clients.failed() if one.error[0].isdigit() and "provider_error" not in one.error]
+        trial.require(not others, f"{len(others)} requests failed for another reason than a dead connection")
     longest = max(one.seconds for one in trial.clients.samples)
     trial.require(longest <= NOTICE_S, f"a request took {longest:.0f} s")
     trial.require(not rig.backup.bill, f"{len(rig.backup.bill)} requests went to the fallback instead of a peer")
