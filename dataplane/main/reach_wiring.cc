@@ -36,6 +36,10 @@ class ReachWiring::LoopObserver final : public detours::Observer {
     wiring_.inbox_.used.emplace(provider);
   }
   void Forwarded() override { wiring_.metrics_->CountForwarded(); }
+  void CannotConnect(std::string_view node_id) override {
+    const std::lock_guard lock(wiring_.mutex_);
+    wiring_.inbox_.closed_peers.emplace(node_id);
+  }
 
  private:
   ReachWiring& wiring_;
@@ -145,6 +149,9 @@ void ReachWiring::Step() {
   const Instant now = uv::Loop::Now();
   for (const std::string& provider : inbox.used) {
     monitor_.Used(provider, now);
+  }
+  for (const std::string& node_id : inbox.closed_peers) {
+    monitor_.CannotConnect(node_id, now);
   }
   for (const auto& [provider, loop] : inbox.suspected) {
     if (ProbeSite& site = sites_[provider]; !site.failing) {

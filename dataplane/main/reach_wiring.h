@@ -45,6 +45,7 @@ class ReachWiring {
   struct Inbox {
     reach::ByName<size_t> suspected;  // with the index of the loop
     reach::Names used;
+    reach::Names closed_peers;
     std::vector<std::pair<reach::Probe, reach::ProbeResult>> results;
   };
 

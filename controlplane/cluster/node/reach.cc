@@ -14,6 +14,8 @@ namespace {
 constexpr Duration kReachCallTimeout = Duration::Seconds(60);
 constexpr Duration kReachBatchDelay = Duration::Millis(5);
 constexpr Duration kReachReconnectDelay = Duration::Millis(100);
+// Whatever the reports say, a node gives the lease away no more often. Requests wait for longer than this.
+constexpr Duration kLeaseMovePause = Duration::Seconds(10);
 constexpr uint64_t kReachFrozenNs = 3'000'000'000;
 // A call must fit into the buffer of the socket. Further peers follow in the next one.
 constexpr size_t kReachCallBytes = 32 * 1024;
@@ -80,6 +82,7 @@ std::map<std::string, v1::ReachPeer> ReachLink::Peers() const {
     peer.set_address(link->hello->peer_addr());
     peer.set_can_lead(voters.Votes(node.uid) && !node.drained);
     peer.set_report(link->heartbeat->reach());
+    peer.set_has_problem(!link->heartbeat->problem().empty());
   };
 
   std::ranges::for_each(view.nodes, add);
@@ -140,11 +143,12 @@ void ReachLink::Announce(v1::ReachState state) {
 }
 
 void ReachLink::MoveLease() {
-  if (node_.reach.successors().empty() || !node_.failover->View().active) {
+  if (node_.reach.successors().empty() || uv::Loop::Now() < next_move_ || !node_.failover->View().active) {
     return;
   }
   for (const std::string& node_id : node_.reach.successors()) {
     if (node_.failover->Transfer(node_id).ok()) {
+      next_move_ = uv::Loop::Now() + kLeaseMovePause;
       node_.Tell(/*warning=*/true, "failover_command",
                  "handing over to " + node_id + ", which reaches a provider in use that this node cannot reach");
       return;

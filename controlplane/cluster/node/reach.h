@@ -39,6 +39,7 @@ class ReachLink {
   uv::Timer timer_;
   std::map<std::string, std::string> sent_;  // the encoded peers that the data plane has, by node id
   uint64_t call_ = 0;                        // the latest one
+  Instant next_move_;
 };
 
 // Adds the findings of all nodes that this one knows.

@@ -118,14 +118,17 @@ void Rotation::SetCordon(CordonScope scope) {
 }
 
 roster::ClusterView Rotation::WithoutSickNodes(roster::ClusterView view) const {
+  // A problem that all nodes have must not prevent their maintenance.
+  const bool self_is_well = node_.roster->Heartbeat().problem.empty();
   for (roster::NodeView& node : view.nodes) {
     const streams::PeerState* const peer = node_.links->Find(node.uid);
     if (node.self) {
       node.unready |= !node_.reach.faults().empty();
     } else if (peer != nullptr && peer->up && peer->heartbeat != nullptr) {
-      node.unready |= !peer->heartbeat->provider_faults().empty();
+      node.unready |=
+          !peer->heartbeat->provider_faults().empty() || (self_is_well && !peer->heartbeat->problem().empty());
     } else if (const hubs::Directory::Entry* const entry = role_.directory().Find(node.node_id); entry != nullptr) {
-      node.unready |= !entry->leaf.provider_faults.empty();
+      node.unready |= !entry->leaf.provider_faults.empty() || (self_is_well && !entry->leaf.problem.empty());
     }
   }
   return view;

@@ -24,7 +24,7 @@ class Rotation {
   // Both pass the request on if it names another node.
   void Cordon(const v1::CordonNodeRequest& request, const admin::Reply<v1::CordonNodeResponse>& reply);
   void Uncordon(const v1::UncordonNodeRequest& request, const admin::Reply<v1::UncordonNodeResponse>& reply);
-  // Marks the nodes that have lost a provider as unready. They depend on their peers, so they cannot replace one.
+  // Marks the nodes as unready that have lost a provider or report a problem, because they cannot replace another.
   roster::ClusterView WithoutSickNodes(roster::ClusterView view) const;
 
  private:

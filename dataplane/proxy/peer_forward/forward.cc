@@ -125,8 +125,15 @@ bool Forward::MayKeepForReplay(size_t bytes) {
     return true;
   }
   const uint64_t expected = std::max<uint64_t>(bytes, head_.content_length());
-  if (!authenticated_ || expected > deps_.context.options.body_bytes_max ||
-      lease_.Resize(expected + kBufferMax) != memory::Grant::kGranted) {
+  if (!authenticated_ || expected > deps_.context.options.body_bytes_max) {
+    return false;
+  }
+
+  // The copy is rarely needed, so it must not take the room of other requests.
+  const memory::BodyBudget* const budget = deps_.context.bodies;
+  const int64_t more = static_cast<int64_t>(expected + kBufferMax) - static_cast<int64_t>(lease_.bytes());
+  const bool is_scarce = budget != nullptr && more > 0 && budget->used() + more > budget->total() / 4;
+  if (is_scarce || lease_.Resize(expected + kBufferMax) != memory::Grant::kGranted) {
     return false;
   }
   kept_.Reserve(*deps_.context.buffers, head_.content_length());
@@ -237,7 +244,7 @@ void Forward::UpstreamFailed(UpstreamFailure failure, std::string_view detail, O
     case State::kDialling:
       deps_.observer.ConnectFailed(failure);
       if (detour_ != nullptr) {
-        deps_.context.detours->Avoid(dialled_peer_, deps_.context.now);
+        deps_.context.detours->Avoid(*detour_->peer, deps_.context.now);
       }
       Later(Duration::Millis(kPauseMs * std::min<int64_t>(++tries_, kPauseSteps)), out);
       return;

@@ -79,8 +79,8 @@ class Forward {
   Forward(const Forward&) = delete;
   Forward& operator=(const Forward&) = delete;
 
-  // Before Begin with Arrival::kDetour. `may_follow_lease`: this node may forward the request to a new active node.
-  void SetDetour(detours::Ticket ticket, bool may_follow_lease);
+  // Before Begin with Arrival::kDetour. A request `from_peer` is returned unexecuted, and never forwarded again.
+  void SetDetour(detours::Ticket ticket, bool from_peer);
   // Before Begin, for a request that has begun as an exchange: takes its whole body, and the memory that it holds.
   void TakeBody(std::string_view body, memory::BodyLease& lease);
   // `greeted`: the client has already been told to send its body (100 Continue).
@@ -132,7 +132,7 @@ class Forward {
   struct Detour {
     detours::Ticket ticket;
     std::shared_ptr<const detours::Peer> peer;  // the one that was dialled last
-    bool may_follow_lease = false;
+    bool from_peer = false;
   };
 
   bool AwaitMemory(exchange::Outbox& out);

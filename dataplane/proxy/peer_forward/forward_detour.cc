@@ -2,21 +2,29 @@
 #include <utility>
 
 #include "dataplane/proxy/peer_forward/forward.h"
+#include "dataplane/routing/auth/access.h"
 
 namespace aurora::forward {
 
-void Forward::SetDetour(detours::Ticket ticket, bool may_follow_lease) {
-  detours::Observer& observer = deps_.context.detours->observer();
-  observer.Used(ticket.provider);
-  observer.Suspect(ticket.provider);
-  detour_ = std::make_unique<Detour>(Detour{std::move(ticket), nullptr, may_follow_lease});
+void Forward::SetDetour(detours::Ticket ticket, bool from_peer) {
+  const model::KeySecret* const secret = deps_.context.snapshot->FindKey(sha256_);
+  if (secret == nullptr || !policy::ProviderAllowed(*secret->key, ticket.provider)) {
+    ticket.provider.clear();  // No node would call it for this key, so the request stays and moves no lease.
+  } else if (!ticket.lists_models) {
+    detours::Observer& observer = deps_.context.detours->observer();
+    observer.Used(ticket.provider);
+    observer.Suspect(ticket.provider);
+  }
+
+  ticket.caller = uint32_t{owner_.key} << 16 | owner_.person;
+  detour_ = std::make_unique<Detour>(Detour{std::move(ticket), nullptr, from_peer});
 }
 
 // Returns false if the detour has ended, and the request goes on like any other that has waited.
 bool Forward::FollowDetour(exchange::Outbox& out) {
   exchange::Context& context = deps_.context;
   if (!deps_.serving.here) {
-    const bool may_follow = std::exchange(detour_, nullptr)->may_follow_lease;
+    const bool may_follow = !std::exchange(detour_, nullptr)->from_peer && deps_.rules.forwards;
     hold_until_ = context.now + deps_.rules.hold;
     if (!may_follow) {
       Refuse("This node is not the active one.", HoldEnd::kRefused, out);
@@ -24,8 +32,12 @@ bool Forward::FollowDetour(exchange::Outbox& out) {
     return !may_follow;
   }
 
-  detours::Step step = context.detours->Next(detour_->ticket, *context.snapshot->catalog, context.now, context.rng);
+  detours::Step step = context.detours->Next(detour_->ticket, *context.snapshot->catalog, context.now);
   hold_until_ = Instant::Never();  // A detour that takes too long ends on this node, and not with an error.
+  if (step.peer != nullptr && detour_->from_peer) {
+    Refuse("This node cannot reach the provider, but another one can.", HoldEnd::kRefused, out);
+    return true;
+  }
   if (step.peer != nullptr) {
     detour_->peer = std::move(step.peer);
     detour_->ticket.tried.push_back(detour_->peer->id);

@@ -1,21 +1,25 @@
 #include "dataplane/routing/detours/detours.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
+
+#include "dataplane/routing/health/ids.h"
 
 namespace aurora::detours {
 namespace {
 
 constexpr Duration kAvoidPeerFor = Duration::Seconds(5);
 
-// A peer routes by its own region, so it could choose a target that only_in_regions forbids here.
+// A peer routes by its own region, so it could choose a target that only_in_regions forbids here, or get a prompt that
+// is meant to stay in this region.
 bool MayEscapeRegion(const Peer& peer, const model::Catalog& catalog, std::string_view model) {
   if (peer.same_region) {
     return false;
   }
   // A ticket has the name from the usage record, which cuts a long one.
   if (model.empty() || model.size() >= decltype(model::UsageRecord::requested_model)::kBytesMax) {
-    return !peer.excluded.empty() || !catalog.elsewhere.empty();
+    return !peer.excluded.empty() || !catalog.elsewhere.empty() || !peer.restricted_aliases.empty();
   }
 
   const auto is_excluded = [&peer](std::string_view name) {
@@ -25,7 +29,7 @@ bool MayEscapeRegion(const Peer& peer, const model::Catalog& catalog, std::strin
   if (alias == catalog.aliases.end()) {
     return catalog.elsewhere.contains(model) || is_excluded(model);
   }
-  return catalog.elsewhere.contains(model) ||
+  return catalog.elsewhere.contains(model) || std::ranges::binary_search(peer.restricted_aliases, ModelHash(model)) ||
          std::ranges::any_of(alias->second.targets, is_excluded, &model::AliasTarget::model);
 }
 
@@ -90,7 +94,8 @@ const Path* Detours::FindForModel(const model::Catalog& catalog, const routing::
 }
 
 bool Detours::MayTake(const Peer& peer, const Ticket& ticket, const model::Catalog& catalog, Instant now) const {
-  if (ticket.lists_models && !peer.has_all_providers) {
+  // A list of models is not worth a move of the lease.
+  if (ticket.lists_models && (table_->moves_lease || !peer.has_all_providers)) {
     return false;
   }
   if (table_->moves_lease) {
@@ -104,7 +109,7 @@ bool Detours::MayTake(const Peer& peer, const Ticket& ticket, const model::Catal
   return std::ranges::count(ticket.tried, peer.id) == 0 && !MayEscapeRegion(peer, catalog, ticket.model);
 }
 
-Step Detours::Next(const Ticket& ticket, const model::Catalog& catalog, Instant now, Rng& rng) const {
+Step Detours::Next(const Ticket& ticket, const model::Catalog& catalog, Instant now) const {
   const Path* const path = Find(ticket.provider);
   if (path == nullptr || now - ticket.since >= kWaitMax) {
     return {};
@@ -114,17 +119,18 @@ Step Detours::Next(const Ticket& ticket, const model::Catalog& catalog, Instant 
     return {};
   }
 
-  // The load spreads evenly over the peers of this region. Others get requests only if there is none.
+  // Callers spread over the best peers. Each stays with one, which knows at once when a request of theirs has ended.
+  const auto rank = [&ticket](const Peer& peer) {
+    return std::tuple(peer.same_region, !peer.has_problem, health::IdBelow(ticket.caller, peer.address.authority));
+  };
   Step step;
-  uint64_t best = 0;
   for (const Path::Hop& hop : path->hops) {
     if (!MayTake(*hop.peer, ticket, catalog, now)) {
       continue;
     }
     step.waits = true;
-    const uint64_t rank = (rng.Next() >> 1) | (hop.peer->same_region ? uint64_t{1} << 63 : 0);
-    if (hop.confirmed && !table_->moves_lease && rank >= best) {
-      best = rank;
+    const bool is_best = step.peer == nullptr || rank(*hop.peer) > rank(*step.peer);
+    if (hop.confirmed && !table_->moves_lease && is_best) {
       step.peer = hop.peer;
     }
   }
@@ -132,9 +138,10 @@ Step Detours::Next(const Ticket& ticket, const model::Catalog& catalog, Instant 
   return step;
 }
 
-void Detours::Avoid(uint64_t peer_id, Instant now) {
+void Detours::Avoid(const Peer& peer, Instant now) {
+  observer_.CannotConnect(peer.address.name);
   std::erase_if(avoided_until_, [now](const auto& entry) { return entry.second <= now; });
-  avoided_until_[peer_id] = now + kAvoidPeerFor;
+  avoided_until_[peer.id] = now + kAvoidPeerFor;
 }
 
 }  // namespace aurora::detours

@@ -13,7 +13,6 @@
 
 #include "dataplane/routing/detours/table.h"
 #include "dataplane/routing/router/route.h"
-#include "shared/base/rng.h"
 
 namespace aurora::detours {
 
@@ -30,6 +29,8 @@ class Observer {
   virtual void Used(std::string_view provider) = 0;
   // A request has been sent to a peer.
   virtual void Forwarded() = 0;
+  // A peer's port has accepted no connection.
+  virtual void CannotConnect(std::string_view node_id) = 0;
 };
 
 // One request that is leaving this node.
@@ -38,6 +39,7 @@ struct Ticket {
   std::string model;  // as the client has named it; "": the request names none
   Instant since;
   bool lists_models = false;
+  uint32_t caller = 0;               // a hash of its key and person
   std::vector<uint64_t> tried = {};  // the peers that have not taken it
 };
 
@@ -65,9 +67,9 @@ class Detours {
   // has no candidate if this node does not know the name.
   const Path* FindForModel(const model::Catalog& catalog, const routing::Route& route, std::string_view model) const;
 
-  Step Next(const Ticket& ticket, const model::Catalog& catalog, Instant now, Rng& rng) const;
+  Step Next(const Ticket& ticket, const model::Catalog& catalog, Instant now) const;
   // No connection to the peer could be made, so it gets no requests for a few seconds.
-  void Avoid(uint64_t peer_id, Instant now);
+  void Avoid(const Peer& peer, Instant now);
 
  private:
   const Path* FindUnlisted(std::string_view model) const;

@@ -33,11 +33,14 @@ struct ProviderNames {
 
 struct Peer {
   uint64_t id = 0;          // the same number whenever it has the same address
-  model::Provider address;  // its port for forwarded requests
+  model::Provider address;  // its node id, and its port for forwarded requests
   bool same_region = true;
+  bool has_problem = false;
   bool has_all_providers = true;  // of this node, so its list of models lacks nothing
   // Its providers that only_in_regions keeps from this node.
   std::vector<ProviderNames> excluded = {};
+  // The sorted hashes of the aliases of which only_in_regions keeps a target from it.
+  std::vector<uint32_t> restricted_aliases = {};
 };
 
 struct Path {

@@ -93,6 +93,14 @@ std::vector<Finding> Diagnose(const View& view) {
       AddFault(view, provider, reachability.state(), findings);
     }
   }
+  for (const auto& [node_id, peer] : view.peers) {
+    if (view.closed_peers.contains(node_id)) {
+      findings.push_back(
+          {.provider = "",
+           .text = absl::StrCat("node ", view.settings.node_id, " cannot send requests through ", node_id,
+                                ": open TCP port ", peer.port, " of ", peer.host, " (cluster.peer_listen)")});
+    }
+  }
   AddMissing(view, findings);
   for (const auto& [provider, definition] : view.inventory.defined) {
     AddDifference(view, provider, definition, findings);

@@ -10,7 +10,7 @@
 namespace aurora::reach {
 
 struct Finding {
-  std::string provider;
+  std::string provider;  // "": it concerns the way to a peer
   Cause cause = Cause::kNone;
   bool degrades = false;  // Otherwise it is only a warning, because the difference may be intended.
   std::string text;

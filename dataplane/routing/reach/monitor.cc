@@ -10,6 +10,7 @@ namespace {
 
 constexpr int64_t kProbesMax = 64;
 constexpr Duration kInUseFor = Duration::Seconds(600);
+constexpr Duration kClosedPortShownFor = Duration::Seconds(60);
 
 // Shortens a list to the room that is left in a report, and takes that room.
 template <class Item>
@@ -68,6 +69,10 @@ void Monitor::Used(std::string_view provider, Instant now) {
   changed_ |= view_.used.insert_or_assign(std::string(provider), now).second;
 }
 
+void Monitor::CannotConnect(const std::string& node_id, Instant now) {
+  changed_ |= view_.closed_peers.insert_or_assign(node_id, now).second;
+}
+
 void Monitor::OnResult(const Probe& probe, const ProbeResult& result, Instant now) {
   const auto found = view_.probed.find(probe.provider);
   if (found == view_.probed.end() || view_.inventory.defined[probe.provider].identity != probe.identity) {
@@ -79,6 +84,11 @@ void Monitor::OnResult(const Probe& probe, const ProbeResult& result, Instant no
 }
 
 void Monitor::Expire(Instant now) {
+  const auto is_outdated = [this, now](const auto& closed) {
+    const auto peer = view_.peers.find(closed.first);
+    return peer == view_.peers.end() || !peer->second.report.ready || now - closed.second >= kClosedPortShownFor;
+  };
+  changed_ |= std::erase_if(view_.closed_peers, is_outdated) > 0;
   changed_ |= std::erase_if(view_.used, [now](const auto& use) { return now - use.second >= kInUseFor; }) > 0;
   changed_ |= !move_overdue_ && now >= move_due_;
   for (auto& [provider, reachability] : view_.probed) {
@@ -97,7 +107,8 @@ void Monitor::WeighEvidence() {
         continue;
       }
       evidence.reached = evidence.reached || report->reached;
-      evidence.witnessed = evidence.witnessed || HasWitnessed(*report, reachability.state().doubt);
+      // A provider that fails now and then for every node is nobody's fault.
+      evidence.witnessed |= !report->unsteady && HasWitnessed(*report, reachability.state().doubt);
       if (report->doubt != 0) {
         evidence.doubts.push_back(report->doubt);
       }
@@ -119,7 +130,6 @@ Report Monitor::MakeReport() const {
     out.definition = definition;
     out.definition.loopback = view_.IsLoopback(provider);
     out.reached = view_.Reaches(provider);
-    out.in_use = view_.settings.moves_lease && view_.used.contains(provider);
     if (const auto probed = view_.probed.find(provider); probed != view_.probed.end()) {
       const Reachability::State& state = probed->second.state();
       out.unsteady = state.unsteady;
@@ -128,6 +138,14 @@ Report Monitor::MakeReport() const {
     }
     FitInto(models_left, out.definition.models);
     FitInto(witnessed_left, out.witnessed);
+  }
+
+  report.restricted_aliases = view_.inventory.restricted_aliases;
+  FitInto(models_left, report.restricted_aliases);
+  for (const auto& [provider, at] : view_.used) {
+    if (view_.settings.moves_lease && report.in_use.size() < kProvidersMax) {
+      report.in_use.push_back(provider);
+    }
   }
   return report;
 }

@@ -49,9 +49,11 @@ class Monitor {
   // In active_passive: whether this node holds the lease.
   void SetActive(bool active);
 
-  // These two are those of detours::Observer.
+  // These three are those of detours::Observer.
   void Suspect(std::string_view provider);
   void Used(std::string_view provider, Instant now);
+  void CannotConnect(const std::string& node_id, Instant now);
+
   void OnResult(const Probe& probe, const ProbeResult& result, Instant now);
 
   Outbox Step(Instant now);

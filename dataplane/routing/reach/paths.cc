@@ -15,17 +15,16 @@ Names ProvidersInUse(const View& view) {
     names.insert(provider);
   }
   for (const auto& [node_id, peer] : view.peers) {
-    for (const auto& [provider, report] : peer.report.providers) {
-      if (report.in_use) {
-        names.insert(provider);
-      }
-    }
+    names.insert(peer.report.in_use.begin(), peer.report.in_use.end());
   }
   return names;
 }
 
 // Returns true if no request that this node serves would fail on the peer.
 bool Covers(const View& view, const Peer& peer, const Names& in_use) {
+  if (!peer.same_region && !std::ranges::includes(view.inventory.restricted_aliases, peer.report.restricted_aliases)) {
+    return false;
+  }
   return std::ranges::all_of(in_use, [&](const std::string& provider) {
     if (!view.inventory.defined.contains(provider) || !view.Reaches(provider)) {
       return true;
@@ -61,10 +60,10 @@ bool Offers(const View& view, const Peer& peer, std::string_view provider) {
   return !report->unsteady && (in_scope || defined);
 }
 
-std::shared_ptr<const detours::Peer> Describe(const View& view, const Peer& peer) {
+std::shared_ptr<const detours::Peer> Describe(const View& view, const std::string& node_id, const Peer& peer) {
   auto out = std::make_shared<detours::Peer>();
   model::Provider& address = out->address;
-  address.name = "peer";
+  address.name = node_id;
   address.slot = detours::kPeerSlot;
   address.tls = view.settings.peer_tls;
   address.timeouts.connect = Duration::Seconds(2);
@@ -74,6 +73,8 @@ std::shared_ptr<const detours::Peer> Describe(const View& view, const Peer& peer
   out->id = std::hash<std::string>()(address.authority);
 
   out->same_region = peer.same_region;
+  out->has_problem = peer.has_problem;
+  out->restricted_aliases = peer.report.restricted_aliases;
   out->has_all_providers = std::ranges::all_of(
       view.inventory.defined, [&peer](const auto& own) { return peer.report.providers.contains(own.first); });
   for (const auto& [provider, report] : peer.report.providers) {
@@ -126,7 +127,7 @@ detours::Table MakeTable(const View& view) {
     if (!IsEligible(view, peer, in_use)) {
       continue;
     }
-    const std::shared_ptr<const detours::Peer> described = Describe(view, peer);
+    const std::shared_ptr<const detours::Peer> described = Describe(view, node_id, peer);
     for (const auto& [provider, report] : peer.report.providers) {
       if (Offers(view, peer, provider)) {
         detours::Path& path = table.paths[provider];

@@ -20,6 +20,10 @@ constexpr Duration kSteadyAfter = Duration::Seconds(30);
 constexpr Duration kDiscoveryRecoversWithin = Duration::Seconds(90);
 // One success proves little on a link that loses some of its packets.
 constexpr int kSuccessesToRecover = 3;
+// Likewise, a provider that refuses some connections of all nodes must not get one of them blamed. Probes that time out
+// would take too long to reach this number, so a fault that lasts counts as well.
+constexpr int kFailuresToBlame = 8;
+constexpr Duration kFaultLastsToBlame = Duration::Seconds(3);
 
 }  // namespace
 
@@ -93,7 +97,8 @@ void Reachability::OnResult(Instant now, const ProbeResult& result, Rng& rng) {
   successes_ = 0;
   state_.reached = false;
   state_.lost = true;
-  state_.own_fault = evidence_at_start_.witnessed;
+  const bool persists = ++failures_ >= kFailuresToBlame || now - doubted_ >= kFaultLastsToBlame;
+  state_.own_fault = evidence_at_start_.witnessed && persists;
   blamed_ = blamed_ || state_.own_fault;
   state_.witnessed.clear();
   state_.cause = result.cause;
@@ -104,7 +109,8 @@ void Reachability::OnSuccess(Instant now) {
   if (state_.own_fault && ++successes_ < kSuccessesToRecover) {
     return;
   }
-  if (std::exchange(blamed_, false)) {
+  const bool lost_again = state_.lost && state_.recently_lost && doubted_ - recovered_ < kSteadyAfter;
+  if (std::exchange(blamed_, false) || lost_again) {
     state_.unsteady = true;
     steady_at_ = now + kSteadyAfter;
   }
@@ -119,6 +125,7 @@ void Reachability::OnSuccess(Instant now) {
   } else if (started_on_suspicion_) {
     state_.verified = started_;
   }
+  failures_ = 0;
   state_.reached = true;
   state_.lost = state_.own_fault = state_.unanswered = evidence_.witnessed = false;
   state_.doubt = 0;

@@ -34,8 +34,7 @@ struct Definition {
 struct ProviderReport {
   Definition definition;
   bool reached = false;
-  bool in_use = false;    // Requests have needed it recently. Set only in active_passive.
-  bool unsteady = false;  // The node has only just recovered from a fault of its own.
+  bool unsteady = false;  // The node has just recovered from a fault of its own, or from repeated ones.
   // A random number while the node's connections fail or hang, otherwise 0. It asks the peers to probe now.
   uint64_t doubt = 0;
   // The doubts of peers after which a probe of this node has begun and succeeded. They need no common clock.
@@ -52,6 +51,9 @@ struct Report {
 
   bool ready = false;  // as its /readyz says
   ByName<ProviderReport> providers = {};
+  // In active_passive: the providers that requests have needed recently, also those that the node lacks.
+  std::vector<std::string> in_use = {};
+  std::vector<uint32_t> restricted_aliases = {};  // as in Inventory
 
   bool operator==(const Report&) const = default;
 };
@@ -62,6 +64,7 @@ struct Peer {
   uint16_t port = 0;
   bool same_region = true;
   bool can_lead = false;
+  bool has_problem = false;  // The status names one, such as a disk that hangs.
   Report report = {};
 };
 

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "dataplane/routing/reach/reachability.h"
 #include "dataplane/routing/reach/report.h"
@@ -33,6 +34,8 @@ struct Inventory {
   Names unlisted = {};  // The list of models of these has never been read.
   Names excluded = {};  // only_in_regions keeps these from this node.
   Names unusable = {};  // These are stored, but this node cannot load them, for example without the encryption key.
+  // The sorted detours::ModelHash of the aliases of which only_in_regions keeps a target from this node.
+  std::vector<uint32_t> restricted_aliases = {};
 
   bool operator==(const Inventory&) const = default;
 };
@@ -74,8 +77,9 @@ struct View {
   Settings settings;
   Inventory inventory = {};
   ByName<Reachability> probed = {};
-  ByName<Instant> used = {};  // the providers that requests have needed recently, and when
-  ByName<Peer> peers = {};    // by node id
+  ByName<Instant> used = {};          // the providers that requests have needed recently, and when
+  ByName<Peer> peers = {};            // by node id
+  ByName<Instant> closed_peers = {};  // those whose port has recently accepted no connection, and when
 };
 
 inline bool HasWitnessed(const ProviderReport& of_peer, uint64_t doubt) {

@@ -18,6 +18,8 @@ constexpr size_t kFindingBytesMax = 320;
 std::string EncodeReport(const Report& report) {
   v1::ReachReport out;
   out.set_ready(report.ready);
+  out.mutable_in_use()->Add(report.in_use.begin(), report.in_use.end());
+  out.mutable_restricted_aliases()->Add(report.restricted_aliases.begin(), report.restricted_aliases.end());
   for (const auto& [name, one] : report.providers) {
     v1::ReachReport::Provider& to = *out.add_providers();
     to.set_name(name);
@@ -27,7 +29,6 @@ std::string EncodeReport(const Report& report) {
     to.set_from_settings(one.definition.from_settings);
     to.mutable_models()->Add(one.definition.models.begin(), one.definition.models.end());
     to.set_reached(one.reached);
-    to.set_in_use(one.in_use);
     to.set_unsteady(one.unsteady);
     to.set_doubt(one.doubt);
     to.mutable_witnessed()->Add(one.witnessed.begin(), one.witnessed.end());
@@ -47,7 +48,10 @@ Report DecodeReport(const std::string& bytes) {
     return {};
   }
 
-  Report report{.ready = in.ready()};
+  Report report{.ready = in.ready(),
+                .in_use = {in.in_use().begin(), in.in_use().end()},
+                .restricted_aliases = {in.restricted_aliases().begin(), in.restricted_aliases().end()}};
+  std::ranges::sort(report.restricted_aliases);
   for (const v1::ReachReport::Provider& from : in.providers()) {
     ProviderReport& one = report.providers[from.name()];
     one = {.definition = {.identity = from.identity(),
@@ -56,7 +60,6 @@ Report DecodeReport(const std::string& bytes) {
                           .from_settings = from.from_settings(),
                           .models = {from.models().begin(), from.models().end()}},
            .reached = from.reached(),
-           .in_use = from.in_use(),
            .unsteady = from.unsteady(),
            .doubt = from.doubt(),
            .witnessed = {from.witnessed().begin(), from.witnessed().end()}};
@@ -90,6 +93,7 @@ Peer DecodePeer(const v1::ReachPeer& peer, std::string_view own_region) {
           .port = address->port,
           .same_region = Utf8ToLower(peer.region()) == Utf8ToLower(own_region),
           .can_lead = peer.can_lead(),
+          .has_problem = peer.has_problem(),
           .report = DecodeReport(peer.report())};
 }
 

@@ -76,8 +76,11 @@ Inventory InventoryOf(const model::Catalog& catalog) {
   for (const auto& [name, regions] : catalog.elsewhere) {
     if (name.ends_with('/')) {
       inventory.excluded.insert(name.substr(0, name.size() - 1));
+    } else if (catalog.aliases.contains(name)) {
+      inventory.restricted_aliases.push_back(detours::ModelHash(name));
     }
   }
+  std::ranges::sort(inventory.restricted_aliases);
   return inventory;
 }
 

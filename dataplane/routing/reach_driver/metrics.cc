@@ -22,7 +22,7 @@ void Metrics::CollectInto(metrics::Families& families) const {
       families.Gauge("aurora_node_provider_mismatch",
                      "1 while this node lacks a provider of its peers, or defines it with another type or URL.", labels,
                      1);
-    } else {
+    } else if (finding.cause != Cause::kNone) {
       families.Gauge("aurora_node_provider_fault", "1 while this node cannot reach a provider that a peer reaches.",
                      labels, 1);
     }

@@ -30,10 +30,6 @@ std::unique_ptr<forward::Forward> MakeForward(loop::LoopState& loop, Arrival arr
                                             std::move(head), caller, request_id);
 }
 
-bool MayFollowLease(const loop::LoopState& loop, bool from_peer) {
-  return !from_peer && loop.failover != nullptr && loop.failover->rules().forwards;
-}
-
 Arrival DecideClosed(const loop::LoopFailover& failover, bool from_peer) {
   return forward::Decide({.open = false,
                            .from_peer = from_peer,
@@ -79,8 +75,7 @@ bool ClientConnection::MayServe(const http::Head& head) {
 bool ClientConnection::StaysHere(const http::Head& head) {
   exchange::Context& context = loop_.context;
   const bool has_paths = context.detours != nullptr && !context.detours->table().paths.empty();
-  // A forwarded request may wait for the lease to move, but is never forwarded again.
-  detours_left_ = has_paths && (!from_peer_ || context.gate != nullptr) ? kDetoursMax : 0;
+  detours_left_ = has_paths ? kDetoursMax : 0;
 
   if (context.gate != nullptr || PassesOn() || CordonDiverts(loop_, wire_)) {
     if (!MayServe(head)) {
@@ -104,7 +99,7 @@ bool ClientConnection::StaysHere(const http::Head& head) {
   heads::ChooseRequestId(head, context.rng, id);
   arrival_ = Arrival::kDetour;
   forward_ = MakeForward(loop_, arrival_, std::move(saved_), *caller, id.view());
-  forward_->SetDetour(*std::move(ticket), MayFollowLease(loop_, from_peer_));
+  forward_->SetDetour(*std::move(ticket), from_peer_);
   return false;
 }
 
@@ -144,7 +139,7 @@ void ClientConnection::HandOverToPeer(const detours::Path* detour) {
   if (detour != nullptr) {
     --detours_left_;
     forward_->SetDetour({detour->names.provider, std::string(record.requested_model.view()), loop_.context.now},
-                        MayFollowLease(loop_, from_peer_));
+                        from_peer_);
   }
 
   // This gives back what the request has reserved of its limits.

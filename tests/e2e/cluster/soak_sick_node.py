@@ -347,3 +347,14 @@ def test_an_older_node_gets_no_requests_of_a_peer_and_is_not_reported(older: str
         rig.await_status(UNREACHABLE)
         status = rig.first.status()
         assert not [text for text in status["reasons"] + status["warnings"] if "n3" in text and "provider" in text]
+
+
+@sandboxed
+def test_a_peer_that_has_just_lost_the_provider_returns_the_request() -> None:
+    with Rig() as rig:
+        rig.start()
+        reset(rig)
+        healthy = {node.name: node for node in rig.nodes if node is not rig.sick}
+        stays(lambda: rig.caller(rig.sick) in healthy, 3)
+        rig.network.block(healthy.pop(rig.caller(rig.sick)).host)
+        assert {rig.caller(rig.sick) for _ in range(5)} == set(healthy)

@@ -11,6 +11,7 @@ constexpr uint16_t kDroppingPort = 9201;
 std::shared_ptr<const detours::Peer> PeerAt(uint16_t port) {
   auto peer = std::make_shared<detours::Peer>();
   peer->id = port;
+  peer->has_problem = port == kPeerPort;  // So the dead one is tried first.
   peer->address.slot = detours::kPeerSlot;
   peer->address.host = "127.0.0.1";
   peer->address.port = port;
@@ -62,7 +63,7 @@ void SickNode::PublishTable(bool probed) {
     path.lost = probed && plan_.HasLost(i);
     path.verified = probed ? Kernel::Get().now() : Instant();
     // One of the two peers has died without the table knowing it.
-    path.hops = {{PeerAt(kPeerPort), path.lost}, {PeerAt(kRefusingPort), path.lost}};
+    path.hops = {{PeerAt(kPeerPort), path.lost}, {PeerAt(kRefusingPort), path.lost && Kernel::Get().rng.OneIn(2)}};
   }
   node_->PublishDetours(std::move(table));
 }

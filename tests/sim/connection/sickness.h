@@ -23,6 +23,7 @@ class SickNode final : public detours::Observer {
   void Suspect(std::string_view provider) override;
   void Used(std::string_view /*provider*/) override {}
   void Forwarded() override { ++history_.detours; }
+  void CannotConnect(std::string_view /*node_id*/) override {}
   void PublishTable(bool probed);
 
   History& history_;

@@ -193,7 +193,7 @@ constexpr std::string_view kNotYet =
 
 TEST_CASE("a large request that was not executed is sent again if the memory budget had room to keep it") {
   const bool has_room = GENERATE(true, false);
-  const auto bodies = std::make_unique<memory::BodyBudget>(int64_t{has_room ? 64 : 16} << 20);
+  const auto bodies = std::make_unique<memory::BodyBudget>(int64_t{has_room ? 128 : 48} << 20);
   memory::BodyLease other;
   other.Open(bodies.get(), {});
   REQUIRE(other.Resize(8 << 20) == memory::Grant::kGranted);

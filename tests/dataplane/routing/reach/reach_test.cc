@@ -29,6 +29,7 @@ struct Silent final : detours::Observer {
   void Suspect(std::string_view /*provider*/) override {}
   void Used(std::string_view /*provider*/) override {}
   void Forwarded() override {}
+  void CannotConnect(std::string_view /*node_id*/) override {}
 };
 
 struct Node {
@@ -38,6 +39,7 @@ struct Node {
   Monitor monitor;
   std::string region = "eu";
   bool voter = true;
+  bool has_problem = false;
   bool connected = true;  // Its reports reach the others.
   ByName<Cause> faults;
   std::multimap<Instant, std::pair<Probe, Cause>> probes;  // by their end
@@ -69,6 +71,7 @@ struct Cluster {
     peer.set_address(from.id + ":7950");
     peer.set_region(from.region);
     peer.set_can_lead(from.voter);
+    peer.set_has_problem(from.has_problem);
     peer.set_report(from.report);
     for (Node& to : nodes) {
       if (&to != &from && from.connected) {
@@ -128,7 +131,7 @@ struct Cluster {
 
   // Returns "here", "wait" or the id of a peer.
   std::string Where(size_t node, const detours::Ticket& ticket) {
-    const detours::Step step = DetoursOf(node).Next(ticket, catalog, now, rng);
+    const detours::Step step = DetoursOf(node).Next(ticket, catalog, now);
     if (step.peer != nullptr) {
       return step.peer->address.host;
     }
@@ -185,8 +188,8 @@ TEST_CASE("requests wait for a witness and then spread over the healthy peers on
   CHECK(cluster.Where(0, "a") == "wait");
   cluster.Run(Duration::Millis(400));
   Names chosen;
-  for (int i = 0; i < 40; ++i) {
-    chosen.insert(cluster.Where(0, "a"));
+  for (uint32_t key = 0; key < 40; ++key) {
+    chosen.insert(cluster.Where(0, {.provider = "a", .model = "", .since = cluster.now, .caller = key << 16}));
   }
   CHECK(chosen == Names{"n2", "n3"});
 }
@@ -204,8 +207,8 @@ TEST_CASE("a peer that cannot be connected to is avoided for five seconds") {
   cluster.Break(0, "a");
   cluster.Run(Duration::Seconds(1));
   detours::Detours detours = cluster.DetoursOf(0);
-  const auto next = [&](Instant at) { return detours.Next({"a", "", at}, cluster.catalog, at, cluster.rng); };
-  detours.Avoid(next(cluster.now).peer->id, cluster.now);
+  const auto next = [&](Instant at) { return detours.Next({"a", "", at}, cluster.catalog, at); };
+  detours.Avoid(*next(cluster.now).peer, cluster.now);
   CHECK(next(cluster.now).peer == nullptr);
   CHECK_FALSE(next(cluster.now).waits);
   CHECK(next(cluster.now + Duration::Seconds(5)).peer != nullptr);
@@ -230,7 +233,7 @@ TEST_CASE("neither the start nor the end of a provider's outage names a node or 
     CHECK(cluster.Where(0, "a") == "here");
     cluster.Run(Duration::Millis(350) * round);
     std::ranges::for_each(cluster.nodes, [](Node& node) { node.faults.clear(); });
-    cluster.Run(Duration::Seconds(5));
+    cluster.Run(Duration::Seconds(40));
   }
   CHECK(cluster.findings == 0);
   CHECK(cluster.moves == 0);
@@ -292,16 +295,19 @@ TEST_CASE("another region is used only if the setting and only_in_regions allow 
   Inventory own = With({"a"});
   own.excluded = {"us-only"};
   cluster.Add(own);
-  cluster.Add(With({"a", "us-only"}), "us");
+  Inventory other = With({"a", "us-only"});
+  other.restricted_aliases = {detours::ModelHash("eu-only")};
+  cluster.Add(other, "us");
   cluster.Break(0, "a");
-  cluster.Run(Duration::Seconds(1));
+  cluster.Run(Duration::Seconds(2));
   CHECK(cluster.Where(0, "a") == (scope == Scope::kAny ? "n1" : "here"));
   CHECK(cluster.nodes[0].latest.findings.size() == 1);
 
   cluster.catalog.aliases["chat"].targets = {{.model = "model-a"}, {.model = "model-us-only"}};
   cluster.catalog.aliases["split"].targets = {{.model = "model-a"}};
   cluster.catalog.elsewhere["split"] = "us";
-  for (const char* const model : {"chat", "split", "model-us-only", ""}) {
+  cluster.catalog.aliases["eu-only"].targets = {{.model = "model-a"}};
+  for (const char* const model : {"eu-only", "chat", "split", "model-us-only", ""}) {
     CHECK(cluster.Where(0, {"a", model, cluster.now}) == "here");
   }
 }
@@ -311,7 +317,7 @@ TEST_CASE("the lease moves once, to a voter, and does not return") {
   cluster.nodes[1].voter = false;
   cluster.Break(0, "a");
   CHECK(cluster.Where(0, "a") == "wait");
-  cluster.Run(Duration::Seconds(1));
+  cluster.Run(Duration::Seconds(2));
   CHECK(cluster.active == "n2");
   cluster.nodes[0].faults.clear();
   cluster.Run(Duration::Seconds(60));
@@ -346,6 +352,57 @@ TEST_CASE("the lease does not follow a fault that alternates between nodes") {
     cluster.nodes[round % 2].faults.clear();
   }
   CHECK(cluster.moves == 1);
+}
+
+TEST_CASE("the lease does not go back and forth while a provider is being replaced") {
+  Cluster cluster(kActivePassive, 0);
+  cluster.Add(With({"a", "old"}));
+  cluster.Add(With({"a", "new"}));
+  cluster.nodes[0].monitor.Used("new", cluster.now);
+  cluster.Run(Duration::Seconds(2));
+  cluster.nodes[1].monitor.Used("old", cluster.now);
+  cluster.Run(Duration::Seconds(60));
+  CHECK(cluster.moves == 1);
+}
+
+TEST_CASE("a list of models does not wait for the lease") {
+  Cluster cluster(kActivePassive);
+  cluster.Add(With({"a", "b", "c"}));
+  cluster.Run(Duration::Seconds(1));
+  CHECK(cluster.Where(0, "c") == "wait");
+  CHECK(cluster.Where(0, {.provider = "c", .model = "", .since = cluster.now, .lists_models = true}) == "here");
+}
+
+TEST_CASE("a provider that refuses some connections of every node gets none of them blamed") {
+  Cluster cluster(kActivePassive);
+  for (int step = 0; step < 2400; ++step) {
+    for (Node& node : cluster.nodes) {
+      node.faults["a"] = cluster.rng.Below(100) < 40 ? Cause::kConnect : Cause::kNone;
+    }
+    cluster.Break(0, "a", cluster.nodes[0].faults["a"]);
+    cluster.Run(kStep);
+  }
+  CHECK(cluster.findings == 0);
+  CHECK(cluster.moves == 0);
+}
+
+TEST_CASE("a peer that reports a problem is the last choice") {
+  const size_t troubled = GENERATE(1U, 2U);
+  Cluster cluster;
+  cluster.nodes[troubled].has_problem = true;
+  cluster.Break(0, "a");
+  cluster.Run(Duration::Seconds(1));
+  CHECK(cluster.Where(0, "a") == cluster.nodes[3 - troubled].id);
+}
+
+TEST_CASE("the status names a peer's closed port for a minute") {
+  Cluster cluster;
+  cluster.nodes[0].monitor.CannotConnect("n1", cluster.now);
+  cluster.Run(Duration::Seconds(59));
+  REQUIRE(cluster.nodes[0].latest.findings.size() == 1);
+  CHECK_THAT(cluster.nodes[0].latest.findings[0].text, Catch::Contains("through n1: open TCP port 7950"));
+  cluster.Run(Duration::Seconds(2));
+  CHECK(cluster.nodes[0].latest.findings.empty());
 }
 
 TEST_CASE("requests stop waiting for a lease that does not move") {
