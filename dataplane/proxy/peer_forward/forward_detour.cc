@@ -8,7 +8,8 @@ namespace aurora::forward {
 
 void Forward::SetDetour(detours::Ticket ticket, bool from_peer) {
   const model::KeySecret* const secret = deps_.context.snapshot->FindKey(sha256_);
-  if (secret == nullptr || !policy::ProviderAllowed(*secret->key, ticket.provider)) {
+  const bool is_allowed = secret != nullptr && policy::ProviderAllowed(*secret->key, ticket.provider);
+  if (!is_allowed && !ticket.lists_models) {
     ticket.provider.clear();  // No node would call it for this key, so the request stays and moves no lease.
   } else if (!ticket.lists_models) {
     detours::Observer& observer = deps_.context.detours->observer();

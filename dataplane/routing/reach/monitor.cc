@@ -107,8 +107,7 @@ void Monitor::WeighEvidence() {
         continue;
       }
       evidence.reached = evidence.reached || report->reached;
-      // A provider that fails now and then for every node is nobody's fault.
-      evidence.witnessed |= !report->unsteady && HasWitnessed(*report, reachability.state().doubt);
+      evidence.witnessed = evidence.witnessed || HasWitnessed(*report, reachability.state().doubt);
       if (report->doubt != 0) {
         evidence.doubts.push_back(report->doubt);
       }

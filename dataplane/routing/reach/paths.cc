@@ -20,11 +20,8 @@ Names ProvidersInUse(const View& view) {
   return names;
 }
 
-// Returns true if no request that this node serves would fail on the peer.
+// Returns true if the peer reaches every provider in use that this node reaches.
 bool Covers(const View& view, const Peer& peer, const Names& in_use) {
-  if (!peer.same_region && !std::ranges::includes(view.inventory.restricted_aliases, peer.report.restricted_aliases)) {
-    return false;
-  }
   return std::ranges::all_of(in_use, [&](const std::string& provider) {
     if (!view.inventory.defined.contains(provider) || !view.Reaches(provider)) {
       return true;

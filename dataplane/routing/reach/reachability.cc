@@ -21,9 +21,10 @@ constexpr Duration kDiscoveryRecoversWithin = Duration::Seconds(90);
 // One success proves little on a link that loses some of its packets.
 constexpr int kSuccessesToRecover = 3;
 // Likewise, a provider that refuses some connections of all nodes must not get one of them blamed. Probes that time out
-// would take too long to reach this number, so a fault that lasts counts as well.
+// would take too long to reach these numbers, so the time that they take counts as well.
 constexpr int kFailuresToBlame = 8;
-constexpr Duration kFaultLastsToBlame = Duration::Seconds(3);
+constexpr int kFailuresToBlameAfterRelapse = 24;
+constexpr Duration kFailingTimeToBlame = Duration::Seconds(5);
 
 }  // namespace
 
@@ -85,7 +86,7 @@ void Reachability::Doubt(Instant now, Rng& rng) {
 }
 
 void Reachability::OnResult(Instant now, const ProbeResult& result, Rng& rng) {
-  probing_ = false;
+  const Duration took = std::exchange(probing_, false) ? now - started_ : Duration();
   ended_ = now;
   if (result.cause == Cause::kNone) {
     state_.loopback = result.loopback;
@@ -95,9 +96,11 @@ void Reachability::OnResult(Instant now, const ProbeResult& result, Rng& rng) {
 
   Doubt(now, rng);
   successes_ = 0;
+  failing_time_ = failing_time_ + took;
   state_.reached = false;
   state_.lost = true;
-  const bool persists = ++failures_ >= kFailuresToBlame || now - doubted_ >= kFaultLastsToBlame;
+  const int needed = state_.recently_lost ? kFailuresToBlameAfterRelapse : kFailuresToBlame;
+  const bool persists = ++failures_ >= needed || failing_time_ >= kFailingTimeToBlame;
   state_.own_fault = evidence_at_start_.witnessed && persists;
   blamed_ = blamed_ || state_.own_fault;
   state_.witnessed.clear();
@@ -109,8 +112,7 @@ void Reachability::OnSuccess(Instant now) {
   if (state_.own_fault && ++successes_ < kSuccessesToRecover) {
     return;
   }
-  const bool lost_again = state_.lost && state_.recently_lost && doubted_ - recovered_ < kSteadyAfter;
-  if (std::exchange(blamed_, false) || lost_again) {
+  if (std::exchange(blamed_, false)) {
     state_.unsteady = true;
     steady_at_ = now + kSteadyAfter;
   }
@@ -126,6 +128,7 @@ void Reachability::OnSuccess(Instant now) {
     state_.verified = started_;
   }
   failures_ = 0;
+  failing_time_ = Duration();
   state_.reached = true;
   state_.lost = state_.own_fault = state_.unanswered = evidence_.witnessed = false;
   state_.doubt = 0;

@@ -28,7 +28,7 @@ class Reachability {
   // What the peers with the same provider report.
   struct Evidence {
     bool reached = false;               // by at least one of them
-    bool witnessed = false;             // A steady one has reached it since this node's doubt began.
+    bool witnessed = false;             // One of them has reached it since this node's doubt began.
     std::vector<uint64_t> doubts = {};  // sorted
   };
 
@@ -73,9 +73,10 @@ class Reachability {
   Instant doubted_;
   Instant recovered_;
   Instant steady_at_;
-  int64_t failures_ = 0;  // since the provider last counted as reached
-  int successes_ = 0;     // in a row, while the provider counts as lost
-  bool blamed_ = false;   // The fault has been this node's own at some time since the provider was last reached.
+  int64_t failures_ = 0;   // since the provider last counted as reached
+  Duration failing_time_;  // that those probes took
+  int successes_ = 0;      // in a row, while the provider counts as lost
+  bool blamed_ = false;    // The fault has been this node's own at some time since the provider was last reached.
   bool probing_ = false;
   bool suspected_ = false;
   bool started_on_suspicion_ = false;

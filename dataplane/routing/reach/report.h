@@ -34,7 +34,7 @@ struct Definition {
 struct ProviderReport {
   Definition definition;
   bool reached = false;
-  bool unsteady = false;  // The node has just recovered from a fault of its own, or from repeated ones.
+  bool unsteady = false;  // The node has just recovered from a fault of its own.
   // A random number while the node's connections fail or hang, otherwise 0. It asks the peers to probe now.
   uint64_t doubt = 0;
   // The doubts of peers after which a probe of this node has begun and succeeded. They need no common clock.

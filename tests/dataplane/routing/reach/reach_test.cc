@@ -365,6 +365,21 @@ TEST_CASE("the lease does not go back and forth while a provider is being replac
   CHECK(cluster.moves == 1);
 }
 
+TEST_CASE("short outages of the provider and a regional alias do not keep the lease on a sick node") {
+  Cluster cluster(kActivePassive, 1);
+  Inventory other = With({"a", "b"});
+  other.restricted_aliases = {detours::ModelHash("eu-only")};
+  Node& standby = cluster.Add(other, "us");
+  for (const Cause cause : {Cause::kConnect, Cause::kNone, Cause::kConnect, Cause::kNone}) {
+    standby.faults["a"] = cause;
+    cluster.Break(0, "a", cause);
+    cluster.Run(Duration::Seconds(2));
+  }
+  cluster.Break(0, "a");
+  cluster.Run(Duration::Seconds(5));
+  CHECK(cluster.active == "n1");
+}
+
 TEST_CASE("a list of models does not wait for the lease") {
   Cluster cluster(kActivePassive);
   cluster.Add(With({"a", "b", "c"}));
