@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
 
 namespace aurora::ctl {
