@@ -81,6 +81,8 @@ class Forward {
 
   // Before Begin with Arrival::kDetour. A request `from_peer` is returned unexecuted, and never forwarded again.
   void SetDetour(detours::Ticket ticket, bool from_peer);
+  // After SetDetour, for a request that has reserved a part of its limits on this node.
+  void AwaitRefund();
   // Before Begin, for a request that has begun as an exchange: takes its whole body, and the memory that it holds.
   void TakeBody(std::string_view body, memory::BodyLease& lease);
   // `greeted`: the client has already been told to send its body (100 Continue).
@@ -133,6 +135,7 @@ class Forward {
     detours::Ticket ticket;
     std::shared_ptr<const detours::Peer> peer;  // the one that was dialled last
     bool from_peer = false;
+    Instant leaves_at = {};  // at the earliest
   };
 
   bool AwaitMemory(exchange::Outbox& out);

@@ -21,6 +21,12 @@ void Forward::SetDetour(detours::Ticket ticket, bool from_peer) {
   detour_ = std::make_unique<Detour>(Detour{std::move(ticket), nullptr, from_peer});
 }
 
+// Nodes report their counts every 100 ms. Until then, a peer would reject a request that has taken a limit's last unit.
+void Forward::AwaitRefund() {
+  constexpr Duration kRefundKnownWithin = Duration::Millis(400);
+  detour_->leaves_at = deps_.context.now + kRefundKnownWithin;
+}
+
 // Returns false if the detour has ended, and the request goes on like any other that has waited.
 bool Forward::FollowDetour(exchange::Outbox& out) {
   exchange::Context& context = deps_.context;
@@ -35,6 +41,11 @@ bool Forward::FollowDetour(exchange::Outbox& out) {
 
   detours::Step step = context.detours->Next(detour_->ticket, *context.snapshot->catalog, context.now);
   hold_until_ = Instant::Never();  // A detour that takes too long ends on this node, and not with an error.
+  if (step.peer != nullptr && context.now < detour_->leaves_at) {
+    state_ = State::kHeld;
+    deadline_ = detour_->leaves_at;
+    return true;
+  }
   if (step.peer != nullptr && detour_->from_peer) {
     Refuse("This node cannot reach the provider, but another one can.", HoldEnd::kRefused, out);
     return true;

@@ -106,13 +106,13 @@ bool ClientConnection::StaysHere(const http::Head& head) {
 void ClientConnection::HandOver(const detours::Path* detour) {
   AURORA_CHECK(upstream_ == nullptr);
   upstream_blocked_ = false;
-  dial_count_ = 0;
   last_failure_ = loop::kFailures;
   if (forward_ == nullptr) {
     HandOverToPeer(detour);
   } else {
     ServeAfterAll();
   }
+  dial_count_ = 0;
   if (loop_.draining || close_when_done_) {
     Step([](auto& e) { e.CloseAfterResponse(); });
   }
@@ -140,6 +140,9 @@ void ClientConnection::HandOverToPeer(const detours::Path* detour) {
     --detours_left_;
     forward_->SetDetour({detour->names.provider, std::string(record.requested_model.view()), loop_.context.now},
                         from_peer_);
+    if (loop_.context.snapshot->counts && dial_count_ > 0) {
+      forward_->AwaitRefund();
+    }
   }
 
   // This gives back what the request has reserved of its limits.
