@@ -16,8 +16,9 @@ LimitsWiring::LimitsWiring(const config::Config& config, size_t loops, Workers& 
   options.loops = loops;
   options.rules = {.policy = static_cast<quota::Policy>(config.quota.policy),
                    .burst = config.quota.burst,
-                   .one_admits = NeedsLease(config.cluster),
+                   .one_admits = NeedsLease(config.cluster) && !config.cluster.AllowsStandIn(),
                    .keep_lost = config.quota.keep_lost};
+  options.one_calls_providers = NeedsLease(config.cluster);
   options.totals = config.storage.state_dir + "/limits.db";
   options.traffic = config.storage.state_dir + "/traffic.db";
   options.sessions = config.storage.state_dir + "/sessions.counts";

@@ -137,7 +137,8 @@ probes::Role RoleWiring::RoleNow() const {
   probes::Role role;
   role.clustered = cluster_.enabled;
   role.gated = NeedsLease(cluster_);
-  role.open = page_.GateOpen(rolepage::BoottimeNs());
+  role.open = page_.HoldsLease(rolepage::BoottimeNs());
+  role.stands_in = page_.StandsIn(rolepage::BoottimeNs());
   if (const auto leader = page_.leader(); leader.has_value()) {
     role.term = leader->term;
     role.leader_id = leader->node_id;

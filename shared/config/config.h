@@ -30,6 +30,7 @@ enum class FailoverMode { kSingleNode, kActivePassive, kActiveActive };
 enum class ClusterRole { kMember, kWitness };
 enum class HubChoice : uint8_t { kAuto, kAlways, kNever };
 enum class PassiveBehavior { kForward, kReject };
+enum class WithoutQuorum : uint8_t { kReject, kServe };
 enum class ProviderForwarding : uint8_t { kAuto, kRegion, kAny, kOff };
 enum class ElectionProfile { kLan, kAggressive };
 enum class StalePolicy { kServe, kRefuse };
@@ -73,6 +74,7 @@ struct Cluster {
   std::string bootstrap_hint;
   int priority = 100;
   PassiveBehavior passive_behavior = PassiveBehavior::kForward;
+  WithoutQuorum without_quorum = WithoutQuorum::kReject;
   ProviderForwarding provider_forwarding = ProviderForwarding::kAuto;
   ElectionProfile election_profile = ElectionProfile::kLan;
   Duration voter_timeout = Duration::Seconds(300);  // Duration::Max(): forever
@@ -81,6 +83,11 @@ struct Cluster {
   Duration join_sync_timeout = Duration::Seconds(5);
   TlsFiles tls;
   HostPort peer_listen;  // default: sync_bind_addr:7950
+
+  // Returns true if these settings let a node serve in place of a missing leader.
+  bool AllowsStandIn() const {
+    return enabled && failover_mode == FailoverMode::kActivePassive && without_quorum == WithoutQuorum::kServe;
+  }
 };
 
 struct ServerLimits {

@@ -146,6 +146,9 @@ constexpr Setting kSettings[] = {
      "active_passive: the eligible voter with the highest priority is preferred as leader"},
     {"cluster.passive_behavior", Enum("forward|reject"), "forward", INT(cluster.passive_behavior),
      "active_passive: whether a passive node forwards requests or returns 503"},
+    {"cluster.without_quorum", Enum("reject|serve"), "reject", INT(cluster.without_quorum),
+     "active_passive: whether nodes without a leader return 503 or choose a stand-in after 5 s; with `serve`, both "
+     "sides of a partition can call providers; it takes effect when all members have it"},
     {"cluster.provider_forwarding", Enum("auto|region|any|off"), "auto", INT(cluster.provider_forwarding),
      "Which nodes serve the requests for a provider that this node cannot reach: those of its region, any, or none; "
      "in active_active, `auto` is `off` if server.tls is set and cluster.tls is not, and otherwise `region`"},

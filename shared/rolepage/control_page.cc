@@ -39,6 +39,7 @@ void ControlPage::Adopt(const BootId& boot_id) {
   Page& page = mapped_.page();
   ControlHalf& control = page.control;
   control.active_until_ns.store(0, std::memory_order_seq_cst);
+  SetStandInUntil(0);
 
   const bool alone = !mapped_.Held(kDataLockByte);
   rewritten_ = std::string(HeaderProblem(page.header, boot_id));
@@ -77,6 +78,10 @@ void ControlPage::Adopt(const BootId& boot_id) {
 
 void ControlPage::SetActiveUntil(uint64_t ns) {
   mapped_.page().control.active_until_ns.store(ns, std::memory_order_seq_cst);
+}
+
+void ControlPage::SetStandInUntil(uint64_t ns) {
+  mapped_.page().control.stand_in_until_ns.store(ns, std::memory_order_seq_cst);
 }
 
 uint64_t ControlPage::active_until() const {

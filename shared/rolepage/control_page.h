@@ -60,6 +60,8 @@ class ControlPage {
 
   void SetActiveUntil(uint64_t ns);
   uint64_t active_until() const;
+  // Opens the gate without a lease. Close() does not end that; 0 does.
+  void SetStandInUntil(uint64_t ns);
   // Zeroes the deadline, then asks every loop to acknowledge it. Returns the number to wait for.
   uint64_t Close();
   // True once every loop of the running data plane has seen `close_seq`.

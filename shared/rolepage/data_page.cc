@@ -19,6 +19,10 @@ std::string LoadText(const std::array<Word, kTextBytes / 8>& from) {
   return std::string(bytes.data(), ::strnlen(bytes.data(), bytes.size()));
 }
 
+bool DeadlineAdmits(uint64_t until_ns, uint64_t now_ns) {
+  return until_ns > now_ns && until_ns - now_ns > kGateMarginNs && until_ns - now_ns < kGateHorizonNs;
+}
+
 }  // namespace
 
 std::string_view HeaderProblem(const Header& header, const BootId& boot_id) {
@@ -82,9 +86,17 @@ bool DataPage::ControlPlaneAlive() const {
   return mapped_.Held(kControlLockByte);
 }
 
+bool DataPage::HoldsLease(uint64_t now_ns) const {
+  return DeadlineAdmits(active_until(), now_ns);
+}
+
+bool DataPage::StandsIn(uint64_t now_ns) const {
+  const uint64_t until = mapped_.page().control.stand_in_until_ns.load(std::memory_order_acquire);
+  return DeadlineAdmits(until, now_ns) && problem().empty();
+}
+
 bool DataPage::GateOpen(uint64_t now_ns) const {
-  const uint64_t until = active_until();
-  return until > now_ns && until - now_ns > kGateMarginNs && until - now_ns < kGateHorizonNs;
+  return HoldsLease(now_ns) || StandsIn(now_ns);
 }
 
 GateReading DataPage::ReadGate(uint64_t now_ns) const {

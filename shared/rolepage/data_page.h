@@ -45,6 +45,10 @@ class DataPage {
   bool ControlPlaneAlive() const;
 
   // True if the header matches, now < deadline - 20 ms, and the deadline is less than 10 s ahead.
+  bool HoldsLease(uint64_t now_ns) const;
+  // The same for the deadline of a node that serves in place of a missing leader.
+  bool StandsIn(uint64_t now_ns) const;
+  // Returns true if either of the two lets this node call providers.
   bool GateOpen(uint64_t now_ns) const;
   GateReading ReadGate(uint64_t now_ns) const;
   uint64_t active_until() const;   // 0 when absent

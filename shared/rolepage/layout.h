@@ -41,8 +41,8 @@ struct ControlHalf {
   // Counts commits of policy. The data plane sleeps on its lower half (futex). A control plane of version 0.1 leaves it
   // 0, and the data plane then finds changes by polling alone.
   Word commits;
-  // The node to which requests go while this one has not caught up, in modes where every node serves. Version 0.1
-  // leaves these 0, which names no node.
+  // The node to which requests go while this one has not caught up, in modes where every node serves. In
+  // active_passive it is the stand-in. Version 0.1 leaves these 0, which names no node.
   Word near_version;  // sequence lock for the next two fields
   std::array<Word, kTextBytes / 8> near_id;
   std::array<Word, kTextBytes / 8> near_address;
@@ -60,6 +60,8 @@ struct ControlHalf {
   Word cordoned_any_region;
   Word cordon_until_ns;        // the cordon is in effect until then; renewed while another node takes the traffic
   Word others_serve_until_ns;  // renewed while another node serves, which allows a long drain
+  // Opens the gate like active_until_ns, but is no lease. Version 0.4 leaves it 0.
+  Word stand_in_until_ns;
 };
 
 struct DataHalf {

@@ -93,6 +93,8 @@ class Failover {
   absl::Status Drain();
   void Undrain();
   bool drained() const { return drained_; }
+  // Returns true if the data plane is ready and the node is not drained.
+  bool can_serve() const { return data_plane_ == election::DataPlane::kReady; }
   // For use before the process ends. If this node leads and another one can, hands over to `node_id`, or to the best
   // node if it is empty. `done` runs when that is finished or after a short time limit.
   void StepDown(std::string_view node_id, std::function<void()> done);
@@ -116,6 +118,7 @@ class Failover {
   struct Stored {
     std::atomic<uint64_t> version{0};
     std::atomic<bool> ok{true};
+    std::atomic<int64_t> took_ms{0};  // of the latest write
     bool gone = false;  // read on the control loop; true: the object is destroyed
   };
 

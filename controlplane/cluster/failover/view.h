@@ -19,6 +19,14 @@ struct LeaderAddress {
   bool operator==(const LeaderAddress&) const = default;
 };
 
+// What this node knows about serving without a leader.
+struct StandInView {
+  LeaderAddress serving;     // an empty node id: no node stands in
+  std::string forbidden_by;  // a member in this node's roster whose settings allow no stand-in
+  bool allowed = false;      // the settings of all members allow one, also as the peers know them
+  bool operator==(const StandInView&) const = default;
+};
+
 struct FailoverView {
   bool begun = false;
   election::Role role = election::Role::kHoldoff;
@@ -32,6 +40,7 @@ struct FailoverView {
   Duration barrier_remaining;
   Duration promise_remaining;
   bool disk_ok = true;
+  std::string disk_problem;    // why votes cannot be stored in time; unlike disk_ok, it lasts between two writes
   bool drained = false;
   std::string warning;
   Duration leaderless;         // time since the last leader; 0: there is one

@@ -49,6 +49,7 @@ struct NodeContext {
   const config::Cluster& settings;
   const bool leaf_serves_stale;  // the settings let this node, as a leaf, keep serving without a hub
   GossipRing ring;
+  failover::StandInView stand_in;
   v1::ReachState reach;  // as the data plane has last reported it
   std::unique_ptr<roster::Roster> roster;
   std::unique_ptr<failover::Failover> failover;

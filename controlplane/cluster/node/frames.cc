@@ -27,6 +27,7 @@ void ToProto(const roster::NodeInfo& node, const std::string& cluster_id, v1::He
   out->set_epoch(node.epoch);
   out->set_leaf_timeout_ms(static_cast<uint32_t>(node.leaf_timeout.millis()));
   out->set_serves_stale(node.serves_stale);
+  out->set_allows_stand_in(node.allows_stand_in);
 }
 
 roster::PeerHello FromProto(const v1::Hello& hello) {
@@ -53,6 +54,7 @@ roster::PeerHello FromProto(const v1::Hello& hello) {
   node.epoch = hello.epoch();
   node.leaf_timeout = Duration::Millis(hello.leaf_timeout_ms());
   node.serves_stale = hello.serves_stale();
+  node.allows_stand_in = hello.allows_stand_in();
   out.cluster_id = hello.cluster_id();
   out.dialled_node_id = hello.dialled_node_id();
   out.wall_ms = hello.wall_unix_ms();

@@ -46,6 +46,8 @@ struct ClusterNumbers {
   std::optional<failover::FailoverView> failover;
   failover::FailoverCounters failover_counters;
   size_t voters_reached = 0;
+  bool needs_leader = false;
+  failover::StandInView stand_in;
   std::shared_ptr<const metrics::Histogram> election_seconds;
 };
 

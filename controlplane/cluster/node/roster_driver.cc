@@ -64,6 +64,7 @@ roster::NodeInfo RosterDriver::SelfInfo() const {
   self.epoch = node_.deps.epoch;
   self.leaf_timeout = role_.LeafTimeout();
   self.serves_stale = node_.leaf_serves_stale;
+  self.allows_stand_in = node_.settings.AllowsStandIn();
   return self;
 }
 

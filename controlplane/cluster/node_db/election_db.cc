@@ -19,6 +19,7 @@ constexpr std::string_view kIncarnation = "incarnation";
 constexpr std::string_view kProposalId = "proposal_cluster_id";
 constexpr std::string_view kProposalRound = "proposal_round";
 constexpr std::string_view kAuroraPending = "aurora_pending";
+constexpr std::string_view kAllowStandIn = "peers_that_allow_stand_in";
 constexpr std::string_view kFeedMark = "feed_mark";  // the value is "epoch:seq", decimal
 
 template <class T>
@@ -62,6 +63,9 @@ std::vector<std::string> Split(std::string_view text) {
   }
   return out;
 }
+
+// Version 0.4.0 rewrites the peers but not kAllowStandIn, so an entry must not outlast the rollback of its peer.
+std::string UidAndVersion(const roster::NodeInfo& node) { return node.uid + "@" + node.version; }
 
 }  // namespace
 
@@ -166,8 +170,12 @@ absl::Status ElectionDb::SetRoster(const roster::RosterRecord& record) {
         db_.Prepare("INSERT OR REPLACE INTO peer (node_uid, node_id, node_name, region, zone, version, failover_mode, "
                     "cluster_role, advertise_url, gossip_addr, sync_addr, last_seen_ms, has_left, former_uids) VALUES "
                     "(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)"));
+    std::vector<std::string> allow_stand_in;
     for (const roster::KnownPeer& known : record.peers) {
       const roster::NodeInfo& n = known.node;
+      if (n.allows_stand_in) {
+        allow_stand_in.push_back(UidAndVersion(n));
+      }
       int column = 0;
       for (const std::string* text : {&n.uid, &n.node_id, &n.node_name, &n.region, &n.zone, &n.version,
                                       &n.failover_mode, &n.cluster_role, &n.advertise_url, &n.gossip_addr,
@@ -183,6 +191,7 @@ absl::Status ElectionDb::SetRoster(const roster::RosterRecord& record) {
     for (const roster::RemovedNode& r : record.removed) {
       AURORA_RETURN_IF_ERROR(removed.BindText(1, r.uid).BindText(2, r.node_id).Bind(3, r.at_ms).Run());
     }
+    AURORA_RETURN_IF_ERROR(SetMeta(kAllowStandIn, Join(allow_stand_in)));
     return WriteProofs(record);
   });
 }
@@ -327,6 +336,8 @@ absl::Status ElectionDb::LoadProposal(roster::FoundingRecord& out) {
 }
 
 absl::Status ElectionDb::LoadRoster(roster::RosterRecord& out) {
+  AURORA_ASSIGN_OR_RETURN(const std::string joined, Meta(kAllowStandIn));
+  const std::vector<std::string> allow_stand_in = Split(joined);
   AURORA_ASSIGN_OR_RETURN(
       sqlite::Statement s,
       db_.Prepare("SELECT node_uid, node_id, node_name, region, zone, version, failover_mode, cluster_role, "
@@ -344,6 +355,7 @@ absl::Status ElectionDb::LoadRoster(roster::RosterRecord& out) {
                               &n.cluster_role, &n.advertise_url, &n.gossip_addr, &n.sync_addr}) {
       *text = s.Text(column++);
     }
+    n.allows_stand_in = std::ranges::count(allow_stand_in, UidAndVersion(n)) > 0;
     known.last_seen_ms = s.Int64(11);
     known.left = s.Int64(12) != 0;
     known.former_uids = Split(s.Text(13));

@@ -66,6 +66,7 @@ struct NodeView {
   std::string uid;
   bool self = false;
   bool guest = false;
+  bool allows_stand_in = false;
   bool accepted = false;  // this node or another member has let it in; only then can it serve
   uint64_t load = 0;
   std::vector<std::string> gossip_keys;  // from the node's last heartbeat

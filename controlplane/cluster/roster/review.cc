@@ -39,6 +39,7 @@ std::string Short(const RosterRecord& record) {
                                     &p.node.advertise_url, &p.node.gossip_addr, &p.node.sync_addr}) {
       out += *text + '\x1f';
     }
+    out += p.node.allows_stand_in ? "S" : "";
     out += std::to_string(p.last_seen_ms / kHourMs) + (p.left ? "L" : "") + std::to_string(p.former_uids.size()) +
            '\x1f' + std::to_string(p.unproven_ms / kHourMs) + '\n';
   }
@@ -288,6 +289,7 @@ NodeView Roster::ViewOf(Instant now, const Peer& peer) const {
   view.sync_addr = Or(node.sync_addr, peer.gossip_sync_addr);
   view.last_heartbeat_ms = peer.last_heartbeat_ms;
   view.version = node.version;
+  view.allows_stand_in = node.allows_stand_in;
   return view;
 }
 

@@ -64,6 +64,7 @@ struct NodeInfo {
   uint64_t epoch = 0;
   Duration leaf_timeout;  // of a leaf; 0: the node is a hub
   bool serves_stale = false;  // as a leaf it keeps serving after its timeout
+  bool allows_stand_in = false;
 
   bool leaf() const { return leaf_timeout > Duration(); }
   bool operator==(const NodeInfo&) const = default;

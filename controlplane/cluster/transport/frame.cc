@@ -148,6 +148,7 @@ std::string CheckFrame(const v1::ControlFrame& frame, bool first) {
         return "FailoverAnswer.message is longer than 4096 bytes";
       }
       return first ? "the first frame is not a Hello" : "";
+    case v1::ControlFrame::kStandInOffer:  // no text of it is kept
     case v1::ControlFrame::kLimits:  // the data plane checks the content
       return first ? "the first frame is not a Hello" : "";
     case v1::ControlFrame::FRAME_NOT_SET:

@@ -43,6 +43,7 @@ namespace aurora::limits {
 struct DriverOptions {
   size_t loops = 1;
   quota::Rules rules;
+  bool one_calls_providers = false;  // so it has the providers' quotas to itself
   std::string socket;    // of the control plane; "": this node is alone
   std::string totals;    // path of the file; "": none
   std::string traffic;   // path of traffic.db, from which unsaved spending is rebuilt; "": none

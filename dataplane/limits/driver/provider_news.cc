@@ -74,7 +74,7 @@ void Driver::ReportPeers(const v1::LimitsMembers& members) {
   }
   sessions_.SetHubs(std::move(links), peers.leaf);
   const auto connected = static_cast<uint32_t>(peers.hubs.size() + 1);
-  peers.nodes = options_.rules.one_admits ? 1 : std::max(members.live_nodes(), connected);
+  peers.nodes = options_.one_calls_providers ? 1 : std::max(members.live_nodes(), connected);
   {
     const std::lock_guard lock(mu_);
     peers.self = own_;

@@ -9,7 +9,7 @@
 namespace aurora::loop {
 
 bool SharedHoldBudget::Enter() {
-  if (requests_.fetch_add(1, std::memory_order_relaxed) < forward::kHeldRequestsMax) {
+  if (requests_.fetch_add(1, std::memory_order_relaxed) < forward::kHeldRequestsMax * scale_) {
     return true;
   }
   requests_.fetch_sub(1, std::memory_order_relaxed);
@@ -17,7 +17,7 @@ bool SharedHoldBudget::Enter() {
 }
 
 bool SharedHoldBudget::TakeBytes(size_t bytes) {
-  if (bytes_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= forward::kHeldBytesMax) {
+  if (bytes_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= forward::kHeldBytesMax * scale_) {
     return true;
   }
   bytes_.fetch_sub(bytes, std::memory_order_relaxed);
@@ -56,11 +56,14 @@ bool LoopFailover::ShutAfterStall(uint64_t looked_ns) const {
 }
 
 uint64_t LoopFailover::PageVersion() const {
-  return options_.admission == nullptr ? options_.page->leader_version() : options_.page->nearest_version();
+  return options_.page->nearest_version() + (options_.admission == nullptr ? options_.page->leader_version() : 0);
 }
 
 std::optional<rolepage::Leader> LoopFailover::PageNode() const {
-  return options_.admission == nullptr ? options_.page->leader() : options_.page->nearest();
+  // In active_passive the nearest node that serves is the stand-in, which is named only while no leader serves.
+  std::optional<rolepage::Leader> nearest = options_.page->nearest();
+  const bool follows_leader = options_.admission == nullptr && nearest.has_value() && nearest->node_id.empty();
+  return follows_leader ? options_.page->leader() : nearest;
 }
 
 bool LoopFailover::Refresh() {

@@ -25,12 +25,17 @@ inline constexpr model::Slot kPeerSlot = model::kNoSlot - 1;
 // The hold budget of the process. Thread: any.
 class SharedHoldBudget final : public forward::HoldBudget {
  public:
+  SharedHoldBudget() = default;
+  // Holds `scale` times the usual requests and bytes.
+  explicit SharedHoldBudget(size_t scale) : scale_(scale) {}
+
   bool Enter() override;
   bool TakeBytes(size_t bytes) override;
   void Leave(size_t bytes) override;
   size_t requests() const { return requests_.load(std::memory_order_relaxed); }
 
  private:
+  const size_t scale_ = 1;
   std::atomic<size_t> requests_{0};
   std::atomic<size_t> bytes_{0};
 };

@@ -28,7 +28,8 @@ struct OpsAnswer {
 struct Role {
   bool clustered = false;
   bool gated = false;  // active_passive: this node may serve only with a lease
-  bool open = true;    // this node may serve now
+  bool open = true;    // this node holds the lease now
+  bool stands_in = false;  // it serves without one, because there is no leader
   uint64_t term = 0;
   std::string leader_id;  // "" = there is no leader
   std::string leader_address;
