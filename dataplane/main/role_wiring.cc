@@ -12,6 +12,18 @@ namespace {
 
 constexpr Duration kControlPlaneStarts = Duration::Seconds(2);
 
+std::string_view DiversionReason(rolepage::Diversion diversion) {
+  switch (diversion) {
+    case rolepage::Diversion::kPassiveRegion:
+      return "passive_region: another region has the traffic; `aurora-ctl status` names it";
+    case rolepage::Diversion::kNoProvider:
+      return "no_provider: this region reaches no provider, and another region does";
+    case rolepage::Diversion::kNone:
+      break;
+  }
+  return "";
+}
+
 }  // namespace
 
 RoleWiring::RoleWiring(const config::Config& config, rolepage::DataPage& page, const Workers& workers, probes::Ops& ops,
@@ -144,6 +156,7 @@ probes::Role RoleWiring::RoleNow() const {
     role.leader_id = leader->node_id;
     role.leader_address = leader->address;
   }
+  role.diversion = DiversionReason(page_.diversion(rolepage::BoottimeNs()));
   return role;
 }
 

@@ -53,6 +53,7 @@ struct Cluster {
   std::string node_name = "local";
   std::string region;
   std::string zone;
+  std::string primary_region;  // "" = all regions take traffic
   std::string bind_addr = "0.0.0.0";
   uint16_t bind_port = 7946;
   std::string sync_bind_addr = "0.0.0.0";

@@ -96,6 +96,9 @@ constexpr Setting kSettings[] = {
      "Display name, shown in status"},
     {"cluster.region", Text(), "", TEXT(cluster.region),
      "Region, for status, metrics and `only_in_regions`; votes do not move automatically to a region without one"},
+    {"cluster.primary_region", Text(), "", TEXT(cluster.primary_region),
+     "active_active: `/traffic` returns 503 in the other regions while a node of this one can serve; the same on every "
+     "node"},
     {"cluster.zone", Text(), "", TEXT(cluster.zone),
      "Failure domain within a region; active_passive spreads votes over zones and prefers a new leader in another "
      "zone"},

@@ -62,6 +62,7 @@ void ControlPage::Adopt(const BootId& boot_id) {
     SetCordon(CordonScope::kNone);
     SetCordonUntil(0);
     SetOthersServeUntil(0);
+    SetDiversion(Diversion::kNone, 0);
   }
   uint64_t largest = control.close_seq.load(std::memory_order_relaxed);
   for (const Word& slot : page.data.close_seq) {
@@ -192,6 +193,17 @@ void ControlPage::SetCordonUntil(uint64_t ns) {
 
 void ControlPage::SetOthersServeUntil(uint64_t ns) {
   mapped_.page().control.others_serve_until_ns.store(ns, std::memory_order_release);
+}
+
+void ControlPage::SetDiversion(Diversion diversion, uint64_t until_ns) {
+  mapped_.page().control.diversion.store(static_cast<uint64_t>(diversion));
+  mapped_.page().control.diversion_until_ns.store(until_ns);
+}
+
+Diversion ControlPage::diversion(uint64_t now_ns) const {
+  const ControlHalf& control = mapped_.page().control;
+  return now_ns < control.diversion_until_ns.load() ? static_cast<Diversion>(control.diversion.load())
+                                                    : Diversion::kNone;
 }
 
 void ControlPage::AnnounceCommit() {

@@ -49,6 +49,9 @@ struct DataState {
 // Where a node must serve for the cordon of this one to be in effect.
 enum class CordonScope : uint8_t { kNone, kRegion, kAnyRegion };
 
+// Why load balancers should use another region than that of this node.
+enum class Diversion : uint8_t { kNone, kPassiveRegion, kNoProvider };
+
 class ControlPage {
  public:
   // `boot_id`: for tests; otherwise the kernel's boot id is used.
@@ -89,6 +92,9 @@ class ControlPage {
   // These two are deadlines, so that they lapse if this process dies or hangs.
   void SetCordonUntil(uint64_t ns);
   void SetOthersServeUntil(uint64_t ns);
+  // It lapses at `until_ns` for the same reason.
+  void SetDiversion(Diversion diversion, uint64_t until_ns);
+  Diversion diversion(uint64_t now_ns) const;
 
   // Any thread: policy was committed. Wakes the data plane, so that it need not wait for its next poll.
   void AnnounceCommit();

@@ -124,6 +124,12 @@ bool DataPage::OthersServe(uint64_t now_ns) const {
   return problem().empty() && now_ns < mapped_.page().control.others_serve_until_ns.load();
 }
 
+Diversion DataPage::diversion(uint64_t now_ns) const {
+  const ControlHalf& control = mapped_.page().control;
+  const bool holds = problem().empty() && now_ns < control.diversion_until_ns.load();
+  return holds ? static_cast<Diversion>(control.diversion.load()) : Diversion::kNone;
+}
+
 bool DataPage::leaf() const {
   const Page& page = mapped_.page();
   const uint64_t nonce = problem().empty() ? page.control.leaf.load(std::memory_order_acquire) : 0;

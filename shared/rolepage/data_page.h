@@ -77,6 +77,8 @@ class DataPage {
   bool CordonInEffect(uint64_t now_ns) const;
   // Returns true if the control plane has recently seen another node that serves.
   bool OthersServe(uint64_t now_ns) const;
+  // Returns kNone unless the control plane has recently seen another region take the traffic.
+  Diversion diversion(uint64_t now_ns) const;
 
   // How many commits the control plane has announced.
   uint32_t commits() const;

@@ -62,6 +62,9 @@ struct ControlHalf {
   Word others_serve_until_ns;  // renewed while another node serves, which allows a long drain
   // Opens the gate like active_until_ns, but is no lease. Version 0.4 leaves it 0.
   Word stand_in_until_ns;
+  // Version 0.4 leaves these two 0.
+  Word diversion;           // why load balancers should use another region: a Diversion
+  Word diversion_until_ns;  // renewed while another region takes the traffic
 };
 
 struct DataHalf {

@@ -84,6 +84,7 @@ class ClusterApi {
                        Reply<v1::UndrainNodeResponse> reply) = 0;
   virtual void Cordon(const v1::CordonNodeRequest& request, Reply<v1::CordonNodeResponse> reply) = 0;
   virtual void Uncordon(const v1::UncordonNodeRequest& request, Reply<v1::UncordonNodeResponse> reply) = 0;
+  virtual void SwitchRegion(const std::string& region, Reply<v1::SwitchRegionResponse> reply) = 0;
   virtual void AddVoters(const std::string& actor, const v1::AddVotersRequest& request,
                          Reply<v1::AddVotersResponse> reply) = 0;
   virtual void RemoveVoters(const std::string& actor, const v1::RemoveVotersRequest& request,

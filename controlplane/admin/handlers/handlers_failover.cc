@@ -53,6 +53,13 @@ void ClusterCalls::Handle(const Caller& c, const v1::UncordonNodeRequest& r, Rep
               [&](ClusterApi& cluster, auto to) { cluster.Uncordon(r, std::move(to)); });
 }
 
+void ClusterCalls::Handle(const Caller& c, const v1::SwitchRegionRequest& r, Reply<v1::SwitchRegionResponse> reply) {
+  reply = Audited(deps_, c, {"switch", "Region", r.region(), "", true}, std::move(reply),
+                  [](const v1::SwitchRegionResponse& response) { return response.primary_region(); });
+  WithCluster(deps_.cluster, std::move(reply),
+              [&](ClusterApi& cluster, auto to) { cluster.SwitchRegion(r.region(), std::move(to)); });
+}
+
 void ClusterCalls::Handle(const Caller& c, const v1::AddVotersRequest& r, Reply<v1::AddVotersResponse> reply) {
   reply = Audited(deps_, c, {"add", "Voters", absl::StrJoin(r.node_ids(), ", "), "", true}, std::move(reply));
   WithCluster(deps_.cluster, std::move(reply),

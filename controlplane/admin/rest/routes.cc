@@ -378,6 +378,7 @@ constexpr std::array kRoutes = {
           {"GetFailoverStatus", kResponseOrOff}},
     Route{Method::kPost, "failover/transfer", "",
           Ask<v1::TransferLeadershipRequest>, {"TransferLeadership"}},
+    Route{Method::kPost, "failover/region", "", Ask<v1::SwitchRegionRequest>, {"SwitchRegion"}},
     Route{Method::kPost, "voters/add", "", Ask<v1::AddVotersRequest>, {"AddVoters"}},
     Route{Method::kPost, "voters/remove", "", Ask<v1::RemoveVotersRequest>,
           {"RemoveVoters"}},

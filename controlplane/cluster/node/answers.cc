@@ -141,6 +141,10 @@ void ClusterImpl::Cordon(const v1::CordonNodeRequest& request, admin::Reply<v1::
   OnLoopLater(reply, [this, request, reply] { rotation_.Cordon(request, reply); });
 }
 
+void ClusterImpl::SwitchRegion(const std::string&, admin::Reply<v1::SwitchRegionResponse> reply) {
+  reply(FailedPrecondition("this cluster has no primary region"));
+}
+
 void ClusterImpl::Uncordon(const v1::UncordonNodeRequest& request, admin::Reply<v1::UncordonNodeResponse> reply) {
   OnLoopLater(reply, [this, request, reply] { rotation_.Uncordon(request, reply); });
 }

@@ -89,6 +89,7 @@ class ClusterImpl final : public Cluster {
                admin::Reply<v1::UndrainNodeResponse> reply) override;
   void Cordon(const v1::CordonNodeRequest& request, admin::Reply<v1::CordonNodeResponse> reply) override;
   void Uncordon(const v1::UncordonNodeRequest& request, admin::Reply<v1::UncordonNodeResponse> reply) override;
+  void SwitchRegion(const std::string& region, admin::Reply<v1::SwitchRegionResponse> reply) override;
   void AddVoters(const std::string& actor, const v1::AddVotersRequest& request,
                  admin::Reply<v1::AddVotersResponse> reply) override;
   void RemoveVoters(const std::string& actor, const v1::RemoveVotersRequest& request,

@@ -73,6 +73,7 @@ constexpr std::array kCalls = {
     CallRule{"UndrainNode", kOperate},
     CallRule{"CordonNode", kOperate},
     CallRule{"UncordonNode", kOperate},
+    CallRule{"SwitchRegion", kOperate},
     CallRule{"AddVoters", kOperate},
     CallRule{"RemoveVoters", kOperate},
     CallRule{"UnsafeRecover", kOperate},

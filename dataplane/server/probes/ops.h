@@ -33,6 +33,7 @@ struct Role {
   uint64_t term = 0;
   std::string leader_id;  // "" = there is no leader
   std::string leader_address;
+  std::string_view diversion = {};  // why load balancers should use another region, as a literal; "" = they should not
 };
 
 class Ops {

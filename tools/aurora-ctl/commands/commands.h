@@ -107,6 +107,8 @@ int NodesRemove(Session& session, const std::string& node_id);
 // `node_id` "": the node that answers.
 int NodesDrain(Session& session, const std::string& node_id, bool drain);
 void AddCordons(CLI::App& nodes, std::function<int(Session&)>& action);
+// Adds `failover region`.
+void AddRegionSwitch(CLI::App& failover, std::function<int(Session&)>& action);
 int FailoverStatus(Session& session);
 int FailoverExplain(Session& session);
 int FailoverHistory(Session& session);

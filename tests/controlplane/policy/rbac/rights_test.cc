@@ -64,7 +64,8 @@ TEST_CASE("an admin may use every call, and an operator all that a viewer may") 
                       std::inserter(more, more.end()));
   CHECK(more == std::set<std::string>{"AddVoters", "CreateBackup", "DrainNode", "RemoveNode", "RemoveVoters",
                                       "TestProvider", "TestWebhook", "TransferLeadership", "UndrainNode",
-                                      "UnsafeRecover", "VerifyBackup", "VerifySync", "CordonNode", "UncordonNode"});
+                                      "UnsafeRecover", "VerifyBackup", "VerifySync", "CordonNode", "UncordonNode",
+                                      "SwitchRegion"});
 }
 
 TEST_CASE("a team may use what can be bounded by a user path, and names of models") {
