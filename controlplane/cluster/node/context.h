@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -49,6 +50,8 @@ struct NodeContext {
   const config::Cluster& settings;
   const bool leaf_serves_stale;  // the settings let this node, as a leaf, keep serving without a hub
   GossipRing ring;
+  std::string awaited_cluster;  // the cluster to which this node has yielded, until it has joined it
+  std::function<void(v1::Heartbeat&)> add_to_heartbeat = [](v1::Heartbeat& /*heartbeat*/) {};
   failover::StandInView stand_in;
   v1::ReachState reach;  // as the data plane has last reported it
   std::unique_ptr<roster::Roster> roster;

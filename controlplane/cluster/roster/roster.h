@@ -22,6 +22,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "controlplane/cluster/roster/complaints.h"
@@ -45,6 +46,15 @@ struct RosterConfig {
   Duration left_memory = Duration::Seconds(3600);
   // The same complaint about the same peer becomes an event again after this time.
   Duration repeat_after = Duration::Seconds(600);
+  // If it is set, a fresh node joins only the cluster with this id, and bootstraps none.
+  std::string awaited_cluster;
+};
+
+// What the status reports beyond the roster's own observations.
+struct Diagnosis {
+  std::vector<std::string> reasons;
+  // The ids of the nodes whose absence these reasons explain. They are not reported as unreachable.
+  std::vector<std::string> explained;
 };
 
 // The state of this node that changes at run time and is sent in heartbeats.
@@ -89,6 +99,7 @@ class Roster {
   void OnSeed(Instant now, int64_t wall_ms, const SeedFacts& facts, Outbox& out);
   void OnFoundingStored(Instant now, int64_t wall_ms, bool ok, Outbox& out);
   void SetLocal(Instant now, int64_t wall_ms, LocalState local, Outbox& out);
+  void SetDiagnosis(Diagnosis diagnosis) { diagnosis_ = std::move(diagnosis); }
   // Makes this node a leaf, or with 0 a hub, and forgets all peers. Close their streams first.
   void SetLeafTimeout(Duration timeout);
   // Forgets a node that failed or left, here and, through heartbeats, on every member.
@@ -195,6 +206,7 @@ class Roster {
   NodeInfo self_;
   Founding founding_;
   LocalState local_;
+  Diagnosis diagnosis_;
   Peers peers_;
   std::vector<RemovedNode> removed_;
   Complaints complaints_{config_.repeat_after};

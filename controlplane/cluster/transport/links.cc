@@ -43,6 +43,22 @@ Links::Links(uv::Loop& loop, LinksOptions options, LinksCallbacks callbacks)
 }
 
 void Links::SetTargets(const std::vector<Target>& targets) {
+  targets_ = targets;
+  ApplyTargets();
+}
+
+void Links::SetExtraTargets(std::vector<Target> extra) {
+  if (extra != extra_targets_) {
+    extra_targets_ = std::move(extra);
+    ApplyTargets();
+  }
+}
+
+void Links::ApplyTargets() {
+  // The mesh uses the first entry for each node id.
+  std::vector<Target> targets = extra_targets_;
+  targets.insert(targets.end(), targets_.begin(), targets_.end());
+
   MeshActions actions;
   mesh_.SetTargets(Now(), targets, actions);
   std::erase_if(failures_, [&](const auto& failure) {

@@ -115,6 +115,8 @@ class Links final : public LinkDriver<ControlFrames> {
   // Pass the stored roster and all nodes that gossip sees alive. At most peers_max count; former targets and linked
   // peers have precedence. A stream that is up stays, even if its peer is not in the list.
   void SetTargets(const std::vector<Target>& targets);
+  // Sets further nodes to dial. Each replaces a target with the same node id.
+  void SetExtraTargets(std::vector<Target> extra);
   void DialNow(std::string_view node_id);
 
   // Sends a heartbeat to every peer. It goes out at once if it differs from the last one in more than sequence,
@@ -166,6 +168,7 @@ class Links final : public LinkDriver<ControlFrames> {
   void DialFailed(const Entry& entry, ByeReason reason, std::string_view message) override;
 
   Admission Admit(const Entry& entry, const v1::Hello& hello);
+  void ApplyTargets();
   void SendHeartbeat(Entry& entry);
   bool SendFrame(Entry& entry, v1::ControlFrame frame);
   void ForgetOldest();
@@ -176,6 +179,8 @@ class Links final : public LinkDriver<ControlFrames> {
   LinksCallbacks callbacks_;
   uv::Timer heartbeat_timer_;
   uv::Timer pulse_timer_;
+  std::vector<Target> targets_;
+  std::vector<Target> extra_targets_;
   std::map<std::string, PeerState, std::less<>> peers_;  // by uid
   std::map<std::string, DialFailure, std::less<>> failures_;  // by node id, targets only
   std::map<LinkId, Meeting> meetings_;

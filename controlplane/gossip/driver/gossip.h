@@ -48,6 +48,7 @@ struct GossipOptions {
   membership::Config core;                     // cluster_id and, in tests, other timers
   StreamLimits streams;
   int64_t max_datagrams_per_second = 20000;
+  bool repeated_events = false;  // on_events also gets those that are marked as repeated
 };
 
 struct Member {

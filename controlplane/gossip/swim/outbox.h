@@ -58,6 +58,8 @@ struct Event {
   uint32_t incarnation = 0;
   bool guest = false;
   std::string detail;
+  std::string meta = {};  // for kForeign and kConflict: that of the node at `address`, if it is known
+  bool repeated = false;  // set by the driver: it has reported the same within the last minute
 };
 
 struct Outbox {
