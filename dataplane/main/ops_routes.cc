@@ -25,7 +25,8 @@ void OpsRoutes::Respond(const httpd::Request& request, const httpd::Responder& r
     RespondWithResult(*call, request, responder);
   } else {
     responder.Send(
-        404, "not found; available paths are /metrics, /livez, /readyz, /health, /active, /passive and /leader\n");
+        404,
+        "not found; available paths are /metrics, /livez, /readyz, /health, /traffic, /active, /passive and /leader\n");
   }
 }
 

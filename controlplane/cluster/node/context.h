@@ -62,7 +62,6 @@ struct NodeContext {
   std::unique_ptr<gossip::Gossip> gossip;
   bool leaving = false;
   std::vector<roster::ReadyNode> ready_sample;  // what this hub reports to its leaves
-  std::string region_report;                    // the encoded RegionReport of this node's heartbeats
 };
 
 }  // namespace aurora::cluster

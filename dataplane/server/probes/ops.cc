@@ -50,6 +50,14 @@ std::string LeaderJson(const Role& role) {
   return json;
 }
 
+// Returns why load balancers should prefer other nodes although this one may be ready, or "".
+std::string_view WhyNoTraffic(const Role& role) {
+  if (!role.gated) {
+    return role.diversion;
+  }
+  return role.open || role.stands_in ? "" : "passive: this node holds no lease and is no stand-in";
+}
+
 }  // namespace
 
 Ops::Ops(size_t loop_count)
@@ -60,8 +68,8 @@ Ops::Ops(size_t loop_count)
 }
 
 bool Ops::IsOpsPath(std::string_view path) {
-  static constexpr std::array<std::string_view, 6> kPaths = {"/livez",  "/readyz",  "/health",
-                                                             "/active", "/passive", "/leader"};
+  static constexpr std::array<std::string_view, 7> kPaths = {"/livez",  "/readyz",  "/health",
+                                                             "/active", "/passive", "/leader", "/traffic"};
   for (const std::string_view p : kPaths) {
     if (path == p) {
       return true;
@@ -141,6 +149,11 @@ OpsAnswer Ops::Answer(std::string_view path, Instant now) const {
       reasons.emplace_back("passive: this node holds no lease");
     } else if (path == "/passive" && active) {
       reasons.emplace_back("active: this node may serve");
+    }
+  }
+  if (path == "/traffic") {
+    if (const std::string_view why = WhyNoTraffic(RoleNow()); !why.empty()) {
+      reasons.emplace_back(why);
     }
   }
   if (!reasons.empty()) {

@@ -34,4 +34,34 @@ TEST_CASE("where no lease decides every ready node is active") {
   CHECK(ops.Answer("/leader", Instant()).body == R"({"enabled":true,"leader_id":"x","term":0,"active":true})");
 }
 
+TEST_CASE("traffic goes to the holder of the lease or to a stand-in, while it is ready") {
+  Ops ops(1);
+  ops.SetPolicyProblem("");
+  Role role{.clustered = true, .gated = true, .open = false, .leader_id = {}, .leader_address = {}};
+  ops.SetRoleSource([&] { return role; });
+  const auto status = [&](std::string_view path) { return ops.Answer(path, Instant()).status; };
+  CHECK(status("/traffic") == 503);
+
+  role.stands_in = true;
+  CHECK(status("/traffic") == 200);
+  CHECK(status("/active") == 503);
+
+  role.stands_in = false;
+  role.open = true;
+  CHECK(status("/traffic") == 200);
+  ops.SetDraining();
+  CHECK(status("/traffic") == 503);
+}
+
+TEST_CASE("a passive region fails only the traffic probe") {
+  Ops ops(1);
+  ops.SetPolicyProblem("");
+  CHECK(ops.Answer("/traffic", Instant()).status == 200);
+
+  ops.SetRoleSource([] { return Role{.clustered = true, .leader_id = {}, .leader_address = {}, .diversion = "why"}; });
+  CHECK(ops.Answer("/traffic", Instant()).body == R"({"status":"unavailable","reasons":["why"]})");
+  CHECK(ops.Answer("/readyz", Instant()).status == 200);
+  CHECK(ops.Answer("/active", Instant()).status == 200);
+}
+
 }  // namespace aurora::probes
