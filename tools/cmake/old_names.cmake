@@ -97,7 +97,8 @@ foreach(row IN LISTS aurora_moved)
 endforeach()
 
 # Released headers that are gone, and the header that has taken over their job.
-foreach(row IN ITEMS "dataplane/filter/stream_usage.h dataplane/filter/model_name.h"
+foreach(row IN ITEMS "controlplane/admin/handlers/reply.h controlplane/peers/reply.h"
+                     "dataplane/filter/stream_usage.h dataplane/filter/model_name.h"
                      "dataplane/steps/stream_usage.h dataplane/filter/model_name.h"
                      "dataplane/proxy/exchange/request/model_list.h dataplane/proxy/exchange/stages.h"
                      "dataplane/proxy/exchange/attempts/retry.h dataplane/routing/retries/retry.h"

@@ -12,7 +12,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "aurora/v1/admin.pb.h"
-#include "controlplane/admin/handlers/reply.h"
+#include "controlplane/peers/peers.h"
 #include "shared/base/time.h"
 #include "shared/fields/fields.h"
 
@@ -20,7 +20,7 @@ namespace aurora::admin {
 
 struct Caller;
 
-using PeerAnswers = std::vector<std::pair<std::string, absl::StatusOr<std::string>>>;  // by node id
+using PeerAnswers = peers::Responses;
 using PeerAnswerer = std::function<void(const std::string& method, const std::string& request,
                                         absl::AnyInvocable<void(absl::StatusOr<std::string>)> respond)>;
 
@@ -29,20 +29,10 @@ inline constexpr Duration kPeersAnswerWithin = Duration::Seconds(6);  // one mor
 // The method under which a PeerAnswerer gets an encoded v1::LeafCall.
 inline constexpr std::string_view kLeafCall = "LeafCall";
 
-class ClusterApi {
+class ClusterApi : public peers::Peers {
  public:
-  virtual ~ClusterApi() = default;
-  // Asks other nodes for what only they know. `node_id`: "" = all. An error stands for each that does not answer.
-  virtual void AskPeers(const std::string& node_id, const std::string& method, const std::string& request,
-                        Duration within, absl::AnyInvocable<void(PeerAnswers)> done) = 0;
-  enum class Group : uint8_t {
-    kAll,
-    kHubs,
-    kNeighbors,  // the nodes whose records this one keeps: all hubs and its own leaves; on a leaf none
-  };
-  virtual void AskGroup(Group group, const std::string& method, const std::string& request, Duration within,
-                        absl::AnyInvocable<void(PeerAnswers)> done) = 0;
-  virtual bool IsLeaf() const = 0;
+  using Group = peers::Group;
+
   // The members that are up and do not know all policy fields of this node.
   virtual fields::MemberVersions OlderMembers() const { return {}; }
   // The ids of those that run a version before 0.3.0, which ignore Capacity, queues, pools and hedging.
@@ -52,7 +42,6 @@ class ClusterApi {
   // Who answers such questions here. Call it once, before the first stream comes up.
   virtual void SetAnswerer(PeerAnswerer answerer) = 0;
   virtual void Status(Reply<v1::GetClusterStatusResponse> reply) = 0;
-  virtual void Nodes(Reply<v1::ListNodesResponse> reply) = 0;
   // The ids of the nodes that may serve requests now, this one included. A leaf knows them without asking a hub.
   virtual void LiveNodes(Reply<std::vector<std::string>> reply) = 0;
   virtual void SyncStatus(Reply<v1::GetSyncStatusResponse> reply) = 0;

@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "aurora/v1/admin.pb.h"
-#include "controlplane/admin/handlers/reply.h"
+#include "controlplane/peers/reply.h"
 #include "controlplane/policy/backup/backup_thread.h"
 #include "controlplane/policy/kinds/resolve.h"
 #include "controlplane/policy/store/store.h"

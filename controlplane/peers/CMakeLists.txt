@@ -1,0 +1,1 @@
+aurora_module(peers DEPS aurora::base aurora::proto aurora::protojson)
