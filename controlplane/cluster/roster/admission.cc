@@ -120,7 +120,9 @@ Admission Roster::JudgeIdentity(Instant now, const NodeInfo& node) const {
   if (known && at->second.node.uid != node.uid) {
     const Peer& old = at->second;
     const bool former = std::find(old.former_uids.begin(), old.former_uids.end(), node.uid) != old.former_uids.end();
-    if (!Silent(now, old, node.uid) || (former && founding_.fresh())) {
+    // The stream of a dead node may stay open, but it carries no frames, and gossip already sees the new uid.
+    const bool stream_is_dead = old.gossip_uid == node.uid && now > old.last_frame + old.interval + kFrameSlack;
+    if ((old.linked && !stream_is_dead) || (former && founding_.fresh())) {
       return {Refuse::kDuplicateNodeId,
               "cluster.node_id " + node.node_id + " is taken: another node (uid " + old.node.uid + ") is using it",
               ""};
@@ -146,12 +148,6 @@ Admission Roster::JudgeIdentity(Instant now, const NodeInfo& node) const {
             "the cluster has " + std::to_string(config_.nodes_max) + " nodes, the maximum: remove one first", ""};
   }
   return {};
-}
-
-// True if the node's known uid is silent: it has no stream, or its stream carries no frames while gossip already sees
-// the new uid.
-bool Roster::Silent(Instant now, const Peer& peer, std::string_view newcomer) const {
-  return !peer.linked || (peer.gossip_uid == newcomer && now > peer.last_frame + peer.interval + kFrameSlack);
 }
 
 size_t Roster::MemberCount() const {

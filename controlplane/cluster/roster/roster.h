@@ -165,7 +165,6 @@ class Roster {
   void NoteStranger(const NodeInfo& node);
   void NoteRejectedByStranger(const std::string& node_id);
   Admission JudgeIdentity(Instant now, const NodeInfo& node) const;
-  bool Silent(Instant now, const Peer& peer, std::string_view newcomer) const;
   size_t MemberCount() const;
   size_t LeafCount() const;
   bool HasRoom() const;
