@@ -89,7 +89,12 @@ void Failover::Flush() {
 
 void Failover::Persist(const election::Persist& persist) {
   deps_.election->Submit(
-      [state = persist.state](identity::ElectionDb& db) { return db.SetElection(state); },
+      [state = persist.state, stored = stored_](identity::ElectionDb& db) {
+        const Instant began = Now();
+        absl::Status status = db.SetElection(state);
+        stored->took_ms = (Now() - began).millis();
+        return status;
+      },
       [this, mailbox = deps_.mailbox, stored = stored_, version = persist.version](const absl::Status& status) {
         const bool ok = status.ok();
         if (!ok) {
@@ -181,6 +186,22 @@ void Failover::OnSecond() {
   if (const uint64_t version = stored_->version.exchange(0); version != 0) {
     OnStored(version, stored_->ok);
   }
+  if (const std::string problem = DiskProblem(); std::exchange(disk_problem_, problem) != problem) {
+    deps_.changed();
+  }
+}
+
+std::string Failover::DiskProblem() const {
+  if (core_ == nullptr) {
+    return "";
+  }
+  const int64_t took_ms = stored_->took_ms;
+  if (leader_.empty() && took_ms > election::kDiskTimeout.millis()) {
+    const int64_t rounded_ms = (took_ms + 50) / 100 * 100;
+    return "writes to election.db fail or are too slow: the last fsync took about " + std::to_string(rounded_ms) +
+           " ms, and a vote must be stored within " + std::to_string(election::kDiskTimeout.millis()) + " ms";
+  }
+  return core_->DiskOk(Now()) ? "" : "writes to election.db fail or are too slow";
 }
 
 DataPlane Failover::LookAtDataPlane() {

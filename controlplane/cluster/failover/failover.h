@@ -110,6 +110,9 @@ class Failover {
   // The term on disk, for our Hello. Absent before Begin.
   std::optional<election::Term> durable_term() const;
   const election::Settings& settings() const { return deps_.settings; }
+  const std::string& peer_addr() const { return deps_.peer_addr; }
+  // Returns why votes cannot be stored in time, or "". It outlasts a slow write for as long as there is no leader.
+  const std::string& disk_problem() const { return disk_problem_; }
   const FailoverCounters& counters() const { return counters_; }
   // Time from the first vote requested to an open gate.
   const std::shared_ptr<metrics::Histogram>& election_seconds() const { return election_seconds_; }
@@ -138,6 +141,7 @@ class Failover {
   void Flush();
   void Persist(const election::Persist& persist);
   void OnStored(uint64_t version, bool ok);
+  std::string DiskProblem() const;
   void OnEvent(const election::Event& event);
   void OnPoll();
   void LookAtClose();
@@ -198,6 +202,7 @@ class Failover {
   election::Term released_term_ = 0;  // the newest term whose leader released its lease
   election::Uid page_leader_;
   election::Term page_term_ = 0;
+  std::string disk_problem_;
   std::string complaint_;      // the last reported problem of the kind that every frame may repeat
 
   std::function<void()> stepped_down_;

@@ -40,7 +40,6 @@ struct FailoverView {
   Duration barrier_remaining;
   Duration promise_remaining;
   bool disk_ok = true;
-  std::string disk_problem;    // why votes cannot be stored in time; unlike disk_ok, it lasts between two writes
   bool drained = false;
   std::string warning;
   Duration leaderless;         // time since the last leader; 0: there is one

@@ -122,6 +122,8 @@ void ClusterImpl::OnSecond() {
   roster_driver_.TellSync();
   limits_.TellLimits();
   node_.failover->OnSecond();
+  stand_in_.ReviewMembers();
+  failover_report_.LogRisksOnce();
   reach_.Review();
   node_.failover->SetPenalty(static_cast<uint32_t>(std::max(0, node_.gossip->Stats().health)));
   commands_.relay().OnSecond(uv::Loop::Now());
@@ -161,12 +163,15 @@ void ClusterImpl::Publish() {
   numbers.stream_reconnects = links_up_;
   numbers.refusals = refusals_;
   numbers.converged = node_.sync->Converged();
+  numbers.needs_leader = node_.Exclusive();
+  numbers.stand_in = node_.stand_in;
   if (node_.Leads() && !role_.leaf()) {
     numbers.failover = node_.failover->View();
+    numbers.failover->disk_ok &= node_.failover->disk_problem().empty();
     numbers.failover_counters = node_.failover->counters();
     numbers.voters_reached = failover_report_.VotersReached(numbers.failover->config);
     numbers.election_seconds = node_.failover->election_seconds();
-    const bool well = !node_.Exclusive() || failover_report_.FailoverReasons(*numbers.failover).empty();
+    const bool well = failover_report_.FailoverReasons(*numbers.failover).empty();
     numbers.view.state = failover_report_.ClusterState(*numbers.failover, well ? numbers.view.state : "degraded");
   }
   if (const replication::Replicator* core = node_.sync->core(); core != nullptr) {
@@ -240,9 +245,15 @@ std::unique_ptr<failover::Failover> ClusterImpl::MakeFailover() {
     return peer == nullptr || peer->hello == nullptr ? std::string() : peer->hello->peer_addr();
   };
   deps.tell = [this](std::string_view severity, std::string_view type, const std::string& text) {
-    node_.TellAs(severity, type, text);
+    const bool is_about_quorum = type == "failover_lapsed" || type == "failover_stood_down";
+    if (is_about_quorum && !node_.Exclusive()) {
+      node_.TellAs("info", type, text + "; requests do not need a leader in active_active");
+    } else {
+      node_.TellAs(severity, type, text);
+    }
   };
   deps.changed = [this] {
+    stand_in_.Review();
     node_.links->Broadcast(role_.ToFrame());
     commands_.AnswerOperators();
   };
@@ -278,6 +289,7 @@ void ClusterImpl::TellNearest(const roster::ClusterView& view) {
 // twice.
 void ClusterImpl::StepDown(std::function<void()> done) {
   role_.BeginStop();
+  stand_in_.BeginStop();
   const streams::PeerState* youngest = nullptr;
   for (const election::Uid& uid : node_.failover->View().able) {
     const streams::PeerState* peer = uid == node_.deps.node_uid ? nullptr : node_.links->Find(uid);

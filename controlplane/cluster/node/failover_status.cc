@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "shared/log/log.h"
+
 namespace aurora::cluster {
 
 using election::Slot;
@@ -42,6 +44,24 @@ std::vector<const roster::NodeView*> ServingInOneZone(const roster::ClusterView&
   return together && serving.size() > 1 ? serving : std::vector<const roster::NodeView*>();
 }
 
+// Names the zones or regions whose loss leaves no majority. `place_of` has the zone or region of each node.
+std::vector<std::string> FatalPlaces(const election::Config& config, const std::string& kind,
+                                     const std::map<election::Uid, std::string>& place_of) {
+  std::vector<std::string> warnings;
+  for (const std::string& place : election::FatalZones(config, place_of)) {
+    std::string there;
+    for (const Slot& slot : config.slots) {
+      if (const auto at = place_of.find(slot.uid); !slot.uid.empty() && at != place_of.end() && at->second == place) {
+        there += (there.empty() ? "" : ", ") + slot.node_id;
+      }
+    }
+    warnings.push_back("losing " + kind + " " + place + " would stop the cluster: most of its " +
+                       std::to_string(config.VoterCount()) + " voters are in it (" + there +
+                       "); run nodes or witnesses in three " + kind + "s");
+  }
+  return warnings;
+}
+
 }  // namespace
 
 size_t FailoverReport::VotersReached(const election::Config& config) const {
@@ -77,22 +97,92 @@ void FailoverReport::AddVotersTo(const failover::FailoverView& view,
   }
 }
 
+// A failover that takes its usual time is no fault.
+bool FailoverReport::LacksLeader(const failover::FailoverView& view) const {
+  return view.leader.empty() && view.leaderless > node_.failover->settings().timers.promise * 2;
+}
+
+std::vector<standin::Voter> FailoverReport::VoterFacts(const election::Config& config) const {
+  const roster::ClusterView members = node_.roster->View(uv::Loop::Now());
+  std::vector<standin::Voter> voters;
+  for (const Slot& slot : config.slots) {
+    if (slot.uid.empty()) {
+      continue;
+    }
+    standin::Voter& voter = voters.emplace_back(standin::Voter{.node_id = slot.node_id});
+    auto member = std::ranges::find(members.nodes, slot.uid, &roster::NodeView::uid);
+    if (member == members.nodes.end()) {
+      member = std::ranges::find(members.nodes, slot.node_id, &roster::NodeView::node_id);
+    }
+    const streams::PeerState* peer = node_.links->Find(slot.uid);
+
+    if (member == members.nodes.end() || member->guest) {
+      voter.presence = standin::Presence::kRemoved;
+    } else if (member->uid != slot.uid && !member->uid.empty()) {
+      voter.presence = standin::Presence::kLostDisk;
+    } else if (member->status == roster::Status::kFailed || member->status == roster::Status::kLeft) {
+      voter.presence = standin::Presence::kDown;
+    } else if (!member->self && (peer == nullptr || !peer->up)) {
+      voter.presence = standin::Presence::kDisconnected;
+    } else {
+      voter.can_serve = member->data_plane == "up" && !member->unready && !member->drained;
+    }
+  }
+  return voters;
+}
+
+void FailoverReport::AddDiskProblems(const failover::FailoverView& view, std::vector<std::string>& reasons) const {
+  if (const std::string& problem = node_.failover->disk_problem(); !problem.empty()) {
+    reasons.push_back(problem + ": this node does not vote or campaign; repair its disk");
+  }
+  for (const election::Uid& uid : view.config.Voters()) {
+    const streams::PeerState* peer = node_.links->Find(uid);
+    if (peer != nullptr && peer->up && peer->heartbeat != nullptr &&
+        !peer->heartbeat->election_disk_problem().empty()) {
+      reasons.push_back("voter " + peer->node_id + ": " +
+                        peer->heartbeat->election_disk_problem().substr(0, roster::kTextMax) + "; repair its disk");
+    }
+  }
+}
+
+std::string FailoverReport::StandInAdvice() const {
+  if (!node_.settings.AllowsStandIn()) {
+    return "to serve without a majority, set CLUSTER_WITHOUT_QUORUM=serve on every node (both sides of a partition can "
+           "then call providers)";
+  }
+  const std::string& member = node_.stand_in.forbidden_by;
+  if (member.empty()) {
+    return "CLUSTER_WITHOUT_QUORUM=serve has no effect until all members are known to have it; see `status` on the "
+           "other hubs";
+  }
+  return "CLUSTER_WITHOUT_QUORUM=serve has no effect, because " + member +
+         " lacks it: set it there, or run `aurora-ctl nodes remove " + member + "` if that node is gone";
+}
+
 // Everything that an operator should know about the election, with what to do about it.
 std::vector<std::string> FailoverReport::FailoverReasons(const failover::FailoverView& view) const {
   std::vector<std::string> reasons;
-  if (!node_.Leads() || !view.begun || role_.leaf()) {
+  if (const std::string& stand_in = node_.stand_in.serving.node_id; !stand_in.empty()) {
+    reasons.push_back(stand_in + " serves as a stand-in, because this node knows no leader");
+  }
+  if (!node_.Exclusive() || !view.begun || role_.leaf()) {
     return reasons;
   }
   const size_t voters = view.config.VoterCount();
   const size_t reached = VotersReached(view.config);
-  if (!view.warning.empty()) {
+  // The election knows only that a leader is missing, but not why, and it does not know that a stand-in would serve.
+  const bool warning_applies = voters == 0 || (!view.leader.empty() && (voters > 1 || !node_.stand_in.allowed));
+  if (!view.warning.empty() && warning_applies) {
     reasons.push_back(view.warning);
+  }
+  if (LacksLeader(view)) {
+    std::ranges::move(standin::ExplainMissingLeader(VoterFacts(view.config)), std::back_inserter(reasons));
   }
   if (voters > 0 && reached < view.config.Quorum()) {
     reasons.push_back("this node reaches " + std::to_string(reached) + " of " + std::to_string(voters) +
                       " voters (config " + ConfigText(view.config.id) + ") and " +
                       std::to_string(view.config.Quorum()) + " are needed for a leader");
-  } else if (reached < voters && voters > 1) {
+  } else if (reached < voters && !LacksLeader(view)) {
     for (const Slot& slot : view.config.slots) {
       const streams::PeerState* peer = slot.uid.empty() ? nullptr : node_.links->Find(slot.uid);
       if (!slot.uid.empty() && slot.uid != node_.deps.node_uid && (peer == nullptr || !peer->up)) {
@@ -103,8 +193,9 @@ std::vector<std::string> FailoverReport::FailoverReasons(const failover::Failove
       }
     }
   }
-  if (!view.disk_ok) {
-    reasons.push_back("writes to election.db fail or are too slow: this node does not vote or campaign");
+  AddDiskProblems(view, reasons);
+  if (LacksLeader(view) && !node_.stand_in.allowed) {
+    reasons.push_back(StandInAdvice());
   }
   if (view.drained) {
     reasons.push_back("this node is drained: it cannot become the leader until `nodes undrain " +
@@ -113,44 +204,69 @@ std::vector<std::string> FailoverReport::FailoverReasons(const failover::Failove
   return reasons;
 }
 
-std::vector<std::string> FailoverReport::ZoneWarnings(const failover::FailoverView& view) const {
-  std::vector<std::string> warnings;
-  const size_t voters = view.config.VoterCount();
-  const roster::ClusterView members = role_.ViewWithLeaves();
+std::vector<std::string> FailoverReport::QuorumRisks(const failover::FailoverView& view) const {
+  if (!node_.Exclusive() || node_.stand_in.allowed || role_.leaf()) {
+    return {};
+  }
+  const roster::ClusterView members = node_.roster->View(uv::Loop::Now());
   std::map<election::Uid, std::string> zone_of;
+  std::map<election::Uid, std::string> region_of;
+  bool spans_regions = false;
   for (const roster::NodeView& node : members.nodes) {
     zone_of[node.uid] = ZoneIn(node.region, node.zone);
+    region_of[node.uid] = node.region;
+    spans_regions |= !node.region.empty() && node.region != node_.settings.region;
   }
-  // Votes matter only where there is a takeover.
-  const std::vector<std::string> fatal =
-      node_.Exclusive() && voters >= 3 ? election::FatalZones(view.config, zone_of) : std::vector<std::string>();
+
+  std::vector<std::string> risks;
+  if (const std::vector<election::Uid> voters = view.config.Voters(); voters.size() >= 3) {
+    risks = FatalPlaces(view.config, "zone", zone_of);
+    if (risks.empty() && spans_regions) {
+      risks = FatalPlaces(view.config, "region", region_of);
+    }
+  } else if (voters.size() == 1 && members.node_count == 2) {
+    risks.push_back("losing " + view.config.Find(voters.front())->node_id +
+                    " would stop the cluster: it has the only vote");
+  }
+  for (std::string& risk : risks) {
+    risk += "; " + StandInAdvice();
+  }
+  return risks;
+}
+
+std::vector<std::string> FailoverReport::ZoneWarnings(const failover::FailoverView& view) const {
+  std::vector<std::string> warnings = QuorumRisks(view);
+  if (warnings.empty() && view.begun && node_.settings.AllowsStandIn() && !node_.stand_in.allowed) {
+    warnings.push_back(StandInAdvice());
+  }
+
+  const roster::ClusterView members = role_.ViewWithLeaves();
   if (const std::vector<const roster::NodeView*> serving = ServingInOneZone(members); !serving.empty()) {
-    const std::string zone = ZoneIn(serving.front()->region, serving.front()->zone);
-    if (std::find(fatal.begin(), fatal.end(), zone) == fatal.end()) {
-      warnings.push_back("losing zone " + zone + " would stop the cluster: all " + std::to_string(serving.size()) +
+    const std::string loss = "losing zone " + ZoneIn(serving.front()->region, serving.front()->zone) + " would stop";
+    if (std::ranges::none_of(warnings, [&loss](const std::string& warning) { return warning.starts_with(loss); })) {
+      warnings.push_back(loss + " the cluster: all " + std::to_string(serving.size()) +
                          " serving nodes are in it; run one in another zone");
     }
-  }
-  for (const std::string& zone : fatal) {
-    std::string there;
-    for (const Slot& slot : view.config.slots) {
-      if (!slot.uid.empty() && zone_of[slot.uid] == zone) {
-        there += (there.empty() ? "" : ", ") + slot.node_id;
-      }
-    }
-    warnings.push_back("losing zone " + zone + " would stop the cluster: most of its " + std::to_string(voters) +
-                       " voters are in it (" + there + "); run nodes or witnesses in three zones");
   }
   return warnings;
 }
 
-// The states no_leader and partitioned take precedence over other problems.
+void FailoverReport::LogRisksOnce() {
+  if (risks_logged_) {
+    return;
+  }
+  for (const std::string& risk : QuorumRisks(node_.failover->View())) {
+    log::Warn(risk);
+    risks_logged_ = true;
+  }
+}
+
+// The states no_leader and partitioned take precedence over other problems. Both mean that nothing is served.
 std::string FailoverReport::ClusterState(const failover::FailoverView& view, const std::string& otherwise) const {
   if (!node_.Exclusive() || !view.begun || role_.leaf()) {
     return otherwise;
   }
-  const Duration patience = node_.failover->settings().timers.promise * 2;
-  if (view.leader.empty() && view.leaderless > patience) {
+  if (LacksLeader(view) && node_.stand_in.serving.node_id.empty()) {
     return VotersReached(view.config) < view.config.Quorum() ? "partitioned" : "no_leader";
   }
   return otherwise;
@@ -158,10 +274,11 @@ std::string FailoverReport::ClusterState(const failover::FailoverView& view, con
 
 void FailoverReport::AddFailoverTo(v1::GetClusterStatusResponse* out) const {
   const failover::FailoverView view = node_.failover->View();
-  if (node_.Exclusive()) {
-    for (std::string& reason : FailoverReasons(view)) {
-      out->add_reasons(std::move(reason));
-    }
+  for (std::string& reason : FailoverReasons(view)) {
+    out->add_reasons(std::move(reason));
+  }
+  if (!node_.stand_in.serving.node_id.empty()) {
+    out->set_stand_in_id(node_.stand_in.serving.node_id);
   }
   for (std::string& warning : ZoneWarnings(view)) {
     out->add_warnings(std::move(warning));
@@ -196,6 +313,9 @@ absl::StatusOr<v1::GetFailoverStatusResponse> FailoverReport::Describe() {
   out.set_active(view.active);
   out.set_leader_id(node_.Leads() ? node_.NodeIdOf(view.leader) : "");
   out.set_term(static_cast<int64_t>(view.term));
+  if (!node_.stand_in.serving.node_id.empty()) {
+    out.set_stand_in_id(node_.stand_in.serving.node_id);
+  }
   out.set_lease_remaining_ms(view.lease_remaining.millis());
   out.set_barrier_remaining_ms(view.barrier_remaining.millis());
   out.set_promise_remaining_ms(view.promise_remaining.millis());
@@ -216,11 +336,13 @@ absl::StatusOr<v1::GetFailoverStatusResponse> FailoverReport::Describe() {
     out.add_explain("cluster.failover_mode is single_node: every node serves requests, and no leader is needed");
   } else if (!view.begun) {
     out.add_explain("this node has not joined a cluster yet; see `status` for the reason");
+  } else if (!node_.Exclusive()) {
+    out.add_explain("cluster.failover_mode is active_active: every node serves requests, with or without a leader");
   }
   for (std::string& reason : FailoverReasons(view)) {
     out.add_explain(std::move(reason));
   }
-  if (node_.Leads() && view.begun) {
+  if (node_.Exclusive() && view.begun) {
     out.add_explain(Budget(timers, view.config.VoterCount()));
   }
   out.set_switches(static_cast<int64_t>(node_.failover->counters().switches));

@@ -24,6 +24,7 @@
 #include "controlplane/cluster/node/role.h"
 #include "controlplane/cluster/node/roster_driver.h"
 #include "controlplane/cluster/node/rotation.h"
+#include "controlplane/cluster/node/stand_in_driver.h"
 #include "controlplane/cluster/node/status_report.h"
 #include "shared/uv/timer.h"
 
@@ -154,7 +155,8 @@ class ClusterImpl final : public Cluster {
   GossipWatch gossip_watch_{node_, role_, roster_driver_, limits_};
   GossipKeys keys_{node_, role_, roster_driver_};
   JoinAuth join_auth_{node_, role_};
-  ReachLink reach_{node_, role_};
+  StandInDriver stand_in_{node_, role_};
+  ReachLink reach_{node_, role_, stand_in_};
   Questions questions_{node_, role_, *this};
   Rotation rotation_{node_, role_, roster_driver_, questions_};
   FailoverReport failover_report_{node_, role_};

@@ -150,11 +150,15 @@ void Sync(const ClusterNumbers& n, Families& out) {
 }
 
 void Failover(const ClusterNumbers& n, Families& out) {
+  const auto flag = [](bool value) { return value ? 1.0 : 0.0; };
+  out.Gauge("aurora_cluster_needs_leader", "1 in active_passive, where requests go to the leader.", {},
+            flag(n.needs_leader));
+  out.Gauge("aurora_cluster_is_stand_in", "1 while this node serves in place of a missing leader.", {},
+            flag(!n.node_id.empty() && n.stand_in.serving.node_id == n.node_id));
   if (!n.failover.has_value()) {
     return;
   }
   const failover::FailoverView& view = *n.failover;
-  const auto flag = [](bool value) { return value ? 1.0 : 0.0; };
   out.Gauge("aurora_cluster_is_leader", "1 while this node is the leader.", {},
             flag(view.role == election::Role::kLeader));
   out.Gauge("aurora_cluster_is_active", "1 while this node's lease admits requests.", {}, flag(view.active));

@@ -35,9 +35,10 @@ void AppendFindings(const std::set<std::string>& findings, google::protobuf::Rep
 
 }  // namespace
 
-ReachLink::ReachLink(NodeContext& node, const HubRole& role)
+ReachLink::ReachLink(NodeContext& node, const HubRole& role, StandInDriver& stand_in)
     : node_(node),
       role_(role),
+      stand_in_(stand_in),
       client_(*node.deps.loop,
               {node.deps.config->storage.runtime_dir, channel::Service::kDataPlane, kReachCallTimeout}),
       timer_(*node.deps.loop, [this] { Run(); }) {}
@@ -80,7 +81,8 @@ std::map<std::string, v1::ReachPeer> ReachLink::Peers() const {
     peer.set_node_id(node.node_id);
     peer.set_region(node.region);
     peer.set_address(link->hello->peer_addr());
-    peer.set_can_lead(voters.Votes(node.uid) && !node.drained);
+    const bool may_follow = stand_in_.serves() ? !role_.leaf() && !IsLeafPeer(*link) : voters.Votes(node.uid);
+    peer.set_can_lead(may_follow && !node.drained);
     peer.set_report(link->heartbeat->reach());
     peer.set_has_problem(!link->heartbeat->problem().empty());
   };
@@ -143,11 +145,11 @@ void ReachLink::Announce(v1::ReachState state) {
 }
 
 void ReachLink::MoveLease() {
-  if (node_.reach.successors().empty() || uv::Loop::Now() < next_move_ || !node_.failover->View().active) {
+  if (node_.reach.successors().empty() || uv::Loop::Now() < next_move_) {
     return;
   }
   for (const std::string& node_id : node_.reach.successors()) {
-    if (node_.failover->Transfer(node_id).ok()) {
+    if (stand_in_.HandOver(node_id) || (node_.failover->View().active && node_.failover->Transfer(node_id).ok())) {
       next_move_ = uv::Loop::Now() + kLeaseMovePause;
       node_.Tell(/*warning=*/true, "failover_command",
                  "handing over to " + node_id + ", which reaches a provider in use that this node cannot reach");

@@ -12,6 +12,7 @@
 #include "aurora/v1/reach.pb.h"
 #include "controlplane/cluster/node/context.h"
 #include "controlplane/cluster/node/role.h"
+#include "controlplane/cluster/node/stand_in_driver.h"
 #include "shared/channel/client.h"
 #include "shared/uv/timer.h"
 
@@ -19,7 +20,7 @@ namespace aurora::cluster {
 
 class ReachLink {
  public:
-  ReachLink(NodeContext& node, const HubRole& role);
+  ReachLink(NodeContext& node, const HubRole& role, StandInDriver& stand_in);
 
   // Call this when a heartbeat has arrived or a stream has ended, and every second.
   void Review();
@@ -35,6 +36,7 @@ class ReachLink {
 
   NodeContext& node_;
   const HubRole& role_;
+  StandInDriver& stand_in_;
   channel::Client client_;
   uv::Timer timer_;
   std::map<std::string, std::string> sent_;  // the encoded peers that the data plane has, by node id

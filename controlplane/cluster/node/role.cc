@@ -398,6 +398,12 @@ v1::Heartbeat HubRole::ToFrame() const {
     heartbeat.mutable_leader()->set_node_id(leader.node_id);
     heartbeat.mutable_leader()->set_peer_addr(leader.address);
   }
+  if (const failover::LeaderAddress& stand_in = node_.stand_in.serving; !stand_in.node_id.empty()) {
+    heartbeat.mutable_stand_in()->set_node_id(stand_in.node_id);
+    heartbeat.mutable_stand_in()->set_peer_addr(stand_in.address);
+  }
+  heartbeat.set_forbids_stand_in(node_.stand_in.forbidden_by);
+  heartbeat.set_election_disk_problem(node_.failover->disk_problem());
   heartbeat.set_reach(node_.reach.report());
   *heartbeat.mutable_provider_faults() = node_.reach.faults();
   *heartbeat.mutable_provider_warnings() = node_.reach.warnings();

@@ -69,6 +69,8 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
       join_auth_.OnToken(peer, frame.join_token());
     } else if (frame.has_election() && !role_.leaf() && !IsLeafPeer(peer)) {
       node_.failover->OnFrame(peer.uid, frame.election());
+    } else if (frame.has_stand_in_offer()) {
+      stand_in_.OnOffer(peer, frame.stand_in_offer());
     } else if (frame.has_failover_command()) {
       commands_.OnCommand(peer, frame.failover_command());
     } else if (frame.has_failover_answer()) {

@@ -44,10 +44,10 @@ struct DriverOptions {
   size_t loops = 1;
   quota::Rules rules;
   bool one_calls_providers = false;  // so it has the providers' quotas to itself
-  std::string socket;    // of the control plane; "": this node is alone
-  std::string totals;    // path of the file; "": none
-  std::string traffic;   // path of traffic.db, from which unsaved spending is rebuilt; "": none
-  std::string sessions;  // path of the file with the counts of agent sessions; "": none
+  std::string socket;                // of the control plane; "": this node is alone
+  std::string totals;                // path of the file; "": none
+  std::string traffic;               // path of traffic.db, from which unsaved spending is rebuilt; "": none
+  std::string sessions;              // path of the file with the counts of agent sessions; "": none
   // Called on the driver's thread with what another node says about a provider. May be empty.
   std::function<void(const health::Hint& hint)> on_hint;
   // The same with its report on providers' quotas, and each second with the nodes that share those.

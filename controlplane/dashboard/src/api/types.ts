@@ -30,6 +30,7 @@ export interface ClusterOn {
   failover_mode: string;
   role: string;
   leader_id: string;
+  stand_in_id?: string;
   term: number;
   node_count: number;
   healthy_count: number;

@@ -41,6 +41,7 @@ function Notice({ title, tone, texts }: { title: string; tone: Tone; texts: stri
 function Tiles({ status }: { status: ClusterOn }) {
   const state = stateOf(status);
   const away = status.node_count - status.healthy_count;
+  const withoutLeader = status.stand_in_id ? `${status.stand_in_id} stands in` : "None is elected";
   return (
     <dl className="tiles">
       <Tile label="Status" tone={state.tone === "idle" ? undefined : state.tone} note={status.reasons.length === 0 ? "Nothing to report" : `${status.reasons.length} to look at`}>
@@ -49,7 +50,7 @@ function Tiles({ status }: { status: ClusterOn }) {
       <Tile label="Nodes healthy" tone={away === 0 ? "ok" : "warn"} note={away === 0 ? "All respond" : `${away} not healthy`}>
         {status.healthy_count} / {status.node_count}
       </Tile>
-      <Tile label="Leader" note={status.leader_id === "" ? "None is elected" : `Term ${status.term}`}>
+      <Tile label="Leader" note={status.leader_id === "" ? withoutLeader : `Term ${status.term}`}>
         {status.leader_id || "None"}
       </Tile>
       <Tile label="Failover mode" note={kModes[status.failover_mode]}>
