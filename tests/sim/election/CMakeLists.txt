@@ -1,6 +1,6 @@
 aurora_module(election_sim_world
-  SOURCES faults.cc invariants.cc machine.cc scenarios.cc world.cc
-  DEPS aurora::cluster_election)
+  SOURCES faults.cc invariants.cc machine.cc scenarios.cc stand_ins.cc world.cc
+  DEPS aurora::cluster_election aurora::cluster_stand_in)
 aurora_test(election_sim_test
             SOURCES election_sim_test.cc
             DEPS aurora::election_sim_world

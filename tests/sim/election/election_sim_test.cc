@@ -29,6 +29,32 @@ TEST_CASE("no history of faults breaks an invariant of the election") {
   CHECK(total.stuck < kSeeds / 10);
 }
 
+TEST_CASE("with stand-ins the same invariants hold, and each side of a partition has one node that serves") {
+  uint64_t stand_ins = 0;
+  for (uint64_t seed = 1; seed <= kSeeds / 10; ++seed) {
+    World world(seed, Mutant::kNone);
+    world.AllowStandIns();
+    INFO("replay: election-sim --stand-ins --seeds 1 --seed " << seed);
+    const bool held = world.Run();
+    INFO(world.failure() << "\n" << world.Describe());
+    REQUIRE(held);
+    stand_ins += world.tally().stand_ins;
+  }
+  CHECK(stand_ins > kSeeds / 20);
+}
+
+TEST_CASE("no node stands in during an ordinary failover or switchover") {
+  for (uint64_t seed = 1; seed <= kSeeds / 10; ++seed) {
+    const election::Timers timers = seed % 2 == 0 ? election::LanTimers() : election::AggressiveTimers();
+    for (const auto change : {&World::Takeover, &World::Switchover}) {
+      World world(seed, Plain{.nodes = 3, .timers = timers, .fsyncs_us = {1'000, 10'000, 50'000}});
+      world.AllowStandIns();
+      CHECK((world.*change)() > 0);
+      CHECK(world.tally().stand_ins == 0);
+    }
+  }
+}
+
 TEST_CASE("the hand-written interleavings of an election hold") {
   for (const auto& [name, what] : RunScenarios(Mutant::kNone)) {
     INFO(name);

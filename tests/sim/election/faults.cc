@@ -309,6 +309,9 @@ bool World::Run() {
   if (failure_.empty()) {
     Calm();
   }
+  if (failure_.empty() && allows_stand_ins_) {
+    LoseMajority();
+  }
   return failure_.empty();
 }
 

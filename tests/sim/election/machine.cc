@@ -27,6 +27,9 @@ void World::StartControl(Machine& m) {
       election::Settings{.uid = m.uid, .node_id = m.node_id, .zone = m.zone, .kind = m.kind, .timers = m.timers}, disk,
       rng_.Next());
   m.hold_until = now + election::kLargestPromise;
+  m.stand_in = std::make_unique<standin::StandIn>(now, standin::Settings{m.node_id, m.index % 2});
+  m.stand_in_word = m.renewed_at = Instant();
+  m.knew_leader_at = now;
   if (mutant_ != Mutant::kWordKept) {
     WriteWord(m, Instant(), 0);
   }
@@ -146,6 +149,7 @@ void World::ThawData(Machine& m) {
 }
 
 void World::PowerOff(Machine& m) {
+  m.stand_in_word = Instant();
   m.admit_end = m.Open(t_) ? t_ : m.AdmitEnd(t_);
   StopControl(m);
   StopData(m);

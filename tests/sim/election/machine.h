@@ -13,6 +13,7 @@
 #include <string>
 
 #include "controlplane/cluster/election/election.h"
+#include "controlplane/cluster/stand_in/stand_in.h"
 #include "tests/sim/election/mutants.h"
 
 namespace aurora::elecsim {
@@ -65,6 +66,13 @@ struct Machine {
   Instant hold_until;               // the core may grant nothing before this time
   election::Config config_before;   // config before the present call
 
+  // The stand-in, and what its driver knows.
+  std::unique_ptr<standin::StandIn> stand_in;
+  Instant stand_in_word;
+  Instant renewed_at;
+  bool renewed_active = false;
+  Instant knew_leader_at;           // or the start of the control plane
+
   // Data plane.
   bool dp_up = false;
   bool dp_frozen = false;
@@ -80,6 +88,7 @@ struct Machine {
   uint64_t close = 0;               // the last close that was requested; 0: none is open
 
   bool Up() const { return core != nullptr; }
+  bool StandsIn(int64_t t) const { return election::Admits(Local(t), stand_in_word); }
   bool Open(int64_t t) const {
     const bool header = page_boot == boot || mutant == Mutant::kNoBootId;
     return header && election::Admits(Local(t), word);

@@ -1,6 +1,6 @@
 // election-sim: random histories of the real election core under faults, mutants, and how long a takeover takes.
 //
-//   election-sim [--seeds N] [--seed S] [--mutants] [--mutant NAME] [--takeover N]
+//   election-sim [--stand-ins] [--seeds N] [--seed S] [--mutants] [--mutant NAME] [--takeover N]
 // Prints a table. Exit 1: an invariant broke (the line says how to replay it) or a mutant was not caught.
 #include <algorithm>
 #include <cstdio>
@@ -15,7 +15,11 @@ namespace {
 using namespace aurora::elecsim;  // NOLINT
 using namespace aurora::sim;     // NOLINT
 
-int RunAll(const Options& options) {
+struct WorldWithStandIns : World {
+  WorldWithStandIns(uint64_t seed, Mutant mutant) : World(seed, mutant) { AllowStandIns(); }
+};
+
+int RunAll(const Options& options, bool stand_ins) {
   Tally total;
   const auto add = [&](const World& world) {
     const Tally t = world.tally();
@@ -31,6 +35,7 @@ int RunAll(const Options& options) {
     total.lost_writes += t.lost_writes;
     total.transfers += t.transfers;
     total.stuck += t.stuck;
+    total.stand_ins += t.stand_ins;
     total.open_us += t.open_us;
     total.chaos_us += t.chaos_us;
   };
@@ -50,7 +55,11 @@ int RunAll(const Options& options) {
     Line("writes lost with their process", total.lost_writes);
     Line("disks lost", total.wiped);
     Line("histories left without a majority", total.stuck);
+    Line("stand-ins", total.stand_ins);
   };
+  if (stand_ins) {
+    return RunSeeds<WorldWithStandIns>("election-sim --stand-ins", options, Mutant::kNone, add, print);
+  }
   return RunSeeds<World>("election-sim", options, Mutant::kNone, add, print);
 }
 
@@ -124,8 +133,11 @@ void TakeoverTable(uint64_t trials) {
 int main(int argc, char** argv) {
   Options options;
   options.seeds = 2000;
-  constexpr const char* kUsage = "election-sim [--seeds N] [--seed S] [--mutants] [--mutant NAME] [--takeover N]";
-  if (!Parse(argc, argv, kUsage, true, &options)) {
+  constexpr const char* kUsage =
+      "election-sim [--stand-ins] [--seeds N] [--seed S] [--mutants] [--mutant NAME] [--takeover N]";
+  const bool stand_ins = argc > 1 && std::string(argv[1]) == "--stand-ins";
+  const int skipped = stand_ins ? 1 : 0;
+  if (!Parse(argc - skipped, argv + skipped, kUsage, true, &options)) {
     return 2;
   }
   if (options.takeovers > 0) {
@@ -135,6 +147,6 @@ int main(int argc, char** argv) {
   if (options.mutants) {
     return HuntMutants<World>(Mutants(), RunScenarios, options) == 0 ? 0 : 1;
   }
-  const int broken = PrintScenarios(RunScenarios(Mutant::kNone)) + RunAll(options);
+  const int broken = PrintScenarios(RunScenarios(Mutant::kNone)) + RunAll(options, stand_ins);
   return broken == 0 ? 0 : 1;
 }

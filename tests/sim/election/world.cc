@@ -78,6 +78,7 @@ void World::Call(Machine& m, const std::function<void(Election&, Instant, Outbox
   if (m.Up() && !m.frozen) {
     Need(!m.core->Active(m.Local(t_)) || m.Open(t_), "I9", m.uid + " says active and its word does not admit");
   }
+  TickStandIn(m);
   Wake(m);
 }
 
@@ -249,7 +250,13 @@ void World::Deliver(int from, const Uid& from_uid, const Uid& to, Message messag
     granted = std::max(granted, ack->sent_at + election::LeaseOf(promised));
   }
   Mutate(*m, message);
-  Call(*m, [from_uid, message](Election& e, Instant now, Outbox& out) { e.Receive(now, from_uid, message, out); });
+  Call(*m, [m, from_uid, message](Election& e, Instant now, Outbox& out) {
+    if (const auto* renew = std::get_if<election::Renew>(&message.body); renew != nullptr && message.term >= e.term()) {
+      m->renewed_at = now;
+      m->renewed_active = renew->active;
+    }
+    e.Receive(now, from_uid, message, out);
+  });
 }
 
 // --- mutants ---

@@ -30,6 +30,7 @@ struct Tally {
   uint64_t wiped = 0;
   uint64_t lost_writes = 0;
   uint64_t transfers = 0;
+  uint64_t stand_ins = 0;
   uint64_t stuck = 0;              // histories in which a majority lost its disks
   int64_t open_us = 0;             // time with an open gate during the faults
   int64_t chaos_us = 0;
@@ -51,6 +52,8 @@ class World {
   World(uint64_t seed, Mutant mutant);
   World(uint64_t seed, const Plain& plain, Mutant mutant = Mutant::kNone);
 
+  // Gives all machines cluster.without_quorum = serve. Run() then ends with faults that leave no majority.
+  void AllowStandIns();
   // Runs faults, then calm. False: failure() says what broke.
   bool Run();
   // Waits until the cluster is stable, then kills the active machine at a random moment. Returns the microseconds until
@@ -126,6 +129,13 @@ class World {
   void StopWhenFree(Machine& m, const Election* core, int64_t latest);
   void Calm();
 
+  // stand_ins.cc
+  void KeepTickingStandIn(Machine& m);
+  void TickStandIn(Machine& m);
+  void PostOffer(const Machine& from, Machine& to, const standin::Offer& offer);
+  void CheckOneServesEachSide(const std::vector<size_t>& side_of, const char* invariant);
+  void LoseMajority();
+
   // invariants.cc
   void Need(bool ok, const char* invariant, const std::string& text);
   void CheckOpening(Machine& m, Instant until, Term term);
@@ -147,6 +157,7 @@ class World {
   std::vector<std::unique_ptr<Machine>> machines_;
   int voters_ = 3;
   bool calm_ = false;
+  bool allows_stand_ins_ = false;
   bool plain_ = false;
   Plain how_;
   int64_t chaos_until_ = 0;
