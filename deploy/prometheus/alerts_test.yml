@@ -741,6 +741,43 @@ tests:
       - expr: ALERTS{alertname="AuroraNoLeader", alertstate="firing"}
         eval_time: 10m
         exp_samples: []
+  # Requests need no leader in active_active.
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_cluster_needs_leader{instance="a",namespace="ai",job="aurora"}', values: '0x30'}
+      - {series: 'aurora_cluster_has_leader{instance="a",namespace="ai",job="aurora"}', values: '0x30'}
+      - {series: 'aurora_election_voters{instance="a",namespace="ai",job="aurora"}', values: '3x30'}
+      - {series: 'aurora_election_voters_reached{instance="a",namespace="ai",job="aurora"}', values: '1x30'}
+      - {series: 'aurora_cluster_leader_changes_total{instance="a",namespace="ai",job="aurora"}', values: '0+1x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"AuroraNoLeader|AuroraVotersMissing|AuroraLeaderUnstable"}
+        eval_time: 10m
+        exp_samples: []
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_cluster_has_leader{instance="a",namespace="ai",job="aurora"}', values: '0x30'}
+      - {series: 'aurora_cluster_is_stand_in{instance="a",namespace="ai",job="aurora"}', values: '1x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraNoLeader", alertstate="firing"}
+        eval_time: 10m
+        exp_samples: []
+  # AuroraStandInServes
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_cluster_is_stand_in{instance="a",namespace="ai",job="aurora"}', values: '1x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraStandInServes", alertstate="firing"}
+        eval_time: 10m
+        exp_samples:
+          - labels: 'ALERTS{alertname="AuroraStandInServes",alertstate="firing",instance="a",namespace="ai",job="aurora",severity="warning"}'
+            value: 1
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_cluster_is_stand_in{instance="a",namespace="ai",job="aurora"}', values: '0x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraStandInServes", alertstate="firing"}
+        eval_time: 10m
+        exp_samples: []
   # AuroraVotersMissing
   - interval: 1m
     input_series:

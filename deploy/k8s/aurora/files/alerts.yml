@@ -283,21 +283,35 @@ groups:
           summary: "{{ $value }} nodes of an active_passive cluster admit requests"
           runbook: docs/runbooks/README.md#auroratwoactive
       - alert: AuroraNoLeader
-        expr: max by (namespace, job) (aurora_cluster_has_leader) == 0
+        expr: |
+          max by (namespace, job) (aurora_cluster_has_leader) == 0
+          unless max by (namespace, job) (aurora_cluster_needs_leader) == 0
+          unless max by (namespace, job) (aurora_cluster_is_stand_in) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "The active_passive cluster has no leader and serves no requests"
           runbook: docs/runbooks/README.md#auroranoleader
+      - alert: AuroraStandInServes
+        expr: aurora_cluster_is_stand_in == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} serves as a stand-in, because it knows no leader"
+          runbook: docs/runbooks/README.md#aurorastandinserves
       - alert: AuroraVotersMissing
-        expr: max by (namespace, job) (aurora_election_voters_reached) < max by (namespace, job) (aurora_election_voters)
+        expr: |
+          max by (namespace, job) (aurora_election_voters_reached) < max by (namespace, job) (aurora_election_voters)
+          unless max by (namespace, job) (aurora_cluster_needs_leader) == 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "A voter is unreachable; {{ $value }} remain"
           runbook: docs/runbooks/README.md#auroravotersmissing
       - alert: AuroraLeaderUnstable
-        expr: max by (namespace, job) (increase(aurora_cluster_leader_changes_total[15m])) > 4
+        expr: |
+          max by (namespace, job) (increase(aurora_cluster_leader_changes_total[15m])) > 4
+          unless max by (namespace, job) (aurora_cluster_needs_leader) == 0
         for: 1m
         labels: {severity: warning}
         annotations:
