@@ -1,4 +1,4 @@
-"""tools/bench [--bin DIR] --nodes [ROW...]: one node stays alive but breaks, behind the manual's HAProxy and nginx.
+"""tools/bench [--bin DIR] --nodes [ROW...]: a node breaks or a majority is lost, behind the manual's HAProxy and nginx.
 
 Prints the failed requests, the time to recover, and what the status and the shipped alerts said. Exits with 1 if a
 bound is missed. The method is in docs/testing.md.
@@ -13,7 +13,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
 from fnmatch import fnmatch
-from itertools import groupby, product
+from itertools import groupby
 from pathlib import Path
 
 from support.periods import DAY, stay_within
@@ -113,7 +113,8 @@ def main() -> int:
     if any(run_older_node in row.prepare for row in rows):
         programs(OLDER)  # Its build needs the network, which a sandbox lacks.
 
-    cases, records = list(product(rows, [args.mode] if args.mode else MODES)), []
+    cases = [(row, mode) for row in rows for mode in row.modes if args.mode in (None, mode)]
+    records = []
     with ThreadPoolExecutor(args.jobs) as pool:
         for (row, mode), result in zip(cases, pool.map(lambda case: run_in_sandbox(*case), cases), strict=True):
             report(row, mode, result)

@@ -24,7 +24,7 @@ class Scrape:
         self.at = time.monotonic()
         self.values: dict[tuple[str, str], float] = {}
         used = set(re.findall(r"aurora_\w+", RULES.read_text()))
-        for node in rig.nodes:
+        for node in rig.running():
             for address in (node.dataplane_ops, node.controlplane_ops):
                 target = f'job="aurora",instance="{node.name}:{address[1]}"'
                 page = node.request(address, "GET", "/metrics").body.decode()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -52,13 +53,19 @@ class RigNode(Node):
         until(lambda: self.dead() or all(map(self.get_status, ports)), f"{self.name} listens", 60)
         assert not self.dead(), self.dead()
 
-    def restart(self, **env: str) -> None:
-        """Stops both processes at once, as a service manager does. It does not wait for readiness."""
+    def shut_down(self, signum: int = signal.SIGTERM) -> None:
+        """Stops both processes at once, as a service manager does."""
         for child in self.children.values():
-            child.terminate()
-        for child in self.children.values():
-            child.wait(1200)
+            child.send_signal(signum)
+        while self.children:
+            self.children.popitem()[1].wait(1200)
 
+    def kill_all(self) -> None:
+        self.shut_down(signal.SIGKILL)
+
+    def restart(self, **env: str) -> None:
+        """It does not wait for readiness."""
+        self.shut_down()
         self.extra_env |= env
         self.launch()
 
@@ -100,8 +107,8 @@ class Rig:
         settings = {
             "CLUSTER_ENABLED": "true",
             "CLUSTER_FAILOVER_MODE": mode,
-            "CLUSTER_SEED_NODES": "n1:7946,n2:7946,n3:7946",
-            "CLUSTER_BOOTSTRAP_EXPECT": "3",
+            "CLUSTER_SEED_NODES": ",".join(f"n{k + 1}:7946" for k in range(min(count, 3))),
+            "CLUSTER_BOOTSTRAP_EXPECT": str(min(count, 3)),
             "SSL_CERT_FILE": self.certificates.ca,
             "AURORA_ADMIN_ALLOW_INSECURE": "true",  # The rig calls the admin API from the router.
             "AURORA_SERVER_DRAIN_GRACE": "",  # This and the next restore defaults that Node changes.
@@ -158,7 +165,7 @@ class Rig:
                 return True
             return bool(self.first.ctl("failover", "to", node.name, check=False).returncode == 0)
 
-        if node.is_ready() and node in self.nodes[:3]:
+        if node.is_ready() and node in self.nodes[:3] and len(self.nodes) > 2:
             with suppress(AssertionError):
                 until(has_moved, "the lease moves", 15)
 
@@ -194,6 +201,13 @@ class Rig:
         self.network.repair()
         for service in (self.provider, self.backup, self.token_server, self.proxy):
             service.repair()
+
+    def running(self) -> list[RigNode]:
+        return [node for node in self.nodes if node.children]
+
+    def passing(self, probe: str) -> list[str]:
+        """Returns the names of the nodes on which a probe such as /active returns 200."""
+        return [node.name for node in self.running() if node.get_status(node.proxy, probe) == 200]
 
     def leader(self) -> str:
         return str(self.first.status()["leader_id"])

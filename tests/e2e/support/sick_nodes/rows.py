@@ -7,7 +7,7 @@ import signal
 from typing import Any
 
 from support.released import ROOT, programs
-from support.sick_nodes import network, scripts
+from support.sick_nodes import network, no_majority, scripts
 from support.sick_nodes.rig import BACKUP_VARIABLES, NO_PROVIDER, Rig
 from support.sick_nodes.trial import Row
 from support.upstream import Certificates
@@ -114,6 +114,10 @@ def lacking(name: str, about: str, **more: Any) -> Row:
     return Row(name, about, alert="AuroraNodeProviderMismatch", in_settings=True, **defaults | more)
 
 
+def leaderless(name: str, about: str, **more: Any) -> Row:
+    return Row(name, about, no_majority.stand_in_serves, env=no_majority.SERVE, modes=["active_passive"], **more)
+
+
 DROPS: dict[str, Any] = {"drops_packets": True}
 TWO: dict[str, Any] = {"env": BACKUP_VARIABLES}  # With a second provider the node is ready, and can hold the lease.
 LARGE: dict[str, Any] = {"prompt_bytes": 4_000_000, "per_second": 1}
@@ -148,5 +152,45 @@ ROWS = [
     unreachable("older", f"reset, beside a node of {OLDER}", "connect", fault=reset, prepare=[run_older_node]),
     Row("outage", "the provider is down for all nodes, and returns", scripts.provider_outage),
     Row("outage-after-reset", "the same, while one node is already sick", scripts.provider_outage, fault=reset),
+    leaderless(
+        "quorum-two-nodes",
+        "the active one of two nodes dies",
+        nodes=2,
+        fault=no_majority.kill_active_node,
+        reason="voter n1 is down",
+        repair=no_majority.start_the_dead,
+    ),
+    leaderless(
+        "quorum-region",
+        "the primary region is lost, and three standbys live",
+        nodes=6,
+        prepare=[no_majority.name_regions],
+        fault=no_majority.lose_primary_region,
+        reason="no quorum of voters is reachable",
+        repair=no_majority.start_the_dead,
+    ),
+    leaderless(
+        "quorum-last-disk",
+        "after a clean shutdown, the last node loses its disk, and all start",
+        fault=no_majority.lose_last_disk,
+        reason="voter n3 has lost its disk",
+        repair=no_majority.recover_votes,
+    ),
+    leaderless(
+        "quorum-slow-disks",
+        "fsync takes 2 s everywhere, and the active data plane restarts",
+        prepare=[no_majority.use_disk_shim],
+        fault=no_majority.slow_disks_and_restart,
+        reason="the last fsync took",
+        repair=no_majority.repair_disks,
+    ),
+    leaderless(
+        "quorum-certificates",
+        "the nodes' certificates have expired, and two restart",
+        prepare=[no_majority.use_short_certificates],
+        fault=no_majority.restart_two_after_expiry,
+        reason="expired",
+        repair=no_majority.renew_certificates,
+    ),
     Row("restart", "a rolling restart during long calls", scripts.rolling_restart, prepare=[use_systemd_timeouts]),
 ]

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 from support.sick_nodes import alerts
 from support.sick_nodes.clients import Clients
-from support.sick_nodes.rig import Rig
+from support.sick_nodes.rig import MODES, Rig
 
 NOTICE_S = 30  # The status must name a sick node, and a dead connection must be noticed, within this time.
 SLOW_S = 4  # This is below the connect timeout, so a request that has waited for that counts as slow.
@@ -27,12 +27,14 @@ class Row:
     prepare: Sequence[Step] = ()  # These run before the nodes start.
     policy: Sequence[Step] = ()  # These run before the clients start.
     fault: Step | None = None
+    repair: Step | None = None  # for a fault that Rig.repair() does not end
     reason: str = ""  # The status must have a reason that matches "node NAME " and this pattern.
     alert: str = ""  # This alert must name the sick node.
     drops_packets: bool = False  # One request may fail for each connection that was open.
     in_settings: bool = False  # The fault stays after Rig.repair().
     env: dict[str, str] = field(default_factory=dict)
     nodes: int = 3
+    modes: Sequence[str] = MODES
     models: Sequence[str] = ("m", "openai/m")
     prompt_bytes: int = 1000
     per_second: float = 3  # for each balancer

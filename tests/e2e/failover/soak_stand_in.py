@@ -1,0 +1,141 @@
+"""cluster.without_quorum = serve: partitions, limits, leaves, and failovers that need no stand-in."""
+
+import signal
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from support.failover import ActivePassive, drill, overlap
+from support.load import Load
+from support.node import until
+from support.periods import DAY, stay_within
+from support.released import admin
+from support.sick_nodes.no_majority import SERVE, lose_primary_region, name_regions
+from support.sick_nodes.rig import Rig
+from support.sick_nodes.rows import choose_leaf
+from support.sick_nodes.sandbox import sandboxed
+from support.sick_nodes.services import MICRO_USD_PER_CALL
+
+
+def route_to_peers(rig, node, verb):
+    node.machine.ip(*(f"route {verb} blackhole {other.host}/32" for other in rig.nodes if other is not node))
+
+
+def spend(node, key, seconds):
+    """Returns how many requests succeeded."""
+    end, served = time.monotonic() + seconds, 0
+    while time.monotonic() < end:
+        served += node.chat(key, "openai/m", max_tokens=5).status == 200
+    return served
+
+
+def test_ordinary_failovers_never_have_two_callers():
+    cluster = ActivePassive(**SERVE)
+    try:
+        cluster.start()
+        with Load([node.proxy for node in cluster.nodes], cluster.key, 30) as load:
+            for fault in ("kill", "controlplane", "proxy", "switch") * 3:
+                cluster.await_successors()
+                drill(cluster, fault, load)
+                cluster.revive()
+            for node in cluster.nodes:
+                for plane in ("dataplane", "controlplane"):
+                    node.kill(plane, signal.SIGTERM)
+                cluster.revive()
+        assert overlap(cluster.arrivals())[1] < 0
+        assert not any("failover_stand_in" in cluster.events(node) for node in cluster.nodes)
+    finally:
+        cluster.stop()
+
+
+@pytest.mark.parametrize("isolated", ["leader", "follower"])
+@sandboxed
+def test_both_sides_of_a_partition_serve_within_their_shares_and_merge(isolated):
+    stay_within(DAY, 300)
+    limit = 90
+    with Rig("active_passive", **SERVE) as rig:
+        rig.start()
+        budget = {"scope": "path:/team/b", "period": "day", "limit_usd": limit * MICRO_USD_PER_CALL / 1e6}
+        rig.write("POST", "budgets", budget)
+        specs = [
+            {"name": "rate", "user_path": "/team/r", "rate_limits": {"requests_per_day": limit}},
+            {"name": "money", "user_path": "/team/b"},
+            {"name": "revoked"},
+        ]
+        rate, money, revoked = (rig.write("POST", "auth-keys", spec) for spec in specs)
+        alone, other = (rig.sick, rig.first) if isolated == "leader" else (rig.first, rig.sick)
+
+        route_to_peers(rig, alone, "add")
+        with ThreadPoolExecutor(4) as pool:
+            runs = [[pool.submit(spend, node, key["value"], 25) for node in (alone, other)] for key in (rate, money)]
+        for sides in runs:
+            served = [side.result() for side in sides]
+            assert min(served) > limit // 5 and limit * 0.8 < sum(served) <= limit + 2, served
+        assert alone.status()["stand_in_id"] == alone.name
+        assert len(rig.passing("/traffic")) == 2 and len(rig.passing("/active")) == 1
+        created = admin(other, "POST", "auth-keys?wait=local", {"name": "created"})["value"]
+        alone.ctl("keys", "revoke", revoked["id"], "--wait", "local")
+
+        route_to_peers(rig, alone, "del")
+        until(lambda: rig.passing("/traffic") == rig.passing("/active") != [], "the stand-in yields", 60)
+        until(lambda: alone.models(created).status == 200, "the new key arrives", 60)
+        until(lambda: other.models(revoked["value"]).status == 401, "the revocation arrives", 60)
+        until(lambda: rig.counted()["usage"][1:] == rig.billed()[1:], lambda: (rig.counted(), rig.billed()), 60)
+        until(lambda: all(node.status()["state"] == "healthy" for node in rig.nodes), rig.first.status, 60)
+
+
+@sandboxed
+def test_fail_closed_and_stale_policy_bind_a_stand_in():
+    strict = {"AURORA_QUOTA_POLICY": "fail_closed", "CLUSTER_STALE_POLICY": "refuse", "CLUSTER_MAX_STALENESS": "45s"}
+    with Rig("active_passive", **SERVE, **strict) as rig:
+        rig.start()
+        unlimited = rig.write("POST", "auth-keys", {"name": "unlimited"})["value"]
+        route_to_peers(rig, rig.first, "add")
+        rig.await_status("n1 serves as a stand-in")
+        until(lambda: rig.first.chat(rig.key, "openai/m").status == 429, "limited keys are rejected", 30)
+        assert rig.first.chat(unlimited, "openai/m").status == 200
+        until(lambda: b"stale_policy" in rig.first.chat(unlimited, "openai/m").body, "the policy is stale", 60)
+        assert "n1" not in rig.passing("/traffic")
+
+
+@sandboxed
+def test_standbys_choose_by_priority_and_replace_a_stand_in_that_fails():
+    with Rig("active_passive", 6, **SERVE) as rig:
+        name_regions(rig)
+        n4, n5, n6 = rig.nodes[3:]
+        n6.extra_env["CLUSTER_PRIORITY"] = "200"
+        rig.start()
+        lose_primary_region(rig)
+        assert [rig.caller(node) for node in (n4, n5, n6)] == ["n6"] * 3
+
+        n6.kill_all()
+        assert rig.caller(n5) == "n4"
+        rig.network.block(n4.host)
+        assert [rig.caller(node) for node in (n4, n5)] == ["n5"] * 2
+
+
+@sandboxed
+def test_a_leaf_follows_the_stand_in_and_stands_in_without_hubs():
+    with Rig("active_passive", 4, **SERVE) as rig:
+        choose_leaf(rig)
+        rig.start()
+        for node in rig.nodes[:2]:
+            node.kill_all()
+        until(lambda: rig.passing("/active") == [], "the lease ends")
+        until(lambda: rig.caller(rig.sick) == "n3", "the leaf forwards to the stand-in", 30)
+
+        rig.nodes[2].kill_all()
+        assert rig.caller(rig.sick) == "n4"
+
+
+@sandboxed
+def test_a_standby_that_starts_alone_serves_from_its_disk():
+    with Rig("active_passive", 2, **SERVE) as rig:
+        rig.start()
+        active, standby = rig.nodes
+        standby.shut_down()
+        active.kill_all()
+        standby.launch()
+        until(lambda: rig.passing("/traffic") == ["n2"], standby.readiness, 30)
+        assert rig.caller(standby) == "n2"
