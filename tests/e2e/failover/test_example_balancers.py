@@ -15,9 +15,9 @@ from support.node import free_address, request, until
 from support.sick_nodes.rig import Rig
 from support.sick_nodes.sandbox import sandboxed
 
-# The statuses of /traffic and /active.
-ACTIVE, PASSIVE, STAND_IN, PASSIVE_REGION = (200, 200), (503, 503), (200, 503), (503, 200)
-OLD_ACTIVE, OLD_PASSIVE = (404, 200), (404, 503)
+# The statuses of /traffic, /active and /readyz.
+ACTIVE, PASSIVE, STAND_IN, PASSIVE_REGION = (200, 200, 200), (503, 503, 200), (200, 503, 200), (503, 200, 200)
+OLD_ACTIVE, OLD_PASSIVE, UNREADY = (404, 200, 200), (404, 503, 200), (503, 503, 503)
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -27,8 +27,8 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
     def do_GET(self) -> None:
-        traffic, active = self.server.probes
-        self.send_response({"/traffic": traffic, "/active": active, "/readyz": 200}[self.path])
+        traffic, active, ready = self.server.probes
+        self.send_response({"/traffic": traffic, "/active": active, "/readyz": ready}[self.path])
         self.end_headers()
 
     def do_HEAD(self) -> None:
@@ -68,7 +68,7 @@ def site(request: pytest.FixtureRequest) -> Iterator[SimpleNamespace]:
         yield made
 
 
-def test_requests_go_to_the_nodes_that_ask_for_traffic_or_else_to_all(site: SimpleNamespace) -> None:
+def test_requests_go_to_the_nodes_that_ask_for_traffic_or_else_to_the_ready_ones(site: SimpleNamespace) -> None:
     def used() -> set[str]:
         return {request(site.address, "POST", "/200", CHAT).body.decode() for _ in range(30)}
 
@@ -78,10 +78,21 @@ def test_requests_go_to_the_nodes_that_ask_for_traffic_or_else_to_all(site: Simp
         ((OLD_PASSIVE, OLD_ACTIVE, PASSIVE), "b"),
         ((ACTIVE, OLD_ACTIVE, PASSIVE), "ab"),
         ((PASSIVE, PASSIVE, OLD_PASSIVE), "abc"),
+        ((PASSIVE, UNREADY, PASSIVE), "ac"),
     ):
         for node, statuses in zip(site.nodes, probes, strict=True):
             node.probes = statuses
         eventually(used, set(expected))
+
+
+def test_a_request_right_after_the_death_of_all_preferred_nodes_is_served(site: SimpleNamespace) -> None:
+    site.nodes[2].probes = PASSIVE
+    eventually(lambda: {request(site.address, "POST", "/200", CHAT).body for _ in range(30)}, {b"a", b"b"})
+
+    for node in site.nodes[:2]:
+        node.shutdown()
+        node.server_close()
+    assert request(site.address, "POST", "/200", CHAT).body == b"c"
 
 
 def test_an_error_keeps_its_body_and_no_request_is_repeated(site: SimpleNamespace) -> None:
