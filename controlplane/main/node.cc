@@ -39,7 +39,6 @@
 #include "shared/config/secret_file.h"
 #include "shared/log/log.h"
 #include "shared/rolepage/control_page.h"
-#include "shared/rolepage/lock_file.h"
 #include "shared/schema/aurora_db.h"
 #include "shared/schema/kinds.h"
 
@@ -74,7 +73,7 @@ class Node::Impl {
   ~Impl();
 
   absl::Status Open();
-  int Run();
+  Ending Run();
 
  private:
   absl::Status OpenState();
@@ -138,6 +137,7 @@ class Node::Impl {
   std::thread grpc_shutdown_;
   bool data_plane_up_ = false;
   bool draining_ = false;
+  Ending ending_ = Ending::kReopen;  // until a signal arrives
   int faces_open_ = 0;
 };
 
@@ -176,12 +176,8 @@ absl::Status Node::Impl::Open() {
 
 absl::Status Node::Impl::OpenState() {
   const config::Storage& storage = config_.storage;
-  AURORA_RETURN_IF_ERROR(MakeDirectory("storage.state_dir", storage.state_dir));
-  AURORA_RETURN_IF_ERROR(MakeDirectory("storage.runtime_dir", storage.runtime_dir));
-  auto lock = TakeOver(
-      [&] { return rolepage::LockFile::Acquire(storage.state_dir + "/controlplane.lock"); });
-  AURORA_RETURN_IF_ERROR(WithContext("another control plane uses this state directory", lock.status()));
-  lock_.emplace(*std::move(lock));
+  AURORA_ASSIGN_OR_RETURN(rolepage::LockFile lock, TakeDirectories(storage));
+  lock_.emplace(std::move(lock));
   AURORA_ASSIGN_OR_RETURN(page_, TakeOver([&] {
                             return rolepage::ControlPage::Open(storage.runtime_dir + "/role.page");
                           }));
@@ -189,10 +185,9 @@ absl::Status Node::Impl::OpenState() {
     log::Info("role page header rewritten", {{"why", page_->rewritten()}});
   }
   data_plane_up_ = page_->DataPlaneAlive();
-  propagation_ =
-      std::make_unique<sync::PropagationWatch>(loop_, mailbox_, *page_, epoch_, config_.cluster.node_id);
+  propagation_ = std::make_unique<sync::PropagationWatch>(loop_, mailbox_, *page_, epoch_, config_.cluster.node_id);
 
-  AURORA_ASSIGN_OR_RETURN(identity_, identity::OpenIdentity(config_));
+  AURORA_ASSIGN_OR_RETURN(identity_, identity::OpenIdentity(config_, epoch_));
 
   store::StoreOptions options;
   options.path = storage.state_dir + "/aurora.db";
@@ -283,6 +278,11 @@ cluster::ClusterDeps Node::Impl::HandClusterDeps() {
   deps.epoch = epoch_;
   deps.may_serve = [this] { return cluster_ != nullptr && encryption_->MayServe(*cluster_); };
   deps.on_held_revocation = [this](const v1::Revocation& revocation) { tokens_.Hold(revocation); };
+  deps.restart = [this] {
+    if (!std::exchange(draining_, true)) {
+      Drain();
+    }
+  };
   deps.local = [this] {
     roster::LocalState local;
     const admin::NodeFacts facts = Facts();
@@ -419,10 +419,9 @@ void Node::Impl::LookAtDataPlane() {
   }
 }
 
-int Node::Impl::Run() {
+Ending Node::Impl::Run() {
   for (const int signum : {SIGTERM, SIGINT}) {
-    signals_.push_back(
-        std::make_unique<uv::Signal>(loop_, signum, [this, signum] { OnSignal(signum); }));
+    signals_.push_back(std::make_unique<uv::Signal>(loop_, signum, [this, signum] { OnSignal(signum); }));
   }
   liveness_.StartRepeating(kLivenessEvery);
   log::Info("control plane is up", {{"version", version_},
@@ -432,11 +431,12 @@ int Node::Impl::Run() {
                                     {"socket", config_.admin.socket},
                                     {"data_plane_up", data_plane_up_}});
   loop_.Run();
-  return 0;
+  return ending_;
 }
 
 // States: running -> departure -> draining (waiting requests are answered, the faces finish) -> stopped.
 void Node::Impl::OnSignal(int signum) {
+  ending_ = Ending::kExit;
   if (draining_) {
     Stop("second signal");
     return;
@@ -485,13 +485,12 @@ Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Node::~Node() = default;
 
 absl::StatusOr<std::unique_ptr<Node>> Node::Open(config::Config config, std::string version) {
-  std::unique_ptr<Node> node(
-      new Node(std::make_unique<Impl>(std::move(config), std::move(version))));
+  std::unique_ptr<Node> node(new Node(std::make_unique<Impl>(std::move(config), std::move(version))));
   AURORA_RETURN_IF_ERROR(node->impl_->Open());
   return node;
 }
 
-int Node::Run() {
+Ending Node::Run() {
   return impl_->Run();
 }
 

@@ -17,13 +17,16 @@ namespace aurora::node {
 
 inline constexpr Duration kTakeOver = Duration::Seconds(2);
 
+// A node that switches to another cluster is destroyed and opened again.
+enum class Ending : bool { kExit, kReopen };
+
 class Node {
  public:
   static absl::StatusOr<std::unique_ptr<Node>> Open(config::Config config, std::string version);
   ~Node();
 
-  // Runs until SIGTERM or SIGINT, then drains and returns the exit code. A second signal ends the drain at once.
-  int Run();
+  // Runs until SIGTERM, SIGINT or a switch of the cluster, then drains. A second signal ends the drain at once.
+  Ending Run();
 
  private:
   class Impl;

@@ -10,9 +10,11 @@
 #include <system_error>
 #include <thread>
 
+#include "controlplane/cluster/node_db/cluster_switch.h"
 #include "controlplane/main/node.h"
 #include "shared/base/status.h"
 #include "shared/crypto/random.h"
+#include "shared/rolepage/lock_file.h"
 
 namespace aurora::node {
 
@@ -40,6 +42,18 @@ inline absl::Status MakeDirectory(std::string_view setting, const std::string& p
     return InvalidArgument(std::string(setting) + " = " + path + ": cannot be created: " + error.message());
   }
   return absl::OkStatus();
+}
+
+// Creates the directories, locks the state directory, and completes a switch to another cluster that has begun in it.
+inline absl::StatusOr<rolepage::LockFile> TakeDirectories(const config::Storage& storage) {
+  AURORA_RETURN_IF_ERROR(MakeDirectory("storage.state_dir", storage.state_dir));
+  AURORA_RETURN_IF_ERROR(MakeDirectory("storage.runtime_dir", storage.runtime_dir));
+  auto lock = TakeOver([&] { return rolepage::LockFile::Acquire(storage.state_dir + "/controlplane.lock"); });
+  AURORA_RETURN_IF_ERROR(WithContext("another control plane uses this state directory", lock.status()));
+
+  constexpr Duration kDataPlaneStopsWithin = Duration::Seconds(45);
+  AURORA_RETURN_IF_ERROR(identity::CompleteSwitch(storage.state_dir, kDataPlaneStopsWithin));
+  return lock;
 }
 
 // Not 0, and within the range of SQLite's integers.

@@ -20,6 +20,7 @@
 #include "shared/log/log.h"
 #include "shared/process/cpu_limit.h"
 #include "shared/rolepage/boottime.h"
+#include "shared/rolepage/switch_file.h"
 
 namespace aurora::server {
 namespace {
@@ -163,6 +164,30 @@ absl::Status Process::OpenDirectories() {
           ": create it for this user or set storage.state_dir and storage.runtime_dir");
     }
   }
+
+  for (bool logged = false;; logged = true) {
+    // During a switch the control plane holds the lock of this process.
+    const bool was_switching = rolepage::SwitchIsPending(config_.storage.state_dir);
+    absl::Status locked = TakeLocks();
+    const bool must_wait = locked.ok() ? MustReleaseFiles() : was_switching && absl::IsUnavailable(locked);
+    if (!must_wait) {
+      return locked;
+    }
+
+    page_.reset();
+    lock_.reset();
+    if (!logged) {
+      log::Warn("waiting for the control plane to complete the switch to another cluster");
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+}
+
+bool Process::MustReleaseFiles() const {
+  return config_.cluster.enabled && !page_->ControlPlaneAlive() && rolepage::SwitchIsPending(config_.storage.state_dir);
+}
+
+absl::Status Process::TakeLocks() {
   auto lock = WithPatience(absl::StatusCode::kUnavailable, [&] {
     return rolepage::LockFile::Acquire(config_.storage.state_dir + "/dataplane.lock");
   });
@@ -314,16 +339,26 @@ void Process::Tick() {
   }
   const bool calm = !config_.cluster.enabled && ops_.Answer("/readyz", now).status == 200;
   tick_->Start(calm ? kStandaloneTick : kTick);
+  if (phase_ == Phase::kServing && MustReleaseFiles()) {
+    log::Warn("this node switches to another cluster");
+    BeginDrain(/*grace=*/Duration());
+  }
   Advance();
 }
 
 void Process::Stopping() {
-  if (phase_ != Phase::kServing) {
+  if (std::exchange(ending_, Ending::kExit) == Ending::kExit) {
     log::Warn("second stop signal: exiting immediately");
     log::Flush();
     std::_Exit(1);
   }
-  log::Info("draining", {{"grace", config_.server.drain_grace},
+  if (phase_ == Phase::kServing) {
+    BeginDrain(config_.server.drain_grace);
+  }
+}
+
+void Process::BeginDrain(Duration grace) {
+  log::Info("draining", {{"grace", grace},
                          {"timeout", drain_timeouts_.alone},
                          {"timeout_while_others_serve", drain_timeouts_.while_others_serve}});
   ops_.SetDraining();
@@ -334,7 +369,7 @@ void Process::Stopping() {
   tick_->Start(Duration());  // it may have been slow
   phase_ = Phase::kGrace;
   stopping_since_ = uv::Loop::Now();
-  phase_ends_ = uv::Loop::Now() + config_.server.drain_grace;
+  phase_ends_ = uv::Loop::Now() + grace;
 }
 
 bool Process::AwaitsLeaves(Instant now) {
@@ -385,9 +420,9 @@ void Process::Advance() {
   loop_.Stop();
 }
 
-int Process::Run() {
+Process::Ending Process::Run() {
   loop_.Run();
-  return 0;
+  return ending_;
 }
 
 // Open may have failed at any point, so each part may be absent.

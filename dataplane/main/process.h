@@ -56,8 +56,10 @@ class Process {
                                                          std::string_view version);
   ~Process();
 
-  // Runs until the shutdown is finished and returns the exit code.
-  int Run();
+  // When the node switches to another cluster, this object is destroyed and created again.
+  enum class Ending : bool { kExit, kReopen };
+  // Runs until the shutdown is finished.
+  Ending Run();
 
  private:
   enum class Phase : uint8_t { kServing, kGrace, kDraining, kEnded };
@@ -65,6 +67,8 @@ class Process {
   explicit Process(config::Config config);
   absl::Status Open(std::string_view version);
   absl::Status OpenDirectories();
+  absl::Status TakeLocks();
+  bool MustReleaseFiles() const;
   absl::Status StartWorkers();
   Worker::Options WorkerOptions(size_t index, const loop::ServerOptions& server);
   absl::Status OpenOps();
@@ -72,6 +76,7 @@ class Process {
   void StartPolicy();
   void Tick();
   void Stopping();
+  void BeginDrain(Duration grace);
   bool AwaitsLeaves(Instant now);
   void Advance();
 
@@ -119,6 +124,7 @@ class Process {
   std::unique_ptr<uv::Signal> interrupt_;
   Instant second_due_;  // for the work that Tick does once a second
   Phase phase_ = Phase::kServing;
+  Ending ending_ = Ending::kReopen;  // until a signal arrives
   Instant stopping_since_;
   Instant leaves_settled_;  // Never(): this hub holds requests of leaves
   Instant phase_ends_;

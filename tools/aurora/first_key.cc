@@ -11,6 +11,7 @@
 #include "shared/config/toml_file.h"
 #include "shared/config/value.h"
 #include "shared/json/parse.h"
+#include "shared/schema/first_key.h"
 #include "tools/aurora-ctl/app.h"
 #include "tools/aurora/secret_file.h"
 
@@ -56,8 +57,8 @@ absl::StatusOr<std::string> FirstKey(const Gateway& gateway) {
                        std::any_of(keys.begin(), keys.end(), [&](const auto& key) { return IsValid(key, value); });
     return valid ? value : "";
   }
-  AURORA_ASSIGN_OR_RETURN(const nlohmann::json made,
-                          Ask(gateway, {"keys", "create", "--name", "first", "--wait", "all"}));
+  AURORA_ASSIGN_OR_RETURN(const nlohmann::json made, Ask(gateway, {"keys", "create", "--name", "first", "--description",
+                                                                   schema::kFirstKeyDescription, "--wait", "all"}));
   const std::string value = made.value("value", "");
   std::error_code ignored;
   std::filesystem::remove(KeyPath(gateway), ignored);  // of a database that is gone

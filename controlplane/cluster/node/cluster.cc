@@ -110,6 +110,10 @@ absl::Status ClusterImpl::OpenGossip() {
   role_.SetPublishedMeta(options.meta);
   options.advertise_addr = advertised_ip_;
   options.keys = node_.ring.Keys();
+  options.repeated_events = true;
+  if (!node_.awaited_cluster.empty()) {
+    options.core.cluster_id = node_.awaited_cluster;
+  }
   AURORA_ASSIGN_OR_RETURN(node_.gossip,
                           gossip::Gossip::Start(*node_.deps.mailbox, std::move(options), gossip_watch_.GossipHooks()));
   return absl::OkStatus();
@@ -145,6 +149,7 @@ void ClusterImpl::OnSecond() {
   }
   role_.TellAttached();
   role_.StoreRole();
+  causes_.Review();
   if (!role_.attached().empty()) {
     node_.links->Broadcast(role_.ToFrame());  // the leader's address may change without an event
   }

@@ -62,6 +62,11 @@ gossip::GossipCallbacks GossipWatch::GossipHooks() {
 
 void GossipWatch::OnGossipEvents(std::span<const membership::Event> events) {
   for (const membership::Event& event : events) {
+    causes_.OnGossip(event);
+    if (event.repeated) {
+      continue;
+    }
+
     using Kind = membership::Event::Kind;
     const std::string at = gossipwire::FormatAddress(event.address);
     switch (event.kind) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "controlplane/cluster/node/causes.h"
 #include "controlplane/cluster/node/context.h"
 #include "controlplane/cluster/node/limits.h"
 #include "controlplane/cluster/node/role.h"
@@ -18,8 +19,8 @@ namespace aurora::cluster {
 
 class GossipWatch {
  public:
-  GossipWatch(NodeContext& node, HubRole& role, RosterDriver& roster_driver, LimitsLink& limits)
-      : node_(node), role_(role), roster_driver_(roster_driver), limits_(limits), resolver_(*node.deps.loop) {}
+  GossipWatch(NodeContext& node, HubRole& role, RosterDriver& roster_driver, LimitsLink& limits, Causes& causes)
+      : node_(node), role_(role), roster_driver_(roster_driver), limits_(limits), causes_(causes) {}
 
   gossip::GossipCallbacks GossipHooks();
   void SyncMembers();
@@ -29,6 +30,7 @@ class GossipWatch {
   // Call it each second.
   void SearchSeeds();
   const std::vector<std::string>& seed_troubles() const { return seed_troubles_; }
+  const std::vector<std::string>& other_clusters() const { return causes_.warnings(); }
 
  private:
   void OnGossipEvents(std::span<const membership::Event> events);
@@ -39,7 +41,8 @@ class GossipWatch {
   HubRole& role_;
   RosterDriver& roster_driver_;
   LimitsLink& limits_;
-  uv::Resolver resolver_;
+  Causes& causes_;
+  uv::Resolver resolver_{*node_.deps.loop};
   uint64_t seed_question_ = 0;
   const Instant started_ = uv::Loop::Now();
   Instant next_search_;

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "controlplane/cluster/node/causes.h"
 #include "controlplane/cluster/node/cluster.h"
 #include "controlplane/cluster/node/context.h"
 #include "controlplane/cluster/node/failover.h"
@@ -152,7 +153,9 @@ class ClusterImpl final : public Cluster {
   HubRole role_{node_, [this] { limits_.TellLimits(); }};
   RosterDriver roster_driver_{node_, role_};
   LimitsLink limits_{node_, role_, roster_driver_};
-  GossipWatch gossip_watch_{node_, role_, roster_driver_, limits_};
+  Yielding yielding_{node_, role_};
+  Causes causes_{node_, role_, yielding_};
+  GossipWatch gossip_watch_{node_, role_, roster_driver_, limits_, causes_};
   GossipKeys keys_{node_, role_, roster_driver_};
   JoinAuth join_auth_{node_, role_};
   StandInDriver stand_in_{node_, role_};

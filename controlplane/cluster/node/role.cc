@@ -404,6 +404,7 @@ v1::Heartbeat HubRole::ToFrame() const {
   }
   heartbeat.set_forbids_stand_in(node_.stand_in.forbidden_by);
   heartbeat.set_election_disk_problem(node_.failover->disk_problem());
+  node_.add_to_heartbeat(heartbeat);
   heartbeat.set_reach(node_.reach.report());
   *heartbeat.mutable_provider_faults() = node_.reach.faults();
   *heartbeat.mutable_provider_warnings() = node_.reach.warnings();

@@ -77,6 +77,7 @@ void RosterDriver::OpenRoster(const config::HostPort& sync) {
   config.bootstrap_wait = hubs::kBootstrapWait;
   config.nodes_max = hubs::kMeshMax;
   config.leaves_max = hubs::kLeavesPerHubMax;
+  config.awaited_cluster = node_.awaited_cluster;
   roster::FoundingRecord founding = node_.deps.stored.founding;
   founding.cluster_id = node_.deps.cluster_id;
   node_.roster =

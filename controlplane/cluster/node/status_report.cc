@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "controlplane/cluster/hubs/capacity.h"
 #include "controlplane/cluster/node/reach.h"
 
 namespace aurora::cluster {
@@ -22,6 +23,14 @@ v1::GetClusterStatusResponse LeafStatus(const v1::GetClusterStatusResponse& own,
   of_hub.set_role(own.role());
   of_hub.set_converged(of_hub.converged() && own.converged());
   return of_hub;
+}
+
+std::map<uint32_t, std::string> RegionNames(const roster::ClusterView& view) {
+  std::map<uint32_t, std::string> names;
+  for (const roster::NodeView& node : view.nodes) {
+    names.try_emplace(static_cast<uint32_t>(hubs::Hash(node.region)), node.region);
+  }
+  return names;
 }
 
 }  // namespace
@@ -76,6 +85,12 @@ v1::GetClusterStatusResponse StatusReport::OwnStatus() const {
   }
   for (std::string& warning : roster::CordonWarnings(view)) {
     out.add_warnings(std::move(warning));
+  }
+  for (std::string& warning : hubs::CapacityWarnings(role_.nodes(), RegionNames(view))) {
+    out.add_warnings(std::move(warning));
+  }
+  for (const std::string& warning : gossip_watch_.other_clusters()) {
+    out.add_warnings(warning);
   }
   // Such a seed is why a fresh node waits. A member works without it.
   for (const std::string& trouble : gossip_watch_.seed_troubles()) {

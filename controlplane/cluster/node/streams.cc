@@ -19,6 +19,7 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     ToProto(node_.roster->self(), node_.roster->cluster_id(), &hello);
     hello.set_peer_addr(PeerAddr());
     hello.set_counts_limits(true);
+    hello.set_cluster_unused(yielding_.unused());
     if (const std::optional<election::Term> term = node_.failover->durable_term()) {
       hello.set_election_term(*term);
     }
@@ -29,8 +30,11 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
       return streams::Admission{streams::ByeReason::kNotLinked, node_.settings.node_id + " is a leaf", ""};
     }
     roster::Outbox out;
-    const roster::Admission admission =
-        node_.roster->OnHello(uv::Loop::Now(), WallMs(), join_auth_.HelloOf(hello, introduction), out);
+    const roster::PeerHello peer = join_auth_.HelloOf(hello, introduction);
+    const roster::Admission admission = node_.roster->OnHello(uv::Loop::Now(), WallMs(), peer, out);
+    if (admission.reason == roster::Refuse::kForeignCluster) {
+      yielding_.OnForeignHello(peer, hello.cluster_unused());
+    }
     roster_driver_.Enqueue(std::move(out));
     return streams::Admission{static_cast<streams::ByeReason>(admission.reason), admission.message, admission.warning};
   };
@@ -40,6 +44,7 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     const roster::PeerHello hello = join_auth_.HelloOf(*peer.hello, peer.introduction);
     roster_driver_.Step([&](Instant now, int64_t wall, auto& out) { node_.roster->OnLinkUp(now, wall, hello, out); });
     role_.TellAttached();
+    causes_.OnLinkUp(hello.node);
     limits_.SetCounted(uid, peer.hello->counts_limits());
     limits_.TellLimits();
     keys_.SendRing(uid);
@@ -55,6 +60,7 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
   callbacks.frame = [this](const streams::PeerState& peer, const v1::ControlFrame& frame) {
     if (frame.has_heartbeat()) {
       ++heartbeats_in_;
+      yielding_.OnHeartbeat(frame.heartbeat());
       const roster::PeerHeartbeat heartbeat = FromProto(frame.heartbeat());
       roster_driver_.Step([&](Instant now, int64_t wall, auto& out) {
         node_.roster->OnHeartbeat(now, wall, peer.uid, heartbeat, out);
@@ -99,6 +105,9 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     ++refusals_;
     if (!refusal.by_peer) {
       return;  // the roster refused the peer itself and has reported it
+    }
+    if (refusal.reason == streams::ByeReason::kForeignCluster) {
+      yielding_.rivals().OnSeen(uv::Loop::Now(), {refusal.node_id});
     }
     const roster::Refusal told{static_cast<roster::Refuse>(refusal.reason), refusal.node_id, refusal.uid,
                                refusal.address, refusal.message};

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "controlplane/cluster/node_db/unused.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
@@ -24,7 +25,7 @@ absl::StatusOr<OpenedIdentity> Open(const config::Storage& storage, const std::s
 
 }  // namespace
 
-absl::StatusOr<OpenedIdentity> OpenIdentity(const config::Config& config) {
+absl::StatusOr<OpenedIdentity> OpenIdentity(const config::Config& config, uint64_t epoch) {
   const std::string fresh_uid = crypto::HexLower(crypto::RandomBytes(16));
   absl::StatusOr<OpenedIdentity> opened = Open(config.storage, fresh_uid);
   if (!opened.ok()) {
@@ -34,6 +35,9 @@ absl::StatusOr<OpenedIdentity> OpenIdentity(const config::Config& config) {
     log::Error("cannot open election.db", {{"reason", Std(opened.status().message())}});
     opened = OpenedIdentity();
     opened->identity.node_uid = fresh_uid;
+  }
+  if (config.cluster.enabled) {
+    RenewUnusedMark(config.storage.state_dir, /*fresh=*/opened->identity.cluster_id.empty(), epoch);
   }
   for (const identity::IdentityEvent& event : opened->identity.events) {
     log::Warn(event.message, {{"event", event.type}});

@@ -20,6 +20,7 @@ struct OpenedIdentity {
   std::unique_ptr<identity::ElectionThread> election;  // null: clustering is off, and the file could not be opened
 };
 
-absl::StatusOr<OpenedIdentity> OpenIdentity(const config::Config& config);
+// `epoch` identifies this start of the control plane.
+absl::StatusOr<OpenedIdentity> OpenIdentity(const config::Config& config, uint64_t epoch);
 
 }  // namespace aurora::identity

@@ -99,6 +99,12 @@ Admission Roster::Judge(Instant now, int64_t wall_ms, const PeerHello& hello) co
                 ": clusters never merge; to move a node, wipe its state directory",
             ""};
   }
+  const std::string& awaited = config_.awaited_cluster;
+  if (!awaited.empty() && !hello.cluster_id.empty() && hello.cluster_id != awaited) {
+    return {Refuse::kForeignCluster,
+            node.node_id + " belongs to cluster " + hello.cluster_id + ", and " + self_.node_id + " joins " + awaited,
+            ""};
+  }
   if (!hello.proven && !hello.unproven.empty() && !MayStay(wall_ms, node)) {
     return {Refuse::kUnproven, hello.unproven, ""};
   }

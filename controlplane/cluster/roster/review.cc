@@ -314,6 +314,7 @@ void Roster::AddProblems(const Peer& peer, std::vector<std::string>& problems) c
 }
 
 void Roster::AddReasons(Instant now, ClusterView& view) const {
+  view.reasons = diagnosis_.reasons;
   if (std::string waiting = founding_.Waiting(now); !waiting.empty()) {
     // Founding names one peer, which need not be the one that has refused.
     const bool told = waiting.find(join_refusal_) != std::string::npos;
@@ -326,7 +327,7 @@ void Roster::AddReasons(Instant now, ClusterView& view) const {
     view.reasons.push_back(self_.node_id + ": " + local_.problem);
   }
   for (const auto& [id, peer] : peers_) {
-    if (!IsMember(peer)) {
+    if (!IsMember(peer) || std::ranges::count(diagnosis_.explained, id) > 0) {
       continue;
     }
     const Evidence evidence = EvidenceOf(peer);

@@ -226,6 +226,9 @@ void Roster::TellFounding(Instant now, const Peer& peer) {
   if ((self_.leaf() || peer.node.leaf()) && peer.cluster_id.empty()) {
     return;
   }
+  if (!config_.awaited_cluster.empty() && peer.cluster_id != config_.awaited_cluster) {
+    return;
+  }
   FoundingPeer word{
       peer.node.uid, peer.node.node_id, peer.cluster_id, peer.heartbeat->expect, peer.heartbeat->proposal, {}};
   for (const RosterEntry& entry : peer.heartbeat->roster) {
@@ -356,7 +359,11 @@ void Roster::NoteInitialised(Instant now, Refuse reason, std::string_view text) 
 }
 
 void Roster::StepFounding(Instant now, Outbox& out) {
-  if (founding_.fresh() && self_.leaf()) {
+  if (founding_.fresh() && !config_.awaited_cluster.empty()) {
+    founding_.OnInitialisedSeen(now, "this node has yielded to cluster " + config_.awaited_cluster +
+                                         "; if that is gone, remove the file `joining` from the state directory and "
+                                         "restart the node");
+  } else if (founding_.fresh() && self_.leaf()) {
     founding_.OnInitialisedSeen(now, "this node is a leaf and waits for a hub");
   } else if (founding_.fresh()) {
     for (const auto& [id, peer] : peers_) {

@@ -78,6 +78,10 @@ void GossipEngine::Each(const Event& event) {
   if (!Repeats(event.kind) || reports_.Allow(uv::Loop::Now(), key)) {
     LogEvent(event);
     Keep(event);
+  } else if (options_.repeated_events && !event.meta.empty()) {
+    Event again = event;
+    again.repeated = true;
+    Keep(again);
   }
   // Reported after the event itself, so that reports arrive in the order of cause and effect.
   if (event.kind == Event::Kind::kForeign) {

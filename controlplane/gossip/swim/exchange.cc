@@ -62,6 +62,7 @@ bool Membership::Acceptable(Instant now, const PushPull& state, Outbox& out) {
     return v.protocol_current >= protocol_min && v.protocol_current <= protocol_max &&
            v.delegate_current >= delegate_min && v.delegate_current <= delegate_max;
   };
+  std::vector<Event> foreign;
   for (const NodeRecord& r : state.nodes) {
     if (r.state != NodeState::kAlive) {
       continue;
@@ -70,10 +71,14 @@ bool Membership::Acceptable(Instant now, const PushPull& state, Outbox& out) {
     if (!config_.cluster_id.empty()) {
       const auto meta = ParseMeta(r.meta);
       if (meta && Foreign(*meta)) {
-        Notice(now, {Event::Kind::kForeign, r.name, r.address, r.incarnation, false, meta->cluster_id}, out);
-        return false;
+        foreign.push_back({Event::Kind::kForeign, r.name, r.address, r.incarnation, false, meta->cluster_id, r.meta});
       }
     }
+  }
+  if (!foreign.empty()) {
+    // Repeated exchanges thus report every node of the other cluster.
+    Notice(now, std::move(foreign[rng_.Below(foreign.size())]), out);
+    return false;
   }
   for (size_t i = 0; i < table_.listed(); ++i) {
     if (table_.At(i)->state == NodeState::kAlive) {

@@ -176,7 +176,7 @@ size_t Membership::LiveCount() const {
 
 void Membership::UpdateMeta(Instant now, std::string meta, Outbox& out) {
   AURORA_CHECK(meta.size() <= 512);
-  if (const auto parsed = ParseMeta(meta); config_.node_meta && parsed) {
+  if (const auto parsed = ParseMeta(meta); config_.node_meta && parsed && !parsed->cluster_id.empty()) {
     config_.cluster_id = parsed->cluster_id;
   }
   self_.meta = meta;

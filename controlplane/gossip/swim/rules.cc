@@ -23,6 +23,12 @@ bool Speakable(const gossipwire::Versions& v) {
   return v.protocol_min != 0 && v.protocol_max != 0 && v.protocol_min <= v.protocol_max;
 }
 
+bool HaveSameUid(std::string_view meta, std::string_view other_meta) {
+  const auto one = ParseMeta(meta);
+  const auto other = ParseMeta(other_meta);
+  return one.has_value() && other.has_value() && one->uid == other->uid;
+}
+
 }  // namespace
 
 // --- alive -----------------------------------------------------------------------------------------------------------
@@ -62,7 +68,9 @@ void Membership::OnAlive(Instant now, const Address& from, const Alive& alive, O
     const auto meta = ParseMeta(alive.meta);
     guest = !meta;
     if (meta && Foreign(*meta)) {
-      Notice(now, {Event::Kind::kForeign, alive.node, alive.address, alive.incarnation, false, meta->cluster_id}, out);
+      Notice(now,
+             {Event::Kind::kForeign, alive.node, alive.address, alive.incarnation, false, meta->cluster_id, alive.meta},
+             out);
       return;
     }
   }
@@ -127,7 +135,10 @@ void Membership::OnAliveSelf(Instant now, const Address& from, const Alive& aliv
   if (alive.address != self_.address) {
     contested_ = now;
   }
-  if (leaving_ || alive.incarnation < own_->incarnation) {
+  // A lower incarnation is a rumour about an earlier life of this node, unless a clone sends it from its own address.
+  const bool first_hand = from.ip == alive.address.ip && from.ip != self_.address.ip;
+  const bool from_clone = first_hand && HaveSameUid(alive.meta, self_.meta);
+  if (leaving_ || (alive.incarnation < own_->incarnation && !from_clone)) {
     return;
   }
   if (alive.address != self_.address) {
@@ -137,7 +148,8 @@ void Membership::OnAliveSelf(Instant now, const Address& from, const Alive& aliv
       Refute(now, from, alive.incarnation, {}, out);
       return;
     }
-    Notice(now, {Event::Kind::kConflict, self_.name, alive.address, alive.incarnation, false, "our name"}, out);
+    Notice(now, {Event::Kind::kConflict, self_.name, alive.address, alive.incarnation, false, "our name", alive.meta},
+           out);
     return;
   }
   if (alive.incarnation == own_->incarnation && alive.meta == self_.meta && alive.versions == self_.versions) {

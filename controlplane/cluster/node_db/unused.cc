@@ -1,0 +1,159 @@
+#include "controlplane/cluster/node_db/unused.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <fstream>
+#include <optional>
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "aurora/v1/policy.pb.h"
+#include "controlplane/policy/store/reader.h"
+#include "shared/base/status.h"
+#include "shared/schema/election_db.h"
+#include "shared/schema/first_key.h"
+#include "shared/schema/kinds.h"
+#include "shared/schema/migrate.h"
+#include "shared/schema/traffic_db.h"
+#include "shared/schema/usage_table.h"
+
+namespace aurora::identity {
+namespace {
+
+std::string UnusedMarkPath(const std::string& state_dir) {
+  return state_dir + "/unused";
+}
+
+bool IsAbsent(const std::string& path) {
+  return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT;
+}
+
+absl::StatusOr<uint64_t> LastEpoch(const std::string& state_dir) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenAuroraForRead(state_dir + "/aurora.db"));
+  AURORA_ASSIGN_OR_RETURN(const schema::Position head, schema::HeadPosition(db));
+  return head.epoch;
+}
+
+bool IsCreatedByNode(const store::Entry& entry) {
+  if (entry.kind == schema::kObjectKey || entry.kind == schema::kPlaceholderKey) {
+    return true;
+  }
+  if (entry.kind != schema::kAuthKey || entry.row.siblings.size() != 1 || !entry.row.facts.empty()) {
+    return false;
+  }
+
+  // The key is the first write of its node. An edit has a higher counter or another origin.
+  const replication::Sibling& value = entry.row.siblings.front();
+  const bool is_unchanged = value.dot.counter == 1 && entry.row.version.counters.size() == 1;
+  v1::AuthKeySpec key;
+  return is_unchanged && key.ParseFromString(value.spec) && key.description() == schema::kFirstKeyDescription;
+}
+
+absl::StatusOr<bool> FindsPolicy(const std::string& path) {
+  constexpr size_t kOwnRowsMax = 256;
+  if (IsAbsent(path)) {
+    return false;
+  }
+
+  AURORA_ASSIGN_OR_RETURN(const auto reader, store::Reader::Open(path));
+  AURORA_ASSIGN_OR_RETURN(const auto rows, reader->Changes(0, kOwnRowsMax));
+  return rows.size() == kOwnRowsMax || !std::ranges::all_of(rows, IsCreatedByNode);
+}
+
+// The members' key is the only token that a node creates by itself, and the only one that does not expire.
+absl::StatusOr<bool> FindsTokenOrGossipKey(const std::string& path) {
+  if (IsAbsent(path)) {
+    return false;
+  }
+
+  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenBeside(path, "", schema::kElectionVersion));
+  AURORA_ASSIGN_OR_RETURN(const int64_t found, db.QueryInt64("SELECT EXISTS (SELECT 1 FROM gossip_key) OR "
+                                                             "EXISTS (SELECT 1 FROM join_token WHERE expires_ms > 0)"));
+  return found != 0;
+}
+
+std::string StampOfJournals(const std::string& state_dir) {
+  std::string stamp;
+  for (const char* name : {"/aurora.db-wal", "/election.db-wal", "/traffic.db-wal", "/traffic.db"}) {
+    struct stat file {};
+    ::stat((state_dir + name).c_str(), &file);
+    stamp += std::to_string(file.st_mtim.tv_sec) + "." + std::to_string(file.st_mtim.tv_nsec) + " ";
+  }
+  return stamp;
+}
+
+}  // namespace
+
+void RenewUnusedMark(const std::string& state_dir, bool fresh, uint64_t epoch) {
+  if (!fresh && !UnusedMarkIsCurrent(state_dir)) {
+    RemoveUnusedMark(state_dir);
+    return;
+  }
+
+  // The previous epoch stays valid, because this process may end before the Store records the new one.
+  const std::string path = UnusedMarkPath(state_dir);
+  std::ofstream(path + ".new") << epoch << ' ' << LastEpoch(state_dir).value_or(epoch) << '\n';
+  std::rename((path + ".new").c_str(), path.c_str());
+}
+
+bool UnusedMarkIsCurrent(const std::string& state_dir) {
+  uint64_t latest = 0;
+  uint64_t previous = 0;
+  if (!(std::ifstream(UnusedMarkPath(state_dir)) >> latest >> previous)) {
+    return false;
+  }
+
+  const absl::StatusOr<uint64_t> recorded = LastEpoch(state_dir);
+  return recorded.ok() && (*recorded == latest || *recorded == previous);
+}
+
+bool HasUnusedMark(const std::string& state_dir) {
+  return ::access(UnusedMarkPath(state_dir).c_str(), F_OK) == 0;
+}
+
+void RemoveUnusedMark(const std::string& state_dir) {
+  ::unlink(UnusedMarkPath(state_dir).c_str());
+}
+
+absl::StatusOr<bool> UseSearch::FindsUse() {
+  // A commit becomes visible only after its fsync, some time after the file has changed.
+  constexpr int kSearchesPerChange = 5;
+  if (std::string stamp = StampOfJournals(state_dir_); stamp != stamp_) {
+    stamp_ = std::move(stamp);
+    searches_left_ = kSearchesPerChange;
+  }
+  if (searches_left_ == 0) {
+    return false;
+  }
+
+  AURORA_ASSIGN_OR_RETURN(const bool has_policy, FindsPolicy(state_dir_ + "/aurora.db"));
+  AURORA_ASSIGN_OR_RETURN(const bool has_secret, FindsTokenOrGossipKey(state_dir_ + "/election.db"));
+  if (has_policy || has_secret) {
+    return true;
+  }
+  AURORA_ASSIGN_OR_RETURN(const bool has_request, FindsRequest(state_dir_ + "/traffic.db"));
+  if (!has_request) {
+    --searches_left_;
+  }
+  return has_request;
+}
+
+absl::StatusOr<bool> UseSearch::FindsRequest(const std::string& path) {
+  if (IsAbsent(path)) {
+    return false;
+  }
+
+  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenTrafficForRead(path));
+  bool served = false;
+  AURORA_RETURN_IF_ERROR(schema::ForEachUsageRow(db, {.first = next_usage_id_}, [&](const schema::UsageRow& row) {
+    const bool succeeded = row.status > 0 && row.status < 400;
+    served = succeeded || row.attempts > 0;
+    next_usage_id_ = row.id;
+    return !served;
+  }));
+  return served;
+}
+
+}  // namespace aurora::identity
