@@ -8,6 +8,7 @@ from typing import Any
 
 from support.released import ROOT, programs
 from support.sick_nodes import network, no_majority, scripts
+from support.sick_nodes.empty_seed import EMPTY_SEED
 from support.sick_nodes.rig import BACKUP_VARIABLES, NO_PROVIDER, Rig
 from support.sick_nodes.trial import Row
 from support.upstream import Certificates
@@ -192,5 +193,6 @@ ROWS = [
         reason="expired",
         repair=no_majority.renew_certificates,
     ),
+    EMPTY_SEED,
     Row("restart", "a rolling restart during long calls", scripts.rolling_restart, prepare=[use_systemd_timeouts]),
 ]
