@@ -11,7 +11,7 @@ void ClusterCalls::Handle(const Caller&, const v1::GetClusterStatusRequest&,
 }
 
 void ClusterCalls::Handle(const Caller&, const v1::ListNodesRequest&, Reply<v1::ListNodesResponse> reply) {
-  ShowCluster(deps_.cluster, std::move(reply), &ClusterApi::Nodes);
+  ShowCluster<v1::ListNodesResponse>(deps_.cluster, std::move(reply), &ClusterApi::Nodes);
 }
 
 void ClusterCalls::Handle(const Caller& c, const v1::RemoveNodeRequest& r, Reply<v1::RemoveNodeResponse> reply) {
