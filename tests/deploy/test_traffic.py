@@ -46,6 +46,16 @@ def test_provider_forwarding_reaches_both_processes(given: object, wanted: str) 
 
 
 @needs_helm
+def test_the_settings_of_a_standby_are_unset_unless_given() -> None:
+    for cluster, variable, wanted in (
+        ({"failoverMode": "active_passive", "withoutQuorum": "serve"}, "CLUSTER_WITHOUT_QUORUM", "serve"),
+        ({"region": "us", "primaryRegion": "EU"}, "CLUSTER_PRIMARY_REGION", "EU"),
+    ):
+        assert setting({}, variable) is None
+        assert setting({"cluster": cluster}, variable) == wanted
+
+
+@needs_helm
 def test_hubs_and_leaves_reach_each_others_peer_port() -> None:
     docs = render({"networkPolicy": {"enabled": True}, "leaves": {"enabled": True}})
     policy = next(doc["spec"] for doc in docs if doc["kind"] == "NetworkPolicy")

@@ -241,7 +241,7 @@ SINCE_0_1_0: dict[str, tuple[str, ...]] = {
         "hooks",
     ),
     "networkPolicy": ("podIdentity",),
-    "cluster": ("providerForwarding",),
+    "cluster": ("providerForwarding", "primaryRegion", "withoutQuorum"),
     "auth": ("oidc", "signIn"),
     "persistence": ("annotations",),
     "service": (

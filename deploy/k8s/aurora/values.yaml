@@ -88,6 +88,11 @@ cluster:
   electionProfile: lan
   # active_passive: what a node that is not active does with a request: forward it, or reject it with 503.
   passiveBehavior: forward
+  # active_passive: with `serve`, nodes without a majority keep serving, so both sides of a partition can call providers.
+  # Unset: reject.
+  withoutQuorum: ""
+  # active_active: /traffic returns 503 in the other regions while this one can serve. The same in every region.
+  primaryRegion: ""
   # Through which peers a node sends requests for a provider that it cannot reach: those of its region, any, or off.
   # auto: region, but off if the client port has TLS and the cluster has none.
   providerForwarding: auto

@@ -19,7 +19,7 @@
 {{- end -}}
 {{- $_ := set $cluster "enabled" (regexMatch "^(?i:true|yes|on|1)$" .) -}}
 {{- end -}}
-{{- range list "failoverMode" "electionProfile" "passiveBehavior" "providerForwarding" "stalePolicy" "maxStaleness" "bootstrapExpect" -}}
+{{- range list "failoverMode" "electionProfile" "passiveBehavior" "withoutQuorum" "providerForwarding" "stalePolicy" "maxStaleness" "bootstrapExpect" -}}
 {{- $value := get $env (printf "CLUSTER_%s" (snakecase . | upper)) -}}
 {{- if $value }}{{ $_ := set $cluster . (lower $value) }}{{ end -}}
 {{- end -}}

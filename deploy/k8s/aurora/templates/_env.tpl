@@ -40,6 +40,12 @@
 - {name: CLUSTER_FAILOVER_MODE, value: {{ .Values.cluster.failoverMode | quote }}}
 - {name: CLUSTER_ELECTION_PROFILE, value: {{ .Values.cluster.electionProfile | quote }}}
 - {name: CLUSTER_PASSIVE_BEHAVIOR, value: {{ .Values.cluster.passiveBehavior | quote }}}
+{{- with .Values.cluster.withoutQuorum }}
+- {name: CLUSTER_WITHOUT_QUORUM, value: {{ quote . }}}
+{{- end }}
+{{- with .Values.cluster.primaryRegion }}
+- {name: CLUSTER_PRIMARY_REGION, value: {{ quote . }}}
+{{- end }}
 {{- /* YAML reads a bare `off` as false, and the values of 0.4.0 have no such key. */}}
 {{- $forwarding := .Values.cluster.providerForwarding }}
 - {name: CLUSTER_PROVIDER_FORWARDING, value: {{ ternary "off" (default "auto" $forwarding) (kindIs "bool" $forwarding) | quote }}}
