@@ -166,6 +166,7 @@ Families Cluster(bool elects) {
   roster::NodeView self;
   self.self = true;
   numbers.view.nodes = {peer, self};
+  numbers.region_takes_traffic["eu"] = true;
   numbers.revocation_seconds = numbers.merge_seconds = numbers.election_seconds = seconds;
   numbers.sync_peers.emplace_back().synced_at = 1;
   if (elects) {

@@ -10,7 +10,7 @@ aurora_module(ctl PCH messages
        commands/keys.cc commands/limits.cc commands/local.cc commands/prices.cc commands/shared.cc commands/status.cc
        traffic/budget_bills.cc traffic/usage.cc
           traffic/findings.cc traffic/log_pages.cc commands/dependents.cc commands/workflow_test.cc commands/backup_transfer.cc reference.cc
-       commands/cordon.cc commands/kubernetes.cc commands/mcp.cc commands/people.cc field_flags.cc
+       commands/cordon.cc commands/kubernetes.cc commands/mcp.cc commands/people.cc commands/region.cc field_flags.cc
   DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardrails_config
        aurora::litellm aurora::idprovider aurora::openid aurora::protojson aurora::proto gRPC::grpc++
   PRIVATE_DEPS aurora::catalog aurora::fields aurora::json aurora::client_loopback aurora::kube_secrets CLI11::CLI11)

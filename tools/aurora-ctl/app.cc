@@ -247,6 +247,7 @@ class Builder {
     Leaf(failover, "to", "Switch over to a node; default: the best candidate",
          [this](Session& s) { return FailoverTo(s, f_.id); })
         ->add_option("ID", f_.id);
+    AddRegionSwitch(*failover, action_);
     Leaf(failover, "history", "List the leadership changes seen by this node",
          [](Session& s) { return FailoverHistory(s); });
     Leaf(failover, "explain", "Explain why a failover would fail or wait, and how long it takes",

@@ -8,11 +8,12 @@ if(NOT AURORA_GRPC_FREE)
   aurora_module(cluster_node PCH messages
     SOURCES answers.cc cluster.cc context.cc failover.cc failover_status.cc frames.cc gossip_keys.cc gossip_news.cc
             joining.cc leaf_codec.cc leaf_waits.cc leaves.cc limits.cc questions.cc role.cc roster_driver.cc router.cc
+            region_codec.cc region_driver.cc
             reach.cc rotation.cc stand_in_driver.cc status_report.cc streams.cc voter_promotion.cc
             causes.cc certificate_watch.cc yielding.cc
     DEPS aurora::admin_handlers aurora::base aurora::config aurora::cluster_node_db
     PRIVATE_DEPS aurora::cluster_parts aurora::crypto aurora::cluster_failover aurora::cluster_hubs
-         aurora::channel aurora::gossip_driver aurora::key_pair
+         aurora::channel aurora::cluster_regions aurora::gossip_driver aurora::key_pair
          aurora::cluster_join_auth aurora::limits_relay aurora::log aurora::gossip_swim aurora::cluster_roster
          aurora::cluster_stand_in aurora::cluster_transport aurora::cluster_policy_sync)
 endif()

@@ -61,7 +61,7 @@ void ClusterImpl::Remove(const std::string& actor, const std::string& node_id,
 }
 
 void ClusterImpl::Status(admin::Reply<v1::GetClusterStatusResponse> reply) {
-  OnLoopLater(reply, [this, reply] { status_.ReplyStatus(reply); });
+  OnLoopLater(reply, [this, reply] { status_.ReplyStatus(regions_.AddingStatus(reply)); });
 }
 
 void ClusterImpl::Nodes(admin::Reply<v1::ListNodesResponse> reply) {
@@ -141,8 +141,8 @@ void ClusterImpl::Cordon(const v1::CordonNodeRequest& request, admin::Reply<v1::
   OnLoopLater(reply, [this, request, reply] { rotation_.Cordon(request, reply); });
 }
 
-void ClusterImpl::SwitchRegion(const std::string&, admin::Reply<v1::SwitchRegionResponse> reply) {
-  reply(FailedPrecondition("this cluster has no primary region"));
+void ClusterImpl::SwitchRegion(const std::string& region, admin::Reply<v1::SwitchRegionResponse> reply) {
+  OnLoopLater(reply, [this, region, reply] { regions_.Switch(region, reply); });
 }
 
 void ClusterImpl::Uncordon(const v1::UncordonNodeRequest& request, admin::Reply<v1::UncordonNodeResponse> reply) {

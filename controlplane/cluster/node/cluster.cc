@@ -75,6 +75,7 @@ absl::Status ClusterImpl::Open() {
   join_auth_.OpenJoining();
   role_.FollowLeader();
   gossip_watch_.MeetStoredNodes();
+  regions_.Start();
   second_.StartRepeating(kSecond);
   OnSecond();
   rotation_.Start();
@@ -200,6 +201,7 @@ void ClusterImpl::Publish() {
     }
   }
   TellNearest(rotation_.WithoutSickNodes(node_.roster->View(uv::Loop::Now())));
+  regions_.AddTo(numbers);
   metrics_->Publish(std::move(numbers));
 }
 

@@ -22,6 +22,7 @@
 #include "controlplane/cluster/node/metrics.h"
 #include "controlplane/cluster/node/questions.h"
 #include "controlplane/cluster/node/reach.h"
+#include "controlplane/cluster/node/region_driver.h"
 #include "controlplane/cluster/node/role.h"
 #include "controlplane/cluster/node/roster_driver.h"
 #include "controlplane/cluster/node/rotation.h"
@@ -160,6 +161,7 @@ class ClusterImpl final : public Cluster {
   JoinAuth join_auth_{node_, role_};
   StandInDriver stand_in_{node_, role_};
   ReachLink reach_{node_, role_, stand_in_};
+  RegionDriver regions_{node_};
   Questions questions_{node_, role_, *this};
   Rotation rotation_{node_, role_, roster_driver_, questions_};
   FailoverReport failover_report_{node_, role_};

@@ -57,6 +57,15 @@ void Members(const ClusterNumbers& n, Families& out) {
   out.Gauge("aurora_cluster_guests", "Gossip members that are not Aurora nodes.", {}, guests);
 }
 
+void Regions(const ClusterNumbers& n, Families& out) {
+  for (const auto& [region, takes_traffic] : n.region_takes_traffic) {
+    out.Gauge("aurora_cluster_region_takes_traffic", "1 while /traffic returns 200 on a node of the region.",
+              {{"region", region}}, takes_traffic ? 1 : 0);
+    out.Gauge("aurora_cluster_region_is_primary", "1 for the primary region.", {{"region", region}},
+              !region.empty() && region == n.primary_region ? 1 : 0);
+  }
+}
+
 void Gossip(const ClusterNumbers& n, Families& out) {
   const gossip::GossipStats& g = n.gossip;
   const auto count = [&](std::string_view name, std::string_view help, const metrics::Labels& labels, uint64_t value) {
@@ -210,6 +219,7 @@ void ClusterMetrics::CollectInto(Families& families) const {
   families.Gauge("aurora_cluster_healthy", "1 while the cluster status is healthy.", {},
                  numbers->view.state == "healthy" ? 1 : 0);
   Members(*numbers, families);
+  Regions(*numbers, families);
   Gossip(*numbers, families);
   Sync(*numbers, families);
   Failover(*numbers, families);

@@ -4,6 +4,7 @@
 // peer of the roster, at most 16; guests have none.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -31,6 +32,8 @@ struct ClusterNumbers {
   gossip::GossipStats gossip;
   size_t gossip_keys = 0;
   size_t lost_nodes = 0;
+  std::string primary_region;
+  std::map<std::string, bool> region_takes_traffic;
   size_t streams_up = 0;
   uint64_t heartbeats_in = 0;
   uint64_t stream_reconnects = 0;

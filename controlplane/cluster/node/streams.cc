@@ -69,6 +69,8 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
       role_.FollowLeader();
       limits_.TellLimits();  // a data plane may have gone or come
       reach_.Review();
+    } else if (frame.has_regions()) {
+      regions_.OnReport(peer, frame.regions());
     } else if (frame.has_gossip_key_change()) {
       keys_.OnKeyChange(peer, frame.gossip_key_change());
     } else if (frame.has_join_token()) {
@@ -89,6 +91,7 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     log::Info("control stream down", {{"peer", peer.node_id}, {"why", streams::Name(reason)}, {"message", message}});
     ++links_down_;
     node_.sync->ControlDown(peer.uid);
+    regions_.OnStreamEnd(peer.uid);
     commands_.relay().OnDown(peer.uid);
     reach_.Review();
     // otherwise this node is the one that leaves

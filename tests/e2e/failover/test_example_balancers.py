@@ -9,11 +9,12 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from failover.test_failover_lb import Balancer
 from support.elastic import CHAT, eventually
 from support.node import free_address, request, until
 from support.sick_nodes.rig import Rig
 from support.sick_nodes.sandbox import sandboxed
+
+from failover.test_failover_lb import Balancer
 
 # The statuses of /traffic, /active and /readyz.
 ACTIVE, PASSIVE, STAND_IN, PASSIVE_REGION = (200, 200, 200), (503, 503, 200), (200, 503, 200), (503, 200, 200)

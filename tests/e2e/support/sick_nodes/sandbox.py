@@ -54,9 +54,10 @@ def sandboxed(test: Callable[..., None]) -> Callable[..., None]:
             pytest.skip(why)
 
         name = os.environ["PYTEST_CURRENT_TEST"].partition("::")[2].removesuffix(" (call)")
-        options = ["-q", "--tb=short", "--noconftest", "--disable-plugin-autoload", "-p", "no:cacheprovider"]
+        options = ["-qs", "--tb=short", "--noconftest", "--disable-plugin-autoload", "-p", "no:cacheprovider"]
         result = run(sys.executable, "-m", "pytest", *options, f"{inspect.getfile(test)}::{name}")
         if result.returncode:
             pytest.fail(result.stdout + result.stderr, pytrace=False)
+        print(result.stdout)
 
     return wrapper
