@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 from support.elastic import PLANES, shut_down
-from support.healing import Authority, Split, SplitNode, await_reason, copy_disk, reasons, split
+from support.healing import Authority, Split, SplitNode, await_reason, copy_disk, knows_three_voters, reasons, split
 from support.member import Member, linked, three, whole
 from support.node import BIN, free_address, until
 from support.released import admin, programs
@@ -40,10 +40,6 @@ def test_the_seed_regains_its_vote_and_rejects_no_key_once_it_has_switched() -> 
     with split(CLUSTER_FAILOVER_MODE="active_passive") as cluster:
         seed, second, third = cluster.nodes
 
-        def can_vote(node: SplitNode) -> bool:
-            with closing(sqlite3.connect(f"file:{node.state}/election.db?mode=ro", uri=True)) as db:
-                return bool(db.execute("SELECT 1 FROM voter JOIN meta ON value = node_uid").fetchall())
-
         def is_accepted() -> bool:
             status = 0
             with suppress(OSError):
@@ -52,14 +48,14 @@ def test_the_seed_regains_its_vote_and_rejects_no_key_once_it_has_switched() -> 
             return status == 200
 
         cluster.use()
-        until(lambda: all(map(can_vote, cluster.nodes)), "three voters", 90)
+        until(lambda: all(map(knows_three_voters, cluster.nodes)), "three voters", 90)
         cluster.cut_power()
         cluster.bootstrap_again([seed])
         cluster.power_on()
         until(lambda: list(Path(seed.state).glob("former-*")), seed.reasons, 60)
         until(is_accepted, cluster.describe, 60)
 
-        until(lambda: can_vote(seed) and not second.reasons(), cluster.describe, 90)
+        until(lambda: all(map(knows_three_voters, cluster.nodes)), cluster.describe, 90)
         leader = second if second.status()["leader_id"] == "n2" else third
         leader.power_off()
         until(lambda: seed.serves(cluster.key), cluster.describe, 30)

@@ -105,6 +105,12 @@ def split(count: int = 3, **env: str) -> Iterator[Split]:
         cluster.stop()
 
 
+def knows_three_voters(node: Node) -> bool:
+    """A vacant slot does not count, nor one that a lost disk holds."""
+    voters = admin(node, "GET", "failover/status")["voters"]
+    return sum(bool(voter["node_uid"] and voter["member"]) for voter in voters) == 3
+
+
 def reasons(member: Member) -> str:
     return "\n".join(member.get("status").get("reasons", []))
 

@@ -33,7 +33,9 @@ std::string WarningsFor(const std::vector<RegionSize>& regions) {
 }  // namespace
 
 TEST_CASE("a region is reported when its hubs lack two places for each leaf") {
-  CHECK(WarningsFor({{3, 384}, {1, 256}}).empty());
+  CHECK(WarningsFor({{3, 384}, {2, 256}}).empty());
+  CHECK(WarningsFor({{1, 256}}).empty());
+  CHECK(WarningsFor({{3, 384}, {1, 256}}).starts_with("the cluster has 640 leaves, but its hubs can take 512"));
   CHECK(WarningsFor({{3, 385}, {3, 0}}).starts_with("the region eu has 385 leaves, but its hubs can take 384"));
   CHECK(WarningsFor({{3, 0}, {1, 257}}).starts_with("the region us has 257 leaves, but its hubs can take 256"));
 }

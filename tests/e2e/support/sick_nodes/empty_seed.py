@@ -6,8 +6,8 @@ import shutil
 import time
 from contextlib import suppress
 
+from support.healing import knows_three_voters
 from support.node import until
-from support.released import admin
 from support.sick_nodes.rig import Rig
 from support.sick_nodes.trial import STEADY_S, Row, Trial
 
@@ -30,7 +30,7 @@ def cut_power(rig: Rig) -> None:
 
 
 def await_voters(rig: Rig) -> None:
-    until(lambda: len(admin(rig.first, "GET", "failover/status")["voters"]) == 3, "three voters", 90)
+    until(lambda: all(map(knows_three_voters, rig.nodes)), "three voters", 90)
 
 
 def empty_seed(trial: Trial) -> None:
