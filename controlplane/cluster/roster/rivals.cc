@@ -132,10 +132,12 @@ Diagnosis Rivals::Diagnose(const OwnCluster& own) const {
   }
 
   if (!lost.empty()) {
+    // A node that missed a switch sees the same as the cluster that has the policy, so it must not name the other one.
+    const char* const expendable = own.unused ? "this unused cluster" : "the cluster that lacks your API keys";
     diagnosis.reasons.push_back("there are two clusters: another cluster runs on " + lost +
                                 ", which this one remembers. Clusters never merge, and only an unused one yields. If "
                                 "this lasts for a minute, " +
-                                RepairOf(claimants.empty() ? "the other cluster" : "one of the two"));
+                                RepairOf(expendable));
   } else if (!claimants.empty()) {
     std::string outlook = "This one is unused, and yields if all its hubs are up and remembered. If this lasts, ";
     if (!own.unused) {

@@ -113,6 +113,14 @@ TEST_CASE("a member in another cluster is claimed at its new address and reporte
   CHECK(rivals.Diagnose(own).reasons.empty());
 }
 
+TEST_CASE("a node that has missed the switch advises wiping its own cluster") {
+  Rivals rivals;
+  rivals.OnSeen(kClaimedAt, {"n1", "old"});
+  const Diagnosis diagnosis = rivals.Diagnose({.cluster_id = "new", .unused = true, .members = {{"n1", {}}}});
+  REQUIRE(diagnosis.reasons.size() == 1);
+  CHECK(diagnosis.reasons.front().find("stop all nodes of this unused cluster") != std::string::npos);
+}
+
 TEST_CASE("a large rival does not displace its own claim") {
   Rivals rivals = ClaimedBy("old");
   for (size_t i = 0; i < 2 * kTrackedMax; ++i) {
