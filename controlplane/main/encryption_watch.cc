@@ -10,9 +10,6 @@
 namespace aurora::node {
 namespace {
 
-// The response is the ids of the node's keys, one after the other, or empty if the node is not ready.
-constexpr const char* kKeyIdsQuestion = "ReadyKeyIds";
-constexpr Duration kKeyIdsWithin = Duration::Seconds(2);
 constexpr Duration kKeyCheckEvery = Duration::Seconds(1);
 // Becoming ready is final, so one lost response must not decide it.
 constexpr int kIncompleteChecksMax = 3;
@@ -79,20 +76,18 @@ bool EncryptionWatch::MayServe(cluster::Cluster& cluster) {
         Conclude("", true);
         return;
       }
-      cluster.AskPeers("", kKeyIdsQuestion, "", kKeyIdsWithin,
-                       AnswersOnLoop(mailbox_, std::bind_front(&EncryptionWatch::OnKeyIds, this, std::ref(cluster))));
+      cluster.CallNodes("", peers::kReadyKeyIds, {},
+                        AnswersOnLoop(mailbox_, std::bind_front(&EncryptionWatch::OnKeyIds, this, std::ref(cluster))));
     });
   }
   return false;
 }
 
-bool EncryptionWatch::Respond(const std::string& method, const admin::Reply<std::string>& reply) const {
-  if (method != kKeyIdsQuestion) {
-    return false;
-  }
-  const auto id = [](const crypto::Secret& key) { return key.empty() ? "" : crypto::SealKeyId(key.Reveal()); };
-  reply(DataPlaneReady() ? id(keys_.current) + id(keys_.previous) : "");
-  return true;
+void EncryptionWatch::HandleCalls(peers::Dispatcher& calls) const {
+  calls.Handle(peers::kReadyKeyIds, [this](peers::Empty, const admin::Reply<std::string>& reply) {
+    const auto id = [](const crypto::Secret& key) { return key.empty() ? "" : crypto::SealKeyId(key.Reveal()); };
+    reply(DataPlaneReady() ? id(keys_.current) + id(keys_.previous) : "");
+  });
 }
 
 std::string EncryptionWatch::Problem() const {
@@ -166,8 +161,8 @@ void EncryptionWatch::AskOlderNodes(cluster::Cluster& cluster, std::vector<std::
       AskOlderNodes(cluster, node_ids, false);
     }
   };
-  cluster.AskPeers(node_id, "Forwarded", admin::EncodeCall({}, "GetProviderStatus", ""), kKeyIdsWithin,
-                   AnswersOnLoop(mailbox_, on_status));
+  cluster.CallNodes(node_id, peers::kForwarded.Within(peers::kReadyKeyIds.timeout),
+                    admin::EncodeCall({}, "GetProviderStatus", ""), AnswersOnLoop(mailbox_, on_status));
 }
 
 void EncryptionWatch::Conclude(const std::string& decrypting_peer, bool all_responded) {

@@ -11,6 +11,7 @@
 
 #include "controlplane/admin/handlers/policy/unreadable_secrets.h"
 #include "controlplane/cluster/node/cluster.h"
+#include "controlplane/peers/dispatcher.h"
 #include "controlplane/policy/store/store.h"
 #include "shared/rolepage/control_page.h"
 
@@ -24,8 +25,7 @@ class EncryptionWatch {
   void Tick();
   // Poll it once the node has caught up. It is false until the check that it starts has passed.
   bool MayServe(cluster::Cluster& cluster);
-  // False if `method` is not the question of another node's EncryptionWatch.
-  bool Respond(const std::string& method, const admin::Reply<std::string>& reply) const;
+  void HandleCalls(peers::Dispatcher& calls) const;
   // For the status; empty if every secret can be decrypted.
   std::string Problem() const;
 

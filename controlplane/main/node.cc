@@ -243,14 +243,13 @@ absl::Status Node::Impl::OpenHandlers() {
     key_usage_.Read(*handlers_, read, respond);
   });
   webhooks_ = std::make_unique<webhooks::Sender>(mailbox_, deps);
-  deps.other_questions = [this](const std::string& method, const std::string& request, auto& reply) {
-    return webhooks_->Respond(method, request, reply) || objects_->Respond(method, request, reply) ||
-           encryption_->Respond(method, reply) ||
-           (sign_in_ != nullptr && sign_in_->AnswerPeer(method, request, reply));
-  };
   deps.test_webhook = std::bind_front(&webhooks::Sender::Test, webhooks_.get());
   handlers_ = std::make_unique<admin::Handlers>(std::move(deps));
+  webhooks_->HandleCalls(handlers_->peer_calls());
+  objects_->HandleCalls(handlers_->peer_calls());
+  encryption_->HandleCalls(handlers_->peer_calls());
   if (sign_in_ != nullptr) {
+    sign_in_->HandleCalls(handlers_->peer_calls());
     sign_in_->Serve(channel_, *handlers_);
     registry_.Add(sign_in_->metrics());
   }

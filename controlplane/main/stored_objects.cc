@@ -1,5 +1,6 @@
 #include "controlplane/main/stored_objects.h"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 #include <vector>
@@ -13,7 +14,8 @@ namespace {
 
 using objects::ObjectLedger;
 
-constexpr Duration kPeerWithin = Duration::Seconds(2);
+// The ledger and the reader share one way to call their peers.
+constexpr Duration kPeerWithin = std::max(peers::kClaimUsage.timeout, peers::kReadResponse.timeout);
 constexpr size_t kPagesWaiting = 1024;
 
 void UseCluster(admin::ClusterApi* cluster, ObjectLedger::Deps& deps) {
@@ -50,7 +52,7 @@ ObjectLedger::Deps LedgerDeps(uv::Mailbox& mailbox, const admin::Deps& handlers)
   return deps;
 }
 
-absl::StatusOr<std::string> ReadPage(const config::Config& config, const v1::ReadResponse& read) {
+absl::StatusOr<v1::LedgerResponse> ReadPage(const config::Config& config, const v1::ReadResponse& read) {
   v1::DataPlaneCall call;
   call.mutable_read_response()->set_auth_key_id(read.auth_key_id());
   call.mutable_read_response()->set_id(read.id());
@@ -59,7 +61,7 @@ absl::StatusOr<std::string> ReadPage(const config::Config& config, const v1::Rea
   v1::LedgerResponse response;
   response.set_result(body.empty() ? v1::LedgerResponse::DECLINED : v1::LedgerResponse::DONE);
   response.set_page(body.empty() ? "" : body.substr(1));
-  return response.SerializeAsString();
+  return response;
 }
 
 }  // namespace
@@ -95,7 +97,7 @@ void StoredObjects::Handle(const v1::LedgerRequest& request, const LedgerReply& 
   });
 }
 
-void StoredObjects::ServePage(v1::ReadResponse read, admin::Reply<std::string> reply) {
+void StoredObjects::ServePage(v1::ReadResponse read, admin::Reply<v1::LedgerResponse> reply) {
   if (pages_ == nullptr) {
     pages_ = std::make_unique<traffic::Worker>(kPagesWaiting);
   }
@@ -107,21 +109,15 @@ void StoredObjects::ServePage(v1::ReadResponse read, admin::Reply<std::string> r
   }
 }
 
-bool StoredObjects::Respond(const std::string& method, const std::string& request, admin::Reply<std::string>& reply) {
-  if (v1::ReadResponse read; method == objects::ResponseReader::kQuestion && read.ParseFromString(request)) {
-    ServePage(std::move(read), std::move(reply));
-    return true;
-  }
-  v1::ClaimUsage claim;
-  if (method != ObjectLedger::kClaimQuestion || !claim.ParseFromString(request)) {
-    return false;
-  }
-  ledger_.Grant(claim, [reply](ObjectLedger::Result result) {
-    v1::LedgerResponse response;
-    response.set_result(result);
-    reply(response.SerializeAsString());
+void StoredObjects::HandleCalls(peers::Dispatcher& calls) {
+  calls.Handle(peers::kReadResponse, std::bind_front(&StoredObjects::ServePage, this));
+  calls.Handle(peers::kClaimUsage, [this](const v1::ClaimUsage& claim, const admin::Reply<v1::LedgerResponse>& reply) {
+    ledger_.Grant(claim, [reply](ObjectLedger::Result result) {
+      v1::LedgerResponse response;
+      response.set_result(result);
+      reply(response);
+    });
   });
-  return true;
 }
 
 }  // namespace aurora::node

@@ -10,6 +10,7 @@
 
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/admin/usage/worker.h"
+#include "controlplane/peers/dispatcher.h"
 #include "controlplane/policy/objects/ledger.h"
 #include "controlplane/policy/objects/response_reader.h"
 #include "shared/channel/server.h"
@@ -26,14 +27,13 @@ class StoredObjects {
   StoredObjects(channel::Server& channel, uv::Mailbox& mailbox, const admin::Deps& handlers,
                 ReadKeyUsage read_key_usage);
 
-  // For admin::Deps::other_questions.
-  bool Respond(const std::string& method, const std::string& request, admin::Reply<std::string>& reply);
+  void HandleCalls(peers::Dispatcher& calls);
   // Ends the reads for other nodes. Call it before the cluster is destroyed.
   void Stop() { pages_.reset(); }
 
  private:
   void Handle(const v1::LedgerRequest& request, const LedgerReply& respond);
-  void ServePage(v1::ReadResponse read, admin::Reply<std::string> reply);
+  void ServePage(v1::ReadResponse read, admin::Reply<v1::LedgerResponse> reply);
 
   const config::Config& config_;
   const ReadKeyUsage read_key_usage_;

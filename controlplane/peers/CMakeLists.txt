@@ -1,1 +1,3 @@
-aurora_module(peers DEPS aurora::base aurora::proto aurora::protojson)
+aurora_module(peers PCH messages
+  SOURCES dispatcher.cc
+  DEPS aurora::base aurora::proto aurora::protojson)

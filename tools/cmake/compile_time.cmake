@@ -2,8 +2,9 @@
 include_guard()
 
 # With AURORA_QUICK_BUILD or a sanitizer these modules get AURORA_LIGHT_FLAGS. None of them runs on the request path or
-# in a simulator. A module that is in neither list is fully optimized.
+# takes much of a simulator's time. A module that is in neither list is fully optimized.
 set(AURORA_LIGHT_MODULES
+    admin_audit_copies admin_budgets admin_services admin_usage_copies changes_copies changes_watch peers service
     changes_history changes_undo plan_driver
     admin_backup channel client_commands client_loopback client_settings kube_secrets fields
     admin_grpc admin_handlers admin_login_throttle admin_oidc admin_playground admin_rest admin_usage catalog

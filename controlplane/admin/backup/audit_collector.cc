@@ -18,7 +18,7 @@ void AddKnownLog(const std::string& uid, int64_t last_seq, v1::AuditCopiesReques
 absl::StatusOr<v1::AuditCopiesResponse> AuditCollector::Round(const std::string& node_id,
                                                               const v1::AuditCopiesRequest& request) {
   AURORA_RETURN_IF_ERROR(out_.status());
-  AURORA_ASSIGN_OR_RETURN(auto response, nodes_.Call<v1::AuditCopiesResponse>(node_id, "AuditCopies", request));
+  AURORA_ASSIGN_OR_RETURN(auto response, nodes_.Call(node_id, peers::kAuditCopies, request));
   const int64_t before = entries_;
   for (v1::AuditCopy& log : *response.mutable_logs()) {
     int64_t& last_seq = last_seq_[log.node_uid()];

@@ -43,7 +43,7 @@ absl::StatusOr<int64_t> FetchTotals(Nodes& nodes, const std::string& node_id, Re
   v1::ClaimsFrame request;
   v1::TotalsPage& cursor = *request.mutable_totals();
   for (int64_t rows = 0;;) {
-    AURORA_ASSIGN_OR_RETURN(const auto response, nodes.Call<v1::ClaimsFrame>(node_id, kTotalsQuestion, request));
+    AURORA_ASSIGN_OR_RETURN(const auto response, nodes.Call(node_id, peers::kLimitTotals, request));
     const v1::TotalsPage& page = response.totals();
     if ((cursor.life() != 0 && page.life() != cursor.life()) || (page.limit().empty() && !page.complete())) {
       return Unavailable("its data plane has restarted");

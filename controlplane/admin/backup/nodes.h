@@ -6,14 +6,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "controlplane/peers/calls.h"
 #include "shared/base/status.h"
 #include "shared/base/time.h"
 
 namespace aurora::backup {
-
-// The questions between nodes that only backups use.
-inline constexpr const char* kTotalsQuestion = "LimitTotals";
-inline constexpr const char* kRestoreQuestion = "RestoreRecords";
 
 struct Member {
   std::string node_id;
@@ -32,13 +29,9 @@ class Nodes {
   virtual absl::Status Pause(Duration time) = 0;
 
   template <class Response, class Request>
-  absl::StatusOr<Response> Call(const std::string& node_id, const std::string& method, const Request& request) {
-    AURORA_ASSIGN_OR_RETURN(const std::string bytes, Ask(node_id, method, request.SerializeAsString()));
-    Response response;
-    if (!response.ParseFromString(bytes)) {
-      return Internal("its response cannot be read");
-    }
-    return response;
+  absl::StatusOr<Response> Call(const std::string& node_id, const peers::Call<Request, Response>& call,
+                                const Request& request) {
+    return call.Decode(Ask(node_id, call.name, request.SerializeAsString()));
   }
 };
 

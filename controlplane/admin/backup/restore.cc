@@ -64,7 +64,7 @@ class Delivery {
     std::vector<Member> stored;
     int64_t added = 0;
     for (const Member& hub : hubs) {
-      const auto response = nodes_.Call<v1::RestoreRecordsResponse>(hub.node_id, kRestoreQuestion, batch_);
+      const auto response = nodes_.Call(hub.node_id, peers::kRestoreRecords, batch_);
       if (response.ok()) {
         stored.push_back(hub);
         added = stored.size() == 1 ? response->added() : added;

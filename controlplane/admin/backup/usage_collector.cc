@@ -62,7 +62,7 @@ absl::Status UsageCollector::Fetch(const std::string& node_id) {
   std::set<int64_t> wanted;
   for (int round = 0; round < kRoundsPerBlockMax; ++round) {
     AURORA_RETURN_IF_ERROR(out_.status());
-    AURORA_ASSIGN_OR_RETURN(const auto response, nodes_.Call<v1::UsageBlocksResponse>(node_id, "UsageBlocks", request));
+    AURORA_ASSIGN_OR_RETURN(const auto response, nodes_.Call(node_id, peers::kUsageBlocks, request));
     if (response.feed() != cursor.feed()) {
       cursor.set_feed(response.feed());
       cursor.set_after_seq(0);

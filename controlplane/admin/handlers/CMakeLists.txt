@@ -1,12 +1,12 @@
 aurora_module(admin_handlers PCH messages
   SOURCES access/forwarded.cc access/handlers_tokens.cc access/key_lookup.cc access/leaf_calls.cc access/team.cc
        access/method_table.cc access/serve.cc access/sign_out.cc access/token_book.cc
-       audit/keeper.cc audit/log.cc audit/marks.cc audit/pages.cc audit/sign_ins.cc audit/teach.cc audit/verify.cc
+       audit/log.cc audit/pages.cc audit/teach.cc audit/verify.cc
        backup/cluster_nodes.cc backup/key_check.cc backup/responder.cc backup/scheduler.cc
-       budgets/credits.cc budgets/pass.cc budgets/reconciler.cc
-       changes/calls.cc changes/failure_watch.cc changes/keeper.cc changes/recorder.cc changes/repricer.cc
-       changes/reverter.cc changes/undo.cc changes/view.cc
-       chores.cc fetcher.cc handlers.cc handlers_backup.cc
+       budgets/credits.cc
+       changes/calls.cc changes/recorder.cc changes/repricer.cc
+       changes/undo.cc changes/view.cc
+       handlers.cc handlers_backup.cc
        handlers_catalog.cc handlers_cluster.cc handlers_entities.cc handlers_failover.cc handlers_guardrails.cc
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc
        policy/apply_set.cc policy/older_nodes.cc policy/path_spellings.cc policy/plan.cc policy/precondition.cc
@@ -15,11 +15,10 @@ aurora_module(admin_handlers PCH messages
        handlers_webhooks.cc backup/other_nodes.cc policy/declared_secret.cc policy/unreadable_secrets.cc
        plans/calls.cc plans/entities.cc plans/rehearsal.cc plans/spending.cc
        listing.cc traffic/budgets.cc traffic/health.cc traffic/keys_and_limits.cc traffic/reports.cc
-       token.cc traffic/everywhere.cc traffic/findings.cc traffic/keeper.cc traffic/limits.cc
-       traffic/mcp_tools.cc traffic/person_filter.cc traffic/providers.cc traffic/usage.cc
-       traffic/chunks.cc traffic/index_keeper.cc
+       token.cc traffic/everywhere.cc traffic/findings.cc traffic/limits.cc
+       traffic/mcp_tools.cc traffic/person_filter.cc traffic/providers.cc traffic/usage.cc peer_calls.cc
   DEPS aurora::policy_rbac aurora::policy_audit aurora::policy_backup aurora::base aurora::config aurora::crypto
-       aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage
+       aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage aurora::admin_services
   PRIVATE_DEPS aurora::json aurora::admin_backup aurora::aws aurora::catalog aurora::log aurora::protojson aurora::schema aurora::sqlite
        aurora::signin aurora::changes_alarm aurora::changes_history aurora::changes_undo aurora::admin_recent
        aurora::policyfile)

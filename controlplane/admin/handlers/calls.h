@@ -10,6 +10,10 @@
 #include "controlplane/admin/handlers/access/caller.h"
 #include "controlplane/admin/handlers/deps.h"
 
+namespace aurora::peers {
+class Dispatcher;
+}
+
 namespace aurora::admin {
 
 struct ClusterHealth;
@@ -158,8 +162,8 @@ class BackupCalls {
 // The audit log.
 class AuditCalls {
  public:
-  AuditCalls(const Deps& deps, traffic::Worker& worker, Chores& chores)
-      : deps_(deps), worker_(worker), chores_(chores) {}
+  AuditCalls(const Deps& deps, traffic::Worker& worker, Services& services, const peers::Dispatcher& own)
+      : deps_(deps), worker_(worker), services_(services), own_(own) {}
 
   void Handle(const Caller& c, const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply);
   void Handle(const Caller& c, const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply);
@@ -168,21 +172,20 @@ class AuditCalls {
   // What this node knows itself; Handle asks all nodes.
   void Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply);
   void Own(const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply);
-  void Own(const v1::AuditCopiesRequest& r, Reply<v1::AuditCopiesResponse> reply);
-  void Own(const v1::AuditMarksRequest& r, Reply<v1::AuditMarksResponse> reply);
   void Own(const v1::CheckAuditRequest& r, Reply<v1::VerifyAuditResponse> reply);
 
  private:
   const Deps& deps_;
   traffic::Worker& worker_;
-  Chores& chores_;
+  Services& services_;
+  const peers::Dispatcher& own_;
 };
 
 // Usage, limits, running requests and the health of providers.
 class TrafficCalls {
  public:
-  TrafficCalls(const Deps& deps, traffic::Worker& worker, traffic::Worker& trials, Chores& chores)
-      : deps_(deps), worker_(worker), trials_(trials), chores_(chores) {}
+  TrafficCalls(const Deps& deps, traffic::Worker& worker, traffic::Worker& trials, Services& services)
+      : deps_(deps), worker_(worker), trials_(trials), services_(services) {}
 
   void Handle(const Caller& c, const v1::GetProviderStatusRequest& r, Reply<v1::GetProviderStatusResponse> reply);
   void Handle(const Caller& c, const v1::TestProviderRequest& r, Reply<v1::TestProviderResponse> reply);
@@ -215,7 +218,7 @@ class TrafficCalls {
   const Deps& deps_;
   traffic::Worker& worker_;
   traffic::Worker& trials_;
-  Chores& chores_;
+  Services& services_;
 };
 
 }  // namespace aurora::admin

@@ -24,11 +24,6 @@ using PeerAnswers = peers::Responses;
 using PeerAnswerer = std::function<void(const std::string& method, const std::string& request,
                                         absl::AnyInvocable<void(absl::StatusOr<std::string>)> respond)>;
 
-inline constexpr Duration kPeersAnswerWithin = Duration::Seconds(6);  // one more than a query of usage rows may take
-
-// The method under which a PeerAnswerer gets an encoded v1::LeafCall.
-inline constexpr std::string_view kLeafCall = "LeafCall";
-
 class ClusterApi : public peers::Peers {
  public:
   using Group = peers::Group;

@@ -53,11 +53,11 @@ struct NodeFacts {
 
 class BudgetReconciler;
 class ChangeKeeper;
-class Chores;
 class ClusterApi;
 class FailureWatch;
 class ReferenceFinder;
 class Rehearsal;
+class Services;
 
 struct Deps {
   store::Store* store = nullptr;
@@ -66,9 +66,6 @@ struct Deps {
   std::function<NodeFacts()> facts;
   std::function<int64_t()> unix_ms;
   ClusterApi* cluster = nullptr;  // null: clustering is off
-  // Responds to the questions of other nodes that are no admin calls. False: it does not know the method, and has left
-  // `reply` alone. May be empty.
-  std::function<bool(const std::string& method, const std::string& request, Reply<std::string>& reply)> other_questions;
   // Sends a test event to the webhook of this name. May be empty.
   std::function<void(const std::string& name, Reply<v1::TestWebhookResponse> reply)> test_webhook;
   std::string traffic_path;       // opened read-only; the file may not exist yet

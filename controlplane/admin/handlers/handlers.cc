@@ -4,10 +4,13 @@
 #include "controlplane/admin/handlers/backup/responder.h"
 #include "controlplane/admin/handlers/backup/scheduler.h"
 #include "controlplane/admin/handlers/changes/repricer.h"
-#include "controlplane/admin/handlers/chores.h"
+#include "controlplane/admin/handlers/changes/undo.h"
+#include "controlplane/admin/handlers/policy/placeholder_key.h"
+#include "controlplane/admin/services/services.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
+#include "controlplane/admin/services/system.h"
 #include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/policy/kinds/field.h"
@@ -52,6 +55,17 @@ absl::StatusOr<std::vector<store::Event>> SearchEvents(store::Reader& reader, co
   return found;
 }
 
+service::Deps ServiceDeps(const Deps& node) {
+  service::Deps deps = SystemDeps(*node.config, *node.store, node.unix_ms);
+  deps.cluster = node.cluster;
+  deps.policy_path = node.policy_path;
+  deps.traffic_path = node.traffic_path;
+  deps.sums_path = node.sums_path;
+  deps.totals_path = node.totals_path;
+  deps.audit_copies_path = node.audit_copies_path;
+  return deps;
+}
+
 }  // namespace
 
 absl::StatusOr<Page> PageOf(int page_size, const std::string& page_token) {
@@ -91,11 +105,12 @@ void AwaitEnforcement(const Enforcement& enforcement, const store::Entry& entry,
 
 Handlers::Handlers(Deps deps)
     : deps_(std::move(deps)),
+      peer_calls_(std::make_unique<peers::Dispatcher>()),
       worker_(std::make_unique<traffic::Worker>(kQuestionsWaiting)),
       trials_(std::make_unique<traffic::Worker>(kQuestionsWaiting, kTrialsAtOnce)) {
   if (deps_.cluster != nullptr) {
     deps_.cluster->SetAnswerer([this](const std::string& method, const std::string& request, auto respond) {
-      AnswerPeer(method, request, std::move(respond));
+      peer_calls_->Dispatch(method, request, std::move(respond));
     });
   }
   if (!deps_.policy_path.empty()) {
@@ -108,10 +123,10 @@ Handlers::Handlers(Deps deps)
         [this](std::function<void(std::vector<std::string>)> done) { AskRegions(std::move(done)); });
     deps_.references = references_.get();
   }
-  chores_ = std::make_unique<Chores>(deps_, *worker_);
-  deps_.budgets = &chores_->budgets();
-  deps_.changes = &chores_->changes();
-  deps_.failures = &chores_->failures();
+  services_ = std::make_unique<Services>(ServiceDeps(deps_), *worker_, [this] { return Undo::Automatic(deps_); });
+  deps_.budgets = &services_->budgets();
+  deps_.changes = &services_->changes();
+  deps_.failures = &services_->failures();
   repricer_ = std::make_unique<Repricer>(*this);
   changes_.emplace(deps_, *repricer_);
   access_.emplace(deps_);
@@ -119,11 +134,13 @@ Handlers::Handlers(Deps deps)
   cluster_.emplace(deps_);
   node_.emplace(deps_);
   backup_.emplace(deps_, *worker_, *this);
-  backup_responder_ = std::make_unique<BackupResponder>(deps_, *worker_, *chores_);
+  backup_responder_ = std::make_unique<BackupResponder>(deps_, *worker_, *services_);
   backup_scheduler_ = std::make_unique<BackupScheduler>(deps_, *backup_);
-  audit_.emplace(deps_, *worker_, *chores_);
-  traffic_.emplace(deps_, *worker_, *trials_, *chores_);
+  audit_.emplace(deps_, *worker_, *services_, *peer_calls_);
+  traffic_.emplace(deps_, *worker_, *trials_, *services_);
   plans_.emplace(deps_, *traffic_, *trials_);
+  HandlePeerCalls();
+  services_->Start(*peer_calls_);
 }
 Handlers::~Handlers() = default;
 
@@ -146,36 +163,36 @@ void Handlers::AskRegions(std::function<void(std::vector<std::string>)> done) co
 }
 
 void Handlers::Tick() {
-  chores_->Tick(deps_.unix_ms());
+  services_->Tick(deps_.unix_ms());
+  const bool is_leaf = deps_.cluster != nullptr && deps_.cluster->IsLeaf();
+  if (!is_leaf && backfill_.TakeTurn(deps_.unix_ms())) {
+    BackfillPlaceholderKey(deps_);
+  }
   backup_scheduler_->Tick();
   repricer_->Tick(deps_.unix_ms());
 }
 
 void Handlers::NoteSignIn(const std::string& address, bool accepted) {
-  chores_->NoteSignIn(address, accepted, deps_.unix_ms());
+  services_->own_audit().NoteSignIn(address, accepted);
 }
 
 void Handlers::HandOver(std::function<void()> done) {
-  chores_->HandOver(std::move(done));
+  services_->HandOver(std::move(done));
 }
 
 UsageFileState Handlers::UsageFile() const {
-  return chores_->usage().FileState();
+  return services_->usage().FileState();
 }
 
 std::vector<v1::FailureAlarm> Handlers::Alarms() const {
-  return chores_->failures().alarms();
+  return services_->failures().alarms();
 }
 
 void Handlers::Stop() {
-  chores_->failures().Stop();
-  chores_->changes().Stop();
-  chores_->budgets().Stop();
-  chores_->Stop(deps_.unix_ms());
+  services_->Stop();
   if (references_ != nullptr) {
     references_->Stop();
   }
-  chores_->log_index().Stop();
   worker_->Stop();
   trials_->Stop();
   plans_->Stop();

@@ -21,17 +21,13 @@
 #include "controlplane/admin/handlers/calls.h"
 #include "controlplane/admin/handlers/deps.h"
 #include "controlplane/admin/handlers/plans/calls.h"
+#include "controlplane/admin/usage_copies/file_state.h"
+#include "controlplane/service/interval.h"
 
 namespace aurora::admin {
 
 class BackupResponder;
 class BackupScheduler;
-
-// What is wrong with usage_sums.db.
-struct UsageFileState {
-  std::string error;  // why new usage is not summed; "": it is
-  bool lost = false;  // it was deleted within the last hour, and no other node had copies
-};
 
 template <class Calls, class Request>
 concept Handles = requires(Calls& calls, const Caller& c, const Request& r) { calls.Handle(c, r, nullptr); };
@@ -40,8 +36,8 @@ class Handlers {
  public:
   explicit Handlers(Deps deps);
   ~Handlers();
-  // Answers another node from what this node knows itself. `request` and the answer are encoded messages.
-  void AnswerPeer(const std::string& method, const std::string& request, Reply<std::string> reply);
+  // Serves the calls of other nodes. Further parts of this node add their handlers before the control loop runs.
+  peers::Dispatcher& peer_calls() { return *peer_calls_; }
   // Has the node `caller.node_id` answer a call. `request` and the answer are encoded messages.
   void Forward(const Caller& caller, const std::string& method, const std::string& request, Reply<std::string> reply);
   // True on a leaf, for the methods that its hub answers. PassToHub is then used like Forward.
@@ -89,10 +85,12 @@ class Handlers {
  private:
   void AnswerForwarded(const std::string& bytes, Reply<std::string> reply);
   void AnswerLeaf(const std::string& bytes, Reply<std::string> reply);
-  void TakeOver(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> reply);
+  void HandlePeerCalls();
   void AskRegions(std::function<void(std::vector<std::string>)> done) const;
 
   Deps deps_;
+  std::unique_ptr<peers::Dispatcher> peer_calls_;
+  service::Interval backfill_{Duration::Millis(3500)};
   // Before the workers, whose tasks refer to them.
   std::optional<AccessCalls> access_;
   std::optional<PolicyCalls> policy_;
@@ -109,7 +107,7 @@ class Handlers {
   std::unique_ptr<traffic::Worker> worker_;
   std::unique_ptr<traffic::Worker> trials_;  // for tests of providers, as one that hangs must not hold up other calls
   std::unique_ptr<ReferenceFinder> references_;
-  std::unique_ptr<Chores> chores_;
+  std::unique_ptr<Services> services_;
 };
 
 }  // namespace aurora::admin

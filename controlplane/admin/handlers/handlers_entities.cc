@@ -1,7 +1,7 @@
 // The calls that several kinds share: list, get, put, delete. kinds::Kind describes what differs between kinds.
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/budgets/credits.h"
-#include "controlplane/admin/handlers/budgets/reconciler.h"
+#include "controlplane/admin/budgets/reconciler.h"
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/placeholder_key.h"

@@ -13,6 +13,7 @@
 #include "controlplane/admin/handlers/plans/rehearsal.h"
 #include "controlplane/admin/handlers/policy/precondition.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
+#include "controlplane/changes/copies/keeper.h"
 #include "google/protobuf/timestamp.pb.h"
 #include "shared/base/status.h"
 
@@ -22,7 +23,6 @@ inline constexpr int kPageDefault = 100;
 inline constexpr int kPageMax = 1000;
 inline constexpr int64_t kWaitMsDefault = 2000;
 inline constexpr int64_t kWaitMsMax = 60'000;
-inline constexpr int64_t kWatchSecondsMax = 86'400;
 // How long an answer waits until this node enforces the write.
 inline constexpr Duration kWaitHere = Duration::Seconds(1);
 

@@ -39,15 +39,6 @@ bool Worker::Post(Task& task) {
   return true;
 }
 
-void Worker::PostOrDrop(std::function<void()> work) {
-  Task task = [work = std::move(work)](bool run) {
-    if (run) {
-      work();
-    }
-  };
-  (void)Post(task);
-}
-
 void Worker::Run() {
   std::unique_lock lock(mutex_);
   while (true) {

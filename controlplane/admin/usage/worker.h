@@ -11,25 +11,19 @@
 #include <thread>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
+#include "controlplane/service/executor.h"
 
 namespace aurora::traffic {
 
-class Worker {
+class Worker final : public service::Executor {
  public:
-  using Task = absl::AnyInvocable<void(bool run)>;
-
   explicit Worker(size_t waiting_max, size_t threads = 1);
-  ~Worker() { Stop(); }
+  ~Worker() override { Stop(); }
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
-  // Waits for the running tasks and refuses later ones.
-  void Stop();
-  // False: too many tasks wait, or the worker has stopped. `task` was not run and still belongs to the caller.
-  [[nodiscard]] bool Post(Task& task);
-  // For work that nobody waits for. It is dropped if Post refuses it, or the worker stops first.
-  void PostOrDrop(std::function<void()> work);
+  void Stop() override;
+  [[nodiscard]] bool Post(Task& task) override;
 
  private:
   void Run();

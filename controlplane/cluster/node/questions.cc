@@ -15,30 +15,21 @@ namespace {
 using Answer = absl::StatusOr<std::string>;
 using Respond = sync::PeerQuestions::Respond;
 
-constexpr std::string_view kLeavesEnforce = "LeavesEnforce";
-constexpr std::string_view kPropagation = "Propagation";
 constexpr std::string_view kCallAad = "aurora leaf call";
 constexpr std::string_view kResponseAad = "aurora leaf call response";
 constexpr size_t kUidChars = 32;
-constexpr Duration kHubResponds = Duration::Seconds(2);
 constexpr Duration kLeafEnforces = Duration::Seconds(2);
-constexpr Duration kCallWithin = Duration::Seconds(600);  // a call ends earlier when the hub's stream does
 
 Answer Decrypted(const crypto::Secret& key, std::string_view sealed, std::string_view aad) {
   AURORA_ASSIGN_OR_RETURN(const crypto::Secret plain, crypto::Open(key.Reveal(), sealed, aad));
   return std::string(plain.Reveal());
 }
 
-template <class Message>
-admin::Reply<Message> Encoding(Respond respond) {
-  return [respond = std::move(respond)](const absl::StatusOr<Message>& message) mutable {
-    respond(message.ok() ? Answer(message->SerializeAsString()) : message.status());
-  };
-}
-
 }  // namespace
 
 void Questions::OpenQuestions() {
+  HandleCalls();
+
   Router::Deps router;
   router.questions = &node_.sync->questions();
   router.node_id = node_.settings.node_id;
@@ -58,9 +49,9 @@ void Questions::OpenQuestions() {
     Respond later = [later = node_.sync->later(), done = std::make_shared<Respond>(std::move(done))](
                         const Answer& answer) { later([done, answer] { (*done)(answer); }); };
     if (hub_id == node_.settings.node_id) {
-      OnRowQuestion(true, request, std::move(later));
+      hub_calls_.Dispatch(peers::kLeavesEnforce.name, request, std::move(later));
     } else {
-      router_->Ask(hub_id, std::string(kLeavesEnforce), request, kHubResponds, std::move(later));
+      router_->Ask(hub_id, peers::kLeavesEnforce.name, request, peers::kLeavesEnforce.timeout, std::move(later));
     }
   };
   leaf_waits_ = std::make_unique<LeafWaits>(*node_.deps.loop, std::move(waits));
@@ -168,7 +159,7 @@ void Questions::CallOwnHub(const std::string& call, const admin::Reply<std::stri
     return;
   }
   const std::string hub_id = hubs.front()->node_id;
-  router_->Ask(hub_id, std::string(admin::kLeafCall), node_.deps.node_uid + *sealed, kCallWithin,
+  router_->Ask(hub_id, peers::kLeafCall.name, node_.deps.node_uid + *sealed, peers::kLeafCall.timeout,
                [reply, key, hub_id](const Answer& answer) {
                  reply(answer.ok()                            ? Decrypted(key, *answer, kResponseAad)
                        : absl::IsUnavailable(answer.status()) ? WithContext("hub " + hub_id, answer.status())
@@ -177,28 +168,30 @@ void Questions::CallOwnHub(const std::string& call, const admin::Reply<std::stri
 }
 
 void Questions::OnRoutedQuestion(const std::string& method, const std::string& request, Respond respond) {
-  const bool for_hubs = method == admin::kLeafCall || method == kLeavesEnforce || method == kPropagation ||
-                        method == kNodesQuestion || method == kStatusQuestion;
-  if (method == kPromoteQuestion) {
-    role_.OnPromotionRequest();
-    respond(std::string());
-  } else if (v1::CordonNodeRequest cordon; method == kCordonCall && cordon.ParseFromString(request)) {
-    api_.Cordon(cordon, Encoding<v1::CordonNodeResponse>(std::move(respond)));
-  } else if (v1::UncordonNodeRequest uncordon; method == kUncordonCall && uncordon.ParseFromString(request)) {
-    api_.Uncordon(uncordon, Encoding<v1::UncordonNodeResponse>(std::move(respond)));
-  } else if (!for_hubs) {
+  if (node_calls_.Handles(method)) {
+    node_calls_.Dispatch(method, request, std::move(respond));
+  } else if (!hub_calls_.Handles(method)) {
     answerer_(method, request, std::move(respond));
   } else if (role_.leaf()) {
     respond(Unavailable("it is no longer a hub; try again"));
-  } else if (method == admin::kLeafCall) {
-    OnLeafCall(request, std::move(respond));
-  } else if (method == kNodesQuestion) {
-    api_.Nodes(Encoding<v1::ListNodesResponse>(std::move(respond)));
-  } else if (method == kStatusQuestion) {
-    api_.Status(Encoding<v1::GetClusterStatusResponse>(std::move(respond)));
   } else {
-    OnRowQuestion(method == kLeavesEnforce, request, std::move(respond));
+    hub_calls_.Dispatch(method, request, std::move(respond));
   }
+}
+
+void Questions::HandleCalls() {
+  node_calls_.Handle(peers::kCordon, std::bind_front(&admin::ClusterApi::Cordon, &api_));
+  node_calls_.Handle(peers::kUncordon, std::bind_front(&admin::ClusterApi::Uncordon, &api_));
+  node_calls_.Handle(peers::kPromote, [this](peers::Empty, const auto& reply) {
+    role_.OnPromotionRequest();
+    reply(peers::Empty());
+  });
+
+  hub_calls_.Handle(peers::kNodes, [this](peers::Empty, const auto& reply) { api_.Nodes(reply); });
+  hub_calls_.Handle(peers::kStatus, [this](peers::Empty, const auto& reply) { api_.Status(reply); });
+  hub_calls_.Handle(peers::kLeafCall, std::bind_front(&Questions::OnLeafCall, this));
+  hub_calls_.Handle(peers::kPropagation, std::bind_front(&Questions::OnPropagation, this));
+  hub_calls_.Handle(peers::kLeavesEnforce, std::bind_front(&Questions::OnLeavesEnforce, this));
 }
 
 // The response waits for the leaf, so that a write is in effect on the node that was called, as it is on a hub.
@@ -213,27 +206,29 @@ void Questions::OnLeafCall(const std::string& request, Respond respond) {
   }
   auto shared = std::make_shared<Respond>(std::move(respond));
   const auto later = node_.sync->later();
-  answerer_(std::string(admin::kLeafCall), *call, [this, later, uid, key, shared](const Answer& plain) {
+  answerer_(peers::kLeafCall.name, *call, [this, later, uid, key, shared](const Answer& plain) {
     later([this, uid, shared, answer = plain.ok() ? crypto::Seal(key.Reveal(), *plain, kResponseAad) : plain] {
       node_.sync->AwaitPeer(uid, kLeafEnforces, [shared, answer] { (*shared)(answer); });
     });
   });
 }
 
-void Questions::OnRowQuestion(bool own_leaves, const std::string& request, Respond respond) {
-  v1::RowQuestion question;
-  if (!question.ParseFromString(request) || question.kind().empty()) {
-    respond(InvalidArgument("the question names no row"));
+void Questions::OnPropagation(const v1::RowQuestion& row, const admin::Reply<v1::Propagation>& reply) {
+  if (row.kind().empty()) {
+    reply(InvalidArgument("the question names no row"));
     return;
   }
-  replication::RowRef row{question.kind(), question.id()};
-  const Duration timeout = Duration::Millis(question.timeout_ms());
-  auto shared = std::make_shared<Respond>(std::move(respond));
-  if (!own_leaves) {
-    ReportRow(row, timeout, [shared](const v1::Propagation& all) { (*shared)(all.SerializeAsString()); });
+  ReportRow({row.kind(), row.id()}, Duration::Millis(row.timeout_ms()), reply);
+}
+
+void Questions::OnLeavesEnforce(const v1::RowQuestion& row, const admin::Reply<v1::EnforcingLeaves>& reply) {
+  if (row.kind().empty()) {
+    reply(InvalidArgument("the question names no row"));
     return;
   }
-  node_.sync->ReportLeaves(std::move(row), timeout, [shared](const replication::WaitReport& report) {
+
+  const Duration timeout = Duration::Millis(row.timeout_ms());
+  node_.sync->ReportLeaves({row.kind(), row.id()}, timeout, [reply](const replication::WaitReport& report) {
     v1::EnforcingLeaves leaves;
     for (const replication::Member& leaf : report.enforced) {
       leaves.add_enforced(leaf.uid);
@@ -241,7 +236,7 @@ void Questions::OnRowQuestion(bool own_leaves, const std::string& request, Respo
     for (const replication::Member& leaf : report.not_serving) {
       leaves.add_not_serving(leaf.uid);
     }
-    (*shared)(leaves.SerializeAsString());
+    reply(std::move(leaves));
   });
 }
 
@@ -271,7 +266,7 @@ void Questions::ReportThroughHub(const replication::RowRef& row, Instant until, 
   question.set_kind(row.kind);
   question.set_id(row.id);
   question.set_timeout_ms(static_cast<uint32_t>(left.millis()));
-  AskOwnHub(std::string(kPropagation), question.SerializeAsString(), left + kHubResponds,
+  AskOwnHub(peers::kPropagation.name, question.SerializeAsString(), left + peers::kPropagation.timeout,
             [own = std::move(own), done](const Answer& answer) {
               v1::Propagation all;
               done(answer.ok() && all.ParseFromString(*answer) ? all : own);

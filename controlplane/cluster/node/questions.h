@@ -15,14 +15,9 @@
 #include "controlplane/cluster/node/leaf_waits.h"
 #include "controlplane/cluster/node/role.h"
 #include "controlplane/cluster/node/router.h"
+#include "controlplane/peers/dispatcher.h"
 
 namespace aurora::cluster {
-
-inline constexpr std::string_view kNodesQuestion = "Nodes";
-inline constexpr std::string_view kStatusQuestion = "Status";
-inline constexpr std::string_view kPromoteQuestion = "Promote";
-inline constexpr std::string_view kCordonCall = "Cordon";
-inline constexpr std::string_view kUncordonCall = "Uncordon";
 
 class Questions {
  public:
@@ -45,8 +40,10 @@ class Questions {
  private:
   std::optional<sync::SyncVerify::Other> NextHop(const std::string& node_id) const;
   void OnRoutedQuestion(const std::string& method, const std::string& request, Respond respond);
+  void HandleCalls();
   void OnLeafCall(const std::string& request, Respond respond);
-  void OnRowQuestion(bool own_leaves, const std::string& request, Respond respond);
+  void OnPropagation(const v1::RowQuestion& row, const admin::Reply<v1::Propagation>& reply);
+  void OnLeavesEnforce(const v1::RowQuestion& row, const admin::Reply<v1::EnforcingLeaves>& reply);
   void ReportThroughHub(const replication::RowRef& row, Instant until, v1::Propagation own,
                         const std::function<void(v1::Propagation)>& done);
 
@@ -54,6 +51,8 @@ class Questions {
   HubRole& role_;
   admin::ClusterApi& api_;
   admin::PeerAnswerer answerer_;
+  peers::Dispatcher node_calls_;
+  peers::Dispatcher hub_calls_;  // A leaf rejects these.
   std::unique_ptr<Router> router_;
   std::unique_ptr<LeafWaits> leaf_waits_;
 };

@@ -18,7 +18,6 @@ constexpr Duration kCalmReview = Duration::Seconds(1);
 // Nodes that are cordoned at the same moment hear of each other within this time, before either leaves the balancer.
 constexpr Duration kCordonAnnouncement = Duration::Seconds(1);
 constexpr Duration kCordonShowsWithin = Duration::Seconds(2);
-constexpr Duration kCordonCallWithin = Duration::Seconds(5);
 constexpr uint64_t kCordonLastsNs = 3'000'000'000;
 // A failover or a restart of this process must not cut the calls of a long drain.
 constexpr uint64_t kOthersServeLastsNs = 15'000'000'000;
@@ -38,7 +37,8 @@ void Rotation::Start() {
 }
 
 template <class Request, class Response>
-void Rotation::PassOn(std::string_view method, const Request& request, const admin::Reply<Response>& reply) {
+void Rotation::PassOn(const peers::Call<Request, Response>& call, const Request& request,
+                      const admin::Reply<Response>& reply) {
   const roster::ClusterView view = role_.ViewWithLeaves();
   const auto node = std::ranges::find(view.nodes, request.node_id(), &roster::NodeView::node_id);
   if (node == view.nodes.end()) {
@@ -59,8 +59,7 @@ void Rotation::PassOn(std::string_view method, const Request& request, const adm
       reply(std::move(response));
     }
   };
-  questions_.router().Ask(node->node_id, std::string(method), request.SerializeAsString(), kCordonCallWithin,
-                          std::move(done));
+  questions_.router().Ask(node->node_id, call.name, request.SerializeAsString(), call.timeout, std::move(done));
 }
 
 void Rotation::Cordon(const v1::CordonNodeRequest& request, const admin::Reply<v1::CordonNodeResponse>& reply) {
@@ -69,7 +68,7 @@ void Rotation::Cordon(const v1::CordonNodeRequest& request, const admin::Reply<v
     return;
   }
   if (!IsSelf(request.node_id())) {
-    PassOn(kCordonCall, request, reply);
+    PassOn(peers::kCordon, request, reply);
     return;
   }
   if (!node_.deps.page->DataPlaneAlive()) {
@@ -92,7 +91,7 @@ void Rotation::Cordon(const v1::CordonNodeRequest& request, const admin::Reply<v
 
 void Rotation::Uncordon(const v1::UncordonNodeRequest& request, const admin::Reply<v1::UncordonNodeResponse>& reply) {
   if (!IsSelf(request.node_id())) {
-    PassOn(kUncordonCall, request, reply);
+    PassOn(peers::kUncordon, request, reply);
     return;
   }
 

@@ -30,7 +30,7 @@ class Rotation {
  private:
   bool IsSelf(const std::string& node_id) const { return node_id.empty() || node_id == node_.settings.node_id; }
   template <class Request, class Response>
-  void PassOn(std::string_view method, const Request& request, const admin::Reply<Response>& reply);
+  void PassOn(const peers::Call<Request, Response>& call, const Request& request, const admin::Reply<Response>& reply);
   std::vector<roster::ReadyNode> ReadyNodes(const roster::ClusterView& view) const;
   absl::Status CheckSubstitute(const std::vector<roster::ReadyNode>& ready, rolepage::CordonScope scope) const;
   bool OthersServe(const std::vector<roster::ReadyNode>& ready) const;

@@ -12,8 +12,6 @@
 namespace aurora::cluster {
 namespace {
 
-constexpr Duration kHubShowsWithin = Duration::Seconds(2);
-
 // The cluster as the hub sees it, under the name of the leaf.
 v1::GetClusterStatusResponse LeafStatus(const v1::GetClusterStatusResponse& own, v1::GetClusterStatusResponse of_hub) {
   of_hub.set_node_id(own.node_id());
@@ -144,7 +142,7 @@ void StatusReport::ReplyStatus(const admin::Reply<v1::GetClusterStatusResponse>&
     reply(OwnStatus());
     return;
   }
-  questions_.AskOwnHub(std::string(kStatusQuestion), "", kHubShowsWithin, [this, reply](const auto& bytes) {
+  questions_.AskOwnHub(peers::kStatus.name, "", peers::kStatus.timeout, [this, reply](const auto& bytes) {
     v1::GetClusterStatusResponse of_hub;
     reply(bytes.ok() && of_hub.ParseFromString(*bytes) ? LeafStatus(OwnStatus(), of_hub) : OwnStatus());
   });
@@ -155,7 +153,7 @@ void StatusReport::ReplyNodes(const admin::Reply<v1::ListNodesResponse>& reply) 
     reply(OwnNodes());
     return;
   }
-  questions_.AskOwnHub(std::string(kNodesQuestion), "", kHubShowsWithin, [this, reply](const auto& bytes) {
+  questions_.AskOwnHub(peers::kNodes.name, "", peers::kNodes.timeout, [this, reply](const auto& bytes) {
     v1::ListNodesResponse of_hub;
     reply(bytes.ok() && of_hub.ParseFromString(*bytes) ? of_hub : OwnNodes());
   });

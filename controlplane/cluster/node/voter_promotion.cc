@@ -7,11 +7,6 @@
 #include "controlplane/cluster/node/failover.h"
 
 namespace aurora::cluster {
-namespace {
-
-constexpr Duration kPromotionRequestTimeout = Duration::Seconds(2);
-
-}  // namespace
 
 // False: the node is not a live leaf.
 bool FailoverCommands::RequestPromotion(const std::string& node_id) {
@@ -19,7 +14,7 @@ bool FailoverCommands::RequestPromotion(const std::string& node_id) {
   if (leaf == nullptr || !leaf->IsMember()) {
     return false;
   }
-  questions_.router().Ask(node_id, std::string(kPromoteQuestion), "", kPromotionRequestTimeout,
+  questions_.router().Ask(node_id, peers::kPromote.name, "", peers::kPromote.timeout,
                           [](const absl::StatusOr<std::string>&) {});
   return true;
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "controlplane/peers/calls.h"
 #include "controlplane/policy/kinds/stored_object.h"
 #include "shared/base/status.h"
 #include "shared/crypto/random.h"
@@ -121,7 +122,7 @@ void ObjectLedger::BeginIsolation(Done done) {
     } else if (!deps_.ask_peers) {
       make_key({});
     } else {
-      deps_.ask_peers("", std::string(kClaimQuestion), "", [post = deps_.post, make_key](const Responses& responses) {
+      deps_.ask_peers("", peers::kClaimUsage.name, "", [post = deps_.post, make_key](const Responses& responses) {
         post([make_key, responses] { make_key(responses); });
       });
     }
@@ -146,7 +147,7 @@ void ObjectLedger::Claim(const v1::ClaimUsage& claim, Done done) {
       Grant(claim, done);
       return;
     }
-    deps_.ask_peers(*lowest, std::string(kClaimQuestion), claim.SerializeAsString(),
+    deps_.ask_peers(*lowest, peers::kClaimUsage.name, claim.SerializeAsString(),
                     [post = deps_.post, done](const Responses& responses) {
                       post([done, result = ResultOf(responses)] { done(result); });
                     });

@@ -34,7 +34,6 @@ class ObjectLedger {
         ask_peers;
     std::function<void(std::function<void(std::vector<std::string>)> done)> live_nodes;
   };
-  static constexpr std::string_view kClaimQuestion = "ClaimUsage";
 
   explicit ObjectLedger(Deps deps) : deps_(std::move(deps)) {}
 

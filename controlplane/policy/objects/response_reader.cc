@@ -1,5 +1,6 @@
 #include "controlplane/policy/objects/response_reader.h"
 
+#include "controlplane/peers/calls.h"
 #include "shared/base/node_tag.h"
 
 namespace aurora::objects {
@@ -60,7 +61,7 @@ void ResponseReader::Pump(const std::string& node_id) {
   for (; queue.running < kReadsPerNode && !queue.waiting.empty(); queue.waiting.pop_front()) {
     ++queue.running;
     const Waiting& next = queue.waiting.front();
-    deps_.ask_peers(node_id, std::string(kQuestion), next.read.SerializeAsString(),
+    deps_.ask_peers(node_id, peers::kReadResponse.name, next.read.SerializeAsString(),
                     [this, post = deps_.post, node_id, done = next.done](const ObjectLedger::Responses& responses) {
                       post([this, node_id, responses, done] { OnResponse(node_id, responses, done); });
                     });

@@ -21,7 +21,6 @@ namespace aurora::objects {
 
 class ResponseReader {
  public:
-  static constexpr std::string_view kQuestion = "ReadResponse";
   static constexpr size_t kReadsPerNode = 4;
   static constexpr size_t kWaitingMax = 1024;
   using Done = std::function<void(v1::LedgerResponse)>;

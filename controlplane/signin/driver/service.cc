@@ -16,7 +16,6 @@
 namespace aurora::signin {
 namespace {
 
-constexpr std::string_view kQuestion = "SignIn";
 constexpr Duration kQueuedMax = Duration::Seconds(3);
 
 }  // namespace
@@ -64,16 +63,19 @@ void Service::OnCall(const std::string& call, const channel::Reply& reply) {
   });
 }
 
-bool Service::AnswerPeer(const std::string& method, const std::string& request, admin::Reply<std::string>& reply) {
-  if (method != kQuestion || draining_) {
-    return false;
-  }
-  ++running_;
-  server_.OnPeerMessage(request, [this, reply](const std::string& answer) {
-    reply(answer);
-    EndRequest();
+void Service::HandleCalls(peers::Dispatcher& calls) {
+  calls.Handle(peers::kSignIn, [this](const std::string& request, const admin::Reply<std::string>& reply) {
+    if (draining_) {
+      reply(peers::UnsupportedCall());
+      return;
+    }
+
+    ++running_;
+    server_.OnPeerMessage(request, [this, reply](const std::string& answer) {
+      reply(answer);
+      EndRequest();
+    });
   });
-  return true;
 }
 
 void Service::EndRequest() {
@@ -133,7 +135,7 @@ void Service::Ask(const std::string& node, std::string message, Duration within,
     Deliver(done, answers.size() == 1 ? answers.front().second.value_or("") : std::string());
   };
   deps_.cluster == nullptr ? on_answers({})
-                           : deps_.cluster->AskPeers(node, std::string(kQuestion), message, within, on_answers);
+                           : deps_.cluster->CallNodes(node, peers::kSignIn.Within(within), message, on_answers);
 }
 
 void Service::ReadPolicy(const std::string& person, const std::string& resource, Done<absl::StatusOr<Policy>> done) {

@@ -13,6 +13,7 @@
 
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/admin/usage/worker.h"
+#include "controlplane/peers/dispatcher.h"
 #include "controlplane/signin/driver/metrics.h"
 #include "controlplane/signin/oauth/server.h"
 #include "shared/channel/server.h"
@@ -25,8 +26,7 @@ class Service final : private Driver {
   Service(uv::Mailbox& mailbox, const admin::Deps& deps);
 
   void Serve(channel::Server& channel, admin::Handlers& handlers);
-  // For admin::Deps::other_questions.
-  bool AnswerPeer(const std::string& method, const std::string& request, admin::Reply<std::string>& reply);
+  void HandleCalls(peers::Dispatcher& calls);
   void Tick();
   // Accepts nothing new. `done` runs when the running requests have ended, because each may hold a rotated token.
   void Drain(std::function<void()> done);

@@ -16,14 +16,11 @@
 namespace aurora::webhooks {
 namespace {
 
-constexpr std::string_view kSyncQuestion = "SyncWebhooks";
 constexpr std::string_view kMetaQueue = "webhook_queue";  // an aurora.v1.WebhookQueue in base64
 constexpr size_t kWebhooksMax = 1000;
 constexpr size_t kEventsPerTick = 200;
 constexpr size_t kRequestThreads = 4;
 constexpr size_t kTestsWaitingMax = 16;
-// A hub that responds later counts as absent, and then two hubs may send the same event.
-constexpr Duration kMergeWithin = Duration::Seconds(5);
 // A node that does not send leaves a due delivery to the one that does for this long.
 constexpr int64_t kOverdueMs = 3'000;
 constexpr int64_t kFindHubsMs = 15'000;
@@ -157,11 +154,10 @@ void Sender::Advance() {
   }
   merging_until_ms_ = now_ms + kReplyWithinMs;
   unshared_ = false;
-  deps_.cluster->AskGroup(admin::ClusterApi::Group::kHubs, std::string(kSyncQuestion),
-                          Encode(queue_.deliveries()).SerializeAsString(), kMergeWithin,
-                          [this](admin::PeerAnswers responses) {
-                            (void)mailbox_.Post([this, responses = std::move(responses)] { OnMerged(responses); });
-                          });
+  deps_.cluster->CallGroup(peers::Group::kHubs, peers::kSyncWebhooks, Encode(queue_.deliveries()),
+                           [this](admin::PeerAnswers responses) {
+                             (void)mailbox_.Post([this, responses = std::move(responses)] { OnMerged(responses); });
+                           });
 }
 
 void Sender::OnMerged(const admin::PeerAnswers& responses) {
@@ -240,22 +236,20 @@ void Sender::Request(const v1::WebhookSpec& webhook, const Event& event, std::fu
   }
 }
 
-bool Sender::Respond(const std::string& method, const std::string& request, admin::Reply<std::string>& reply) {
-  v1::WebhookQueue theirs;
-  if (method != kSyncQuestion || !theirs.ParseFromString(request)) {
-    return false;
-  }
-  const bool posted = mailbox_.Post([this, reply, deliveries = Decode(theirs)] {
-    unsaved_ = queue_.Merge(deliveries) || unsaved_;
-    Trim();
-    v1::WebhookQueue ours = Encode(queue_.deliveries());
-    ours.set_can_send(CanSend());
-    reply(ours.SerializeAsString());
-  });
-  if (!posted) {
-    reply(Unavailable("it is stopping or overloaded"));
-  }
-  return true;
+void Sender::HandleCalls(peers::Dispatcher& calls) {
+  calls.Handle(peers::kSyncWebhooks,
+               [this](const v1::WebhookQueue& theirs, const admin::Reply<v1::WebhookQueue>& reply) {
+                 const bool posted = mailbox_.Post([this, reply, deliveries = Decode(theirs)] {
+                   unsaved_ = queue_.Merge(deliveries) || unsaved_;
+                   Trim();
+                   v1::WebhookQueue ours = Encode(queue_.deliveries());
+                   ours.set_can_send(CanSend());
+                   reply(std::move(ours));
+                 });
+                 if (!posted) {
+                   reply(Unavailable("it is stopping or overloaded"));
+                 }
+               });
 }
 
 void Sender::Test(const std::string& name, admin::Reply<v1::TestWebhookResponse> reply) {

@@ -18,6 +18,7 @@
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/admin/usage/worker.h"
+#include "controlplane/peers/dispatcher.h"
 #include "controlplane/webhooks/queue/queue.h"
 #include "controlplane/webhooks/sender/endpoint.h"
 #include "shared/uv/mailbox.h"
@@ -30,8 +31,7 @@ class Sender {
 
   // Call it about once a second.
   void Tick();
-  // For admin::Deps::other_questions.
-  bool Respond(const std::string& method, const std::string& request, admin::Reply<std::string>& reply);
+  void HandleCalls(peers::Dispatcher& calls);
   // For admin::Deps::test_webhook.
   void Test(const std::string& name, admin::Reply<v1::TestWebhookResponse> reply);
   // Cancels the running requests and waits for them.

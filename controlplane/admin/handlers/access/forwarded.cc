@@ -14,9 +14,6 @@
 namespace aurora::admin {
 namespace {
 
-// Backups may be large. A node that stops answers nothing, but its stream ends, and with it the wait.
-constexpr Duration kForwardedWithin = Duration::Seconds(600);
-
 constexpr auto kForwarded = std::to_array<std::string_view>(
     {"GetNodeStatus",  "GetEffectiveConfig", "GetProviderStatus", "TestProvider",     "ListExchanges",
      "ListEvents",     "GetSyncStatus",      "ListSyncConflicts", "GetClusterStatus", "ListNodes",
@@ -40,8 +37,8 @@ void Handlers::Forward(const Caller& caller, const std::string& method, const st
     reply(unknown);
     return;
   }
-  deps_.cluster->AskPeers(
-      caller.node_id, "Forwarded", EncodeCall(caller, method, request), kForwardedWithin,
+  deps_.cluster->CallNodes(
+      caller.node_id, peers::kForwarded, EncodeCall(caller, method, request),
       [unknown, node = caller.node_id, reply = std::move(reply)](const PeerAnswers& answers) mutable {
         absl::StatusOr<std::string> answer = answers.empty() ? unknown : answers.front().second;
         if (absl::IsUnavailable(answer.status()) || absl::IsUnimplemented(answer.status())) {

@@ -5,16 +5,16 @@
 #include <utility>
 #include <vector>
 
-#include "controlplane/admin/handlers/audit/marks.h"
+#include "controlplane/admin/audit_copies/marks.h"
 #include "controlplane/admin/handlers/audit/pages.h"
 #include "controlplane/admin/handlers/audit/replies.h"
-#include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
-#include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
+#include "controlplane/admin/services/services.h"
 #include "controlplane/policy/audit/chain.h"
 #include "controlplane/policy/audit/query.h"
+#include "controlplane/service/on_worker.h"
 #include "shared/protojson/protojson.h"
 
 namespace aurora::admin {
@@ -136,7 +136,7 @@ void AuditCalls::Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse>
   AfterWrites(*deps_.store, worker_, std::move(reply),
               [this, node_id, search = r.search(), size = page->size,
                filter = *std::move(filter)]() -> absl::StatusOr<v1::ListAuditResponse> {
-                AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
+                AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_.policy_path));
                 AURORA_ASSIGN_OR_RETURN(audit::Lister log, audit::Lister::Open(db));
                 return ListPage(log, node_id, filter, search, size);
               });
@@ -153,18 +153,18 @@ void AuditCalls::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::
     request.set_node_id(deps_.config->cluster.node_id);
   }
   Everywhere<v1::ListAuditRequest, v1::ListAuditResponse>(
-      {deps_, worker_}, "ListAudit", request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
+      {deps_, worker_}, peers::kListAudit, request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
       [search = r.search(), size = page->size](v1::ListAuditResponse part, v1::ListAuditResponse* all) {
         MergePage(std::move(part), search, size, all);
       },
       WithCopies(worker_, std::move(reply), [this, request, size = page->size](v1::ListAuditResponse* all) {
-        return ListAbsent(chores_.audit(), request, size, all);
+        return ListAbsent(services_.audit(), request, size, all);
       }));
 }
 
 void AuditCalls::Own(const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
   AfterWrites(*deps_.store, worker_, std::move(reply), [this, seq = r.seq()]() -> absl::StatusOr<v1::GetAuditResponse> {
-    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
+    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_.policy_path));
     return EntryAt(db, deps_.config->cluster.node_id, seq);
   });
 }
@@ -176,7 +176,7 @@ void AuditCalls::Handle(const Caller&, const v1::GetAuditRequest& r, Reply<v1::G
     return;
   }
   const std::string& asked = wanted->node_id;
-  reply = OrFromCopy(worker_, chores_.audit(), *wanted, std::move(reply));
+  reply = OrFromCopy(worker_, services_.audit(), *wanted, std::move(reply));
   if (asked == deps_.config->cluster.node_id) {
     Own(r, std::move(reply));
     return;
@@ -186,23 +186,19 @@ void AuditCalls::Handle(const Caller&, const v1::GetAuditRequest& r, Reply<v1::G
     reply(unknown);
     return;
   }
-  deps_.cluster->AskPeers(asked, "GetAudit", r.SerializeAsString(), kPeersAnswerWithin,
-                          [unknown, node_id = asked, reply = std::move(reply)](const PeerAnswers& answers) mutable {
-                            v1::GetAuditResponse out;
-                            if (answers.empty()) {
-                              reply(unknown);
-                            } else if (const auto& answer = answers.front().second; !answer.ok()) {
-                              reply(WithContext(node_id, answer.status()));
-                            } else if (!out.ParseFromString(*answer)) {
-                              reply(Internal(node_id + ": its response cannot be read"));
-                            } else {
-                              reply(std::move(out));
-                            }
-                          });
-}
-
-void AuditCalls::Own(const v1::AuditCopiesRequest& r, Reply<v1::AuditCopiesResponse> reply) {
-  AfterWrites(*deps_.store, worker_, std::move(reply), [this, r] { return chores_.audit().Answer(r); });
+  deps_.cluster->CallNodes(asked, peers::kGetAudit, r,
+                           [unknown, node_id = asked, reply = std::move(reply)](const PeerAnswers& answers) mutable {
+                             v1::GetAuditResponse out;
+                             if (answers.empty()) {
+                               reply(unknown);
+                             } else if (const auto& answer = answers.front().second; !answer.ok()) {
+                               reply(WithContext(node_id, answer.status()));
+                             } else if (!out.ParseFromString(*answer)) {
+                               reply(Internal(node_id + ": its response cannot be read"));
+                             } else {
+                               reply(std::move(out));
+                             }
+                           });
 }
 
 }  // namespace aurora::admin

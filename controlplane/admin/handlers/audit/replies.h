@@ -4,7 +4,8 @@
 #include <memory>
 #include <utility>
 
-#include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/usage/worker.h"
+#include "controlplane/service/on_worker.h"
 
 namespace aurora::admin {
 
@@ -23,14 +24,6 @@ Reply<Response> WithCopies(traffic::Worker& worker, Reply<Response> reply, Add a
       return any || answer.ok() ? absl::StatusOr<Response>(std::move(all)) : answer;
     });
   };
-}
-
-// Answers from the log on the worker's thread, once the store has written what it was given before. So whoever got an
-// answer finds the entry of that call. A log that can no longer be written can still be read.
-template <class Response, class Ask>
-void AfterWrites(store::Store& store, traffic::Worker& worker, Reply<Response> reply, Ask ask) {
-  store.Read([](store::Reader&) { return absl::OkStatus(); },
-             [&worker, reply, ask = std::move(ask)](const absl::Status&) { OnWorker<Response>(worker, reply, ask); });
 }
 
 }  // namespace aurora::admin

@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "controlplane/admin/handlers/audit/marks.h"
+#include "controlplane/admin/audit_copies/marks.h"
 #include "controlplane/admin/handlers/audit/replies.h"
-#include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
+#include "controlplane/admin/services/services.h"
 #include "controlplane/policy/audit/chain.h"
 #include "controlplane/policy/audit/query.h"
 
@@ -221,27 +221,6 @@ void Conclude(const AuditSurvey& survey, v1::VerifyAuditResponse* all) {
 
 }  // namespace
 
-void AuditCalls::Own(const v1::AuditMarksRequest& r, Reply<v1::AuditMarksResponse> reply) {
-  AfterWrites(*deps_.store, worker_, std::move(reply), [this, r]() -> absl::StatusOr<v1::AuditMarksResponse> {
-    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
-    AURORA_ASSIGN_OR_RETURN(audit::Mark newest, audit::Newest(db));
-    newest.node_uid = deps_.store->origin().node_uid;
-    v1::AuditMarksResponse out;
-    admin::ToProto(newest, out.mutable_newest());
-    for (const v1::AuditMark& known : r.known()) {
-      if (known.node_uid() == newest.node_uid) {
-        AURORA_ASSIGN_OR_RETURN(*out.mutable_known_hash(), audit::HashAt(db, known.seq()));
-      }
-    }
-    AURORA_ASSIGN_OR_RETURN(const int64_t first, db.QueryInt64("SELECT COALESCE(MIN(seq), 0) FROM audit_link"));
-    out.set_first_seq(first);
-    if (r.known().empty()) {
-      AURORA_RETURN_IF_ERROR(chores_.marks().AddRemembered(db, r.after_uid(), &out));
-    }
-    return out;
-  });
-}
-
 void AuditCalls::Own(const v1::CheckAuditRequest& r, Reply<v1::VerifyAuditResponse> reply) {
   AfterWrites(*deps_.store, worker_, std::move(reply), [this, r]() -> absl::StatusOr<v1::VerifyAuditResponse> {
     const std::string uid = deps_.store->origin().node_uid;
@@ -251,7 +230,7 @@ void AuditCalls::Own(const v1::CheckAuditRequest& r, Reply<v1::VerifyAuditRespon
         marks.push_back(FromProto(mark));
       }
     }
-    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
+    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_.policy_path));
     AURORA_ASSIGN_OR_RETURN(audit::Report report, audit::Verify(db, marks));
     v1::VerifyAuditResponse out;
     *out.add_logs() = LogOf(deps_.config->cluster.node_id, std::move(report), marks);
@@ -265,13 +244,13 @@ void AuditCalls::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1
   survey->selected = r.node_id();
   const Reply<Response> finish =
       WithCopies(worker_, std::move(reply), [this, survey](Response* all) -> absl::StatusOr<bool> {
-        AURORA_ASSIGN_OR_RETURN(const bool any, VerifyGone(chores_.audit(), *survey, all));
+        AURORA_ASSIGN_OR_RETURN(const bool any, VerifyGone(services_.audit(), *survey, all));
         Conclude(*survey, all);
         return any;
       });
   const auto check = [this, survey, finish] {
     Everywhere<v1::CheckAuditRequest, Response>(
-        {deps_, worker_}, "CheckAudit", survey->RequestForMembers(),
+        {deps_, worker_}, peers::kCheckAudit, survey->RequestForMembers(),
         [this](const auto& own, auto done) { Own(own, std::move(done)); },
         [](const Response& part, Response* all) { all->mutable_logs()->MergeFrom(part.logs()); }, finish);
   };
@@ -281,14 +260,13 @@ void AuditCalls::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1
   }
   const auto ask = [this](const std::string& node_id, const std::string& request, AnswersReply done) {
     if (node_id != deps_.config->cluster.node_id) {
-      deps_.cluster->AskPeers(node_id, "AuditMarks", request, kPeersAnswerWithin, std::move(done));
+      deps_.cluster->AskPeers(node_id, peers::kAuditMarks.name, request, peers::kAuditMarks.timeout, std::move(done));
       return;
     }
-    Decoded<v1::AuditMarksRequest, v1::AuditMarksResponse>(
-        request, [this](const auto& own, auto respond) { Own(own, std::move(respond)); },
-        [node_id, done = std::move(done)](absl::StatusOr<std::string> own) mutable {
-          done({{node_id, std::move(own)}});
-        });
+    own_.Dispatch(peers::kAuditMarks.name, request,
+                  [node_id, done = std::move(done)](absl::StatusOr<std::string> own) mutable {
+                    done({{node_id, std::move(own)}});
+                  });
   };
   survey->unread = {{"", ""}, {deps_.config->cluster.node_id, ""}};
   CollectMarks(survey, ask, check);

@@ -7,13 +7,15 @@
 #include <thread>
 #include <utility>
 
+#include "aurora/v1/backup.pb.h"
 #include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/peers/dispatcher.h"
 
 namespace aurora::admin {
 namespace {
 
 constexpr std::chrono::milliseconds kCheckStopEvery{50};
-constexpr Duration kRecordsWithin = Duration::Seconds(30);  // they may wait behind slow reports
+constexpr Duration kRecordsWithin = peers::kRestoreRecords.timeout;  // for every call of a backup
 
 }  // namespace
 
@@ -52,7 +54,7 @@ absl::StatusOr<std::vector<backup::Member>> ClusterNodes::Members() {
   // An empty restore goes to all at once, so that silent nodes cost one timeout together. An older version rejects it.
   for (const ClusterApi::Group group : {ClusterApi::Group::kAll, ClusterApi::Group::kHubs}) {
     AURORA_ASSIGN_OR_RETURN(const PeerAnswers answers, Await<PeerAnswers>([&](auto done) {
-                              cluster->AskGroup(group, backup::kRestoreQuestion, "", kPeersAnswerWithin, done);
+                              cluster->CallGroup(group, peers::kRestoreRecords.Within(peers::kQueryTimeout), {}, done);
                             }));
     for (const auto& [node_id, answer] : answers) {
       others[node_id] = {node_id, group == ClusterApi::Group::kHubs,
@@ -69,7 +71,7 @@ absl::StatusOr<std::vector<backup::Member>> ClusterNodes::Members() {
 absl::StatusOr<std::string> ClusterNodes::Ask(const std::string& node_id, const std::string& method,
                                               const std::string& request) {
   if (node_id == own_.node_id()) {
-    return Await<std::string>([&](auto done) { own_.AnswerPeer(method, request, done); });
+    return Await<std::string>([&](auto done) { own_.peer_calls().Dispatch(method, request, done); });
   }
   AURORA_ASSIGN_OR_RETURN(PeerAnswers answers, Await<PeerAnswers>([&](auto done) {
                             deps_.cluster->AskPeers(node_id, method, request, kRecordsWithin, done);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "controlplane/admin/handlers/access/call_codec.h"
 #include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/peers/calls.h"
 
 namespace aurora::admin {
 namespace {
@@ -35,7 +36,8 @@ void ListOtherBackups(const Deps& deps, std::function<void(v1::ListBackupsRespon
     }
     done(std::move(all));
   };
-  deps.cluster->AskPeers("", "Forwarded", EncodeCall({}, "ListBackups", ""), kPeersAnswerWithin, std::move(merge));
+  deps.cluster->CallNodes("", peers::kForwarded.Within(peers::kQueryTimeout), EncodeCall({}, "ListBackups", ""),
+                          std::move(merge));
 }
 
 }  // namespace

@@ -1,28 +1,28 @@
 // BackupResponder: this node's part in a backup or restore that any node runs. Source: docs/protocols/backup.md.
-// Thread: Respond on any; the work on the worker's. Errors: those of the data plane and of the files.
+// Thread: calls arrive on any; the work on the worker's. Errors: those of the data plane and of the files.
 #pragma once
 
 #include <string>
 
 #include "controlplane/admin/backup/usage_merge.h"
 #include "controlplane/admin/handlers/deps.h"
+#include "controlplane/peers/dispatcher.h"
 
 namespace aurora::admin {
 
 class BackupResponder {
  public:
-  BackupResponder(const Deps& deps, traffic::Worker& worker, Chores& chores)
-      : deps_(deps), worker_(worker), chores_(chores) {}
+  BackupResponder(const Deps& deps, traffic::Worker& worker, Services& services)
+      : deps_(deps), worker_(worker), services_(services) {}
 
-  // Responds to the questions in controlplane/admin/backup/nodes.h. False: the method is another one.
-  bool Respond(const std::string& method, const std::string& question, Reply<std::string>& reply);
+  void HandleCalls(peers::Dispatcher& calls);
 
  private:
-  absl::StatusOr<std::string> Restore(const std::string& question);
+  absl::StatusOr<v1::RestoreRecordsResponse> Restore(const v1::RestoreRecordsRequest& request);
 
   const Deps& deps_;
   traffic::Worker& worker_;
-  Chores& chores_;
+  Services& services_;
   backup::UsageMerge usage_;
 };
 

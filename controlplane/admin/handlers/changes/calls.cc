@@ -5,13 +5,13 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
-#include "controlplane/admin/handlers/budgets/reconciler.h"
-#include "controlplane/admin/handlers/changes/failure_watch.h"
-#include "controlplane/admin/handlers/changes/keeper.h"
+#include "controlplane/admin/budgets/reconciler.h"
 #include "controlplane/admin/handlers/changes/repricer.h"
 #include "controlplane/admin/handlers/changes/undo.h"
 #include "controlplane/admin/handlers/changes/view.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/changes/copies/keeper.h"
+#include "controlplane/changes/watch/failure_watch.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "shared/schema/kinds.h"
 
@@ -136,7 +136,7 @@ void ChangeCalls::Handle(const Caller& c, const v1::UndoChangeRequest& r, const 
     AURORA_ASSIGN_OR_RETURN(*change,
                             r.id().empty() ? LatestChangeOf(history, c, alarms) : FindChange(history, c, r.id()));
     AURORA_ASSIGN_OR_RETURN(*earlier_undo, history.UndoOf(change->id()));
-    return undo->Run(tx, *change);
+    return undo->Run(tx, *change, /*why_stays=*/nullptr);
   };
   const auto done = [=, this](const absl::Status& status) {
     if (!status.ok()) {

@@ -4,9 +4,9 @@
 #include <set>
 
 #include "controlplane/admin/handlers/access/team.h"
-#include "controlplane/admin/handlers/changes/keeper.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/admin/handlers/policy/unreadable_secrets.h"
+#include "controlplane/changes/copies/keeper.h"
 #include "controlplane/changes/history/history.h"
 #include "controlplane/changes/undo/restore.h"
 #include "controlplane/changes/undo/summary.h"

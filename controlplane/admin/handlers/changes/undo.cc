@@ -63,8 +63,13 @@ Undo::Undo(const Deps& deps, Caller caller, v1::UndoChangeRequest request)
   caller_.journal = recorder_;
 }
 
-absl::Status Undo::Run(const store::Transaction& tx, const v1::ChangeRecord& change,
-                       const std::function<std::string(const v1::ChangedRow&)>& why_stays) {
+std::shared_ptr<Reversion> Undo::Automatic(const Deps& deps) {
+  auto undo = std::make_shared<Undo>(deps, Caller{"revert-on-errors"}, v1::UndoChangeRequest());
+  undo->recorder().record().set_automatic(true);
+  return undo;
+}
+
+absl::Status Undo::Run(const store::Transaction& tx, const v1::ChangeRecord& change, const WhyStays& why_stays) {
   recorder_->record().set_undoes(change.id());
   std::vector<const v1::ChangedRow*> rows;
   bool hidden = change.omitted_rows() > 0;

@@ -10,16 +10,19 @@
 #include <vector>
 
 #include "controlplane/admin/handlers/changes/recorder.h"
+#include "controlplane/changes/watch/reversion.h"
 
 namespace aurora::admin {
 
-class Undo {
+class Undo final : public Reversion {
  public:
   Undo(const Deps& deps, Caller caller, v1::UndoChangeRequest request);
+  // Returns an undo in the name of --revert-on-errors.
+  static std::shared_ptr<Reversion> Automatic(const Deps& deps);
 
   // `why_stays` returns why a row is left out, or "". It may be empty.
-  absl::Status Run(const store::Transaction& tx, const v1::ChangeRecord& change,
-                   const std::function<std::string(const v1::ChangedRow&)>& why_stays = nullptr);
+  absl::Status Run(const store::Transaction& tx, const v1::ChangeRecord& change, const WhyStays& why_stays) override;
+  const v1::ChangeRecord* Committed() const override { return recorder_->committed() ? &recorder_->record() : nullptr; }
 
   ChangeRecorder& recorder() { return *recorder_; }
   // The row whose enforcement tells that of all; absent: nothing was written.

@@ -9,12 +9,12 @@
 #include "controlplane/admin/handlers/access/method_table.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/entities_impl.h"
-#include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/handlers/plans/entities.h"
 #include "controlplane/admin/handlers/plans/spending.h"
 #include "controlplane/admin/recent/recent_traffic.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "controlplane/service/on_worker.h"
 #include "shared/policyfile/planned_write.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
@@ -28,7 +28,6 @@ constexpr size_t kAllPeersTrafficBytesMax = size_t{24} << 20;
 constexpr int kFirstKeysMax = 2000;
 constexpr int kSpendingQueriesMax = 16;
 constexpr int64_t kKeyInUseSeconds = int64_t{7} * 24 * 3600;
-constexpr Duration kPeerTrafficWithin = Duration::Seconds(4);
 constexpr Duration kEvaluationWithin = Duration::Seconds(15);
 
 // Requests of such workflows leave no rows to replay.
@@ -136,8 +135,10 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
       }
     }
     query.set_bytes_max(kOwnTrafficBytesMax);
-    calls_.ReadOwnTraffic(query.SerializeAsString(),
-                          Await([this](const absl::StatusOr<std::string>& part) { AddTraffic("this node", part); }));
+    calls_.ReadOwnTraffic(query, Await([this](const absl::StatusOr<v1::RecentTraffic>& own) {
+                            AddTraffic("this node",
+                                       own.ok() ? absl::StatusOr<std::string>(own->SerializeAsString()) : own.status());
+                          }));
     if (deps_.cluster == nullptr) {
       return;
     }
@@ -150,7 +151,7 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
       }
     };
     query.set_bytes_max(kPeerTrafficBytesMax);
-    deps_.cluster->AskPeers("", std::string(kQuestion), query.SerializeAsString(), kPeerTrafficWithin, Await(add_all));
+    deps_.cluster->CallNodes("", peers::kRecentTraffic, query, Await(add_all));
   }
 
   void AddTraffic(const std::string& node, const absl::StatusOr<std::string>& part) {
@@ -268,15 +269,11 @@ void PlanCalls::Handle(const Caller& c, const v1::PlanChangeRequest& r, Reply<v1
   }
 }
 
-void PlanCalls::ReadOwnTraffic(const std::string& request, Reply<std::string> reply) {
-  OnWorker<std::string>(reader_, std::move(reply), [this, request]() -> absl::StatusOr<std::string> {
-    v1::RecentTrafficRequest query;
-    if (!query.ParseFromString(request)) {
-      return InvalidArgument("the query cannot be read");
-    }
+void PlanCalls::ReadOwnTraffic(const v1::RecentTrafficRequest& query, Reply<v1::RecentTraffic> reply) {
+  OnWorker(reader_, std::move(reply), [this, query]() -> absl::StatusOr<v1::RecentTraffic> {
     AURORA_ASSIGN_OR_RETURN(v1::RecentTraffic recent, traffic::ReadRecentTraffic(deps_.traffic_path, query));
     recent.set_region(deps_.config->cluster.region);
-    return recent.SerializeAsString();
+    return recent;
   });
 }
 

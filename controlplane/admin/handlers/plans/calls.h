@@ -4,25 +4,23 @@
 // Always: nothing is written. It checks the permissions of the write, and replays only a team's own requests.
 #pragma once
 
-#include <string>
-#include <string_view>
-
 #include "controlplane/admin/handlers/calls.h"
 #include "controlplane/admin/usage/worker.h"
+
+namespace aurora::v1 {
+class RecentTraffic;
+class RecentTrafficRequest;
+}  // namespace aurora::v1
 
 namespace aurora::admin {
 
 class PlanCalls {
  public:
-  // What other nodes are asked.
-  static constexpr std::string_view kQuestion = "RecentTraffic";
-
   PlanCalls(const Deps& deps, TrafficCalls& traffic, traffic::Worker& reader)
       : deps_(deps), traffic_(traffic), reader_(reader) {}
 
   void Handle(const Caller& c, const v1::PlanChangeRequest& r, Reply<v1::PlanChangeResponse> reply);
-  // Takes an encoded RecentTrafficRequest, and returns this node's encoded RecentTraffic.
-  void ReadOwnTraffic(const std::string& request, Reply<std::string> reply);
+  void ReadOwnTraffic(const v1::RecentTrafficRequest& query, Reply<v1::RecentTraffic> reply);
   void Stop() { replays_.Stop(); }
 
  private:

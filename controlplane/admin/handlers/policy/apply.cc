@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "controlplane/admin/handlers/budgets/reconciler.h"
+#include "controlplane/admin/budgets/reconciler.h"
 #include "controlplane/admin/handlers/policy/apply_set.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/policy/kinds/field.h"

@@ -11,11 +11,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "controlplane/admin/handlers/backup/responder.h"
-#include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/handlers/traffic/person_filter.h"
+#include "controlplane/admin/services/services.h"
 #include "controlplane/admin/sums/grouping.h"
 #include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/findings.h"
@@ -108,60 +107,9 @@ absl::Status WithUnsearchedNodes(const absl::Status& error, const std::string& s
 
 }  // namespace
 
-void Handlers::AnswerPeer(const std::string& method, const std::string& request, Reply<std::string> reply) {
-  const auto traffic = [this](const auto& r, auto done) { traffic_->Own(r, std::move(done)); };
-  const auto audit = [this](const auto& r, auto done) { audit_->Own(r, std::move(done)); };
-  if (chores_->usage().Respond(method, request, reply) || backup_responder_->Respond(method, request, reply)) {
-    return;
-  }
-  if (method == "ListUsage") {
-    Decoded<v1::ListUsageRequest, v1::ListUsageResponse>(request, traffic, std::move(reply));
-  } else if (method == "ListFindings") {
-    Decoded<v1::ListFindingsRequest, v1::ListFindingsResponse>(request, traffic, std::move(reply));
-  } else if (method == PlanCalls::kQuestion) {
-    plans_->ReadOwnTraffic(request, std::move(reply));
-  } else if (method == "Explain") {
-    Decoded<v1::ExplainRequest, v1::ExplainResponse>(request, traffic, std::move(reply));
-  } else if (method == "ListAudit") {
-    Decoded<v1::ListAuditRequest, v1::ListAuditResponse>(request, audit, std::move(reply));
-  } else if (method == "GetAudit") {
-    Decoded<v1::GetAuditRequest, v1::GetAuditResponse>(request, audit, std::move(reply));
-  } else if (method == "AuditMarks") {
-    Decoded<v1::AuditMarksRequest, v1::AuditMarksResponse>(request, audit, std::move(reply));
-  } else if (method == "AuditCopies") {
-    Decoded<v1::AuditCopiesRequest, v1::AuditCopiesResponse>(request, audit, std::move(reply));
-  } else if (method == "Handover") {
-    Decoded<v1::HandoverRequest, v1::HandoverResponse>(request, std::bind_front(&Handlers::TakeOver, this),
-                                                       std::move(reply));
-  } else if (method == "CheckAudit") {
-    Decoded<v1::CheckAuditRequest, v1::VerifyAuditResponse>(request, audit, std::move(reply));
-  } else if (method == BudgetReconciler::kQuestion) {
-    chores_->budgets().Hurry();
-    reply(std::string());
-  } else if (method == BudgetPass::kConfirmQuestion) {
-    chores_->budgets().ConfirmCounts(std::move(reply));
-  } else if (method == ChangeKeeper::kQuestion) {
-    chores_->changes().Respond(request, reply);
-  } else if (method == FailureWatch::kQuestion) {
-    chores_->failures().Respond(request, reply);
-  } else if (method == kLeafCall) {
-    AnswerLeaf(request, std::move(reply));
-  } else if (method == "Forwarded") {
-    AnswerForwarded(request, std::move(reply));
-  } else if (!deps_.other_questions || !deps_.other_questions(method, request, reply)) {
-    reply(absl::UnimplementedError("its version does not support this query"));
-  }
-}
-
-void Handlers::TakeOver(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> reply) {
-  chores_->TakeOver(r.node_id(), [reply](const absl::Status& status) {
-    status.ok() ? reply(v1::HandoverResponse()) : reply(status);
-  });
-}
-
 void TrafficCalls::Handle(const Caller& c, const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
   const auto is_empty = [](const v1::ListUsageResponse& out) { return out.entries().empty(); };
-  reply = PersonFallback(*this, *deps_.store, chores_.usage()).Wrap(c, r, is_empty, std::move(reply));
+  reply = PersonFallback(*this, *deps_.store, services_.usage()).Wrap(c, r, is_empty, std::move(reply));
   const auto page = PageOf(r.page_size(), r.page_token());
   const auto request = std::make_shared<v1::ListUsageRequest>(r);
   if (const absl::Status status = page.ok() ? CompleteLogRequest(deps_.unix_ms(), request.get()) : page.status();
@@ -191,10 +139,10 @@ void TrafficCalls::ListEverywhere(const v1::ListUsageRequest& r, size_t page_siz
       *page->mutable_searched_back_to() = google::protobuf::util::TimeUtil::MicrosecondsToTimestamp(next_id);
     }
     const sums::Interval ids = IdsOfPage(*request, *page);
-    ReplyWithGoneRows(worker_, chores_.usage(), ids, request->node_id(), *std::move(page), reply);
+    ReplyWithGoneRows(worker_, services_.usage(), ids, request->node_id(), *std::move(page), reply);
   };
   Everywhere<v1::ListUsageRequest, v1::ListUsageResponse>(
-      {deps_, worker_}, "ListUsage", r, [this](const auto& own, auto done) { Own(own, std::move(done)); },
+      {deps_, worker_}, peers::kListUsage, r, [this](const auto& own, auto done) { Own(own, std::move(done)); },
       [page_size, request](v1::ListUsageResponse part, v1::ListUsageResponse* all) {
         traffic::KeepMatches(*request, &part);
         traffic::Merge(std::move(part), page_size, all);
@@ -213,13 +161,12 @@ void TrafficCalls::FindEverywhere(const v1::ExplainRequest& r, Reply<v1::Explain
       }
     }
     OnWorker(worker_, reply, [this, own, answers]() -> absl::StatusOr<Response> {
-      return WithUnsearchedNodes(own, deps_.config->cluster.node_id, answers, chores_.usage());
+      return WithUnsearchedNodes(own, deps_.config->cluster.node_id, answers, services_.usage());
     });
   };
-  Own(r, [cluster = deps_.cluster, bytes = r.SerializeAsString(), finish,
-          reply = std::move(reply)](absl::StatusOr<Response> own) {
+  Own(r, [cluster = deps_.cluster, r, finish, reply = std::move(reply)](absl::StatusOr<Response> own) {
     if (cluster != nullptr && (absl::IsNotFound(own.status()) || absl::IsResourceExhausted(own.status()))) {
-      cluster->AskPeers("", "Explain", bytes, kPeersAnswerWithin, std::bind_front(finish, own.status()));
+      cluster->CallNodes("", peers::kExplain, r, std::bind_front(finish, own.status()));
     } else {
       reply(std::move(own));
     }

@@ -10,31 +10,12 @@
 
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers.h"
-#include "controlplane/admin/handlers/on_worker.h"
-#include "controlplane/admin/handlers/traffic/keeper.h"
 #include "controlplane/admin/usage/worker.h"
+#include "controlplane/admin/usage_copies/keeper.h"
+#include "controlplane/service/on_worker.h"
 #include "shared/base/status.h"
-#include "shared/protojson/valid_text.h"
 
 namespace aurora::admin {
-
-// Decodes a question of another node, has `own` answer it, and encodes the answer.
-template <class Request, class Response, class Own>
-void Decoded(const std::string& bytes, Own own, Reply<std::string> reply) {
-  Request request;
-  if (!request.ParseFromString(bytes)) {
-    reply(InvalidArgument("the query cannot be read"));
-    return;
-  }
-  own(request, Reply<Response>([reply = std::move(reply)](absl::StatusOr<Response> answer) mutable {
-        if (answer.ok()) {
-          protojson::MakeTextValid(*answer);
-          reply(answer->SerializeAsString());
-        } else {
-          reply(answer.status());
-        }
-      }));
-}
 
 // Removes and returns what a node has reported about itself in its own response: a part without a node id.
 template <class Response>
@@ -96,6 +77,7 @@ void ReplyWithGoneRows(traffic::Worker& worker, UsageKeeper& usage, sums::Interv
 struct Question {
   std::string node_id;  // "" = all
   std::string method;
+  Duration timeout;
   std::string request;
 
   absl::Status Unknown() const { return NotFound("node_id: \"" + node_id.substr(0, 100) + "\" is not a member"); }
@@ -106,7 +88,7 @@ template <class Response, class Merge>
 void AskOthers(const Asker& asker, const Question& question, Merge merge, Response all, Reply<Response> reply) {
   auto joined = std::make_shared<Response>(std::move(all));
   asker.deps.cluster->AskPeers(
-      question.node_id, question.method, question.request, kPeersAnswerWithin, [=](PeerAnswers answers) {
+      question.node_id, question.method, question.request, question.timeout, [=](PeerAnswers answers) {
         if (answers.empty() && !question.node_id.empty()) {
           reply(question.Unknown());
           return;
@@ -126,10 +108,10 @@ void AskOthers(const Asker& asker, const Question& question, Merge merge, Respon
 
 // `own`: void(const Request&, Reply<Response>), answers for this node. The request's node_id chooses one node.
 template <class Request, class Response, class Own, class Merge>
-void Everywhere(const Asker& asker, const std::string& method, const Request& request, Own own, Merge merge,
-                Reply<Response> reply) {
+void Everywhere(const Asker& asker, const peers::Call<Request, Response>& call, const Request& request, Own own,
+                Merge merge, Reply<Response> reply) {
   const std::string self = asker.deps.config->cluster.node_id;
-  const Question question{request.node_id(), method, request.SerializeAsString()};
+  const Question question{request.node_id(), call.name, call.timeout, request.SerializeAsString()};
   const bool here = question.node_id.empty() || question.node_id == self;
   if (!here && asker.deps.cluster == nullptr) {
     reply(question.Unknown());

@@ -3,15 +3,15 @@
 
 #include <utility>
 
-#include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
-#include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
 #include "controlplane/admin/handlers/traffic/person_filter.h"
+#include "controlplane/admin/services/services.h"
 #include "controlplane/admin/usage/index/log_search.h"
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/service/on_worker.h"
 
 namespace aurora::admin {
 
@@ -24,7 +24,7 @@ void TrafficCalls::Own(const v1::ListFindingsRequest& r, Reply<v1::ListFindingsR
 void TrafficCalls::Handle(const Caller& c, const v1::ListFindingsRequest& r, Reply<v1::ListFindingsResponse> reply) {
   using Response = v1::ListFindingsResponse;
   const auto is_empty = [](const Response& out) { return out.guardrails().empty(); };
-  reply = PersonFallback(*this, *deps_.store, chores_.usage()).Wrap(c, r, is_empty, std::move(reply));
+  reply = PersonFallback(*this, *deps_.store, services_.usage()).Wrap(c, r, is_empty, std::move(reply));
   v1::ListFindingsRequest request = r;
   request.mutable_filter()->set_user_path(kinds::AskedUserPath(r.filter().user_path()));
   if (const absl::Status status = traffic::CompleteFindingsRequest(deps_.unix_ms(), &request); !status.ok()) {
@@ -40,11 +40,11 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListFindingsRequest& r, Rep
     *all->mutable_since() = request.since();
     *all->mutable_until() = request.until();
     const sums::Interval ids = {traffic::MicrosOf(request.since()) - 1, traffic::MicrosOf(request.until())};
-    ReplyWithGoneRows(worker_, chores_.usage(), ids, request.node_id(), *std::move(all), reply);
+    ReplyWithGoneRows(worker_, services_.usage(), ids, request.node_id(), *std::move(all), reply);
   };
   Everywhere<v1::ListFindingsRequest, Response>(
-      {deps_, worker_}, "ListFindings", request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
-      traffic::MergeFindings, arrange);
+      {deps_, worker_}, peers::kListFindings, request,
+      [this](const auto& own, auto done) { Own(own, std::move(done)); }, traffic::MergeFindings, arrange);
 }
 
 }  // namespace aurora::admin

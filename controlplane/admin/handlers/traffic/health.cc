@@ -6,12 +6,13 @@
 #include <utility>
 
 #include "controlplane/admin/handlers/access/call_codec.h"
-#include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
-#include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/services/services.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/admin/usage/summary.h"
+#include "controlplane/peers/calls.h"
+#include "controlplane/service/on_worker.h"
 #include "shared/protojson/protojson.h"
 
 namespace aurora::admin {
@@ -131,8 +132,8 @@ void TrafficCalls::FindHealth(bool models, Reply<ClusterHealth> reply) {
     if (deps_.cluster == nullptr) {
       with_circuits({});
     } else {
-      deps_.cluster->AskPeers("", "Forwarded", EncodeCall({}, "GetProviderStatus", ""), kPeersAnswerWithin,
-                              with_circuits);
+      deps_.cluster->CallNodes("", peers::kForwarded.Within(peers::kQueryTimeout),
+                               EncodeCall({}, "GetProviderStatus", ""), with_circuits);
     }
   };
   v1::GetProviderStatusRequest own;
@@ -146,7 +147,7 @@ void TrafficCalls::FindHealth(bool models, Reply<ClusterHealth> reply) {
     recent.set_group_by("provider,model");
     recent.mutable_since()->set_seconds(deps_.unix_ms() / 1000 - kRecentS);
     health->status = *std::move(status);
-    chores_.usage().Summarize(recent, {.latencies = false}, with_attempts);
+    services_.usage().Summarize(recent, {.latencies = false}, with_attempts);
   });
 }
 

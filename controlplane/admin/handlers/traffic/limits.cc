@@ -8,11 +8,11 @@
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
-#include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "controlplane/service/on_worker.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 

@@ -3,10 +3,10 @@
 
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
-#include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/service/on_worker.h"
 #include "shared/protojson/protojson.h"
 
 namespace aurora::admin {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "controlplane/admin/handlers/handlers.h"
-#include "controlplane/admin/handlers/traffic/keeper.h"
+#include "controlplane/admin/usage_copies/keeper.h"
 
 namespace aurora::admin {
 

@@ -2,9 +2,9 @@
 #include <set>
 
 #include "controlplane/admin/handlers/handlers_impl.h"
-#include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/admin/usage/usage_queries.h"
+#include "controlplane/service/on_worker.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 

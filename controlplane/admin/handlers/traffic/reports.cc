@@ -7,18 +7,18 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
-#include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/handlers/traffic/budgets.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/handlers/traffic/person_filter.h"
+#include "controlplane/admin/services/services.h"
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/admin/usage/usage_group.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "controlplane/policy/rbac/team_paths.h"
+#include "controlplane/service/on_worker.h"
 
 namespace aurora::admin {
 namespace {
@@ -389,7 +389,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
   const auto key = static_cast<int>(grouping->Find("auth_key"));
   const bool by_key = static_cast<size_t>(key) < grouping->size();
   const auto is_empty = [](const Response& out) { return out.total().requests() == 0; };
-  reply = PersonFallback(*this, *deps_.store, chores_.usage()).Wrap(c, r, is_empty, std::move(reply));
+  reply = PersonFallback(*this, *deps_.store, services_.usage()).Wrap(c, r, is_empty, std::move(reply));
   auto respond = [this, request, query, key, by_key,
                   reply = std::move(reply)](const absl::StatusOr<UsageKeeper::SharedReport>& report) mutable {
     if (!report.ok()) {
@@ -412,7 +412,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
       return names_first ? Arrange(query, named) : absl::OkStatus();
     });
   };
-  chores_.usage().Summarize(request, {.reuse = !r.page_token().empty()}, std::move(respond));
+  services_.usage().Summarize(request, {.reuse = !r.page_token().empty()}, std::move(respond));
 }
 
 void TrafficCalls::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v1::ListKeyUsageResponse> reply) {
@@ -431,11 +431,12 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Rep
   const bool sees_parent = !path.empty() && (c.role != access::kTeam || access::Covers(c.user_path, ParentOf(path)));
   const auto is_empty = [](const v1::ListKeyUsageResponse& out) { return out.keys().empty(); };
   FromSpending<v1::ListKeyUsageResponse>(
-      {deps_, chores_.usage(), worker_, ContinuesList(r), sees_parent ? std::string(ParentOf(path)) : path}, c, request,
+      {deps_, services_.usage(), worker_, ContinuesList(r), sees_parent ? std::string(ParentOf(path)) : path}, c,
+      request,
       [r, month = sums::TimeLabel(sums::TimeUnit::kMonth, now_s)](Spending& spending, Budgets& budgets) {
         return KeysOf(r, month, spending, budgets);
       },
-      PersonFallback(*this, *deps_.store, chores_.usage()).Wrap(c, r, is_empty, std::move(reply)));
+      PersonFallback(*this, *deps_.store, services_.usage()).Wrap(c, r, is_empty, std::move(reply)));
 }
 
 void TrafficCalls::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::ListTeamsResponse> reply) {
@@ -459,8 +460,8 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<
         ArrangeWithBudgets(QueryOf(r, "-cost_nano_usd"), &out, [&] { AddTeamBudgets(budgets, &out); }));
     return out;
   };
-  FromSpending<Response>({deps_, chores_.usage(), worker_, ContinuesList(r), paths}, c, request, build,
-                         PersonFallback(*this, *deps_.store, chores_.usage()).Wrap(c, r, is_empty, std::move(reply)));
+  FromSpending<Response>({deps_, services_.usage(), worker_, ContinuesList(r), paths}, c, request, build,
+                         PersonFallback(*this, *deps_.store, services_.usage()).Wrap(c, r, is_empty, std::move(reply)));
 }
 
 }  // namespace aurora::admin

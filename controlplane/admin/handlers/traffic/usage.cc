@@ -6,16 +6,16 @@
 
 #include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/audit/audited.h"
-#include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
-#include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
+#include "controlplane/admin/services/services.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "controlplane/policy/rbac/team_paths.h"
+#include "controlplane/service/on_worker.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 
@@ -190,7 +190,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Rep
   call.mutable_reprice()->set_until_us(until);
   call.mutable_reprice()->set_after_row(r.page_token().empty() ? 0 : std::stoll(r.page_token()));
   AskTraffic<Response>(
-      chores_.budgets().AfterReprice(std::move(reply)),
+      services_.AfterReprice(std::move(reply)),
       [&config = *deps_.config, call]() -> absl::StatusOr<Response> {
         AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::CallDataPlane(config, call));
         Response out;
@@ -200,7 +200,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Rep
       [this, since](Response answer, Reply<Response> done) {
         // Unchanged rows are counted again too, because totals that 0.3.0 has written lack the prompt cache savings.
         if (answer.requests() > 0) {
-          chores_.usage().Repriced(since);
+          services_.usage().Repriced(since);
         }
         done(std::move(answer));
       });

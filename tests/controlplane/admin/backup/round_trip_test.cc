@@ -60,7 +60,7 @@ struct Machine {
     if (method == "AuditCopies") {
       return AuditCopies(Parsed<v1::AuditCopiesRequest>(question));
     }
-    if (method == kTotalsQuestion) {  // three pages of one row
+    if (method == "LimitTotals") {  // three pages of one row
       auto frame = Parsed<v1::ClaimsFrame>(question);
       v1::TotalsPage& page = *frame.mutable_totals();
       page.add_limit(page.place());

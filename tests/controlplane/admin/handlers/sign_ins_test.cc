@@ -1,4 +1,4 @@
-#include "controlplane/admin/handlers/audit/sign_ins.h"
+#include "controlplane/admin/audit_copies/sign_ins.h"
 
 #include "tests/support/test.h"
 

@@ -1,0 +1,306 @@
+#include "controlplane/admin/budgets/pass.h"
+
+#include <algorithm>
+#include <condition_variable>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "controlplane/admin/usage/summary.h"
+#include "controlplane/policy/kinds/spending.h"
+#include "shared/base/calendar_period.h"
+#include "shared/base/status.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+constexpr std::string_view kMetaBudgetsSince = "budgets_reconciled_since_ms";
+constexpr Duration kPassStepWithin = Duration::Seconds(30);
+constexpr Duration kPassStopsWithin = Duration::Millis(20);
+constexpr int kReportsOfPassMax = 4;
+
+// The period of a Budget, or the name of a ModelBudget.
+std::string SuffixOfBudget(const std::string& name) {
+  return name.substr(name.rfind('@') + 1);
+}
+
+bool IsModelBudget(const std::string& name) {
+  return !kinds::IsPeriodName(SuffixOfBudget(name));
+}
+
+template <class Budget>
+std::string NameOfBudget(const Budget& budget, const std::string& period) {
+  return budget.scope() + "@" + (budget.model_budget().empty() ? period : budget.model_budget());
+}
+
+template <class Spec, class Visit>
+absl::Status ForEachBudget(store::Reader& reader, std::string_view kind, Visit visit) {
+  std::string after;
+  for (bool more = true; more;) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> page, reader.List(kind, after, store::kListMax));
+    for (const store::Entry& entry : page) {
+      after = entry.id;
+      if (Spec spec; spec.ParseFromString(entry.resolved.value_or(""))) {
+        visit(entry.id, spec);
+      }
+    }
+    more = page.size() == store::kListMax;
+  }
+  return absl::OkStatus();
+}
+
+bool HasKeyBudget(const v1::BudgetUsage& usage) {
+  return std::any_of(usage.budgets().begin(), usage.budgets().end(),
+                     [](const auto& budget) { return budget.scope().starts_with("key:"); });
+}
+
+// The range ends in the future, so that the current hour comes from the sums and not from the logs.
+v1::GetUsageSummaryRequest ReportRequestFor(const v1::BudgetUsage& usage) {
+  v1::GetUsageSummaryRequest request;
+  request.mutable_since()->set_seconds(usage.since_unix_s());
+  request.mutable_until()->set_seconds(CalendarPeriodAt(usage.period(), usage.since_unix_s()).until_s);
+  request.set_group_by(std::string("user_path") + (usage.by_target() ? ",provider,model" : "") +
+                       (HasKeyBudget(usage) ? ",auth_key" : ""));
+  if (usage.budgets_size() == 1 && HasKeyBudget(usage)) {
+    const std::string& scope = usage.budgets(0).scope();
+    request.mutable_filter()->set_auth_key_id(scope.substr(scope.find(':') + 1));
+  }
+  return request;
+}
+
+void SetBudgetGroups(const sums::Groups& groups, v1::BudgetUsage& usage) {
+  const bool by_key = HasKeyBudget(usage);
+  usage.clear_groups();
+  for (const auto& [values, totals] : groups) {
+    v1::BudgetUsage::Group* const group = usage.add_groups();
+    group->set_user_path(values.front());
+    if (usage.by_target()) {
+      group->set_provider(values[1]);
+      group->set_model(values[2]);
+    }
+    group->set_auth_key_id(by_key ? values.back() : "");
+    group->set_cost_nano_usd(totals[sums::kCostNanoUsd]);
+  }
+}
+
+bool MayServe(const v1::ClusterNode& node) {
+  return node.role() != "guest" && node.role() != "witness" && node.status() != "left";
+}
+
+traffic::NodeIds RespondersOf(const traffic::Report& report) {
+  traffic::NodeIds responders;
+  for (const v1::NodePart& part : report.nodes) {
+    if (part.error().empty() && part.silent().empty()) {
+      responders.insert(part.node_id());
+    }
+  }
+  return responders;
+}
+
+}  // namespace
+
+template <class Result, class Start>
+absl::StatusOr<Result> BudgetPass::Await(Start start) const {
+  struct Slot {
+    std::mutex mutex;
+    std::condition_variable filled;
+    std::optional<absl::StatusOr<Result>> result;
+  };
+  const auto slot = std::make_shared<Slot>();
+  start([slot](absl::StatusOr<Result> result) {
+    const std::lock_guard lock(slot->mutex);
+    slot->result.emplace(std::move(result));
+    slot->filled.notify_all();
+  });
+  std::unique_lock lock(slot->mutex);
+  for (Duration waited; !slot->result.has_value(); waited = waited + kPassStopsWithin) {
+    if (stopping_ || waited > kPassStepWithin) {
+      return Unavailable("this node is stopping or overloaded");
+    }
+    deps_.clock->Wait(slot->filled, lock, kPassStopsWithin);
+  }
+  return *std::move(slot->result);
+}
+
+absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored() const {
+  const auto out = std::make_shared<Stored>();
+  const auto read = [out](store::Reader& reader) {
+    if (!absl::SimpleAtoi(reader.Meta(kMetaBudgetsSince).value_or(""), &out->upgraded_ms)) {
+      out->upgraded_ms = 0;
+    }
+    const auto add = [&out](const std::string& name, const v1::BudgetSpec& spec) {
+      out->created_s[name] = spec.created_at().seconds();
+      out->updated_ms[name] = traffic::MicrosOf(spec.updated_at()) / 1000;
+    };
+    // The instance of such a default has not counted what a person spent under a model budget of their own.
+    const auto add_of_models = [&out](const std::string& name, const v1::ModelBudgetSpec& spec) {
+      out->updated_ms[name] = spec.scope().ends_with("/*") ? INT64_MAX : traffic::MicrosOf(spec.updated_at()) / 1000;
+      out->created_s[name] = spec.created_at().seconds();
+      out->periods[name] = kinds::NameOfPeriod(spec.period());
+    };
+    const absl::Status status = ForEachBudget<v1::BudgetSpec>(reader, schema::kBudget, add);
+    return status.ok() ? ForEachBudget<v1::ModelBudgetSpec>(reader, schema::kModelBudget, add_of_models) : status;
+  };
+  absl::StatusOr<Stored> stored = Await<Stored>([&](auto done) {
+    deps_.store->Read(read,
+                      [out, done](const absl::Status& status) { status.ok() ? done(std::move(*out)) : done(status); });
+  });
+  if (stored.ok() && stored->upgraded_ms == 0 && !stored->updated_ms.empty()) {
+    stored->upgraded_ms = started_ms_;
+    deps_.store->SetMeta(std::string(kMetaBudgetsSince), std::to_string(started_ms_));
+  }
+  return stored;
+}
+
+absl::StatusOr<BudgetWarnings> BudgetPass::Run(const Selection& selection) {
+  Stored stored;
+  if (selection.all || std::any_of(selection.written.begin(), selection.written.end(), IsModelBudget)) {
+    AURORA_ASSIGN_OR_RETURN(stored, ReadStored());
+  }
+  if (!selection.all) {
+    stored.updated_ms.clear();
+  }
+  for (const std::string& name : selection.written) {
+    stored.updated_ms[name] = INT64_MAX;
+  }
+  if (stored.updated_ms.empty()) {
+    return BudgetWarnings();
+  }
+  v1::DataPlaneCall call;
+  call.mutable_count_repricings();
+  AURORA_ASSIGN_OR_RETURN(const std::string count, deps_.call_data_plane(call));
+  int64_t repricings = 0;
+  if (!absl::SimpleAtoi(count, &repricings)) {
+    return Internal("the response of the data plane cannot be read");
+  }
+  BudgetWarnings warnings;
+  absl::Status status;
+  for (auto& [period, usage] : Select(stored, repricings > 0)) {
+    usage.set_period(period);
+    usage.set_repricings(repricings);
+    usage.set_urgent(selection.urgent);
+    status.Update(Reconcile(usage, warnings));
+  }
+  AURORA_RETURN_IF_ERROR(status);
+  return warnings;
+}
+
+std::map<std::string, v1::BudgetUsage> BudgetPass::Select(const Stored& stored, bool repriced) const {
+  const int64_t now_s = deps_.unix_ms() / 1000;
+  std::map<std::string, v1::BudgetUsage> by_period;
+  for (const auto& [name, updated_ms] : stored.updated_ms) {
+    const bool of_models = stored.periods.contains(name);
+    const std::string period = of_models ? stored.periods.at(name) : SuffixOfBudget(name);
+    const int64_t since_s = CalendarPeriodAt(period, now_s).since_s;
+    // The ledger has counted all of any other.
+    if (kinds::IsPeriodName(period) && (updated_ms >= since_s * 1000 || repriced)) {
+      v1::BudgetUsage& usage = by_period[period];
+      usage.set_since_unix_s(since_s);
+      usage.set_by_target(usage.by_target() || of_models);
+      v1::BudgetUsage::Budget* const budget = usage.add_budgets();
+      budget->set_scope(name.substr(0, name.rfind('@')));
+      budget->set_model_budget(of_models ? SuffixOfBudget(name) : "");
+      budget->set_written(updated_ms >= std::max(since_s * 1000, of_models ? 0 : stored.upgraded_ms));
+    }
+  }
+  return by_period;
+}
+
+absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warnings) const {
+  AURORA_ASSIGN_OR_RETURN(const traffic::NodeIds absent, AddConfirmedReport(usage));
+  if (usage.counts_may_follow()) {
+    AURORA_ASSIGN_OR_RETURN(Stored stored, ReadStored());
+    for (v1::BudgetUsage::Budget& budget : *usage.mutable_budgets()) {
+      budget.set_created(stored.created_s[NameOfBudget(budget, usage.period())] >= usage.since_unix_s());
+    }
+  }
+  AURORA_ASSIGN_OR_RETURN(const v1::BudgetUsageResult result, Submit(usage));
+  if (result.needs_targets() && !usage.by_target()) {
+    usage.set_by_target(true);
+    return Reconcile(usage, warnings);
+  }
+  for (const v1::BudgetUsageResult::Warning& warning : result.warnings()) {
+    warnings[NameOfBudget(warning, usage.period())].push_back(warning.text());
+  }
+  if (!absent.empty() && usage.urgent()) {
+    const std::string text = "the spent amount is provisional: it may lack earlier usage until " + *absent.begin() +
+                             (absent.size() > 1 ? " and " + std::to_string(absent.size() - 1) + " more are" : " is") +
+                             " available and upgraded";
+    for (const v1::BudgetUsage::Budget& budget : usage.budgets()) {
+      warnings[NameOfBudget(budget, usage.period())].push_back(text);
+    }
+  }
+  return absl::OkStatus();
+}
+
+// A base never falls. So it must not get the usage of a member whose counts may follow, or whose prices may have
+// changed.
+absl::StatusOr<traffic::NodeIds> BudgetPass::AddConfirmedReport(v1::BudgetUsage& usage) const {
+  UsageKeeper::ReportOptions options{.latencies = false};
+  for (int i = 0; i < kReportsOfPassMax; ++i) {
+    const auto summarize = [&](auto done) { usage_.Summarize(ReportRequestFor(usage), options, done); };
+    AURORA_ASSIGN_OR_RETURN(const UsageKeeper::SharedReport report, Await<UsageKeeper::SharedReport>(summarize));
+    AURORA_ASSIGN_OR_RETURN(const traffic::NodeIds unconfirmed, ConfirmCounts(*report, usage));
+    if (std::includes(options.omitted.begin(), options.omitted.end(), unconfirmed.begin(), unconfirmed.end())) {
+      SetBudgetGroups(report->groups, usage);
+      return options.omitted;
+    }
+    options.omitted.insert(unconfirmed.begin(), unconfirmed.end());
+  }
+  return Unavailable("further members fail to confirm their counts with each report");
+}
+
+absl::StatusOr<std::string> BudgetPass::ConfirmOwnCounts() const {
+  v1::DataPlaneCall call;
+  call.mutable_confirm_counts();
+  return deps_.call_data_plane(call);
+}
+
+// A request is counted before its row is written. So the counts that nodes have after the report include all of it.
+absl::StatusOr<traffic::NodeIds> BudgetPass::ConfirmCounts(const traffic::Report& report,
+                                                           v1::BudgetUsage& usage) const {
+  peers::Responses responses;
+  v1::ListNodesResponse members;
+  if (deps_.cluster != nullptr) {
+    const auto ask = [this](auto done) { deps_.cluster->CallNodes("", peers::kConfirmCounts, {}, done); };
+    AURORA_ASSIGN_OR_RETURN(responses, Await<peers::Responses>(ask));
+    AURORA_ASSIGN_OR_RETURN(members, Await<v1::ListNodesResponse>([this](auto done) { deps_.cluster->Nodes(done); }));
+  }
+  AURORA_ASSIGN_OR_RETURN(const std::string own, ConfirmOwnCounts());
+  responses.emplace_back(deps_.config->cluster.node_id, own);
+  traffic::NodeIds confirmed;
+  usage.clear_hubs();
+  for (const auto& [node_id, response] : responses) {
+    if (v1::CountsConfirmation confirmation; response.ok() && confirmation.ParseFromString(*response)) {
+      confirmed.insert(node_id);
+      usage.set_hubs(usage.hubs() + (confirmation.hub() ? 1 : 0));
+    }
+  }
+  const traffic::NodeIds reported = RespondersOf(report);
+  traffic::NodeIds unconfirmed;
+  bool may_lack_hub = false;
+  for (const v1::ClusterNode& node : members.nodes()) {
+    if (MayServe(node) && (!confirmed.contains(node.node_id()) || !reported.contains(node.node_id()))) {
+      unconfirmed.insert(node.node_id());
+      may_lack_hub = may_lack_hub || node.role() != "leaf";
+    }
+  }
+  usage.set_counts_may_follow(may_lack_hub && confirmed.size() > usage.hubs());
+  return unconfirmed;
+}
+
+absl::StatusOr<v1::BudgetUsageResult> BudgetPass::Submit(const v1::BudgetUsage& usage) const {
+  v1::DataPlaneCall call;
+  call.set_reconcile_budgets(usage.SerializeAsString());
+  AURORA_ASSIGN_OR_RETURN(const std::string response, deps_.call_data_plane(call));
+  v1::BudgetUsageResult result;
+  if (!result.ParseFromString(response)) {
+    return Internal("the response of the data plane cannot be read");
+  }
+  return result;
+}
+
+}  // namespace aurora::admin

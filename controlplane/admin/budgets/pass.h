@@ -1,0 +1,64 @@
+// BudgetPass: computes the usage of budgets in their periods, and passes it to this node's data plane.
+// Source: docs/protocols/budgets.md. Thread: the reconciler's, because it blocks. Errors: those of the store, the usage
+// report and the data plane. A node that does not respond is none: its usage is omitted.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "aurora/v1/budgets.pb.h"
+#include "controlplane/admin/usage_copies/keeper.h"
+#include "controlplane/service/service.h"
+
+namespace aurora::admin {
+
+using BudgetWarnings = std::map<std::string, std::vector<std::string>>;  // by the name of a budget
+
+class BudgetPass {
+ public:
+  struct Selection {
+    std::set<std::string> written;  // the names of budgets that this node has just written
+    bool all = false;               // also every other one that may need it
+    bool urgent = false;            // a caller waits
+  };
+
+  BudgetPass(const service::Deps& deps, UsageKeeper& usage, const std::atomic<bool>& stopping)
+      : deps_(deps), usage_(usage), stopping_(stopping), started_ms_(deps.unix_ms()) {}
+
+  absl::StatusOr<BudgetWarnings> Run(const Selection& selection);
+  // Waits until a hub has the counts of this node's data plane. Returns an encoded v1::CountsConfirmation. Any thread
+  // that may block.
+  absl::StatusOr<std::string> ConfirmOwnCounts() const;
+
+ private:
+  struct Stored {
+    std::map<std::string, int64_t> updated_ms;   // by name
+    std::map<std::string, int64_t> created_s;    // the same
+    std::map<std::string, std::string> periods;  // of the model budgets among them
+    int64_t upgraded_ms = 0;                     // when this node first ran a version that reconciles budgets
+  };
+
+  // Calls `start` with a function that takes the result, and waits for that.
+  template <class Result, class Start>
+  absl::StatusOr<Result> Await(Start start) const;
+  absl::StatusOr<Stored> ReadStored() const;
+  // By period, the budgets that may need a correction.
+  std::map<std::string, v1::BudgetUsage> Select(const Stored& stored, bool repriced) const;
+  absl::Status Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warnings) const;
+  // Returns the members whose usage it omits.
+  absl::StatusOr<traffic::NodeIds> AddConfirmedReport(v1::BudgetUsage& usage) const;
+  // Returns the members that did not respond to the report, or do not confirm.
+  absl::StatusOr<traffic::NodeIds> ConfirmCounts(const traffic::Report& report, v1::BudgetUsage& usage) const;
+  absl::StatusOr<v1::BudgetUsageResult> Submit(const v1::BudgetUsage& usage) const;
+
+  const service::Deps& deps_;
+  UsageKeeper& usage_;
+  const std::atomic<bool>& stopping_;
+  const int64_t started_ms_;
+};
+
+}  // namespace aurora::admin

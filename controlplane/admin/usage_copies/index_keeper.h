@@ -1,0 +1,28 @@
+// IndexKeeper: updates the index of the request log on a thread of its own, so that queries do not wait for a backlog.
+// Source: docs/protocols/request-log.md. Thread: Tick and Stop on one. Errors: logged once, and retried.
+#pragma once
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "controlplane/service/service.h"
+
+namespace aurora::admin {
+
+class IndexKeeper final : public service::Service {
+ public:
+  explicit IndexKeeper(const service::Deps& deps) : deps_(deps) {}
+
+  void Tick(int64_t now_ms) override;
+  void Stop() override { worker_->Stop(); }
+
+ private:
+  void Step();
+
+  const service::Deps& deps_;
+  service::Interval update_{Duration::Seconds(10)};
+  absl::Status last_status_;  // on the worker's thread
+  const std::unique_ptr<service::Executor> worker_ = deps_.new_executor(1, service::Priority::kIndexing);
+};
+
+}  // namespace aurora::admin

@@ -1,0 +1,98 @@
+// UsageKeeper: sums this node's usage, keeps the sums of the others, and computes reports from them, so that these stay
+// right when a node is down or gone. Source: docs/protocols/usage.md.
+// Thread: the public methods on any, except where noted; all work with the files on the worker's.
+// Errors: those of Fetcher and traffic::Summary. If usage_sums.db cannot be opened, reports come from the usage logs of
+// the nodes that respond, and name the others.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "aurora/v1/kept.pb.h"
+#include "controlplane/admin/usage/block_reads.h"
+#include "controlplane/admin/usage_copies/chunks.h"
+#include "controlplane/admin/usage_copies/file_state.h"
+#include "controlplane/service/fetcher.h"
+#include "controlplane/service/service.h"
+
+namespace aurora::traffic {
+class Blocks;
+struct Report;
+class Summary;
+class Totals;
+}  // namespace aurora::traffic
+
+namespace aurora::admin {
+
+class UsageKeeper final : public service::Service, public Fetcher {
+ public:
+  UsageKeeper(const service::Deps& deps, service::Executor& worker);
+  ~UsageKeeper() override;
+
+  void Start(peers::Dispatcher& calls) override;
+  // Counts new rows, fetches those of other nodes, and merges and deletes old sums, when that is due.
+  void Tick(int64_t now_ms) override;
+
+  struct ReportOptions {
+    bool latencies = true;
+    // For a further page, or a search as people type: a large report is reused if it is at most 15 s old.
+    bool reuse = false;
+    traffic::NodeIds omitted = {};  // the nodes whose usage is left out; not with `reuse`
+  };
+  using SharedReport = std::shared_ptr<const traffic::Report>;
+  // Replies on the worker's thread, unless the time range is invalid.
+  void Summarize(const v1::GetUsageSummaryRequest& request, const ReportOptions& options, Reply<SharedReport> reply);
+  // On the worker's thread: completes the nodes of a result from the request logs, which has the rows with these ids of
+  // one node or, with "", of all.
+  void NoteGoneRows(sums::Interval ids, const std::string& node_id, std::vector<v1::NodePart>* nodes);
+  // On the worker's thread: the costs of requests since this time have changed.
+  void Repriced(int64_t since_us);
+  // On the worker's thread, and valid until its next task.
+  absl::StatusOr<traffic::Blocks*> OpenBlocks();
+  UsageFileState FileState() const;
+
+ private:
+  struct Files;
+  class OlderFetcher;
+
+  absl::StatusOr<std::string> Request(bool all) override;
+  absl::StatusOr<bool> Store(const std::string& response) override;
+  void Unsupported(const std::string& node_id) override;
+
+  absl::StatusOr<Files*> Opened();
+  // NotFound if the file does not exist and `create` is false.
+  absl::StatusOr<traffic::Totals*> OlderTotals(bool create);
+  void Count();
+  void NoteCounted(const absl::Status& status);
+  void RollUp();
+  void Upkeep();
+  absl::StatusOr<v1::UsageBlocksResponse> RespondWithBlocks(const v1::UsageBlocksRequest& request);
+  absl::StatusOr<v1::UsageTotalsResponse> RespondWithTotals(const v1::UsageTotalsRequest& request);
+  absl::StatusOr<std::string> RespondWithSummary(const std::string& question);
+  absl::StatusOr<std::string> RespondToPeerWithSummary(const std::string& question);
+  void Compute(v1::GetUsageSummaryRequest request, const ReportOptions& options, Reply<traffic::Report> reply);
+  absl::StatusOr<traffic::Report> Finish(traffic::Summary& summary, const std::string& node_id,
+                                         peers::Responses answers);
+  // Runs `then` on the worker's thread, once the members are up to date.
+  void WithMembers(std::function<void()> then);
+
+  service::Executor& queries_;
+  // A node of a cluster also counts whenever a hub polls it. Reports read the rows that are not counted yet from the
+  // log.
+  service::Interval count_{Duration::Seconds(30)};
+  service::Interval upkeep_{Duration::Seconds(3600), /*first_after=*/Duration::Seconds(60)};
+  service::Interval poll_{service::kCopyEvery};
+  const std::unique_ptr<OlderFetcher> older_;
+  ChunkStore chunks_;
+  struct State;
+  const std::unique_ptr<State> state_;  // on the worker's thread
+  mutable std::mutex mutex_;
+  std::string error_;    // guarded by mutex_
+  int64_t lost_ms_ = 0;  // the same
+};
+
+}  // namespace aurora::admin

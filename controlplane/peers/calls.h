@@ -1,0 +1,111 @@
+// The table of the calls between nodes: request, response, name, timeout and first version. A new call needs a row
+// here and one Dispatcher::Handle. Source: docs/protocols/hubs.md#questions. Thread: constants.
+// Always: a name is never changed or reused, and messages only gain optional fields.
+#pragma once
+
+#include <string>
+
+#include "aurora/v1/admin.pb.h"
+#include "controlplane/peers/call.h"
+
+// These are only declared, so that a change to one message does not recompile every caller.
+namespace aurora::v1 {
+class AuditCopiesRequest;
+class AuditCopiesResponse;
+class AuditMarksRequest;
+class AuditMarksResponse;
+class ChangesRequest;
+class ChangesResponse;
+class CheckAuditRequest;
+class ClaimUsage;
+class ClaimsFrame;
+class CountsConfirmation;
+class EnforcingLeaves;
+class FailuresRequest;
+class FailuresResponse;
+class HandoverRequest;
+class HandoverResponse;
+class LedgerResponse;
+class ReadResponse;
+class RecentTraffic;
+class RecentTrafficRequest;
+class ResponseChunk;
+class RestoreRecordsRequest;
+class RestoreRecordsResponse;
+class RowQuestion;
+class UsageBlocksRequest;
+class UsageBlocksResponse;
+class UsageTotalsRequest;
+class UsageTotalsResponse;
+class WebhookQueue;
+}  // namespace aurora::v1
+
+namespace aurora::peers {
+
+using Bytes = std::string;
+
+// A query of usage rows may take one second less.
+constexpr Duration kQueryTimeout = Duration::Seconds(6);
+
+// Usage. A summary's request and response each join two messages, and a large response comes in chunks (sums.proto).
+constexpr Call<Bytes, Bytes> kGetUsageSummary{"GetUsageSummary", kQueryTimeout, "0.2.0"};
+constexpr Call<v1::ResponseChunk, Bytes> kResponseChunk{"ResponseChunk", kQueryTimeout, "0.4.0"};
+constexpr Call<v1::UsageBlocksRequest, v1::UsageBlocksResponse> kUsageBlocks{"UsageBlocks", kQueryTimeout, "0.3.0"};
+constexpr Call<v1::UsageTotalsRequest, v1::UsageTotalsResponse> kUsageTotals{"UsageTotals", kQueryTimeout, "0.2.0"};
+constexpr Call<v1::ListUsageRequest, v1::ListUsageResponse> kListUsage{"ListUsage", kQueryTimeout, "0.2.0"};
+constexpr Call<v1::ListFindingsRequest, v1::ListFindingsResponse> kListFindings{"ListFindings", kQueryTimeout, "0.4.0"};
+constexpr Call<v1::ExplainRequest, v1::ExplainResponse> kExplain{"Explain", kQueryTimeout, "0.2.0"};
+constexpr Call<v1::RecentTrafficRequest, v1::RecentTraffic> kRecentTraffic{"RecentTraffic", Duration::Seconds(4),
+                                                                           "0.4.0"};
+
+// The receiver fetches the caller's usage and audit entries before it responds.
+constexpr Call<v1::HandoverRequest, v1::HandoverResponse> kHandover{"Handover", Duration::Seconds(5), "0.3.0"};
+
+// Budgets. A data plane gives up on a confirmation after 1 s.
+constexpr Call<Empty, v1::CountsConfirmation> kConfirmCounts{"ConfirmCounts", Duration::Millis(1500), "0.3.0"};
+constexpr Call<Empty, Empty> kReconcileBudgets{"ReconcileBudgets", kQueryTimeout, "0.3.0"};
+
+// The audit log.
+constexpr Call<v1::ListAuditRequest, v1::ListAuditResponse> kListAudit{"ListAudit", kQueryTimeout, "0.2.0"};
+constexpr Call<v1::GetAuditRequest, v1::GetAuditResponse> kGetAudit{"GetAudit", kQueryTimeout, "0.2.0"};
+constexpr Call<v1::CheckAuditRequest, v1::VerifyAuditResponse> kCheckAudit{"CheckAudit", kQueryTimeout, "0.2.0"};
+constexpr Call<v1::AuditMarksRequest, v1::AuditMarksResponse> kAuditMarks{"AuditMarks", kQueryTimeout, "0.2.0"};
+constexpr Call<v1::AuditCopiesRequest, v1::AuditCopiesResponse> kAuditCopies{"AuditCopies", kQueryTimeout, "0.3.0"};
+
+// The history of changes, and alarms.
+constexpr Call<v1::ChangesRequest, v1::ChangesResponse> kChanges{"Changes", Duration::Seconds(1), "0.4.0"};
+constexpr Call<v1::FailuresRequest, v1::FailuresResponse> kFailures{"Failures", Duration::Seconds(1), "0.4.0"};
+
+// Backups, whose calls may wait behind slow reports.
+constexpr Call<v1::ClaimsFrame, v1::ClaimsFrame> kLimitTotals{"LimitTotals", Duration::Seconds(30), "0.3.0"};
+constexpr Call<v1::RestoreRecordsRequest, v1::RestoreRecordsResponse> kRestoreRecords{"RestoreRecords",
+                                                                                      Duration::Seconds(30), "0.3.0"};
+
+// Admin calls for another node, as encoded ForwardedCall messages. A backup may take long, and the wait ends earlier
+// if the node's stream does.
+constexpr Call<Bytes, Bytes> kForwarded{"Forwarded", Duration::Seconds(600), "0.2.0"};
+constexpr Call<Bytes, Bytes> kLeafCall{"LeafCall", Duration::Seconds(600), "0.3.0"};
+
+// Stored objects.
+constexpr Call<v1::ClaimUsage, v1::LedgerResponse> kClaimUsage{"ClaimUsage", Duration::Seconds(2), "0.3.0"};
+constexpr Call<v1::ReadResponse, v1::LedgerResponse> kReadResponse{"ReadResponse", Duration::Seconds(2), "0.3.0"};
+
+// The response has the ids of the node's encryption keys, one after the other. It is empty if the node is not ready.
+constexpr Call<Empty, Bytes> kReadyKeyIds{"ReadyKeyIds", Duration::Seconds(2), "0.4.0"};
+
+// The OAuth server encrypts these messages, and chooses a timeout for each kind.
+constexpr Call<Bytes, Bytes> kSignIn{"SignIn", Duration::Seconds(20), "0.3.0"};
+
+// A hub that responds later counts as absent, and then two hubs may send the same event.
+constexpr Call<v1::WebhookQueue, v1::WebhookQueue> kSyncWebhooks{"SyncWebhooks", Duration::Seconds(5), "0.3.0"};
+
+// Membership and replication, which controlplane/cluster/node serves.
+constexpr Call<Empty, v1::ListNodesResponse> kNodes{"Nodes", Duration::Seconds(2), "0.3.0"};
+constexpr Call<Empty, v1::GetClusterStatusResponse> kStatus{"Status", Duration::Seconds(2), "0.3.0"};
+constexpr Call<Empty, Empty> kPromote{"Promote", Duration::Seconds(2), "0.3.0"};
+constexpr Call<v1::RowQuestion, v1::EnforcingLeaves> kLeavesEnforce{"LeavesEnforce", Duration::Seconds(2), "0.3.0"};
+constexpr Call<v1::RowQuestion, v1::Propagation> kPropagation{"Propagation", Duration::Seconds(2), "0.3.0"};
+constexpr Call<v1::CordonNodeRequest, v1::CordonNodeResponse> kCordon{"Cordon", Duration::Seconds(5), "0.5.0"};
+constexpr Call<v1::UncordonNodeRequest, v1::UncordonNodeResponse> kUncordon{"Uncordon", Duration::Seconds(5), "0.5.0"};
+
+}  // namespace aurora::peers
