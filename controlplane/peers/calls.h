@@ -47,7 +47,7 @@ using Bytes = std::string;
 // A query of usage rows may take one second less.
 constexpr Duration kQueryTimeout = Duration::Seconds(6);
 
-// Usage. A summary's request and response each join two messages, and a large response comes in chunks (sums.proto).
+// Usage. A summary's request and response each join two messages, and a large response comes in chunks.
 constexpr Call<Bytes, Bytes> kGetUsageSummary{"GetUsageSummary", kQueryTimeout, "0.2.0"};
 constexpr Call<v1::ResponseChunk, Bytes> kResponseChunk{"ResponseChunk", kQueryTimeout, "0.4.0"};
 constexpr Call<v1::UsageBlocksRequest, v1::UsageBlocksResponse> kUsageBlocks{"UsageBlocks", kQueryTimeout, "0.3.0"};
