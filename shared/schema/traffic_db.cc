@@ -107,6 +107,7 @@ CREATE TABLE usage_batch (
 // the file.
 constexpr std::string_view kTrafficAdditions = R"sql(
 CREATE TABLE IF NOT EXISTS discovery_error (provider TEXT PRIMARY KEY, error TEXT NOT NULL) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS usage_run (first_id INTEGER PRIMARY KEY);
 CREATE TABLE IF NOT EXISTS request_text (
   id INTEGER PRIMARY KEY,
   at_us INTEGER NOT NULL,

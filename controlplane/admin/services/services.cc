@@ -35,7 +35,17 @@ void Services::HandOver(std::function<void()> done) {
 }
 
 Reply<v1::RepriceUsageResponse> Services::AfterReprice(Reply<v1::RepriceUsageResponse> reply) {
-  return budgets_.AfterReprice(std::move(reply));
+  return [this,
+          reconcile = budgets_.AfterReprice(std::move(reply))](const absl::StatusOr<v1::RepriceUsageResponse>& page) {
+    const bool finished = page.ok() && page->next_page_token().empty();
+    if (!finished || deps_.cluster == nullptr) {
+      reconcile(page);
+      return;
+    }
+
+    // Until the hubs have copied the new totals, only this disk has the new prices.
+    handover_.Run(/*attempts=*/1, [reconcile, page] { reconcile(page); });
+  };
 }
 
 }  // namespace aurora::admin

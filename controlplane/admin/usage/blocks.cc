@@ -155,6 +155,9 @@ bool Supersedes(const Block& block, std::vector<Block> held, std::vector<Block>*
   if (!overlap.all_covered) {
     return more && header.folded() && block.stored_ms - overlap.stored_ms >= kConflictLastsMs;
   }
+  if (!more && !header.folded() && header.priced_at_ms() < overlap.priced_at_ms) {
+    return false;  // It comes from a disk that has forgotten a repricing.
+  }
   return more || replaced->size() > 1 || incoming != overlap.coverage || header.folded() != overlap.any_folded ||
          header.priced_at_ms() > overlap.priced_at_ms;
 }
@@ -199,6 +202,27 @@ absl::StatusOr<bool> Blocks::Wants(const v1::UsageBlockHeader& header, int64_t n
   const std::optional<Block> block = BlockOf(header, now_ms);
   std::vector<Block> replaced;
   return block.has_value() ? Judge(*block, &replaced) : false;
+}
+
+absl::Status Blocks::MergeAcross(const v1::UsageBlockHeader& rejected, int64_t now_ms) {
+  const std::optional<Block> block = BlockOf(rejected, now_ms);
+  if (!block.has_value() || rejected.folded()) {
+    return absl::OkStatus();
+  }
+  std::vector<Block> parts;
+  AURORA_RETURN_IF_ERROR(Judge(*block, &parts).status());
+
+  Coverage rows;
+  for (const Block& part : parts) {
+    if (part.header.folded()) {
+      return absl::OkStatus();
+    }
+    AddSpans(part.header, &rows);
+  }
+  if (parts.size() < 2 || rows[block->source].all().size() > 1) {
+    return absl::OkStatus();
+  }
+  return Merge(parts, /*folded=*/false, now_ms);
 }
 
 absl::Status Blocks::Add(const v1::UsageBlockHeader& header, std::string_view cells, bool offered, int64_t now_ms) {
@@ -256,8 +280,9 @@ absl::Status Blocks::OfferOne(int64_t id) {
 }
 
 absl::Status Blocks::Offer(int64_t stored_until_ms) {
-  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> due,
-                          FindBlocks(db_, "seq IS NULL AND stored_ms <= ?1 ORDER BY id", stored_until_ms));
+  // A block that was stored while the clock was far ahead must not wait for that time.
+  constexpr std::string_view kDue = "seq IS NULL AND (stored_ms <= ?1 OR stored_ms - 60000 > ?1) ORDER BY id";
+  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> due, FindBlocks(db_, kDue, stored_until_ms));
   if (due.empty()) {
     return absl::OkStatus();
   }

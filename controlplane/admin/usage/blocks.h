@@ -36,6 +36,9 @@ class Blocks {
   // Stores the block in place of those that it overlaps, if it supersedes them. Otherwise does nothing. With `offered`
   // it enters the feed at once.
   absl::Status Add(const v1::UsageBlockHeader& header, std::string_view cells, bool offered, int64_t now_ms);
+  // Call this for a block that is not wanted. Its holder may have divided the same rows differently, so that none of
+  // the blocks here can replace it. Their sum can, so this merges the adjacent ones that it overlaps.
+  absl::Status MergeAcross(const v1::UsageBlockHeader& rejected, int64_t now_ms);
   // Replaces blocks of one day by their sum.
   absl::Status Merge(std::span<const Block> parts, bool folded, int64_t now_ms);
   absl::Status Remove(const Block& block);

@@ -1,6 +1,7 @@
 #include "controlplane/admin/usage/feed.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <vector>
 
 #include "shared/base/status.h"
@@ -21,7 +22,8 @@ const v1::UsageFeedCursor& Feed::CursorOf(const v1::UsageBlocksRequest& request,
 }
 
 absl::StatusOr<v1::UsageBlocksRequest> Feed::Request(bool all, int64_t now_ms) {
-  std::erase_if(claims_, [&](const auto& claim) { return all || now_ms - claim.second.at_ms > kClaimLastsMs; });
+  std::erase_if(claims_,
+                [&](const auto& claim) { return all || std::abs(now_ms - claim.second.at_ms) > kClaimLastsMs; });
   v1::UsageBlocksRequest request;
   request.set_all(all);
   for (const auto& [node_id, peer] : peers_) {
@@ -38,10 +40,17 @@ absl::StatusOr<v1::UsageBlocksRequest> Feed::Request(bool all, int64_t now_ms) {
   return request;
 }
 
+// Each start begins another feed, because a restored file gives numbers again that hubs have already passed.
 absl::StatusOr<int64_t> Feed::FeedId(int64_t now_ms) {
-  AURORA_ASSIGN_OR_RETURN(const int64_t feed, blocks_.Number("feed"));
-  AURORA_RETURN_IF_ERROR(feed == 0 ? blocks_.Set("feed", now_ms) : absl::OkStatus());
-  return feed == 0 ? now_ms : feed;
+  AURORA_ASSIGN_OR_RETURN(const int64_t stored, blocks_.Number("feed"));
+  if (begun_) {
+    return stored;
+  }
+
+  // A node with a full disk still sends the blocks that it has.
+  const int64_t feed = now_ms == stored ? stored + 1 : now_ms;
+  begun_ = blocks_.Set("feed", feed).ok();
+  return begun_ ? feed : stored;
 }
 
 absl::StatusOr<v1::UsageBlocksResponse> Feed::Respond(const v1::UsageBlocksRequest& request, int64_t now_ms) {
@@ -94,6 +103,7 @@ absl::StatusOr<bool> Feed::Take(const std::string& node_id, const v1::UsageBlock
   Peer& peer = peers_[node_id];
   AURORA_ASSIGN_OR_RETURN(const bool wants, blocks_.Wants(offer.header(), now_ms));
   if (!wants) {
+    AURORA_RETURN_IF_ERROR(blocks_.MergeAcross(offer.header(), now_ms));
     return true;
   }
   if (!offer.data().empty()) {

@@ -63,6 +63,7 @@ class Feed {
   Blocks& blocks_;
   const std::string node_id_;
   const size_t response_bytes_;
+  bool begun_ = false;  // this run has its own feed id
   std::map<std::string, Peer> peers_;
   std::map<std::string, Claim> claims_;  // by encoded header
 };

@@ -5,8 +5,35 @@
 #include <vector>
 
 #include "shared/base/status.h"
+#include "shared/schema/usage_runs.h"
 
 namespace aurora::traffic {
+namespace {
+
+// Narrows the gap to the rows of its first run of the data plane. The ids between two runs belong to no block of this
+// node, because other nodes may have rows there that this disk has lost.
+absl::StatusOr<sums::Interval> FirstRunIn(UsageLog& log, sums::Interval gap) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t first_id, log.FirstId(gap));
+  if (first_id == 0) {
+    return sums::Interval{gap.after, gap.after};
+  }
+
+  AURORA_ASSIGN_OR_RETURN(const int64_t begins, schema::NextUsageRun(*log.db(), gap.after));
+  AURORA_ASSIGN_OR_RETURN(const int64_t next_run, schema::NextUsageRun(*log.db(), first_id));
+  return sums::Interval{begins <= first_id ? first_id - 1 : gap.after, std::min(gap.last, next_run - 1)};
+}
+
+bool MayMerge(const Block& earlier, const Block& later, const OwnState& own) {
+  // The last block of a run stays apart, so that a longer copy of it can replace it.
+  const bool adjacent = earlier.last_id >= later.header.spans(0).after_id();
+
+  // A restored disk gets back blocks whose repricing it has forgotten. Its own must not pass for repriced too.
+  const bool earlier_is_repriced = earlier.header.priced_at_ms() > own.priced_at_ms;
+  const bool later_is_repriced = later.header.priced_at_ms() > own.priced_at_ms;
+  return earlier.day == later.day && adjacent && earlier_is_repriced == later_is_repriced;
+}
+
+}  // namespace
 
 absl::StatusOr<OwnSums> OwnSums::Open(Blocks& blocks, const std::string& node_id, bool shared,
                                       std::string traffic_path) {
@@ -132,6 +159,8 @@ absl::StatusOr<bool> OwnSums::CountGaps(UsageLog& log, int64_t after_id, int64_t
 }
 
 absl::StatusOr<int64_t> OwnSums::CountBlock(UsageLog& log, sums::Interval gap, int64_t* rows_left, int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(gap, FirstRunIn(log, gap));
+
   sums::Cells cells;
   RowAdder adder({}, &cells);
   int64_t last_id = gap.after;
@@ -159,8 +188,8 @@ absl::StatusOr<int64_t> OwnSums::CountBlock(UsageLog& log, sums::Interval gap, i
   return last_id;
 }
 
-// A past day becomes one block. Today's are merged when they have about the same size, so that a row is sent to the
-// other nodes only a few times.
+// A past day becomes one block for each run. Today's are merged when they have about the same size, so that a row is
+// sent to the other nodes only a few times.
 absl::Status OwnSums::Compact(int64_t after_id, int64_t now_ms) {
   const int64_t day_after_id = after_id / kDayUs * kDayUs - 1;
   AURORA_ASSIGN_OR_RETURN(std::vector<Block> blocks, After(std::max(day_after_id, state_.floor_id)));
@@ -175,7 +204,7 @@ absl::Status OwnSums::Compact(int64_t after_id, int64_t now_ms) {
     const int64_t day = blocks[end - 1].day;
     size_t begin = end - 1;
     int64_t requests = blocks[begin].header.requests();
-    while (begin > 0 && blocks[begin - 1].day == day &&
+    while (begin > 0 && MayMerge(blocks[begin - 1], blocks[begin], state_) &&
            (day < now_ms / kDayMs || blocks[begin - 1].header.requests() < 2 * requests)) {
       requests += blocks[--begin].header.requests();
     }

@@ -62,7 +62,7 @@ struct Summed {
   bool stale = false;  // the prices have changed since
 };
 
-Summed SummedOf(const Gaps& gaps, const OwnState& own) {
+Summed SummedOf(const Gaps& gaps, const OwnState& own, UsageLog& log) {
   Summed summed{{}, own.floor_id};
   for (const v1::UsageCoverage& coverage : gaps.covered()) {
     if (coverage.source() != own.node_id) {
@@ -70,8 +70,14 @@ Summed SummedOf(const Gaps& gaps, const OwnState& own) {
     }
     summed.floor_id = std::clamp(coverage.folded_id(), own.floor_id, std::max(own.floor_id, kTimeMaxUs));
     summed.stale = coverage.priced_at_ms() < own.priced_at_ms;
-    for (int i = 0; !summed.stale && i + 1 < coverage.bounds_size(); i += 2) {
-      summed.ids.Add({coverage.bounds(i), coverage.bounds(i + 1)});
+    for (int i = 0; i + 1 < coverage.bounds_size(); i += 2) {
+      const int64_t last_id = std::clamp<int64_t>(coverage.bounds(i + 1), 1, kTimeMaxUs);
+      if (!summed.stale) {
+        summed.ids.Add({coverage.bounds(i), last_id});
+      } else if (log.FirstId({last_id - 1, last_id}).value_or(last_id) == 0) {
+        // The log has lost rows that the sender has, so it cannot stand in for the blocks up to there.
+        summed.floor_id = std::max(summed.floor_id, last_id);
+      }
     }
   }
   return summed;
@@ -174,7 +180,7 @@ absl::StatusOr<std::string> AnswerSummary(const std::string& traffic_path, const
   AURORA_ASSIGN_OR_RETURN(const sums::Grouping grouping,
                           sums::Grouping::Parse(request.group_by(), request.filter().user_path()));
   AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(traffic_path, kQueryWithin));
-  const Summed summed = asked.has_gaps() && !grouping.needs_log() ? SummedOf(asked.gaps(), own) : Summed();
+  const Summed summed = asked.has_gaps() && !grouping.needs_log() ? SummedOf(asked.gaps(), own, log) : Summed();
   sums::Cells cells(grouping.selection());
   int64_t unread_id = 0;
   if (grouping.needs_log()) {

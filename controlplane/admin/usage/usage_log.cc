@@ -25,9 +25,9 @@ absl::StatusOr<UsageLog> UsageLog::Open(const std::string& path, std::optional<D
   return log;
 }
 
-absl::StatusOr<int64_t> UsageLog::FirstId() {
+absl::StatusOr<int64_t> UsageLog::FirstId(sums::Interval within) {
   int64_t first = 0;
-  AURORA_RETURN_IF_ERROR(ForEach({0, INT64_MAX}, false, [&first](const schema::UsageRow& row) {
+  AURORA_RETURN_IF_ERROR(ForEach(within, false, [&first](const schema::UsageRow& row) {
     first = row.id;
     return false;
   }));

@@ -26,7 +26,7 @@ class UsageLog {
   static absl::StatusOr<UsageLog> Open(const std::string& path, std::optional<Duration> time_limit);
 
   // The id of the oldest row; 0: there is none.
-  absl::StatusOr<int64_t> FirstId();
+  absl::StatusOr<int64_t> FirstId(sums::Interval within = {0, INT64_MAX});
   // `text`: as in schema::ForEachUsageRow.
   absl::Status ForEach(sums::Interval ids, bool newest_first, schema::UsageVisitor visit, std::string_view text = {});
   // Null if there is no file.

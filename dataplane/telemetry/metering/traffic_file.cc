@@ -13,6 +13,7 @@
 #include "shared/base/status.h"
 #include "shared/schema/traffic_db.h"
 #include "shared/schema/usage_findings.h"
+#include "shared/schema/usage_runs.h"
 
 namespace aurora::metering {
 namespace {
@@ -169,6 +170,10 @@ absl::Status TrafficFile::Add(const UsageRing& ring, size_t count, std::string_v
 absl::Status TrafficFile::Flush() {
   if (batch_.count() == 0) {
     return absl::OkStatus();
+  }
+  if (!run_begun_) {
+    AURORA_RETURN_IF_ERROR(schema::BeginUsageRun(db_, batch_.first_id()));
+    run_begun_ = true;
   }
   const sqlite::ResetGuard guard(insert_);
   insert_.Bind(1, batch_.last_id()).Bind(2, batch_.first_id()).Bind(3, batch_.newest_start_us());

@@ -64,6 +64,7 @@ class TrafficFile {
   schema::UsageBatchEncoder batch_;
   TagBounds tag_bounds_;
   int64_t last_id_ = 0;
+  bool run_begun_ = false;
   std::function<void()> pause_;
   sqlite::Database db_;
   sqlite::Statement insert_, delete_list_, insert_list_, delete_before_, delete_audit_, delete_oldest_,

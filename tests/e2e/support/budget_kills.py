@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import math
 import random
-import sqlite3
 import threading
 import time
 from collections import Counter
@@ -17,7 +16,7 @@ from contextlib import closing
 from typing import NamedTuple
 
 from support.billed_cluster import admin
-from support.budgets import USD, RandomRun, billed, put_budget, set_price, spent
+from support.budgets import USD, RandomRun, billed, put_budget, reprice, set_price, spent
 from support.elastic import kill
 from support.node import Node, until
 
@@ -50,7 +49,7 @@ class Kills:
         leaves = [node for node in run.cluster.running() if node not in run.cluster.nodes]
         run.await_connected()
         if loses_disk:
-            self.await_copies(victim)
+            reprice(victim)  # The other nodes have its result as soon as it returns.
         excess_before, bound_before, rows_before = self.reconcile(hub), run.excess_max[WHOLE], self.rows(hub)
         sent, signalled, dead = self.kill_under_load(victim)
         recover()
@@ -71,23 +70,6 @@ class Kills:
             f"{victim.extra_env['CLUSTER_NODE_ID']} killed: of {len(sent)} requests, {lost.total()} have no row and "
             f"{repeated.total()} may count twice; {excess:.0f} of at most {bound} micro-USD"
         )
-
-    def await_copies(self, victim: Node) -> None:
-        """Otherwise the disk takes the last repricing with it, and the report returns to the older prices."""
-        run, source = self.run, victim.extra_env["CLUSTER_NODE_ID"]
-
-        def blocks(node: Node) -> list[tuple[int, bytes]]:
-            query = "SELECT last_id, header FROM block WHERE source = ? ORDER BY last_id"
-            with closing(sqlite3.connect(f"file:{node.state}/usage_sums.db?mode=rw", uri=True)) as db:
-                return db.execute(query, (source,)).fetchall()
-
-        def copied() -> bool:
-            own = blocks(victim)
-            return bool(own) and own[-1][0] >= now_us and all(blocks(hub) == own for hub in run.cluster.nodes)
-
-        now_us = time.time() * 10**6
-        run.send(victim, run.keys[0]["value"], run.MODELS[0])  # Its block is counted after every earlier change.
-        until(copied, f"all hubs have the usage of {source}", 90)
 
     def kill_under_load(self, victim: Node) -> tuple[list[Sent], float, float]:
         """Returns the requests that reached a node, and the times between which the victim died."""

@@ -5,6 +5,7 @@
 #include "dataplane/limits/ledger/reconcile.h"
 #include "shared/schema/traffic_db.h"
 #include "shared/schema/usage_batch.h"
+#include "shared/schema/usage_runs.h"
 #include "tests/sim/services/world.h"
 
 namespace aurora::servicesim {
@@ -161,6 +162,9 @@ int64_t DataPlane::Serve(size_t request, int64_t cost) {
   std::map<int64_t, Row>& rows = node_.disk.rows;
   const int64_t now_us = node_.UnixMs() * 1000;
   const int64_t id = std::max(now_us, rows.empty() ? 0 : rows.rbegin()->first + 1);
+  if (!std::exchange(run_begun_, true)) {
+    Must(schema::BeginUsageRun(log_, id));
+  }
   rows[id] = {request, now_us, cost};
   WriteRow(id);
   return id;

@@ -47,6 +47,7 @@ class DataPlane {
   Node& node_;
   const int64_t started_ms_;
   sqlite::Database log_;
+  bool run_begun_ = false;
   quota::Words words_{1};
   quota::Keeper keeper_;
   quota::Index place_ = 0;

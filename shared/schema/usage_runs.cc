@@ -1,0 +1,27 @@
+#include "shared/schema/usage_runs.h"
+
+#include <string>
+
+#include "shared/base/status.h"
+
+namespace aurora::schema {
+
+absl::Status BeginUsageRun(sqlite::Database& db, int64_t first_id) {
+  AURORA_RETURN_IF_ERROR(
+      db.Execute("DELETE FROM usage_run WHERE first_id < (SELECT first_id FROM usage_batch ORDER BY last_id LIMIT 1)"));
+  return db.Execute("INSERT OR IGNORE INTO usage_run VALUES (" + std::to_string(first_id) + ")");
+}
+
+absl::StatusOr<int64_t> NextUsageRun(sqlite::Database& db, int64_t id) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t tables,
+                          db.QueryInt64("SELECT COUNT(*) FROM sqlite_master WHERE name = 'usage_run'"));
+  if (tables == 0) {
+    return INT64_MAX;
+  }
+
+  const std::string query = "SELECT COALESCE(MIN(first_id), 0) FROM usage_run WHERE first_id > " + std::to_string(id);
+  AURORA_ASSIGN_OR_RETURN(const int64_t next, db.QueryInt64(query));
+  return next == 0 ? INT64_MAX : next;
+}
+
+}  // namespace aurora::schema
