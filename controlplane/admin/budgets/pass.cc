@@ -100,6 +100,28 @@ traffic::NodeIds RespondersOf(const traffic::Report& report) {
   return responders;
 }
 
+// Returns when one of these nodes last had a request counted by a hub that is not among them.
+int64_t LastUseOfAbsentHub(const std::vector<v1::CountsConfirmation>& nodes) {
+  std::set<uint64_t> hubs;
+  for (const v1::CountsConfirmation& node : nodes) {
+    const bool older_version = node.node() == 0;
+    if (older_version && !node.hub()) {
+      return INT64_MAX;
+    }
+    if (!older_version && node.hub()) {
+      hubs.insert(node.node());
+    }
+  }
+
+  int64_t last_ms = 0;
+  for (const v1::CountsConfirmation& node : nodes) {
+    for (const v1::CountsConfirmation::HubUse& use : node.used()) {
+      last_ms = hubs.contains(use.hub()) ? last_ms : std::max(last_ms, use.last_ms());
+    }
+  }
+  return last_ms;
+}
+
 }  // namespace
 
 template <class Result, class Start>
@@ -132,13 +154,13 @@ absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored() const {
       out->upgraded_ms = 0;
     }
     const auto add = [&out](const std::string& name, const v1::BudgetSpec& spec) {
-      out->created_s[name] = spec.created_at().seconds();
+      out->created_ms[name] = traffic::MicrosOf(spec.created_at()) / 1000;
       out->updated_ms[name] = traffic::MicrosOf(spec.updated_at()) / 1000;
     };
     // The instance of such a default has not counted what a person spent under a model budget of their own.
     const auto add_of_models = [&out](const std::string& name, const v1::ModelBudgetSpec& spec) {
       out->updated_ms[name] = spec.scope().ends_with("/*") ? INT64_MAX : traffic::MicrosOf(spec.updated_at()) / 1000;
-      out->created_s[name] = spec.created_at().seconds();
+      out->created_ms[name] = traffic::MicrosOf(spec.created_at()) / 1000;
       out->periods[name] = kinds::NameOfPeriod(spec.period());
     };
     const absl::Status status = ForEachBudget<v1::BudgetSpec>(reader, schema::kBudget, add);
@@ -211,12 +233,6 @@ std::map<std::string, v1::BudgetUsage> BudgetPass::Select(const Stored& stored, 
 
 absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warnings) const {
   AURORA_ASSIGN_OR_RETURN(const traffic::NodeIds absent, AddConfirmedReport(usage));
-  if (usage.counts_may_follow()) {
-    AURORA_ASSIGN_OR_RETURN(Stored stored, ReadStored());
-    for (v1::BudgetUsage::Budget& budget : *usage.mutable_budgets()) {
-      budget.set_created(stored.created_s[NameOfBudget(budget, usage.period())] >= usage.since_unix_s());
-    }
-  }
   AURORA_ASSIGN_OR_RETURN(const v1::BudgetUsageResult result, Submit(usage));
   if (result.needs_targets() && !usage.by_target()) {
     usage.set_by_target(true);
@@ -272,11 +288,13 @@ absl::StatusOr<traffic::NodeIds> BudgetPass::ConfirmCounts(const traffic::Report
   AURORA_ASSIGN_OR_RETURN(const std::string own, ConfirmOwnCounts());
   responses.emplace_back(deps_.config->cluster.node_id, own);
   traffic::NodeIds confirmed;
+  std::vector<v1::CountsConfirmation> confirmations;
   usage.clear_hubs();
   for (const auto& [node_id, response] : responses) {
     if (v1::CountsConfirmation confirmation; response.ok() && confirmation.ParseFromString(*response)) {
       confirmed.insert(node_id);
       usage.set_hubs(usage.hubs() + (confirmation.hub() ? 1 : 0));
+      confirmations.push_back(std::move(confirmation));
     }
   }
   const traffic::NodeIds reported = RespondersOf(report);
@@ -289,7 +307,23 @@ absl::StatusOr<traffic::NodeIds> BudgetPass::ConfirmCounts(const traffic::Report
     }
   }
   usage.set_counts_may_follow(may_lack_hub && confirmed.size() > usage.hubs());
+  if (usage.counts_may_follow()) {
+    AURORA_RETURN_IF_ERROR(MarkNewBudgets(LastUseOfAbsentHub(confirmations), usage));
+  }
   return unconfirmed;
+}
+
+absl::Status BudgetPass::MarkNewBudgets(int64_t absent_hub_used_ms, v1::BudgetUsage& usage) const {
+  AURORA_ASSIGN_OR_RETURN(Stored stored, ReadStored());
+  const int64_t now_ms = deps_.unix_ms();
+
+  for (v1::BudgetUsage::Budget& budget : *usage.mutable_budgets()) {
+    const int64_t created_ms = stored.created_ms[NameOfBudget(budget, usage.period())];
+    const bool misdated = created_ms > now_ms;
+    budget.set_created(created_ms >= usage.since_unix_s() * 1000);
+    budget.set_counts_complete(!misdated && created_ms > absent_hub_used_ms);
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<v1::BudgetUsageResult> BudgetPass::Submit(const v1::BudgetUsage& usage) const {

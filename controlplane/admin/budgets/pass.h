@@ -37,7 +37,7 @@ class BudgetPass {
  private:
   struct Stored {
     std::map<std::string, int64_t> updated_ms;   // by name
-    std::map<std::string, int64_t> created_s;    // the same
+    std::map<std::string, int64_t> created_ms;   // the same
     std::map<std::string, std::string> periods;  // of the model budgets among them
     int64_t upgraded_ms = 0;                     // when this node first ran a version that reconciles budgets
   };
@@ -53,6 +53,8 @@ class BudgetPass {
   absl::StatusOr<traffic::NodeIds> AddConfirmedReport(v1::BudgetUsage& usage) const;
   // Returns the members that did not respond to the report, or do not confirm.
   absl::StatusOr<traffic::NodeIds> ConfirmCounts(const traffic::Report& report, v1::BudgetUsage& usage) const;
+  // Tells the data plane which budgets are too new for an absent hub to have counts of them.
+  absl::Status MarkNewBudgets(int64_t absent_hub_used_ms, v1::BudgetUsage& usage) const;
   absl::StatusOr<v1::BudgetUsageResult> Submit(const v1::BudgetUsage& usage) const;
 
   const service::Deps& deps_;

@@ -11,6 +11,7 @@
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/limits/driver/budget_messages.h"
 #include "dataplane/limits/driver/now.h"
+#include "dataplane/limits/driver/raise_rule.h"
 #include "dataplane/limits/ledger/calendar.h"
 #include "shared/crypto/random.h"
 
@@ -31,12 +32,11 @@ void ReturnMemoryOf([[maybe_unused]] const std::string& report) {
 #endif
 }
 
-// While counts may follow, only a new budget is raised, and only once: no hub has counted its earlier requests.
 bool NeedsCorrection(quota::Keeper& keeper, const quota::Moment& now, BudgetStatement& budget, bool counts_may_follow) {
   const bool open =
       quota::IsBudgetOpen(keeper, now, budget.stored) || quota::IsBudgetOpen(keeper, now, budget.limit.id);
   return (open || budget.written) && quota::Compare(keeper, now, budget.statement) &&
-         (!counts_may_follow || (budget.created && !open));
+         MayRaise({counts_may_follow, budget.counts_complete, budget.created, open});
 }
 
 void OpenWrittenBudgets(Driver& driver, std::span<const BudgetStatement> budgets) {
@@ -201,6 +201,7 @@ void BudgetCorrector::ConfirmCounts(const std::function<void(absl::StatusOr<std:
     }
     v1::CountsConfirmation confirmation;
     confirmation.set_hub(driver_.hub() == nullptr);
+    driver_.DescribeHubUse(confirmation);
     done(confirmation.SerializeAsString());
   };
   if (!Post(std::move(task))) {

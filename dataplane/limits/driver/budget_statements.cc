@@ -115,7 +115,8 @@ std::vector<BudgetStatement> StatementsOf(const model::Snapshot& snapshot, const
                          budget.written(),
                          budget.created(),
                          limit,
-                         {.limit = limit.id, .period = period}});
+                         {.limit = limit.id, .period = period},
+                         budget.counts_complete()});
       }
     }
   }

@@ -22,6 +22,7 @@ struct BudgetStatement {
   bool created = false;       // the same
   model::CountedLimit limit;
   quota::Statement statement;
+  bool counts_complete = false;  // see v1::BudgetUsage::Budget
 };
 
 // Whether the workflow of such requests switches budgets off.

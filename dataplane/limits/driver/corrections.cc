@@ -1,4 +1,7 @@
 // Driver: access to the ledger for the code that watches and corrects budgets.
+#include <chrono>
+
+#include "aurora/v1/budgets.pb.h"
 #include "dataplane/limits/driver/driver.h"
 #include "dataplane/limits/driver/now.h"
 
@@ -34,6 +37,25 @@ std::function<bool()> Driver::WatchDelivery() {
     const bool own_books = ready_ && rebuilt_.unsaved.empty();
     return (own_books && last == 0) || ((own_books || expects_hub_) && hub_link_.HasDelivered(last));
   };
+}
+
+void Driver::NoteHubUse(quota::NodeId hub) {
+  // Hubs come and go. The entry 0 stands for any hub, so it can replace all others.
+  if (hub_used_ms_.size() > quota::kMembersMax) {
+    hub_used_ms_.clear();
+    hub = 0;
+  }
+  hub_used_ms_[hub] = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+}
+
+void Driver::DescribeHubUse(v1::CountsConfirmation& confirmation) const {
+  const std::lock_guard lock(mu_);
+  confirmation.set_node(own_);
+  for (const auto& [hub, last_ms] : hub_used_ms_) {
+    v1::CountsConfirmation::HubUse& use = *confirmation.add_used();
+    use.set_hub(hub);
+    use.set_last_ms(last_ms);
+  }
 }
 
 quota::Balance BalanceOf(Driver& driver, const model::CountedLimit& budget) {

@@ -109,6 +109,7 @@ void Driver::Begin(std::string_view node_uid) {
       FindUnsaved(options_.traffic, file_ == nullptr ? 0 : file_->CompleteUntil().value_or(0), own_, stored.totals);
   if (stored.share.nodes > 0 && !alone) {
     asks_hub_ = true;  // it was a leaf, and stays one unless a control plane says otherwise
+    NoteHubUse(/*hub=*/0);
   }
   if (alone) {
     quota::Outbox none;
@@ -376,6 +377,10 @@ void Driver::OnPacket(std::string_view packet) {
     if (batch.has_value() && batch->from_leaf()) {
       SendClaims(from, Serve(from, *batch));
     } else if (batch.has_value()) {
+      if (!batch->grants.empty()) {
+        const std::lock_guard lock(mu_);
+        NoteHubUse(from);
+      }
       hub_link_.Receive(from, *batch);
     }
     return;

@@ -34,6 +34,7 @@
 #include "shared/uv/timer.h"
 
 namespace aurora::v1 {
+class CountsConfirmation;
 class LimitsMember;
 class LimitsMembers;
 }  // namespace aurora::v1
@@ -101,6 +102,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void CommitLedger(const std::function<void(absl::Status)>& done);
   // Returns a test of whether a hub's ledger has all that this node had counted at the time of this call.
   std::function<bool()> WatchDelivery();
+  // Adds this node's id, and when it last had a request counted by each hub.
+  void DescribeHubUse(v1::CountsConfirmation& confirmation) const;
 
   quota::Words& words() { return words_; }
   // True on one of the nodes that reach each other: it tells operators what all of them see.
@@ -142,6 +145,9 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void OnPacketsClosed() override;
   void OnMember(const v1::LimitsMember& member, const quota::Moment& now, quota::Outbox& out);  // requires mu_
   void OnMembers(const v1::LimitsMembers& members);
+
+  // corrections.cc
+  void NoteHubUse(quota::NodeId hub);  // requires mu_
 
   // backup.cc
   absl::Status MergeAndSave(std::span<const quota::Total> totals);
@@ -211,6 +217,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   quota::NodeId own_ = 0;                   // guarded by mu_
   quota::Life life_ = 0;                    // guarded by mu_
   Instant life_began_;                      // guarded by mu_
+  // See v1::CountsConfirmation::HubUse. Guarded by mu_.
+  std::map<quota::NodeId, int64_t> hub_used_ms_;
   // sharing_ of the last run. Guarded by mu_.
   std::vector<quota::NodeId> stored_members_;
   // What earlier runs spent by the usage rows, until the keeper can take it. Guarded by mu_.

@@ -148,9 +148,6 @@ def test_a_budget_that_is_created_while_a_hub_is_dead_gets_the_usage_of_the_othe
         leaf = cluster.join("leaf", CLUSTER_HUB="never")
         spend([first, dead, leaf], "/team", 6)
         kill(dead)
-        # Only the first pass raises the budget while a hub is dead, and it omits a leaf that is changing its hub.
-        cluster.await_status([first], "n3", "failed")
-        until(lambda: set(cluster.hubs_of(leaf)) == {"n1", "n2"}, "the leaf uses the other hubs", 60)
         assert "provisional" in put_budget(first, name, 100, wait="local")[0]
         await_spent([first], name, 4)
         start_planes(dead)

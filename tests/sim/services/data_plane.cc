@@ -1,6 +1,7 @@
 #include "tests/sim/services/data_plane.h"
 
 #include "aurora/v1/failures.pb.h"
+#include "dataplane/limits/driver/raise_rule.h"
 #include "dataplane/limits/ledger/calendar.h"
 #include "dataplane/limits/ledger/reconcile.h"
 #include "shared/schema/traffic_db.h"
@@ -62,7 +63,9 @@ DataPlane::DataPlane(World& world, Node& node)
               words_, OwnTime(node)) {
   keeper_.Restore(Now(), node.disk.totals);
   place_ = keeper_.SetLimits(Now(), {&kLimit, 1}).value().places.front();
-  if (!node.leaf) {
+  if (node.leaf) {
+    hub_used_ms_[0] = started_ms_;
+  } else {
     world.scheduler.Every(100, node.alive, [this] { Step(); });
   }
 }
@@ -157,6 +160,7 @@ int64_t DataPlane::Serve(size_t request, int64_t cost) {
     quota::Booking booking{.limit = counter.place_, .units = cost};
     const quota::Verdict verdict = quota::Admission(counter.words_, 0).Admit({&booking, 1});
     AURORA_CHECK(verdict.kind == quota::Verdict::Kind::kAdmitted);
+    hub_used_ms_[counter.node_.uid] = node_.UnixMs();
   }
 
   std::map<int64_t, Row>& rows = node_.disk.rows;
@@ -232,6 +236,12 @@ absl::StatusOr<std::string> DataPlane::ConfirmCounts() const {
   }
   v1::CountsConfirmation confirmation;
   confirmation.set_hub(!node_.leaf);
+  confirmation.set_node(node_.uid);
+  for (const auto& [hub, last_ms] : hub_used_ms_) {
+    v1::CountsConfirmation::HubUse& use = *confirmation.add_used();
+    use.set_hub(hub);
+    use.set_last_ms(last_ms);
+  }
   return confirmation.SerializeAsString();
 }
 
@@ -261,7 +271,7 @@ absl::Status DataPlane::Reconcile(const v1::BudgetUsage& usage) {
   const v1::BudgetUsage::Budget& budget = usage.budgets(0);
   const bool open = quota::IsBudgetOpen(keeper_, Now(), kLimit.id);
   const bool too_low = (open || budget.written()) && quota::Compare(keeper_, Now(), statement);
-  if (too_low && (!usage.counts_may_follow() || (budget.created() && !open))) {
+  if (too_low && limits::MayRaise({usage.counts_may_follow(), budget.counts_complete(), budget.created(), open})) {
     if (!AwaitHubs(usage.hubs()) || !quota::RaiseBase(keeper_, Now(), statement)) {
       return absl::UnavailableError("the counts have not arrived, or the report may hold old prices");
     }

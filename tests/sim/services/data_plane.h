@@ -52,6 +52,7 @@ class DataPlane {
   quota::Keeper keeper_;
   quota::Index place_ = 0;
   std::map<quota::NodeId, bool> linked_;
+  std::map<quota::NodeId, int64_t> hub_used_ms_;
 };
 
 }  // namespace aurora::servicesim
