@@ -2,7 +2,6 @@
 #include <utility>
 
 #include "dataplane/limits/driver/driver.h"
-#include "dataplane/limits/driver/now.h"
 
 namespace aurora::limits {
 

@@ -3,7 +3,6 @@
 
 #include "aurora/v1/budgets.pb.h"
 #include "dataplane/limits/driver/driver.h"
-#include "dataplane/limits/driver/now.h"
 
 namespace aurora::limits {
 

@@ -89,7 +89,7 @@ void Driver::Begin(std::string_view node_uid) {
   if (keeper_ != nullptr) {
     return;
   }
-  const quota::Moment now = Now();
+  const quota::Moment now = limits::Now();
   const bool alone = options_.socket.empty();
   const Stored stored = Load();
   quota::Keeper::Settings settings;
@@ -104,6 +104,8 @@ void Driver::Begin(std::string_view node_uid) {
   keeper_ = std::make_unique<quota::Keeper>(settings, words_, now);
   server_ = std::make_unique<remote::Server>(*keeper_, words_, options_.loops, life_, stored.new_disk && !alone);
   keeper_->Restore(now, stored.totals);
+  time_ = std::make_unique<calendar::LedgerTime>(*keeper_, own_, now, stored.totals);
+  hub_link_.SetUnixSeconds(now.unix_seconds);
   hub_link_.Begin(*keeper_, words_, stored.share);
   rebuilt_ =
       FindUnsaved(options_.traffic, file_ == nullptr ? 0 : file_->CompleteUntil().value_or(0), own_, stored.totals);
@@ -209,6 +211,7 @@ void Driver::With(F&& call) {
 void Driver::Step() {
   woken_ = false;
   With([this](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+    RequestTablesAfterJump(now, out);
     server_->Expire(now.at);
     keeper.Step(now, out);
   });
@@ -218,10 +221,11 @@ void Driver::Send(const quota::Outbox& out) {
   if (control_ == nullptr) {
     return;
   }
+  const std::string clock = out.envelopes.empty() ? "" : EncodeClock();
   for (const quota::Envelope& envelope : out.envelopes) {
     quota::Head head = envelope.head;
     head.echo_ms = round_trips_.EchoFor(envelope.to, head);
-    pacer_.Add(envelope.to, Encode(head, std::span(out.entries).subspan(envelope.first, envelope.count)));
+    pacer_.Add(envelope.to, Encode(head, std::span(out.entries).subspan(envelope.first, envelope.count)) + clock);
   }
   pacer_.Drain(uv::Loop::Now(), [this](quota::NodeId to, std::string frame) { SendTo(to, std::move(frame)); });
 }
@@ -239,7 +243,7 @@ void Driver::SendClaims(quota::NodeId node, const remote::Batch& batch) {
   } else if (control_ != nullptr) {
     v1::LimitsNote note;
     note.mutable_claims()->set_node(node);
-    note.mutable_claims()->set_frame(EncodeBatch(batch));
+    note.mutable_claims()->set_frame(EncodeBatch(batch) + (batch.totals.has_value() ? EncodeClock() : ""));
     (void)control_->Send(note.SerializeAsString());  // the leaf repeats a batch that has no response
   }
 }
@@ -381,6 +385,9 @@ void Driver::OnPacket(std::string_view packet) {
         const std::lock_guard lock(mu_);
         NoteHubUse(from);
       }
+      if (batch->totals.has_value()) {
+        HearClock(from, note.claims().frame());
+      }
       hub_link_.Receive(from, *batch);
     }
     return;
@@ -389,6 +396,7 @@ void Driver::OnPacket(std::string_view packet) {
   if (note.has_envelope() && Decode(note.envelope().frame(), head, entries_)) {
     // A node goes on asking for a table until it has all of it.
     head.wants_table = head.wants_table && !pacer_.IsBehind(note.envelope().node(), uv::Loop::Now());
+    HearClock(note.envelope().node(), note.envelope().frame());
     OnFrame(note.envelope().node(), head);
   } else {
     OnProviderFrame(note.envelope().node(), note.envelope().frame());

@@ -17,6 +17,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "dataplane/limits/admission/charges.h"
+#include "dataplane/limits/calendar/ledger_time.h"
 #include "dataplane/limits/config/limits.h"
 #include "dataplane/limits/driver/budget_watch.h"
 #include "dataplane/limits/driver/frame_pacer.h"
@@ -146,6 +147,13 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void OnMember(const v1::LimitsMember& member, const quota::Moment& now, quota::Outbox& out);  // requires mu_
   void OnMembers(const v1::LimitsMembers& members);
 
+  // clocks.cc
+  quota::Moment Now();  // the time of the ledger; requires mu_ and keeper_
+  void RequestTablesAfterJump(const quota::Moment& now, quota::Outbox& out);  // requires the same
+  std::string EncodeClock();
+  void HearClock(quota::NodeId hub, const std::string& frame);
+  absl::Status ForgetEndedPeriods();
+
   // corrections.cc
   void NoteHubUse(quota::NodeId hub);  // requires mu_
 
@@ -212,11 +220,13 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   quota::Outbox out_;
   std::vector<quota::Entry> entries_;
 
-  std::unique_ptr<quota::Keeper> keeper_;   // guarded by mu_; null until Begin
-  std::unique_ptr<remote::Server> server_;  // guarded by mu_; made with keeper_
-  quota::NodeId own_ = 0;                   // guarded by mu_
-  quota::Life life_ = 0;                    // guarded by mu_
-  Instant life_began_;                      // guarded by mu_
+  std::unique_ptr<quota::Keeper> keeper_;       // guarded by mu_; null until Begin
+  std::unique_ptr<remote::Server> server_;      // guarded by mu_; made with keeper_
+  std::unique_ptr<calendar::LedgerTime> time_;  // the same
+  bool clock_is_wrong_ = false;                 // guarded by mu_
+  quota::NodeId own_ = 0;                       // guarded by mu_
+  quota::Life life_ = 0;                        // guarded by mu_
+  Instant life_began_;                          // guarded by mu_
   // See v1::CountsConfirmation::HubUse. Guarded by mu_.
   std::map<quota::NodeId, int64_t> hub_used_ms_;
   // sharing_ of the last run. Guarded by mu_.

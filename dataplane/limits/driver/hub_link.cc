@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "dataplane/limits/driver/now.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
 
@@ -57,7 +56,7 @@ HubLink::Unsaved HubLink::TakeUnsaved(bool whole) {
 }
 
 Instant HubLink::Advance() {
-  const quota::Moment now = Now();
+  const quota::Moment now{uv::Loop::Now(), unix_seconds_};
   if (totals_.has_value()) {
     totals_->Advance(now);
   }

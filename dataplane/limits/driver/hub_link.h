@@ -38,6 +38,8 @@ class HubLink final : public charges::Hub {
   };
   HubLink(uv::Loop& loop, uv::Mailbox& mailbox, const quota::Rules& rules, std::mutex& keeper_mu, Callbacks callbacks);
 
+  // Any thread. The share uses the same calendar as the keeper.
+  void SetUnixSeconds(int64_t unix_seconds) { unix_seconds_ = unix_seconds; }
   // Any thread, once. Requires the keeper's lock.
   void Begin(quota::Keeper& keeper, quota::Words& words, const remote::StoredShare& stored);
   // This node has started to admit from its own books, which take over what the share has admitted. Any thread.
@@ -83,6 +85,7 @@ class HubLink final : public charges::Hub {
   std::mutex& keeper_mu_;
   const Callbacks callbacks_;
   uv::Timer timer_;
+  std::atomic<int64_t> unix_seconds_{0};
   std::atomic<bool> woken_{false};
   std::atomic<bool> serves_{false};
   bool used_share_ = false;

@@ -3,7 +3,6 @@
 
 #include "dataplane/limits/config/limit_id.h"
 #include "dataplane/limits/driver/driver.h"
-#include "dataplane/limits/driver/now.h"
 
 namespace aurora::limits {
 

@@ -5,7 +5,6 @@
 
 #include "aurora/v1/limits.pb.h"
 #include "dataplane/limits/driver/driver.h"
-#include "dataplane/limits/driver/now.h"
 #include "shared/log/log.h"
 
 namespace aurora::limits {
@@ -116,7 +115,7 @@ absl::Status Driver::Write(const HubLink::Unsaved& unsaved, std::span<const quot
   }
   if (unsaved.totals) {
     AURORA_RETURN_IF_ERROR(file_->Save(totals, complete_until_us));
-    AURORA_RETURN_IF_ERROR(file_->Forget(Now().unix_seconds));
+    AURORA_RETURN_IF_ERROR(ForgetEndedPeriods());
   }
   return unsaved.share_changed ? file_->SaveShare(unsaved.share) : absl::OkStatus();
 }

@@ -165,12 +165,13 @@ absl::Status TotalsFile::CheckInPlace() {
   return status;
 }
 
-absl::Status TotalsFile::Forget(int64_t unix_seconds) {
+absl::Status TotalsFile::Forget(int64_t unix_seconds, int months_kept) {
   for (const quota::Window window :
        {quota::Window::kHour, quota::Window::kDay, quota::Window::kWeek, quota::Window::kMonth}) {
     AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
                             db_.Prepare("DELETE FROM total WHERE (limit_id & 7) = ?1 AND period < ?2"));
-    s.Bind(1, int64_t{static_cast<uint8_t>(window)}).Bind(2, int64_t{quota::PeriodAt(window, unix_seconds)});
+    const int kept = window == quota::Window::kMonth ? months_kept : 0;
+    s.Bind(1, int64_t{static_cast<uint8_t>(window)}).Bind(2, int64_t{quota::PeriodAt(window, unix_seconds)} - kept);
     AURORA_RETURN_IF_ERROR(s.Step().status());
   }
   return absl::OkStatus();

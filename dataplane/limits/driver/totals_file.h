@@ -38,8 +38,8 @@ class TotalsFile {
   absl::Status SaveMembers(std::span<const quota::NodeId> members);
   // An error if the file was deleted or replaced, so that no later start would find what is saved.
   absl::Status CheckInPlace();
-  // Deletes the rows of periods that have ended.
-  absl::Status Forget(int64_t unix_seconds);
+  // Deletes the rows of periods that have ended, except those of the latest `months_kept` monthly ones.
+  absl::Status Forget(int64_t unix_seconds, int months_kept = 0);
 
  private:
   explicit TotalsFile(sqlite::Database db) : db_(std::move(db)) {}

@@ -100,11 +100,13 @@ void Keeper::CloseSlot(uint32_t slot) {
   members_.EraseIf([](const Member& member) { return member.adopted && member.Ignored(); });
 }
 
-// A clock that is set back by less than a period does not bring the last period back: its sums are gone.
+// A clock that is set back a little does not bring the last period back: its sums are gone. After a larger step the
+// driver restores them.
 void Keeper::ChangePeriods() {
+  constexpr int64_t kSmallStepS = 300;
   for (size_t w = size_t(Window::kHour); w < kWindows; ++w) {
     const uint32_t period = PeriodAt(Window(w), time_.unix_s);
-    if (period != time_.period[w] && period + 1 != time_.period[w]) {
+    if (period != time_.period[w] && PeriodAt(Window(w), time_.unix_s + kSmallStepS) != time_.period[w]) {
       ChangePeriod(Window(w), period);
     }
   }

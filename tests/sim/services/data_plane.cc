@@ -60,7 +60,8 @@ DataPlane::DataPlane(World& world, Node& node)
                .life = world.NewId(),
                .first_number = static_cast<uint64_t>(started_ms_),
                .rules = {.policy = quota::Policy::kFailOpen}},
-              words_, OwnTime(node)) {
+              words_, OwnTime(node)),
+      time_(keeper_, node.uid, OwnTime(node), node.disk.totals) {
   keeper_.Restore(Now(), node.disk.totals);
   place_ = keeper_.SetLimits(Now(), {&kLimit, 1}).value().places.front();
   if (node.leaf) {
@@ -82,7 +83,7 @@ DataPlane::~DataPlane() {
 }
 
 quota::Moment DataPlane::Now() {
-  return OwnTime(node_);
+  return time_.Advance(OwnTime(node_));
 }
 
 DataPlane& DataPlane::Counter() const {
@@ -124,6 +125,13 @@ void DataPlane::UpdateLinks() {
 }
 
 void DataPlane::Step() {
+  if (time_.TakeJump()) {
+    for (auto& [uid, up] : linked_) {
+      up = false;
+    }
+    UpdateLinks();
+  }
+
   quota::Outbox out;
   keeper_.Step(Now(), out);
   Send(out);
@@ -140,11 +148,13 @@ void DataPlane::Send(const quota::Outbox& out) {
       continue;
     }
 
-    const auto receive = [&from = node_, sender = node_.alive, to, envelope, entries = out.entries] {
+    const auto receive = [&from = node_, sender = node_.alive, to, envelope, entries = out.entries,
+                          clock = time_.clock().Read(OwnTime(node_))] {
       if (!*sender || !from.Reaches(*to)) {
         return;
       }
       DataPlane& receiver = *to->data;
+      receiver.time_.clock().Hear(from.uid, clock, OwnTime(*to).at);
       quota::Outbox response;
       receiver.keeper_.Receive(receiver.Now(), from.uid, envelope.head,
                                std::span(entries).subspan(envelope.first, envelope.count), response);

@@ -8,6 +8,7 @@
 
 #include "aurora/v1/budgets.pb.h"
 #include "aurora/v1/local.pb.h"
+#include "dataplane/limits/calendar/ledger_time.h"
 #include "dataplane/limits/ledger/driver.h"
 #include "shared/sqlite/database.h"
 
@@ -50,6 +51,7 @@ class DataPlane {
   bool run_begun_ = false;
   quota::Words words_{1};
   quota::Keeper keeper_;
+  calendar::LedgerTime time_;
   quota::Index place_ = 0;
   std::map<quota::NodeId, bool> linked_;
   std::map<quota::NodeId, int64_t> hub_used_ms_;

@@ -1,0 +1,50 @@
+// SharedClock: the time by which a node chooses the periods of budgets. It is the node's own wall clock, unless the
+// hubs contradict that. Source: docs/protocols/ledger.md#wrong-clocks. Thread: one at a time. Units: Unix seconds.
+// Always: one wrong clock moves no node that has agreed on the time with a hub that it still hears.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "dataplane/limits/ledger/types.h"
+
+namespace aurora::calendar {
+
+// Clocks that differ by at most this much agree.
+inline constexpr int64_t kToleranceS = 60;
+
+// What a node sends to the others.
+struct Reading {
+  int64_t wall_s = 0;
+  int64_t agreed_s = 0;  // It is 0 unless a majority has confirmed the time that the node uses.
+};
+
+// Returns by how much the wall clock is ahead of the monotonic one. That changes only when the wall clock steps.
+inline int64_t OffsetOf(const quota::Moment& time) {
+  return time.unix_seconds - time.at.micros() / 1'000'000;
+}
+
+class SharedClock {
+ public:
+  void Hear(quota::NodeId hub, const Reading& reading, Instant at);
+
+  // `own` has this node's wall clock.
+  quota::Moment Correct(const quota::Moment& own);
+  Reading Read(const quota::Moment& own) const;
+
+ private:
+  struct Vote {
+    Instant heard;
+    int64_t offset = 0;
+    std::optional<int64_t> agreed_offset;
+  };
+
+  bool HasMajority(int64_t offset, int64_t own_offset) const;
+  std::optional<int64_t> Agree(int64_t own_offset) const;
+
+  std::map<quota::NodeId, Vote> votes_;
+  std::optional<int64_t> agreed_offset_;
+};
+
+}  // namespace aurora::calendar

@@ -1,0 +1,68 @@
+// Driver: the time of the ledger, and the clocks of other nodes. Source: docs/protocols/ledger.md#wrong-clocks.
+#include <utility>
+
+#include "aurora/v1/limits.pb.h"
+#include "dataplane/limits/driver/driver.h"
+#include "dataplane/limits/driver/now.h"
+#include "shared/log/log.h"
+
+namespace aurora::limits {
+
+quota::Moment Driver::Now() {
+  const quota::Moment own = limits::Now();
+  const quota::Moment now = time_->Advance(own);
+  hub_link_.SetUnixSeconds(now.unix_seconds);
+
+  const int64_t ahead_s = own.unix_seconds - now.unix_seconds;
+  if (!std::exchange(clock_is_wrong_, ahead_s != 0) && clock_is_wrong_) {
+    log::Warn("budgets follow the time of the hubs, because this node's clock differs; check NTP",
+              {{"ahead_seconds", ahead_s}});
+  }
+  return now;
+}
+
+void Driver::RequestTablesAfterJump(const quota::Moment& now, quota::Outbox& out) {
+  if (!time_->TakeJump()) {
+    return;
+  }
+  for (const auto& [node, known] : known_) {
+    if (known.state == v1::LimitsMember::LINKED) {
+      keeper_->Connected(now, node, out);
+    }
+  }
+}
+
+std::string Driver::EncodeClock() {
+  const std::lock_guard lock(mu_);
+  const calendar::Reading reading = time_ == nullptr ? calendar::Reading() : time_->clock().Read(limits::Now());
+
+  v1::ClockReading message;
+  message.set_wall_s(reading.wall_s);
+  message.set_agreed_s(reading.agreed_s);
+  return message.SerializeAsString();
+}
+
+void Driver::HearClock(quota::NodeId hub, const std::string& frame) {
+  v1::ClockReading message;
+  if (!message.ParseFromString(frame)) {
+    return;
+  }
+
+  const std::lock_guard lock(mu_);
+  if (time_ != nullptr) {
+    time_->clock().Hear(hub, {message.wall_s(), message.agreed_s()}, uv::Loop::Now());
+    Now();  // The counts in the same frame need the corrected time.
+  }
+}
+
+absl::Status Driver::ForgetEndedPeriods() {
+  std::unique_lock lock(mu_);
+  const int64_t now_s = Now().unix_seconds;
+  const bool steady = time_->IsSteady();
+  lock.unlock();
+
+  // After a start or a jump the clock may be ahead, and a restart with the right one needs the earlier months.
+  return file_->Forget(now_s, /*months_kept=*/steady ? 0 : 12);
+}
+
+}  // namespace aurora::limits
