@@ -381,7 +381,7 @@ void Driver::OnPacket(std::string_view packet) {
     if (batch.has_value() && batch->from_leaf()) {
       SendClaims(from, Serve(from, *batch));
     } else if (batch.has_value()) {
-      if (!batch->grants.empty()) {
+      if (batch->kind == remote::Batch::Kind::kGrants) {
         const std::lock_guard lock(mu_);
         NoteHubUse(from);
       }

@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import subprocess
 import sys
 import threading
@@ -153,6 +154,49 @@ def test_a_budget_that_is_created_while_a_hub_is_dead_gets_the_usage_of_the_othe
         start_planes(dead)
         dead.wait_ready(60)
         await_spent(cluster.nodes, name, 6)
+
+
+def test_a_node_that_is_restored_from_an_old_snapshot_erases_no_usage(tmp_path):
+    with elastic() as cluster:
+        node, name = cluster.nodes[2], "path:/team@month"
+        put_budget(node, name, 1000)
+        key = spend([node], "/team", 20)
+        kill(node)
+        shutil.copytree(node.state, tmp_path / "snapshot")
+        start_again(node)
+        assert admitted([node], key, 50) == 50
+        eventually(lambda: [summed(hub.state) for hub in cluster.nodes], [70] * 3, 60)
+
+        kill(node)
+        shutil.rmtree(node.state)
+        shutil.copytree(tmp_path / "snapshot", node.state)
+        start_again(node)
+        assert admitted([node], key, 60) == 60
+        eventually(lambda: [summed(hub.state) for hub in cluster.nodes], [130] * 3, 60)
+        assert [billed(hub, name)[1] for hub in cluster.nodes] == [130] * 3
+        await_spent(cluster.nodes, name, 130)
+
+
+@pytest.mark.parametrize("hub", ["always", "never"])
+def test_a_spent_budget_stays_spent_on_a_node_whose_clock_is_35_days_ahead(hub, tmp_path):
+    def set_clock(days):
+        with (tmp_path / "ahead").open("r+b") as file:
+            file.write((days * 86400).to_bytes(8, sys.byteorder))
+
+    with elastic() as cluster:
+        node, name = cluster.join("wrong", CLUSTER_HUB=hub, **shifted_clock(tmp_path, 0)), "path:/team@month"
+        key = spend([node], "/team", 3)
+        put_budget(cluster.nodes[0], name, 3)
+        await_spent([node], name, 3)
+
+        set_clock(35)
+        assert admitted([node], key, 100) == 0
+        kill(node)
+        start_again(node)
+        assert admitted([node], key, 100) == 0
+        set_clock(0)
+        assert admitted([node], key, 100) == 0
+        await_spent([node, *cluster.nodes], name, 3)
 
 
 def test_a_leaf_that_returns_to_its_preferred_hubs_under_load_counts_each_request_once():

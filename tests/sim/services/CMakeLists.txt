@@ -1,3 +1,7 @@
+# The simulator has one thread, and switches stacks in a way that ThreadSanitizer cannot follow.
+if(AURORA_SANITIZE MATCHES "thread")
+  return()
+endif()
 aurora_module(services_sim_world PCH messages
   SOURCES control_plane.cc data_plane.cc histories.cc invariants.cc network.cc scheduler.cc world.cc
   DEPS aurora::admin_services aurora::limits_calendar)

@@ -71,7 +71,7 @@ DataPlane::DataPlane(World& world, Node& node)
   }
 }
 
-DataPlane::~DataPlane() {
+void DataPlane::SaveTotals() {
   std::vector<quota::Total> totals;
   keeper_.TakeTotals(/*all=*/true, totals);
   for (const quota::Total& total : totals) {

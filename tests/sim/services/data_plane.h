@@ -20,8 +20,10 @@ struct Node;
 class DataPlane {
  public:
   DataPlane(World& world, Node& node);
-  // The totals reach the disk, as they do when a killed hub rebuilds them from its usage rows.
-  ~DataPlane();
+
+  // A real hub saves every few seconds and rebuilds the rest from its usage rows, so any copy of its disk has all
+  // totals.
+  void SaveTotals();
 
   bool CanServe() const;
   // Returns the id of the usage row.

@@ -50,18 +50,36 @@ std::string CheckMoney(const Truth& truth, Node& hub) {
   return "";
 }
 
-std::string CheckCopies(const Truth& truth, const Node& hub) {
-  Copies copies;
-  copies.AddFrom(hub);
-
+std::string CheckUsageCopies(const Truth& truth, const Node& hub, const Copies& copies) {
   for (size_t i = 0; i < truth.requests.size(); ++i) {
     if (!truth.requests[i].lost && !copies.Has(truth.requests[i])) {
       return absl::StrCat("copies: ", hub.id, " lacks ", PathOf(i));
     }
   }
-  for (const auto& [id, author] : truth.audit_entries) {
-    if (author != hub.uid && !copies.audit_entries.contains(id)) {
-      return absl::StrCat("audit: ", hub.id, " lacks ", id);
+  return "";
+}
+
+std::string CheckCopies(World& world) {
+  std::map<std::string, size_t> holders;
+  for (const Node& hub : world.hubs()) {
+    Copies copies;
+    copies.AddFrom(hub);
+    if (std::string violation = CheckUsageCopies(world.truth, hub, copies); !violation.empty()) {
+      return violation;
+    }
+    for (const std::string& id : copies.audit_entries) {
+      ++holders[id];
+    }
+  }
+
+  for (const auto& [id, uid] : world.truth.audit_entries) {
+    // Hubs pass on only the logs of nodes that are gone. What a restored node has lost stays where it was copied.
+    size_t wanted = world.hubs().size();
+    if (const auto author = std::ranges::find(world.nodes, uid, &Node::uid); author != world.nodes.end()) {
+      wanted = author->restored ? 1 : wanted - 1;
+    }
+    if (holders[id] < wanted) {
+      return absl::StrCat("audit: ", id, " has ", holders[id], " of ", wanted, " copies");
     }
   }
   return "";
@@ -74,10 +92,8 @@ std::string CheckAtRest(World& world) {
     return absl::StrCat("revert: it happened ", truth.reverted_ms.size(), " times");
   }
 
-  for (const Node& hub : world.hubs()) {
-    if (std::string violation = CheckCopies(truth, hub); !violation.empty()) {
-      return violation;
-    }
+  if (std::string violation = CheckCopies(world); !violation.empty()) {
+    return violation;
   }
   for (Node& hub : world.hubs()) {
     if (std::string violation = CheckMoney(truth, hub); !violation.empty()) {

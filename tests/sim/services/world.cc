@@ -178,6 +178,7 @@ void World::Kill(Node& node) {
   if (std::exchange(*node.alive, false)) {
     Note(node, "is killed");
     node.control.reset();
+    node.data->SaveTotals();
     node.data.reset();
     UpdateLinks();
   }
@@ -214,6 +215,9 @@ void World::SetClock(Node& node, int64_t days_ahead) {
 void World::TakeSnapshot(Node& node) {
   Note(node, "gets a snapshot");
   ReplaceFolder(node.folder, node.folder.string() + ".snapshot");
+  if (*node.alive) {
+    node.data->SaveTotals();
+  }
   node.snapshot = node.disk;
 }
 
