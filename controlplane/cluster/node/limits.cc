@@ -109,7 +109,9 @@ void LimitsLink::TellLimits() {
     }
     limits::Member member{.uid = node.uid};
     if (const streams::PeerState* peer = node_.links->Find(node.uid); peer != nullptr && peer->up) {
-      member.state = node.data_plane == "down" ? limits::MemberState::kDown : limits::MemberState::kLinked;
+      // A starting hub does not wait for one that is down, so only a heartbeat may say that it is.
+      const bool down = peer->heartbeat != nullptr && peer->heartbeat->data_plane() == "down";
+      member.state = down ? limits::MemberState::kDown : limits::MemberState::kLinked;
       member.link = static_cast<uint64_t>(peer->since.micros());
     } else if (node.status == roster::Status::kFailed || (most_are_silent && IsSilent(*seen, node.node_id))) {
       member.state = limits::MemberState::kFailed;
