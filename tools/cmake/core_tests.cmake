@@ -9,7 +9,7 @@ set(AURORA_ASAN_SLOW_TESTS gossipwire_bounds_test server_swap_test snapshot_test
 # Core tests that also run in the release build, because they check what the optimizer makes of vector code.
 set(AURORA_OPTIMIZER_TESTS llm_test scan_test)
 # TSan: the modules that hand data from one thread to another.
-set(AURORA_TSAN_CORE_TESTS backup_test log_test metering_test otlp_test quota_test rolepage_test uv_test)
+set(AURORA_TSAN_CORE_TESTS backup_test log_test metering_test otlp_test quota_test rolepage_test services_test uv_test)
 
 if(AURORA_SANITIZE AND AURORA_TESTS)
   add_custom_target(core_tests)

@@ -1,0 +1,1 @@
+aurora_test(services_test PCH messages SOURCES threads_test.cc DEPS aurora::admin_services)
