@@ -27,6 +27,8 @@ class Fetcher {
   void Poll();
   // Fetches everything that one node has, also about others. OK: it is stored.
   void Fetch(const std::string& node_id, Done done) { Round({node_id, true, 1, std::move(done)}); }
+  // Returns true once another node has sent all that it has since this start.
+  bool caught_up() const { return caught_up_; }
 
  protected:
   // `all`: also ask for what the receiver has about nodes that still respond.

@@ -13,6 +13,7 @@ namespace aurora::admin {
 namespace {
 
 constexpr int kReconcileTicksMax = 60;  // a tick is a second
+constexpr int kAwaitCopiesTicks = 10;
 constexpr int64_t kReconcileWaitMs = 2000;
 // Data planes write their usage rows every 50 ms.
 constexpr Duration kRowsWrittenWithin = Duration::Millis(60);
@@ -38,6 +39,13 @@ bool BudgetReconciler::IsActive() const {
 void BudgetReconciler::Tick(int64_t now_ms) {
   Release([now_ms](const Waiter& waiter) { return std::abs(now_ms - waiter.since_ms) >= kReconcileWaitMs; },
           Unavailable("the report takes too long"));
+
+  // After a start, this disk may have prices that only the copies of other hubs correct, and a base never falls.
+  const bool awaits_copies = deps_.cluster != nullptr && !usage_.caught_up();
+  if (++ticks_ <= kAwaitCopiesTicks && awaits_copies) {
+    return;
+  }
+
   const std::lock_guard lock(mutex_);
   if (IsActive() && !running_ && --ticks_left_ <= 0) {
     ticks_left_ = interval_ticks_;

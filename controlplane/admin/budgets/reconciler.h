@@ -19,7 +19,8 @@ namespace aurora::admin {
 
 class BudgetReconciler final : public service::Service {
  public:
-  BudgetReconciler(const service::Deps& deps, UsageKeeper& usage) : deps_(deps), pass_(deps, usage, stopping_) {}
+  BudgetReconciler(const service::Deps& deps, UsageKeeper& usage)
+      : deps_(deps), usage_(usage), pass_(deps, usage, stopping_) {}
   ~BudgetReconciler() override { Stop(); }
 
   void Start(peers::Dispatcher& calls) override;
@@ -51,6 +52,8 @@ class BudgetReconciler final : public service::Service {
   void Release(const std::function<bool(const Waiter&)>& which, const absl::StatusOr<BudgetWarnings>& result);
 
   const service::Deps& deps_;
+  const UsageKeeper& usage_;
+  int64_t ticks_ = 0;  // on the thread of Tick
   std::atomic<bool> stopping_{false};
   BudgetPass pass_;
   absl::Status logged_;  // on the worker's thread

@@ -31,7 +31,7 @@ absl::Status Driver::MergeAndSave(std::span<const quota::Total> totals) {
     return Unavailable("this node does not count limits yet");
   }
   std::unique_lock lock(mu_);
-  keeper_->Merge(Now(), totals);
+  keeper_->Merge(clock_.Now(), totals);
   const bool counting = counting_;
   lock.unlock();
   Step();

@@ -193,15 +193,13 @@ void BudgetCorrector::Reprice(std::shared_ptr<const model::Snapshot> snapshot, s
 void BudgetCorrector::ConfirmCounts(const std::function<void(absl::StatusOr<std::string>)>& done) {
   const Clock::time_point deadline = Clock::now() + kCountsDeliveredWithin;
   auto task = [this, delivered = driver_.WatchDelivery(), deadline, done] {
-    while (!delivered()) {
+    v1::CountsConfirmation confirmation;
+    while (!delivered(confirmation)) {
       if (Clock::now() >= deadline || !Pause(kPollCountsEvery)) {
         done(Unavailable("no hub has confirmed the counts of this node"));
         return;
       }
     }
-    v1::CountsConfirmation confirmation;
-    confirmation.set_hub(driver_.hub() == nullptr);
-    driver_.DescribeHubUse(confirmation);
     done(confirmation.SerializeAsString());
   };
   if (!Post(std::move(task))) {

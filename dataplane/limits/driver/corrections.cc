@@ -1,6 +1,4 @@
 // Driver: access to the ledger for the code that watches and corrects budgets.
-#include <chrono>
-
 #include "aurora/v1/budgets.pb.h"
 #include "dataplane/limits/driver/driver.h"
 
@@ -9,7 +7,7 @@ namespace aurora::limits {
 void Driver::WithLedger(absl::FunctionRef<void(quota::Keeper&, const quota::Moment&)> call) {
   const std::lock_guard lock(mu_);
   if (keeper_ != nullptr) {
-    call(*keeper_, Now());
+    call(*keeper_, clock_.Now());
   }
 }
 
@@ -30,31 +28,18 @@ void Driver::CommitLedger(const std::function<void(absl::Status)>& done) {
 }
 
 // A hub that starts has yet to add the counts that it rebuilds from its usage rows.
-std::function<bool()> Driver::WatchDelivery() {
-  return [this, last = hub_link_.last_ticket()] {
+std::function<bool(v1::CountsConfirmation&)> Driver::WatchDelivery() {
+  return [this, last = hub_link_.last_ticket()](v1::CountsConfirmation& confirmation) {
     const std::lock_guard lock(mu_);
     const bool own_books = ready_ && rebuilt_.unsaved.empty();
-    return (own_books && last == 0) || ((own_books || expects_hub_) && hub_link_.HasDelivered(last));
+    const bool delivered = (own_books && last == 0) || ((own_books || expects_hub_) && hub_link_.HasDelivered(last));
+    if (delivered) {
+      confirmation.set_hub(!IsClient());
+      confirmation.set_node(own_);
+      hub_use_.AddTo(confirmation);
+    }
+    return delivered;
   };
-}
-
-void Driver::NoteHubUse(quota::NodeId hub) {
-  // Hubs come and go. The entry 0 stands for any hub, so it can replace all others.
-  if (hub_used_ms_.size() > quota::kMembersMax) {
-    hub_used_ms_.clear();
-    hub = 0;
-  }
-  hub_used_ms_[hub] = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-}
-
-void Driver::DescribeHubUse(v1::CountsConfirmation& confirmation) const {
-  const std::lock_guard lock(mu_);
-  confirmation.set_node(own_);
-  for (const auto& [hub, last_ms] : hub_used_ms_) {
-    v1::CountsConfirmation::HubUse& use = *confirmation.add_used();
-    use.set_hub(hub);
-    use.set_last_ms(last_ms);
-  }
 }
 
 quota::Balance BalanceOf(Driver& driver, const model::CountedLimit& budget) {

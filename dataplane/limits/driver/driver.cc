@@ -89,7 +89,7 @@ void Driver::Begin(std::string_view node_uid) {
   if (keeper_ != nullptr) {
     return;
   }
-  const quota::Moment now = limits::Now();
+  const quota::Moment now = Now();
   const bool alone = options_.socket.empty();
   const Stored stored = Load();
   quota::Keeper::Settings settings;
@@ -104,14 +104,15 @@ void Driver::Begin(std::string_view node_uid) {
   keeper_ = std::make_unique<quota::Keeper>(settings, words_, now);
   server_ = std::make_unique<remote::Server>(*keeper_, words_, options_.loops, life_, stored.new_disk && !alone);
   keeper_->Restore(now, stored.totals);
-  time_ = std::make_unique<calendar::LedgerTime>(*keeper_, own_, now, stored.totals);
-  hub_link_.SetUnixSeconds(now.unix_seconds);
+  clock_.Begin(std::make_unique<calendar::LedgerTime>(*keeper_, own_, now, stored.totals));
+  if (!stored.new_disk) {
+    hub_use_.NoteAnyHub(UnixMs());
+  }
   hub_link_.Begin(*keeper_, words_, stored.share);
   rebuilt_ =
       FindUnsaved(options_.traffic, file_ == nullptr ? 0 : file_->CompleteUntil().value_or(0), own_, stored.totals);
   if (stored.share.nodes > 0 && !alone) {
     asks_hub_ = true;  // it was a leaf, and stays one unless a control plane says otherwise
-    NoteHubUse(/*hub=*/0);
   }
   if (alone) {
     quota::Outbox none;
@@ -150,9 +151,9 @@ absl::StatusOr<Driver::Placed> Driver::Place(std::span<const quota::Limit> limit
   if (keeper_ == nullptr) {
     return FailedPrecondition("limits were configured before the node id was known");
   }
-  AURORA_ASSIGN_OR_RETURN(quota::Keeper::Placed placed, keeper_->SetLimits(Now(), limits, gone));
+  AURORA_ASSIGN_OR_RETURN(quota::Keeper::Placed placed, keeper_->SetLimits(clock_.Now(), limits, gone));
   placed_ = true;
-  UpdateReady(Now());
+  UpdateReady(clock_.Now());
   return Placed{placed.generation, std::move(placed.places)};
 }
 
@@ -172,7 +173,7 @@ void Driver::Wake() {
 Duration Driver::RetryAfter(quota::Index limit, int64_t units) {
   // A loop does not wait for a long step of the keeper.
   const std::unique_lock lock(mu_, std::try_to_lock);
-  return lock.owns_lock() && keeper_ != nullptr ? keeper_->RetryAfter(Now(), limit, units) : kBusyRetry;
+  return lock.owns_lock() && keeper_ != nullptr ? keeper_->RetryAfter(clock_.Now(), limit, units) : kBusyRetry;
 }
 
 quota::Counts Driver::counts() const {
@@ -193,7 +194,7 @@ void Driver::With(F&& call) {
     if (keeper_ == nullptr) {
       return;
     }
-    const quota::Moment now = Now();
+    const quota::Moment now = clock_.Now();
     std::forward<F>(call)(*keeper_, now, out_);
     UpdateReady(now);
     server_->restoration().Mark(out_);
@@ -211,7 +212,13 @@ void Driver::With(F&& call) {
 void Driver::Step() {
   woken_ = false;
   With([this](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
-    RequestTablesAfterJump(now, out);
+    // After a jump of the time, this requests the counts that the keeper has ignored.
+    const bool jumped = clock_.TakeJump();
+    for (const auto& [node, known] : known_) {
+      if (jumped && known.state == v1::LimitsMember::LINKED) {
+        keeper.Connected(now, node, out);
+      }
+    }
     server_->Expire(now.at);
     keeper.Step(now, out);
   });
@@ -221,7 +228,7 @@ void Driver::Send(const quota::Outbox& out) {
   if (control_ == nullptr) {
     return;
   }
-  const std::string clock = out.envelopes.empty() ? "" : EncodeClock();
+  const std::string clock = out.envelopes.empty() ? "" : clock_.Encode();
   for (const quota::Envelope& envelope : out.envelopes) {
     quota::Head head = envelope.head;
     head.echo_ms = round_trips_.EchoFor(envelope.to, head);
@@ -243,7 +250,7 @@ void Driver::SendClaims(quota::NodeId node, const remote::Batch& batch) {
   } else if (control_ != nullptr) {
     v1::LimitsNote note;
     note.mutable_claims()->set_node(node);
-    note.mutable_claims()->set_frame(EncodeBatch(batch) + (batch.totals.has_value() ? EncodeClock() : ""));
+    note.mutable_claims()->set_frame(EncodeBatch(batch) + (batch.totals.has_value() ? clock_.Encode() : ""));
     (void)control_->Send(note.SerializeAsString());  // the leaf repeats a batch that has no response
   }
 }
@@ -383,10 +390,10 @@ void Driver::OnPacket(std::string_view packet) {
     } else if (batch.has_value()) {
       if (batch->kind == remote::Batch::Kind::kGrants) {
         const std::lock_guard lock(mu_);
-        NoteHubUse(from);
+        hub_use_.Note(from, UnixMs());
       }
       if (batch->totals.has_value()) {
-        HearClock(from, note.claims().frame());
+        clock_.Hear(from, note.claims().frame());
       }
       hub_link_.Receive(from, *batch);
     }
@@ -396,7 +403,7 @@ void Driver::OnPacket(std::string_view packet) {
   if (note.has_envelope() && Decode(note.envelope().frame(), head, entries_)) {
     // A node goes on asking for a table until it has all of it.
     head.wants_table = head.wants_table && !pacer_.IsBehind(note.envelope().node(), uv::Loop::Now());
-    HearClock(note.envelope().node(), note.envelope().frame());
+    clock_.Hear(note.envelope().node(), note.envelope().frame());
     OnFrame(note.envelope().node(), head);
   } else {
     OnProviderFrame(note.envelope().node(), note.envelope().frame());
@@ -419,73 +426,6 @@ void Driver::OnPacketsClosed() {
       }
     }
   });
-}
-
-void Driver::OnMember(const v1::LimitsMember& member, const quota::Moment& now, quota::Outbox& out) {
-  Known& known = known_[member.node()];
-  const bool linked = member.state() == v1::LimitsMember::LINKED;
-  const bool was_linked = known.state == v1::LimitsMember::LINKED;
-  const bool changed = linked != was_linked || known.link != member.link();
-  if (was_linked && changed) {
-    keeper_->Disconnected(member.node());
-    pacer_.Drop(member.node());
-    round_trips_.Forget(member.node());
-  }
-  if (linked && changed) {
-    keeper_->Connected(now, member.node(), out);
-  } else if (member.state() == v1::LimitsMember::FAILED && known.state != v1::LimitsMember::FAILED) {
-    keeper_->Failed(now, member.node(), out);
-  } else if (member.state() == v1::LimitsMember::DOWN && known.state != v1::LimitsMember::DOWN) {
-    keeper_->Down(now, member.node(), out);
-  }
-  known = {member.state(), member.link()};
-}
-
-void Driver::OnMembers(const v1::LimitsMembers& members) {
-  census_at_ = uv::Loop::Now();
-  hub_link_.SetCensus({.live_nodes = members.live_nodes(), .older_hub = members.older_hub()});
-  if (members.leaf()) {
-    OnHubs(members);
-    return;
-  }
-  leaf_ = false;
-  stepping_down_ = members.stepping_down();
-  if (members.joining()) {
-    began_ = uv::Loop::Now();  // the members will follow, so this node does not count alone
-    return;
-  }
-  std::vector<quota::NodeId> others;
-  for (const v1::LimitsMember& member : members.members()) {
-    others.push_back(member.node());
-  }
-  std::sort(others.begin(), others.end());
-  const bool same =
-      told_members_ && others.size() == known_.size() &&
-      std::all_of(others.begin(), others.end(), [&](quota::NodeId node) { return known_.contains(node); });
-  With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
-    if (server_->restoration().OnLeaves(now.at, members.live_leaves(), serving_ && keeper.ready())) {
-      log::Warn("no leaf has sent its totals; budgets lack earlier spending until one does", {});
-      keeper.TakeOver(now, {});
-    }
-    restoring_ = server_->restoration().waiting();
-    if (!same) {
-      round_trips_ = {};
-      if (const absl::Status set = keeper.SetMembers(now, others, out); !set.ok()) {
-        log::Warn("limits are not shared with all nodes", {{"why", Std(set.message())}});
-        return;
-      }
-      told_members_ = true;
-      std::erase_if(known_,
-                    [&](const auto& each) { return !std::binary_search(others.begin(), others.end(), each.first); });
-    }
-    for (const v1::LimitsMember& member : members.members()) {
-      OnMember(member, now, out);
-    }
-    speaks_ = std::none_of(known_.begin(), known_.end(), [this](const auto& each) {
-      return each.second.state == v1::LimitsMember::LINKED && each.first < own_;
-    });
-  });
-  SaveMembersSoon();
 }
 
 }  // namespace aurora::limits

@@ -17,11 +17,12 @@
 
 #include "absl/functional/function_ref.h"
 #include "dataplane/limits/admission/charges.h"
-#include "dataplane/limits/calendar/ledger_time.h"
 #include "dataplane/limits/config/limits.h"
 #include "dataplane/limits/driver/budget_watch.h"
 #include "dataplane/limits/driver/frame_pacer.h"
 #include "dataplane/limits/driver/hub_link.h"
+#include "dataplane/limits/driver/hub_use.h"
+#include "dataplane/limits/driver/ledger_clock.h"
 #include "dataplane/limits/driver/session_link.h"
 #include "dataplane/limits/driver/totals_file.h"
 #include "dataplane/limits/driver/unsaved_spending.h"
@@ -102,9 +103,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // Sends and saves what such calls have changed. `done` runs on any thread; OK: it is on disk.
   void CommitLedger(const std::function<void(absl::Status)>& done);
   // Returns a test of whether a hub's ledger has all that this node had counted at the time of this call.
-  std::function<bool()> WatchDelivery();
-  // Adds this node's id, and when it last had a request counted by each hub.
-  void DescribeHubUse(v1::CountsConfirmation& confirmation) const;
+  // When it has, the test fills in the confirmation.
+  std::function<bool(v1::CountsConfirmation&)> WatchDelivery();
 
   quota::Words& words() { return words_; }
   // True on one of the nodes that reach each other: it tells operators what all of them see.
@@ -144,18 +144,10 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void OnFrame(quota::NodeId from, const quota::Head& head);
   void OnPacket(std::string_view packet) override;
   void OnPacketsClosed() override;
+
+  // peers.cc
   void OnMember(const v1::LimitsMember& member, const quota::Moment& now, quota::Outbox& out);  // requires mu_
   void OnMembers(const v1::LimitsMembers& members);
-
-  // clocks.cc
-  quota::Moment Now();  // the time of the ledger; requires mu_ and keeper_
-  void RequestTablesAfterJump(const quota::Moment& now, quota::Outbox& out);  // requires the same
-  std::string EncodeClock();
-  void HearClock(quota::NodeId hub, const std::string& frame);
-  absl::Status ForgetEndedPeriods();
-
-  // corrections.cc
-  void NoteHubUse(quota::NodeId hub);  // requires mu_
 
   // backup.cc
   absl::Status MergeAndSave(std::span<const quota::Total> totals);
@@ -190,6 +182,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   std::atomic<Duration> confirmation_time_{Duration()};
   mutable std::mutex mu_;
   HubLink hub_link_;
+  LedgerClock clock_{mu_, hub_link_};
   SessionLink sessions_;
 
   // Used on the thread only.
@@ -220,15 +213,12 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   quota::Outbox out_;
   std::vector<quota::Entry> entries_;
 
-  std::unique_ptr<quota::Keeper> keeper_;       // guarded by mu_; null until Begin
-  std::unique_ptr<remote::Server> server_;      // guarded by mu_; made with keeper_
-  std::unique_ptr<calendar::LedgerTime> time_;  // the same
-  bool clock_is_wrong_ = false;                 // guarded by mu_
-  quota::NodeId own_ = 0;                       // guarded by mu_
-  quota::Life life_ = 0;                        // guarded by mu_
-  Instant life_began_;                          // guarded by mu_
-  // See v1::CountsConfirmation::HubUse. Guarded by mu_.
-  std::map<quota::NodeId, int64_t> hub_used_ms_;
+  std::unique_ptr<quota::Keeper> keeper_;   // guarded by mu_; null until Begin
+  std::unique_ptr<remote::Server> server_;  // guarded by mu_; made with keeper_
+  quota::NodeId own_ = 0;                   // guarded by mu_
+  quota::Life life_ = 0;                    // guarded by mu_
+  Instant life_began_;                      // guarded by mu_
+  HubUse hub_use_;                          // guarded by mu_
   // sharing_ of the last run. Guarded by mu_.
   std::vector<quota::NodeId> stored_members_;
   // What earlier runs spent by the usage rows, until the keeper can take it. Guarded by mu_.

@@ -33,7 +33,7 @@ void Driver::Unpin(std::span<const model::CountedLimit> instances) {
 
 void Driver::Alert(const model::CountedLimit& instance, int percent) {
   const std::lock_guard lock(mu_);
-  alerts_.Add(instance, percent, keeper_->BalanceOf(Now(), instance.id), uv::Loop::Now());
+  alerts_.Add(instance, percent, keeper_->BalanceOf(clock_.Now(), instance.id), uv::Loop::Now());
 }
 
 std::vector<BudgetNews> Driver::TakeAlerts() {
@@ -41,7 +41,7 @@ std::vector<BudgetNews> Driver::TakeAlerts() {
   std::vector<BudgetNews> alerts = alerts_.Take();
   for (BudgetNews& alert : alerts) {
     // Its request has been charged by now. The totals of a leaf may still lack it.
-    alert.spent = std::max(alert.spent, keeper_->BalanceOf(Now(), alert.limit.id).spent());
+    alert.spent = std::max(alert.spent, keeper_->BalanceOf(clock_.Now(), alert.limit.id).spent());
   }
   return alerts;
 }

@@ -115,7 +115,7 @@ absl::Status Driver::Write(const HubLink::Unsaved& unsaved, std::span<const quot
   }
   if (unsaved.totals) {
     AURORA_RETURN_IF_ERROR(file_->Save(totals, complete_until_us));
-    AURORA_RETURN_IF_ERROR(ForgetEndedPeriods());
+    AURORA_RETURN_IF_ERROR(clock_.ForgetEndedPeriods(*file_));
   }
   return unsaved.share_changed ? file_->SaveShare(unsaved.share) : absl::OkStatus();
 }

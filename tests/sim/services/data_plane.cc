@@ -64,9 +64,8 @@ DataPlane::DataPlane(World& world, Node& node)
       time_(keeper_, node.uid, OwnTime(node), node.disk.totals) {
   keeper_.Restore(Now(), node.disk.totals);
   place_ = keeper_.SetLimits(Now(), {&kLimit, 1}).value().places.front();
-  if (node.leaf) {
-    hub_used_ms_[0] = started_ms_;
-  } else {
+  hub_use_.NoteAnyHub(started_ms_);
+  if (!node.leaf) {
     world.scheduler.Every(100, node.alive, [this] { Step(); });
   }
 }
@@ -170,7 +169,8 @@ int64_t DataPlane::Serve(size_t request, int64_t cost) {
     quota::Booking booking{.limit = counter.place_, .units = cost};
     const quota::Verdict verdict = quota::Admission(counter.words_, 0).Admit({&booking, 1});
     AURORA_CHECK(verdict.kind == quota::Verdict::Kind::kAdmitted);
-    hub_used_ms_[counter.node_.uid] = node_.UnixMs();
+    hub_use_.Note(counter.node_.uid, node_.UnixMs());
+    world_.truth.counted_for_leaf += node_.leaf ? cost : 0;
   }
 
   std::map<int64_t, Row>& rows = node_.disk.rows;
@@ -247,11 +247,7 @@ absl::StatusOr<std::string> DataPlane::ConfirmCounts() const {
   v1::CountsConfirmation confirmation;
   confirmation.set_hub(!node_.leaf);
   confirmation.set_node(node_.uid);
-  for (const auto& [hub, last_ms] : hub_used_ms_) {
-    v1::CountsConfirmation::HubUse& use = *confirmation.add_used();
-    use.set_hub(hub);
-    use.set_last_ms(last_ms);
-  }
+  hub_use_.AddTo(confirmation);
   return confirmation.SerializeAsString();
 }
 
@@ -286,6 +282,11 @@ absl::Status DataPlane::Reconcile(const v1::BudgetUsage& usage) {
       return absl::UnavailableError("the counts have not arrived, or the report may hold old prices");
     }
     world_.Note(node_, "raises the budget to " + std::to_string(Spent()));
+
+    // The manual lets the first pass over a new budget repeat what an absent hub has counted for a leaf.
+    if (!open && usage.counts_may_follow() && !budget.counts_complete()) {
+      world_.truth.excess_max += world_.truth.counted_for_leaf;
+    }
   }
 
   if (budget.written() && keeper_.BalanceOf(Now(), kLimit.id).period == statement.period) {

@@ -9,6 +9,7 @@
 #include "aurora/v1/budgets.pb.h"
 #include "aurora/v1/local.pb.h"
 #include "dataplane/limits/calendar/ledger_time.h"
+#include "dataplane/limits/driver/hub_use.h"
 #include "dataplane/limits/ledger/driver.h"
 #include "shared/sqlite/database.h"
 
@@ -56,7 +57,7 @@ class DataPlane {
   calendar::LedgerTime time_;
   quota::Index place_ = 0;
   std::map<quota::NodeId, bool> linked_;
-  std::map<quota::NodeId, int64_t> hub_used_ms_;
+  limits::HubUse hub_use_;
 };
 
 }  // namespace aurora::servicesim

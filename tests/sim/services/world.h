@@ -78,8 +78,9 @@ struct Truth {
   std::vector<Request> requests;
   std::map<std::string, uint64_t> audit_entries;  // The uid of the author, by the id of the entry.
   std::string budget;                             // An encoded BudgetSpec, once it is created.
-  int64_t excess_max = 0;                         // By how much the manual lets the budget exceed the bill.
-  int64_t broken_ms = INT64_MAX;                  // When a watched change began to fail requests.
+  int64_t counted_for_leaf = 0;
+  int64_t excess_max = 0;         // By how much the manual lets the budget exceed the bill.
+  int64_t broken_ms = INT64_MAX;  // When a watched change began to fail requests.
   std::vector<int64_t> reverted_ms;
 };
 

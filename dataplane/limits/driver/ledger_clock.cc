@@ -1,14 +1,19 @@
-// Driver: the time of the ledger, and the clocks of other nodes. Source: docs/protocols/ledger.md#wrong-clocks.
+#include "dataplane/limits/driver/ledger_clock.h"
+
 #include <utility>
 
 #include "aurora/v1/limits.pb.h"
-#include "dataplane/limits/driver/driver.h"
 #include "dataplane/limits/driver/now.h"
 #include "shared/log/log.h"
 
 namespace aurora::limits {
 
-quota::Moment Driver::Now() {
+void LedgerClock::Begin(std::unique_ptr<calendar::LedgerTime> time) {
+  time_ = std::move(time);
+  Now();  // The share of a leaf needs the time from its start.
+}
+
+quota::Moment LedgerClock::Now() {
   const quota::Moment own = limits::Now();
   const quota::Moment now = time_->Advance(own);
   hub_link_.SetUnixSeconds(now.unix_seconds);
@@ -21,18 +26,7 @@ quota::Moment Driver::Now() {
   return now;
 }
 
-void Driver::RequestTablesAfterJump(const quota::Moment& now, quota::Outbox& out) {
-  if (!time_->TakeJump()) {
-    return;
-  }
-  for (const auto& [node, known] : known_) {
-    if (known.state == v1::LimitsMember::LINKED) {
-      keeper_->Connected(now, node, out);
-    }
-  }
-}
-
-std::string Driver::EncodeClock() {
+std::string LedgerClock::Encode() {
   const std::lock_guard lock(mu_);
   const calendar::Reading reading = time_ == nullptr ? calendar::Reading() : time_->clock().Read(limits::Now());
 
@@ -42,7 +36,7 @@ std::string Driver::EncodeClock() {
   return message.SerializeAsString();
 }
 
-void Driver::HearClock(quota::NodeId hub, const std::string& frame) {
+void LedgerClock::Hear(quota::NodeId hub, const std::string& frame) {
   v1::ClockReading message;
   if (!message.ParseFromString(frame)) {
     return;
@@ -55,14 +49,14 @@ void Driver::HearClock(quota::NodeId hub, const std::string& frame) {
   }
 }
 
-absl::Status Driver::ForgetEndedPeriods() {
+absl::Status LedgerClock::ForgetEndedPeriods(TotalsFile& file) {
   std::unique_lock lock(mu_);
   const int64_t now_s = Now().unix_seconds;
   const bool steady = time_->IsSteady();
   lock.unlock();
 
   // After a start or a jump the clock may be ahead, and a restart with the right one needs the earlier months.
-  return file_->Forget(now_s, /*months_kept=*/steady ? 0 : 12);
+  return file.Forget(now_s, /*months_kept=*/steady ? 0 : 12);
 }
 
 }  // namespace aurora::limits
