@@ -122,6 +122,7 @@ std::vector<standin::Voter> FailoverReport::VoterFacts(const election::Config& c
       voter.presence = standin::Presence::kLostDisk;
     } else if (member->status == roster::Status::kFailed || member->status == roster::Status::kLeft) {
       voter.presence = standin::Presence::kDown;
+      voter.region = member->region;
     } else if (!member->self && (peer == nullptr || !peer->up)) {
       voter.presence = standin::Presence::kDisconnected;
     } else {

@@ -7,7 +7,7 @@ namespace aurora::standin {
 namespace {
 
 std::string AbsenceOf(const Voter& voter) {
-  const std::string name = "voter " + voter.node_id;
+  const std::string name = "voter " + voter.node_id + (voter.region.empty() ? "" : " in region " + voter.region);
   switch (voter.presence) {
     case Presence::kDisconnected:
       return name + " is not connected; if it runs, check its certificate and cluster.sync_bind_port";

@@ -20,6 +20,7 @@ struct Voter {
   std::string node_id;
   Presence presence = Presence::kConnected;
   bool can_serve = true;
+  std::string region = {};
 };
 
 // Returns one sentence for each cause, with what to do. Slow disks are reported whether or not there is a leader.

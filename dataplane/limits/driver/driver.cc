@@ -325,7 +325,15 @@ void Driver::WatchStart() {
     awaits_hubs_since_ = at;
   }
   starting_ = at - awaits_hubs_since_ < kAwaitLinked;
-  if (at - awaits_hubs_since_ < kAwaitUnlinked) {
+
+  // A hub that restarts alone has already waited for its members before it began to serve its stored policy.
+  const auto has_stream = [](const auto& member) {
+    return member.second.state == v1::LimitsMember::LINKED || member.second.state == v1::LimitsMember::DOWN;
+  };
+  if (ready_ || !told_members_ || stored_members_.empty() || std::ranges::any_of(known_, has_stream)) {
+    alone_since_ = at;
+  }
+  if (!serving_ || at - std::min(awaits_hubs_since_, alone_since_) < kAwaitUnlinked) {
     return;
   }
   With([this](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {

@@ -208,6 +208,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   Instant began_;
   Instant census_at_;
   Instant awaits_hubs_since_;
+  Instant alone_since_;
   std::unique_ptr<TotalsFile> file_;  // null: the last totals were not written, so all are taken again
   FramePacer pacer_;
   quota::Outbox out_;

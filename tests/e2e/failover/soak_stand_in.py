@@ -1,7 +1,6 @@
 """cluster.without_quorum = serve: partitions, limits, leaves, and failovers that need no stand-in."""
 
 import signal
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -22,12 +21,16 @@ def route_to_peers(rig, node, verb):
     node.machine.ip(*(f"route {verb} blackhole {other.host}/32" for other in rig.nodes if other is not node))
 
 
-def spend(node, key, seconds):
-    """Returns how many requests succeeded."""
-    end, served = time.monotonic() + seconds, 0
-    while time.monotonic() < end:
-        served += node.chat(key, "openai/m", max_tokens=5).status == 200
-    return served
+def spend(node, key, share):
+    """Sends requests until most of the node's share is used and 20 more are rejected. Returns how many succeeded."""
+    statuses = []
+
+    def is_spent():
+        statuses.extend(node.chat(key, "openai/m", max_tokens=5).status for _ in range(5))
+        return statuses.count(200) >= 0.9 * share and 200 not in statuses[-20:]
+
+    until(is_spent, lambda: f"{node.name} served {statuses.count(200)} of its {share}", 90)
+    return statuses.count(200)
 
 
 def test_ordinary_failovers_never_have_two_callers():
@@ -67,11 +70,11 @@ def test_both_sides_of_a_partition_serve_within_their_shares_and_merge(isolated)
         alone, other = (rig.sick, rig.first) if isolated == "leader" else (rig.first, rig.sick)
 
         route_to_peers(rig, alone, "add")
+        shares = {alone: limit / 3, other: limit * 2 / 3}
         with ThreadPoolExecutor(4) as pool:
-            runs = [[pool.submit(spend, node, key["value"], 25) for node in (alone, other)] for key in (rate, money)]
-        for sides in runs:
-            served = [side.result() for side in sides]
-            assert min(served) > limit // 5 and limit * 0.8 < sum(served) <= limit + 2, served
+            runs = [[pool.submit(spend, node, key["value"], shares[node]) for node in shares] for key in (rate, money)]
+        totals = [sum(side.result() for side in sides) for sides in runs]
+        assert max(totals) <= limit + len(rig.nodes) - 1, totals
         assert alone.status()["stand_in_id"] == alone.name
         assert len(rig.passing("/traffic")) == 2 and len(rig.passing("/active")) == 1
         created = admin(other, "POST", "auth-keys?wait=local", {"name": "created"})["value"]

@@ -167,7 +167,7 @@ ROWS = [
         nodes=6,
         prepare=[no_majority.name_regions],
         fault=no_majority.lose_primary_region,
-        reason="no quorum of voters is reachable",
+        reason="in region primary is down",
         repair=no_majority.start_the_dead,
     ),
     leaderless(
