@@ -39,10 +39,9 @@ if(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)  # these are parsed once per row 
   set_source_files_properties(${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/row.pb.cc PROPERTIES COMPILE_OPTIONS -O1)
 endif()
 
-# aurora::otlp_proto  OpenTelemetry's messages (data plane)
+# aurora::otlp_proto  our subset of OpenTelemetry's messages (data plane)
 set(otlp_sources)
-foreach(name common/v1/common resource/v1/resource trace/v1/trace metrics/v1/metrics collector/trace/v1/trace_service
-             collector/metrics/v1/metrics_service logs_subset)
+foreach(name common_subset logs_subset metrics_subset trace_subset)
   set(path opentelemetry/proto/${name})
   add_custom_command(
     OUTPUT ${GEN}/${path}.pb.cc ${GEN}/${path}.pb.h

@@ -6,18 +6,13 @@
 
 #include <google/protobuf/arena.h>
 
-#include "opentelemetry/proto/collector/metrics/v1/metrics_service.pb.h"
-#include "opentelemetry/proto/collector/trace/v1/trace_service.pb.h"
 #include "opentelemetry/proto/logs_subset.pb.h"
+#include "opentelemetry/proto/metrics_subset.pb.h"
+#include "opentelemetry/proto/trace_subset.pb.h"
 #include "shared/base/utf8.h"
 
 namespace aurora::otlp {
 namespace {
-
-namespace common = opentelemetry::proto::common::v1;
-namespace collector = opentelemetry::proto::collector;
-namespace metrics = opentelemetry::proto::metrics::v1;
-namespace trace = opentelemetry::proto::trace::v1;
 
 constexpr const char* kScope = "aurora";
 
@@ -107,7 +102,7 @@ void FillSpan(const telemetry::Span& from, trace::Span& to) {
 // `Data`: Sum or Histogram. Returns the new point, without its value.
 template <class Data>
 auto& AddPoint(const telemetry::Series& series, int64_t began_us, int64_t now_us, Data& data) {
-  data.set_aggregation_temporality(metrics::AGGREGATION_TEMPORALITY_CUMULATIVE);
+  data.set_aggregation_temporality(points::AGGREGATION_TEMPORALITY_CUMULATIVE);
   auto& point = *data.add_data_points();
   point.set_start_time_unix_nano(Nanos(began_us));
   point.set_time_unix_nano(Nanos(now_us));
@@ -127,7 +122,7 @@ auto& AddPoint(const telemetry::Series& series, int64_t began_us, int64_t now_us
 }
 
 void FillPoint(const telemetry::Histogram& histogram, const telemetry::Bounds& bounds,
-               metrics::HistogramDataPoint& point) {
+               points::HistogramDataPoint& point) {
   for (const double bound : bounds) {
     point.add_explicit_bounds(bound);
   }
@@ -161,7 +156,7 @@ std::string EncodeLogs(const Resource& resource, std::span<const LogRecord> reco
 
 std::string EncodeSpans(const Resource& resource, const std::vector<telemetry::Span>& spans) {
   google::protobuf::Arena arena;  // a batch has thousands of small parts
-  auto& request = *google::protobuf::Arena::CreateMessage<collector::trace::v1::ExportTraceServiceRequest>(&arena);
+  auto& request = *google::protobuf::Arena::CreateMessage<trace::ExportRequest>(&arena);
   trace::ResourceSpans& group = *request.add_resource_spans();
   trace::ScopeSpans& scope = Describe(resource, group, *group.add_scope_spans());
   for (const telemetry::Span& span : spans) {
@@ -172,12 +167,12 @@ std::string EncodeSpans(const Resource& resource, const std::vector<telemetry::S
 
 std::string EncodeMetrics(const Resource& resource, const telemetry::GenAiMetrics& observed, int64_t began_us,
                           int64_t now_us) {
-  collector::metrics::v1::ExportMetricsServiceRequest request;
-  metrics::ResourceMetrics& group = *request.add_resource_metrics();
-  metrics::ScopeMetrics& scope = Describe(resource, group, *group.add_scope_metrics());
+  points::ExportRequest request;
+  points::ResourceMetrics& group = *request.add_resource_metrics();
+  points::ScopeMetrics& scope = Describe(resource, group, *group.add_scope_metrics());
   for (const auto& [name, measured] : observed.all()) {
     const telemetry::Instrument& instrument = *measured.instrument;
-    metrics::Metric& metric = *scope.add_metrics();
+    points::Metric& metric = *scope.add_metrics();
     metric.set_name(std::string(name));
     metric.set_unit(std::string(instrument.unit));
     metric.set_description(std::string(instrument.help));
@@ -194,11 +189,10 @@ std::string EncodeMetrics(const Resource& resource, const telemetry::GenAiMetric
 }
 
 telemetry::Reply ReadTaken(std::string_view response) {
-  // The responses for all signals have the same fields.
-  collector::trace::v1::ExportTraceServiceResponse parsed;
+  common::ExportResponse parsed;
   telemetry::Reply reply;
   if (parsed.ParseFromArray(response.data(), static_cast<int>(response.size()))) {
-    reply.rejected = parsed.partial_success().rejected_spans();
+    reply.rejected = parsed.partial_success().rejected();
     reply.why = parsed.partial_success().error_message();
   }
   return reply;

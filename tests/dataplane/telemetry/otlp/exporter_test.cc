@@ -4,8 +4,8 @@
 #include <chrono>
 #include <set>
 
-#include "opentelemetry/proto/collector/metrics/v1/metrics_service.pb.h"
-#include "opentelemetry/proto/collector/trace/v1/trace_service.pb.h"
+#include "opentelemetry/proto/metrics_subset.pb.h"
+#include "opentelemetry/proto/trace_subset.pb.h"
 #include "shared/uv/loop.h"
 #include "tests/dataplane/telemetry/otlp/fake_collector.h"
 #include "tests/dataplane/telemetry/tracing/make.h"
@@ -14,7 +14,6 @@
 namespace aurora::otlp {
 namespace {
 
-namespace collector_v1 = opentelemetry::proto::collector;
 using testing::FakeCollector;
 
 std::unique_ptr<Sender> HttpTo(const FakeCollector& collector, const std::string& path) {
@@ -50,7 +49,7 @@ TEST_CASE("a finished request arrives as spans, and at the end as metrics") {
   exporter.Stop();
   const auto requests = collector.requests();
   REQUIRE(requests.size() == 2);
-  collector_v1::trace::v1::ExportTraceServiceRequest traces;
+  trace::ExportRequest traces;
   REQUIRE(traces.ParseFromString(requests[0].body));
   const auto& group = traces.resource_spans(0);
   CHECK(group.resource().attributes(0).value().string_value() == "aurora");
@@ -61,8 +60,8 @@ TEST_CASE("a finished request arrives as spans, and at the end as metrics") {
   CHECK(span.span_id() == std::string("\0\0\0\0\0\0\0\3", 8));
   CHECK(span.parent_span_id().size() == 8);
   CHECK(group.scope_spans(0).spans(1).parent_span_id() == span.span_id());
-  CHECK(group.scope_spans(0).spans(1).status().code() == opentelemetry::proto::trace::v1::Status::STATUS_CODE_ERROR);
-  collector_v1::metrics::v1::ExportMetricsServiceRequest metrics;
+  CHECK(group.scope_spans(0).spans(1).status().code() == trace::Status::STATUS_CODE_ERROR);
+  points::ExportRequest metrics;
   REQUIRE(metrics.ParseFromString(requests[1].body));
   std::set<std::string> names;
   for (const auto& metric : metrics.resource_metrics(0).scope_metrics(0).metrics()) {
@@ -84,7 +83,7 @@ TEST_CASE("text that is not UTF-8 does not spoil a message") {
   trace->attempts[0].model = "caf\xc3\xa9 \xff\xed\xa0\x80";
   exporter.recorder(0)->done(std::move(trace));
   REQUIRE(Until([&] { return counts->sent == 3; }));
-  collector_v1::trace::v1::ExportTraceServiceRequest traces;
+  trace::ExportRequest traces;
   REQUIRE(traces.ParseFromString(collector.requests().at(0).body));
   CHECK(traces.resource_spans(0).scope_spans(0).spans(1).name() == "chat caf\xc3\xa9 ????");
 }

@@ -1,6 +1,6 @@
 // What a collector gets over HTTP, and what its answers mean.
 #include "dataplane/telemetry/otlp/sender.h"
-#include "opentelemetry/proto/collector/trace/v1/trace_service.pb.h"
+#include "opentelemetry/proto/common_subset.pb.h"
 #include "tests/dataplane/telemetry/otlp/fake_collector.h"
 #include "tests/support/decompress.h"
 #include "tests/support/test.h"
@@ -69,8 +69,8 @@ TEST_CASE("a busy collector says when to come back, and one that refuses is not 
 }
 
 TEST_CASE("a collector tells how many spans it rejected") {
-  opentelemetry::proto::collector::trace::v1::ExportTraceServiceResponse response;
-  response.mutable_partial_success()->set_rejected_spans(3);
+  common::ExportResponse response;
+  response.mutable_partial_success()->set_rejected(3);
   response.mutable_partial_success()->set_error_message("too old");
   const FakeCollector collector(
       [&](size_t, const auto&) { return FakeCollector::Status(200, "", response.SerializeAsString()); });
