@@ -81,6 +81,8 @@ def add_message(name: str, types: dict[str, Node], schema: Schema) -> None:
         stored = fields.setdefault(shown["name"], shown if "label" in shown else shown | {"internal": True})
         stored["in_api"] = all(stored.get(part) == shown.get(part) for part in ("type", "list"))
     for each in fields.values():
+        if "planned" in rule:
+            each.setdefault("planned", rule["planned"])
         if "message" in each and each["message"] not in schema:
             add_message(each["message"], types, schema)
     schema[name] = rule | {"fields": list(fields.values())}

@@ -39,6 +39,7 @@ enum class Format : uint8_t {
 };
 enum class OnOlderNode : uint8_t { kAccept, kWarn, kReject };
 enum class Loosens : uint8_t { kUndecided, kNever, kIfChanged, kIfHigher, kIfLower, kIfHigherOrZero, kIfAdded };
+enum class Planned : uint8_t { kNotEvaluated, kExact, kEstimated };
 
 struct MessageRule;
 
@@ -71,6 +72,7 @@ struct FieldRule {
   OnOlderNode on_older_node = OnOlderNode::kAccept;
   std::string_view older_value = {};
   Loosens loosens = Loosens::kUndecided;
+  Planned planned = Planned::kNotEvaluated;
   std::string_view flag = {};
   bool flag_each = false;
   bool fixed = false;

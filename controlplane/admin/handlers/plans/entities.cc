@@ -1,17 +1,16 @@
 #include "controlplane/admin/handlers/plans/entities.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/admin/handlers/policy/precondition.h"
 #include "controlplane/changes/history/history.h"
 #include "shared/base/status.h"
+#include "shared/fields/fields.h"
 #include "shared/json/parse.h"
 #include "shared/policyfile/form.h"
 #include "shared/protojson/protojson.h"
@@ -20,42 +19,25 @@
 namespace aurora::admin {
 namespace {
 
-// The fields whose effect a replay knows, each with all that it contains. Any other one is not evaluated, so a new
-// field needs no entry. Names and descriptions are exact, because they have no effect.
-struct EvaluatedFields {
-  std::string_view kind;
-  const char* exact;
-  const char* estimated;  // "*": all others
-};
+// `path` is such as "targets.weight". The alternatives of a oneof have the same name in it.
+fields::Planned PlannedOf(const fields::MessageRule* message, std::string_view path) {
+  if (message == nullptr) {
+    return fields::Planned::kNotEvaluated;
+  }
+  const std::string_view member = path.substr(0, path.find('.'));
+  const std::string_view rest = path.substr(std::min(member.size() + 1, path.size()));
 
-constexpr std::array kEvaluatedFields = {
-    EvaluatedFields{schema::kAuthKey,
-                    "description user_path allowed_providers allowed_models denied_models enabled deactivated_at "
-                    "expires_at tools tags",
-                    "rate_limits redacted_value"},
-    EvaluatedFields{schema::kProvider, "name enabled models only_in_regions",
-                    "type base_url ca_file credentials.redacted_value client_credential"},
-    EvaluatedFields{schema::kModel, "provider upstream_id display_name enabled", "base_model"},
-    EvaluatedFields{schema::kAlias, "name targets.model targets.order targets.only_in_regions",
-                    "targets.weight strategy"},
-    EvaluatedFields{schema::kModelOverride, "selector enabled user_paths", ""},
-    EvaluatedFields{schema::kGuardrail, "name enabled user_path direction", "config.url"},
-    EvaluatedFields{
-        schema::kWorkflow,
-        "name description scope provider model user_path guardrails.ref features.guardrails features.budget", ""},
-    EvaluatedFields{schema::kPricing, "", "*"},
-    EvaluatedFields{schema::kCatalog, "name source", "models.prices"},
-    EvaluatedFields{schema::kBudget, "scope period enabled reject_unpriced", "limit_usd"},
-    EvaluatedFields{schema::kModelBudget, "scope name models period enabled", "limit_usd"},
-    EvaluatedFields{schema::kRateLimit, "", "*"},
-    EvaluatedFields{schema::kSessionCap, "", "require_session"},
-    EvaluatedFields{schema::kMcpServer, "name enabled grants pinned pins.tool", "url"},
-};
-
-bool ListsField(const char* list, const std::string& field) {
-  const std::vector<std::string> names = absl::StrSplit(list, ' ', absl::SkipEmpty());
-  return std::ranges::any_of(
-      names, [&](const std::string& name) { return name == "*" || field == name || field.starts_with(name + "."); });
+  for (const fields::FieldRule& field : message->fields) {
+    if (field.member() != member) {
+      continue;
+    }
+    const bool is_declared_here = field.planned != fields::Planned::kNotEvaluated;
+    const fields::Planned planned = is_declared_here ? field.planned : PlannedOf(field.message, rest);
+    if (planned != fields::Planned::kNotEvaluated) {
+      return planned;
+    }
+  }
+  return fields::Planned::kNotEvaluated;
 }
 
 // Adds the paths of the values that are set in `value`, without the indexes of lists.
@@ -77,7 +59,7 @@ std::string WithoutIndexes(std::string path) {
 }
 
 void DescribeFields(const std::vector<policyfile::Change>& changes, v1::PlannedEntity& out) {
-  std::set<std::string> fields;
+  std::set<std::string> paths;
   for (const policyfile::Change& change : changes) {
     const std::string path = WithoutIndexes(change.field);
     std::set<std::string> within;
@@ -86,13 +68,14 @@ void DescribeFields(const std::vector<policyfile::Change>& changes, v1::PlannedE
     if (within.empty() && out.result() == "changed") {  // such as from no list to an empty one
       within.insert(path);
     }
-    fields.merge(within);
+    paths.merge(within);
   }
-  const auto* const known = std::ranges::find(kEvaluatedFields, out.kind(), &EvaluatedFields::kind);
-  for (const std::string& field : fields) {
-    if (known != kEvaluatedFields.end() && ListsField(known->exact, field)) {
+
+  for (const std::string& field : paths) {
+    const fields::Planned planned = PlannedOf(fields::FindKind(out.kind()), field);
+    if (planned == fields::Planned::kExact) {
       out.add_exact(field);
-    } else if (known != kEvaluatedFields.end() && ListsField(known->estimated, field)) {
+    } else if (planned == fields::Planned::kEstimated) {
       out.add_estimated(field);
     } else if (field != "source") {  // The node sets it.
       out.add_not_evaluated(field);
