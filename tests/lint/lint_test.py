@@ -46,6 +46,7 @@ def class_of(count, nested=0):
 
 
 PLANTED = {
+    "shared/base/member.cc": ('auto calls = message["tool_calls"];\n', "spells the protocol member tool_calls"),
     "shared/base/large.h": (HEAD + class_of(61), "A has 61 methods"),
     "shared/base/nested.cc": (class_of(12, nested=61), "A::Inner has 61 methods"),
     "shared/base/outside.cc": (f"struct A::B {{\n{methods(61)}}};\n", "A::B has 61 methods"),
@@ -88,7 +89,7 @@ def main():
     scratch = tempfile.mkdtemp(prefix="aurora-lint-")
     try:
         os.makedirs(f"{scratch}/tools")
-        for name in ("lint", "class_sizes.py"):
+        for name in ("lint", "class_sizes.py", "protocol_members.py"):
             shutil.copy(f"{ROOT}/tools/{name}", f"{scratch}/tools/{name}")
         subprocess.run(["git", "init", "-q"], cwd=scratch, check=True)
         for path, text in [(p, text) for p, (text, _) in PLANTED.items()] + list(CLEAN.items()):

@@ -5,12 +5,14 @@
 #include <span>
 
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/http/roles/outline.h"
 #include "shared/base/utf8.h"
 
 namespace aurora::guard {
 namespace {
 
 using dialect::Json;
+using roles::Piece;
 using PartKind = MessageParts::Kind;
 
 constexpr size_t kPartOverheadBytes = 64;
@@ -43,9 +45,9 @@ void FitParts(std::span<MessageParts::Part> parts, size_t room) {
   }
 }
 
-Json AnyMember(Json object, std::initializer_list<std::string_view> names) {
-  for (const std::string_view name : names) {
-    if (const Json member = object[name]) {
+Json FirstOf(Json object, std::initializer_list<Piece> pieces) {
+  for (const Piece piece : pieces) {
+    if (const Json member = Find(object, piece)) {
       return member;
     }
   }
@@ -91,14 +93,14 @@ void WriteParts(std::span<const MessageParts::Part> parts, dialect::JsonWriter& 
 }
 
 std::string_view TranscriptRole(Json message, PartKind first) {
-  const std::string_view role = message["role"].text();
+  const Json speaker = Find(message, Piece::kSpeaker);
   if (first == PartKind::kResult) {
     return "tool";
   }
-  if (first != PartKind::kText || role == "assistant" || role == "model") {
+  if (first != PartKind::kText || Means(speaker, Piece::kModelSpeaker)) {
     return "assistant";
   }
-  return role == "system" || role == "developer" ? "system" : "user";
+  return Means(speaker, Piece::kSystemSpeaker) ? "system" : "user";
 }
 
 // Each tool result becomes a message of its own, because viewers show one result per message.
@@ -152,13 +154,15 @@ model::Transcript TranscribeRequest(std::string_view body, size_t bytes_max) {
     return transcript;
   }
   MessageParts system(bytes_max);
-  system.Read(AnyMember(tree.root(), {"system", "instructions", "systemInstruction", "system_instruction"}));
+  system.Read(roles::FindRole(tree.root(), roles::kSystemPrompt));
   if (std::vector<MessageParts::Part> parts = system.parts(); !parts.empty()) {
     FitParts(parts, bytes_max);
     dialect::JsonWriter out(transcript.instructions);
     WriteParts(parts, out);
   }
-  transcript.input = NewestMessages(AnyMember(tree.root(), {"messages", "contents", "input", "prompt"}), bytes_max);
+
+  const Json conversation = roles::FindRole(tree.root(), roles::kConversation);
+  transcript.input = NewestMessages(conversation ? conversation : Find(tree.root(), Piece::kPrompt), bytes_max);
   return transcript;
 }
 
@@ -190,7 +194,7 @@ void MessageParts::Add(Kind kind, Json id, Json name, Json value) {
     return;
   }
   for (const Json block : value) {
-    Append(AnyMember(block, {"text", "json"}), part.text);
+    Append(Find(block, Piece::kResultText), part.text);
   }
 }
 
@@ -212,33 +216,45 @@ void MessageParts::ContinueCall(Json arguments) {
   }
 }
 
-// An element of `tool_calls`. In a stream, only the first piece of a call has its name.
+// In a stream, only the first piece of a call has its name.
 void MessageParts::ReadFunctionCall(Json call) {
-  const Json function = AnyMember(call, {"function", "custom"});
-  const Json arguments = AnyMember(function, {"arguments", "input"});
-  index_ = call["index"].Int().value_or(index_);
-  function["name"].text().empty() ? ContinueCall(arguments) : Add(Kind::kCall, call["id"], function["name"], arguments);
+  const Json function = Find(call, Piece::kFunction);
+  const Json name = Find(function, Piece::kToolName);
+  const Json arguments = Find(function, Piece::kCallArguments);
+  index_ = Find(call, Piece::kIndex).Int().value_or(index_);
+
+  if (name.text().empty()) {
+    ContinueCall(arguments);
+  } else {
+    Add(Kind::kCall, Find(call, Piece::kOwnId), name, arguments);
+  }
 }
 
 // False: the block is neither a call nor a result.
 bool MessageParts::ReadTool(Json block) {
-  const std::string_view type = block["type"].text();
-  const Json call = AnyMember(block, {"functionCall", "toolUse"});
-  const Json wrapped = call ? call : AnyMember(block, {"functionResponse", "toolResult"});
-  const Json tool = wrapped ? wrapped : block;
-  const Json id = AnyMember(tool, {"call_id", "tool_call_id", "tool_use_id", "toolUseId", "id", "name"});
-  if (AnyMember(block, {"function", "custom"})) {
+  if (Find(block, Piece::kFunction)) {
     ReadFunctionCall(block);
-  } else if (call || type.ends_with("tool_use") || type.ends_with("_call")) {
-    Add(Kind::kCall, id, AnyMember(tool, {"name", "type"}), AnyMember(tool, {"arguments", "input", "args", "action"}));
-  } else if (wrapped || type.ends_with("tool_result") || type.ends_with("_call_output") || block["tool_call_id"]) {
-    const Json result = AnyMember(tool, {"content", "output", "response"});
-    // An object with a type is a screenshot or a document.
-    Add(Kind::kResult, id, {}, !wrapped && result["type"] ? result["type"] : result);
-  } else {
-    return false;
+    return true;
   }
-  return true;
+
+  const Json type = Find(block, Piece::kType);
+  const Json call = Find(block, Piece::kCall);
+  const Json wrapped = call ? call : Find(block, Piece::kResult);
+  const Json tool = wrapped ? wrapped : block;
+  const Json id = FirstOf(tool, {Piece::kCallId, Piece::kOwnId, Piece::kToolName});
+
+  if (call || Means(type, Piece::kCallType)) {
+    Add(Kind::kCall, id, FirstOf(tool, {Piece::kToolName, Piece::kType}), Find(tool, Piece::kCallArguments));
+    return true;
+  }
+  if (wrapped || Means(type, Piece::kResultType) || Find(block, Piece::kResultMark)) {
+    // An object with a type is a screenshot or a document.
+    const Json result = Find(tool, Piece::kResultValue);
+    const Json media = wrapped ? Json() : Find(result, Piece::kType);
+    Add(Kind::kResult, id, {}, media ? media : result);
+    return true;
+  }
+  return false;
 }
 
 void MessageParts::Read(Json value) {
@@ -251,47 +267,54 @@ void MessageParts::Read(Json value) {
   if (!value.is_object() || ReadTool(value)) {
     return;
   }
-  const std::string_view type = value["type"].text();
-  const bool thought = value["thought"].is_true() || type == "summary_text" || type == "reasoning_text";
-  AddText(Kind::kReasoning, AnyMember(value, {"thinking", "reasoning_content", "reasoning"}));
-  AddText(thought ? Kind::kReasoning : Kind::kText, AnyMember(value, {"text", "refusal"}));
-  for (const std::string_view name : {"message", "summary", "content", "parts", "tool_calls"}) {
-    Read(value[name]);
+
+  const bool is_thought =
+      Find(value, Piece::kThoughtFlag).is_true() || Means(Find(value, Piece::kType), Piece::kThoughtType);
+  AddText(Kind::kReasoning, roles::FindRole(value, roles::kThinking | roles::kReasoning));
+  AddText(is_thought ? Kind::kReasoning : Kind::kText, FirstOf(value, {Piece::kPlainText, Piece::kRefusal}));
+  for (const Piece piece : {Piece::kMessage, Piece::kSummary, Piece::kBlocks, Piece::kCalls}) {
+    Read(Find(value, piece));
   }
 }
 
 void MessageParts::ReadDelta(Json event) {
-  const std::string_view type = event["type"].text();
-  const Json delta = event["delta"];
-  if (delta["partial_json"] || delta["toolUse"]) {
-    ContinueCall(delta["toolUse"] ? delta["toolUse"]["input"] : delta["partial_json"]);
-  } else if (delta.is_object() || type == "response.output_text.delta" || type == "response.refusal.delta") {
+  const Json type = Find(event, Piece::kType);
+  const Json delta = Find(event, Piece::kDelta);
+  const Json item = Find(event, Piece::kItem);
+
+  if (const Json call = Find(delta, Piece::kStreamedCall)) {
+    ContinueCall(Find(call, Piece::kCallArguments));
+  } else if (const Json arguments = Find(delta, Piece::kMoreArguments)) {
+    ContinueCall(arguments);
+  } else if (delta.is_object() || Means(type, Piece::kTextDeltaType)) {
     Read(delta);
-  } else if (type == "response.output_item.done" && event["item"]["type"].text() != "message") {
-    Read(event["item"]);
+  } else if (Means(type, Piece::kItemDoneType) && !Means(Find(item, Piece::kType), Piece::kMessageType)) {
+    Read(item);  // The text of a message has come in deltas.
   }
 }
 
 void MessageParts::ReadResponse(Json event) {
   constexpr size_t kReasonBytesMax = 32;
   joins_texts_ = true;
-  if (const Json choices = AnyMember(event, {"choices", "candidates"})) {
+  if (const Json choices = Find(event, Piece::kChoices)) {
     event = *choices.begin();
-    if (event["index"].Int().value_or(0) != 0) {
+    if (Find(event, Piece::kIndex).Int().value_or(0) != 0) {
       return;
     }
-    Read(event["text"]);
+    Read(Find(event, Piece::kPlainText));
   }
-  index_ = AnyMember(event, {"index", "contentBlockIndex"}).Int().value_or(0);
-  if (event["delta"] || event["item"]) {
+
+  index_ = Find(event, Piece::kIndex).Int().value_or(0);
+  const Json delta = Find(event, Piece::kDelta);
+  if (delta || Find(event, Piece::kItem)) {
     ReadDelta(event);
-  } else if (event["type"].text() != "error") {
-    Read(AnyMember(event, {"content_block", "start", "message", "content", "output"}));
+  } else if (!Means(Find(event, Piece::kType), Piece::kErrorType)) {
+    Read(Find(event, Piece::kOutput));
   }
-  for (const Json owner :
-       {event, event["delta"], event["incomplete_details"], event["response"]["incomplete_details"]}) {
-    if (const Json reason =
-            AnyMember(owner, {"finish_reason", "stop_reason", "finishReason", "stopReason", "reason"})) {
+
+  const Json response = Find(event, Piece::kResponse);
+  for (const Json owner : {event, delta, Find(event, Piece::kFinishDetails), Find(response, Piece::kFinishDetails)}) {
+    if (const Json reason = Find(owner, Piece::kFinishReason)) {
       finish_reason_ = reason.text().substr(0, kReasonBytesMax);
     }
   }

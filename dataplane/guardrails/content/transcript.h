@@ -1,7 +1,6 @@
-// Writes a request and its response as the messages of OpenTelemetry's conventions for generative AI. It reads Chat
-// Completions, Responses, Messages, Gemini, Converse and Cohere by the names of their members, and skips what it does
-// not know. Thread: pure. Bounds: each result has about `bytes_max` bytes before escaping. Always: results are JSON or
-// empty, and hold no media.
+// Writes a request and its response as the messages of OpenTelemetry's conventions for generative AI. It reads every
+// protocol of dataplane/http/roles/table.cc, and skips what that does not list. Thread: pure.
+// Bounds: each result has about `bytes_max` bytes before escaping. Always: results are JSON or empty, without media.
 #pragma once
 
 #include <cstddef>

@@ -45,15 +45,11 @@ bool AlwaysHolds(const Condition& condition) {
 
 template <class Visit>
 void ForEachName(const Visit& visit) {
-  for (const std::span<const Row> table : Tables()) {
-    for (const Row& row : table) {
-      for (std::string_view rest = row.names; !rest.empty();) {
-        const std::string_view name = rest.substr(0, rest.find(' '));
-        rest.remove_prefix(std::min(name.size() + 1, rest.size()));
-        visit(name, row);
-      }
+  ForEachSpelling([&visit](std::string_view name, const Row& row) {
+    if (row.roles != 0) {
+      visit(name, row);
     }
-  }
+  });
 }
 
 // The first and the last bytes of a name. Together with its size they identify a name of up to kBytesMax bytes.

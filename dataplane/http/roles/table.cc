@@ -64,6 +64,10 @@ bool IsNested(const Parent& /*of*/, Json value) {
   return nested;
 }
 
+constexpr Row Spell(Piece piece, std::string_view names) {
+  return {.roles = 0, .names = names, .piece = piece};
+}
+
 // clang-format off
 // What several protocols share, and JSON Schema.
 constexpr Row kShared[] = {
@@ -101,6 +105,24 @@ constexpr Row kShared[] = {
     {kDefinedSchema, "*chema parameters"},
     {kSchemaValue, "const default enum example examples"},
     {kKeyword, "$ref $schema required"},
+
+    Spell(Piece::kType, "type"),
+    Spell(Piece::kSpeaker, "role"),
+    Spell(Piece::kMessage, "message"),
+    Spell(Piece::kBlocks, "content"),
+    Spell(Piece::kPlainText, "text"),
+    Spell(Piece::kToolName, "name"),
+    Spell(Piece::kCallArguments, "arguments input"),
+    Spell(Piece::kOwnId, "id"),
+    Spell(Piece::kResultValue, "content output"),
+    Spell(Piece::kResultText, "text"),
+    Spell(Piece::kIndex, "index"),
+    Spell(Piece::kOutput, "message content output"),
+    Spell(Piece::kDelta, "delta"),
+    Spell(Piece::kFinishReason, "finish_reason stop_reason"),
+    Spell(Piece::kErrorType, "error"),
+    Spell(Piece::kModelSpeaker, "assistant"),
+    Spell(Piece::kSystemSpeaker, "system developer"),
 };
 
 // Also OpenAI's completions, embeddings, images and audio.
@@ -123,6 +145,14 @@ constexpr Row kChatCompletions[] = {
     {kToolValue, "content", {.role = "tool", .value = kObject}},
     {kLogprobs, "logprobs", {.value = kArray | kObject}},
     {kTokenCopy, "words", {.when = ListsTimes}},
+
+    Spell(Piece::kPrompt, "prompt"),
+    Spell(Piece::kRefusal, "refusal"),
+    Spell(Piece::kCalls, "tool_calls"),
+    Spell(Piece::kFunction, "function custom"),
+    Spell(Piece::kCallId, "tool_call_id"),
+    Spell(Piece::kResultMark, "tool_call_id"),
+    Spell(Piece::kChoices, "choices"),
 };
 
 // Also OpenAI's Realtime API and stored objects.
@@ -154,6 +184,20 @@ constexpr Row kResponses[] = {
     {kReference | kContainer, "container_id"},
     {kReference, "assistant_id file_ids thread_id training_file validation_file vector_store_id video_id"},
     {kSealable, "approval_request_id id item_id response_id"},
+
+    Spell(Piece::kSummary, "summary"),
+    Spell(Piece::kCallArguments, "action"),
+    Spell(Piece::kCallId, "call_id"),
+    Spell(Piece::kItem, "item"),
+    Spell(Piece::kResponse, "response"),
+    Spell(Piece::kFinishDetails, "incomplete_details"),
+    Spell(Piece::kFinishReason, "reason"),
+    Spell(Piece::kCallType, "*_call"),
+    Spell(Piece::kResultType, "*_call_output"),
+    Spell(Piece::kThoughtType, "summary_text reasoning_text"),
+    Spell(Piece::kMessageType, "message"),
+    Spell(Piece::kTextDeltaType, "response.output_text.delta response.refusal.delta"),
+    Spell(Piece::kItemDoneType, "response.output_item.done"),
 };
 
 constexpr Row kAnthropic[] = {
@@ -169,6 +213,12 @@ constexpr Row kAnthropic[] = {
     {kToolValue, "content", {.type = {"tool_result"}, .value = kObject}},
     {kDefinedSchema | kSchemaValue, "input_examples"},
     {kFreeForm, "input_schema"},
+
+    Spell(Piece::kCallId, "tool_use_id"),
+    Spell(Piece::kOutput, "content_block"),
+    Spell(Piece::kMoreArguments, "partial_json"),
+    Spell(Piece::kCallType, "*tool_use"),
+    Spell(Piece::kResultType, "*tool_result"),
 };
 
 // Google accepts each name in two spellings.
@@ -194,6 +244,16 @@ constexpr Row kGemini[] = {
     {kInputConfig, "inputConfig input_config"},
     {kInlineInput, "requests"},
     {kReference | kSealable, "previous_interaction_id"},
+
+    Spell(Piece::kBlocks, "parts"),
+    Spell(Piece::kThoughtFlag, "thought"),
+    Spell(Piece::kCall, "functionCall"),
+    Spell(Piece::kCallArguments, "args"),
+    Spell(Piece::kResult, "functionResponse"),
+    Spell(Piece::kResultValue, "response"),
+    Spell(Piece::kChoices, "candidates"),
+    Spell(Piece::kFinishReason, "finishReason"),
+    Spell(Piece::kModelSpeaker, "model"),
 };
 
 // In Amazon's events, `p` is padding.
@@ -218,6 +278,15 @@ constexpr Row kConverse[] = {
     {kToolValue | kFreeForm, "json"},
     {kClientTool, "cachePoint toolSpec"},
     {kStoredInput, "inputDataConfig"},
+
+    Spell(Piece::kCall, "toolUse"),
+    Spell(Piece::kCallId, "toolUseId"),
+    Spell(Piece::kResult, "toolResult"),
+    Spell(Piece::kResultText, "json"),
+    Spell(Piece::kIndex, "contentBlockIndex"),
+    Spell(Piece::kOutput, "start"),
+    Spell(Piece::kStreamedCall, "toolUse"),
+    Spell(Piece::kFinishReason, "stopReason"),
 };
 
 constexpr Row kCohere[] = {

@@ -1,6 +1,7 @@
 // The table of roles of each protocol. Thread: immutable.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <span>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "dataplane/http/roles/member.h"
+#include "dataplane/http/roles/outline.h"
 
 namespace aurora::roles {
 
@@ -34,10 +36,25 @@ struct Row {
   Roles roles;
   std::string_view names;  // They are separated by spaces, and may begin with `*`.
   Condition condition = {};
+  Piece piece = Piece::kNone;  // A row has either roles or a piece.
 };
 
 // The rows of each protocol.
 std::span<const std::span<const Row>> Tables();
+
+// Calls visit(name, row) for each name of each row.
+template <class Visit>
+void ForEachSpelling(const Visit& visit) {
+  for (const std::span<const Row> table : Tables()) {
+    for (const Row& row : table) {
+      for (std::string_view rest = row.names; !rest.empty();) {
+        const std::string_view name = rest.substr(0, rest.find(' '));
+        rest.remove_prefix(std::min(name.size() + 1, rest.size()));
+        visit(name, row);
+      }
+    }
+  }
+}
 
 // The names that may have one of these roles, without those with a `*`.
 std::vector<std::string_view> NamesWith(Roles roles);
