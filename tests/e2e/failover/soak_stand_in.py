@@ -18,7 +18,9 @@ from support.sick_nodes.services import MICRO_USD_PER_CALL
 
 
 def route_to_peers(rig, node, verb):
-    node.machine.ip(*(f"route {verb} blackhole {other.host}/32" for other in rig.nodes if other is not node))
+    for other in set(rig.nodes) - {node}:
+        node.machine.ip(f"route {verb} blackhole {other.host}/32")
+        other.machine.ip(f"route {verb} blackhole {node.host}/32")
 
 
 def spend(node, key, share):
