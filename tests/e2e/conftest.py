@@ -1,4 +1,5 @@
 import gc, shutil, signal
+from pathlib import Path
 
 import pytest
 from support.browser import Browser, balancer_of
@@ -24,7 +25,18 @@ def pytest_collection_finish():
     gc.enable()
 
 
-def pytest_collection_modifyitems(items):
+def pytest_addoption(parser):
+    parser.addoption("--except-main-paths", action="store_true", help="omit the tests of main_paths.txt")
+
+
+def pytest_collection_modifyitems(config, items):
+    if config.getoption("--except-main-paths"):
+        listed = set(Path(__file__).with_name("main_paths.txt").read_text().splitlines())
+
+        def is_listed(item):
+            file = f"{item.path.parent.name}/{item.path.name}"
+            return file in listed or f"{file}::{item.originalname}" in listed
+        items[:] = [item for item in items if not is_listed(item)]
     place = {name: k for k, name in enumerate(LONG_FILES)}
     items.sort(key=lambda item: place.get(item.path.name, len(place)))
 

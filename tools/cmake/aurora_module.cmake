@@ -107,19 +107,40 @@ function(aurora_test name)
   if(core)
     list(APPEND ARG_LABELS core)
     add_dependencies(core_tests ${name})
-    aurora_needs_release(${name} needs_release)
-    if(AURORA_FUZZ AND NOT needs_release)
-      list(APPEND ARG_LABELS replaces_release)
-    endif()
   endif()
-  # The preset asan runs the cases tagged [long]; unoptimized and with coverage counters they would take minutes.
+  if(NOT ARG_COST)
+    set(ARG_COST 0)  # its approximate duration in seconds, so that CTest starts long tests first
+  endif()
+
+  # The cases tagged [long] are a CTest of their own, which tools/test leaves to --all. The preset fuzz omits them:
+  # unoptimized and with coverage counters they would take minutes.
   # Catch runs hidden cases under any filter that does not exclude them.
-  add_test(NAME ${name} COMMAND ${name} $<$<BOOL:${AURORA_FUZZ}>:~[long]~[.]> COMMAND_EXPAND_LISTS
-           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT})
-  if(ARG_COST)
-    set_tests_properties(${name} PROPERTIES COST ${ARG_COST})  # its approximate duration in seconds, so that CTest starts long tests first
+  aurora_has_long_cases(has_long ${ARG_SOURCES})
+  if(has_long AND NOT AURORA_SANITIZE)
+    add_test(NAME ${name}_long COMMAND ${name} [long]~[.] WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+    set_tests_properties(${name}_long PROPERTIES LABELS long TIMEOUT ${ARG_TIMEOUT} COST ${ARG_COST})
   endif()
+  if(AURORA_FUZZ OR (has_long AND NOT AURORA_SANITIZE))
+    set(filter ~[long]~[.])
+  endif()
+  add_test(NAME ${name} COMMAND ${name} ${filter} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT} COST ${ARG_COST})
+endfunction()
+
+function(aurora_has_long_cases out)
+  set(${out} OFF PARENT_SCOPE)
+  foreach(file IN LISTS ARGN)
+    file(STRINGS ${file} marks REGEX "\\[long\\]")
+    if(marks)
+      set(${out} ON PARENT_SCOPE)
+    endif()
+  endforeach()
+endfunction()
+
+# aurora_sample_seeds(PROGRAM ARGUMENT...)   a short run of a simulator whose test of many seeds is tagged [long]
+function(aurora_sample_seeds program)
+  add_test(NAME ${program}-sample COMMAND ${program} ${ARGN} --seed 1000001 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(${program}-sample PROPERTIES LABELS unit TIMEOUT 300)
 endfunction()
 
 function(aurora_fuzz name)

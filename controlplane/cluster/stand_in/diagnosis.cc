@@ -10,7 +10,7 @@ std::string AbsenceOf(const Voter& voter) {
   const std::string name = "voter " + voter.node_id + (voter.region.empty() ? "" : " in region " + voter.region);
   switch (voter.presence) {
     case Presence::kDisconnected:
-      return name + " is not connected; if it runs, check its certificate and cluster.sync_bind_port";
+      return name + " is not connected";
     case Presence::kDown:
       return name + " is down or cut off; start it again or repair the network";
     case Presence::kLostDisk:

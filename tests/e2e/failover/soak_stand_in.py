@@ -4,7 +4,6 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-
 from support.failover import ActivePassive, drill, overlap
 from support.load import Load
 from support.node import until

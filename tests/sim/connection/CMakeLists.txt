@@ -14,3 +14,4 @@ aurora_test(connection_sim_test SOURCES connection_sim_test.cc DEPS connection_s
 aurora_binary(connection-sim SOURCES main.cc DEPS connection_sim_uv)
 aurora_tune_test_program(connection-sim)
 set_target_properties(connection-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+aurora_sample_seeds(connection-sim --seeds 100)

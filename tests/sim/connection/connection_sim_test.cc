@@ -7,7 +7,7 @@ namespace {
 
 constexpr uint64_t kSeeds = testing::kSanitized ? 1000 : 4000;
 
-TEST_CASE("no history of a client connection breaks an invariant, and every kind of situation occurs") {
+TEST_CASE("no history of a client connection breaks an invariant, and every kind of situation occurs", "[long]") {
   Coverage coverage;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     INFO("replay: connection-sim --seeds 1 --seed " << seed);

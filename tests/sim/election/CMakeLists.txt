@@ -10,3 +10,4 @@ aurora_test(election_sim_test
 aurora_binary(election-sim SOURCES main.cc DEPS aurora::election_sim_world)
 aurora_tune_test_program(election-sim)
 set_target_properties(election-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+aurora_sample_seeds(election-sim --seeds 50)

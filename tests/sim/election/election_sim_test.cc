@@ -7,7 +7,7 @@ namespace {
 
 constexpr uint64_t kSeeds = testing::kSanitized ? 300 : 2000;
 
-TEST_CASE("no history of faults breaks an invariant of the election") {
+TEST_CASE("no history of faults breaks an invariant of the election", "[long]") {
   Tally total;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     World world(seed, Mutant::kNone);

@@ -3,3 +3,4 @@ aurora_test(quota_sim_test SOURCES quota_sim_test.cc DEPS aurora::quota_sim_worl
 aurora_binary(quota-sim SOURCES main.cc DEPS aurora::quota_sim_world)
 aurora_tune_test_program(quota-sim)
 set_target_properties(quota-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+aurora_sample_seeds(quota-sim --seeds 10)

@@ -7,7 +7,7 @@ namespace {
 
 constexpr uint64_t kSeeds = testing::kSanitized ? 40 : 300;
 
-TEST_CASE("no history of faults breaks a law of the limits") {
+TEST_CASE("no history of faults breaks a law of the limits", "[long]") {
   Tally total;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     World world(seed, Mutant::kNone);

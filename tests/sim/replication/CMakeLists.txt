@@ -10,3 +10,4 @@ aurora_test(replication_sim_test
 aurora_binary(replication-sim SOURCES main.cc DEPS aurora::replication_sim_world)
 aurora_tune_test_program(replication-sim)
 set_target_properties(replication-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+aurora_sample_seeds(replication-sim --seeds 10)

@@ -7,7 +7,7 @@ namespace {
 
 constexpr uint64_t kSeeds = testing::kSanitized ? 100 : 300;
 
-TEST_CASE("no history of faults breaks an invariant of replication") {
+TEST_CASE("no history of faults breaks an invariant of replication", "[long]") {
   uint64_t promises = 0;
   uint64_t cuts = 0;
   uint64_t undos = 0;
