@@ -170,7 +170,9 @@ absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored() const {
     deps_.store->Read(read,
                       [out, done](const absl::Status& status) { status.ok() ? done(std::move(*out)) : done(status); });
   });
-  if (stored.ok() && stored->upgraded_ms == 0 && !stored->updated_ms.empty()) {
+  // This is stored before any budget exists. After a restart, the first one would otherwise seem older than the
+  // upgrade.
+  if (stored.ok() && stored->upgraded_ms == 0) {
     stored->upgraded_ms = started_ms_;
     deps_.store->SetMeta(std::string(kMetaBudgetsSince), std::to_string(started_ms_));
   }

@@ -41,6 +41,15 @@ std::string BudgetWhileLeafChangesHub(World& world) {
   return violation.empty() ? HealAndCheck(world) : violation;
 }
 
+std::string KillsBeforeFirstPass(World& world) {
+  world.Serve(world.nodes[0], 5);
+  world.CreateBudget(world.nodes[0]);
+  for (Node& hub : world.hubs()) {
+    world.Kill(hub);
+  }
+  return HealAndCheck(world);
+}
+
 std::string LostRepricing(World& world) {
   Node& node = world.nodes[2];
   world.CreateBudget(node);
@@ -190,6 +199,7 @@ std::vector<std::pair<std::string, std::string>> RunScenarios() {
   return {
       {"a node is restored from an old snapshot", run(OldSnapshot)},
       {"a new budget while a leaf changes its hub", run(BudgetWhileLeafChangesHub)},
+      {"all hubs are killed after the first budget", run(KillsBeforeFirstPass)},
       {"a disk is lost just after a repricing", run(LostRepricing)},
       {"a clock jumps 35 days ahead", run(ClockAhead)},
       {"a hub starts with its clock 35 days ahead", run(StartWithClockAhead)},

@@ -71,7 +71,7 @@ void World::Serve(Node& node, int64_t requests) {
   const bool misdated = node.ahead_ms != 0;
   for (int64_t i = 0; i < requests; ++i) {
     const int64_t row_id = node.data->Serve(truth.requests.size(), price_);
-    truth.requests.push_back({node.id, row_id, price_, price_, price_, misdated});
+    truth.requests.push_back({node.id, row_id, price_, price_, price_, misdated, price_});
     truth.excess_max += misdated ? price_ : 0;
   }
 }
@@ -83,10 +83,14 @@ void World::Reprice(Node& node) {
   price_ -= price_ / 10;
   Note(node, absl::StrCat("reprices to ", price_));
 
+  const bool reaches_all = std::ranges::all_of(hubs(), [&node](const Node& hub) { return node.Reaches(hub); });
   for (const auto& [id, row] : node.disk.rows) {
     Truth::Request& request = truth.requests[row.request];
     request.cost_min = price_;
-    if (!request.restored) {
+    if (request.restored) {
+      truth.excess_max += row.cost - price_;
+    } else {
+      request.copied_cost = reaches_all ? price_ : request.copied_cost;
       request.cost_max = price_;
       request.promised_cost = ReachesOtherHub(node) ? price_ : request.promised_cost;
     }
@@ -259,7 +263,7 @@ void World::ReplaceDisk(Node& node, const Disk& next) {
     request.restored = next.rows.contains(id);
     request.lost = !request.restored && !elsewhere.Has(request);
     request.cost_max = request.promised_cost;
-    truth.excess_max += request.lost ? kFirstPrice : 0;
+    truth.excess_max += request.lost ? kFirstPrice : request.copied_cost - request.cost_min;
   }
   std::erase_if(truth.audit_entries, [&](const auto& entry) {
     return entry.second == node.uid && !elsewhere.audit_entries.contains(entry.first);

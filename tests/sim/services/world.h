@@ -71,6 +71,7 @@ struct Truth {
     int64_t cost_max = 0;
     int64_t promised_cost = 0;  // By the last repricing that was acknowledged while another hub was in reach.
     bool misdated = false;      // A wrong clock has put it into another month.
+    int64_t copied_cost = 0;    // By the last repricing that was acknowledged while all hubs were in reach.
     bool lost = false;          // Only a disk that is gone had it.
     bool restored = false;      // Its row comes from a snapshot.
   };

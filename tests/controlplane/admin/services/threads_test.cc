@@ -164,6 +164,9 @@ bool Exercise(Hub& hub, int64_t now_ms) {
 }
 
 TEST_CASE("the services of two hubs work at the same time, and stop in the middle of their work") {
+  // Protobuf is not instrumented, so ThreadSanitizer would not see the guards with which it initializes itself.
+  v1::FailuresResponse::GetReflection();
+
   std::atomic<int64_t> now_ms = kStartMs;
   Hub a('a', now_ms);
   Hub b('b', now_ms);
