@@ -118,6 +118,10 @@ void RemoveUnusedMark(const std::string& state_dir) {
 }
 
 absl::StatusOr<bool> UseSearch::FindsUse() {
+  if (!IsAbsent(state_dir_ + "/region.pb")) {  // An operator has switched regions.
+    return true;
+  }
+
   // A commit becomes visible only after its fsync, some time after the file has changed.
   constexpr int kSearchesPerChange = 5;
   if (std::string stamp = StampOfJournals(state_dir_); stamp != stamp_) {

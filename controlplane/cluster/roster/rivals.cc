@@ -18,8 +18,8 @@ void AppendName(std::string& names, const std::string& name) {
 
 std::string RepairOf(const std::string& which) {
   return "stop all nodes of " + which +
-         ", wipe their state directories, and start them again; before that, save any policy that you need with "
-         "`aurora-ctl export`";
+         ", wipe their state directories, and start them again; before that, keep copies of them, and save any policy "
+         "that you need with `aurora-ctl export`";
 }
 
 }  // namespace
@@ -131,9 +131,9 @@ Diagnosis Rivals::Diagnose(const OwnCluster& own) const {
     }
   }
 
+  // Who remembers whom does not show which of two clusters has the policy that matters.
+  const char* const expendable = own.unused ? "this unused cluster" : "the cluster that lacks your API keys";
   if (!lost.empty()) {
-    // A node that missed a switch sees the same as the cluster that has the policy, so it must not name the other one.
-    const char* const expendable = own.unused ? "this unused cluster" : "the cluster that lacks your API keys";
     diagnosis.reasons.push_back("there are two clusters: another cluster runs on " + lost +
                                 ", which this one remembers. Clusters never merge, and only an unused one yields. If "
                                 "this lasts for a minute, " +
@@ -146,7 +146,7 @@ Diagnosis Rivals::Diagnose(const OwnCluster& own) const {
       outlook = "Clusters never merge, and this one does not yield without a shared secret. To rejoin, ";
     }
     diagnosis.reasons.push_back("there are two clusters: another cluster runs on " + claimants +
-                                ", and remembers this node as a member. " + outlook + RepairOf("this cluster"));
+                                ", and remembers this node as a member. " + outlook + RepairOf(expendable));
   }
   return diagnosis;
 }

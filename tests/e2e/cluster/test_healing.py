@@ -34,7 +34,7 @@ def test_a_second_cluster_with_a_write_stays_and_the_printed_repair_works() -> N
         _, key = seed.create_key("precious")
 
         cluster.power_on()
-        until(lambda: "does not yield. To rejoin, stop all nodes of this" in seed.reasons(), seed.reasons, 40)
+        until(lambda: "To rejoin, stop all nodes of the cluster that lacks" in seed.reasons(), seed.reasons, 40)
         until(lambda: "another cluster runs on n1" in other.reasons(), other.reasons, 40)
         assert "n1 is suspect" not in other.reasons() and "n1 has failed" not in other.reasons()
         assert seed.serves(key)
