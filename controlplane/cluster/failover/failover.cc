@@ -26,6 +26,7 @@ constexpr Duration kCloseLookEvery = Duration::Millis(2);
 constexpr uint64_t kFrozenNs = 150'000'000;
 constexpr int kFrozenLooks = 2;
 constexpr size_t kStartsKept = 8;
+constexpr Duration kVoteMovesWithin = Duration::Seconds(1);
 
 uint64_t ToNs(Instant at) { return at <= Instant() ? 0 : static_cast<uint64_t>(at.micros()) * 1000; }
 
@@ -222,8 +223,25 @@ DataPlane Failover::LookAtDataPlane() {
   return ready && !data->draining && (!drained_ || leads) ? DataPlane::kReady : DataPlane::kNotReady;
 }
 
+// If the only voter released its lease as soon as its data plane drains, no other node could be elected. So it first
+// passes its vote on, and keeps serving meanwhile.
+bool Failover::AwaitsVoteMove(DataPlane seen) {
+  if (!deps_.gates || seen == DataPlane::kReady || seen == DataPlane::kFrozen || core_->role() != Role::kLeader) {
+    vote_moves_until_.reset();
+    return false;
+  }
+  if (!vote_moves_until_.has_value()) {
+    const election::Slot* const own = core_->config().Find(deps_.settings.uid);
+    const bool has_begun = own != nullptr && own->leaving;
+    const bool must_begin = !has_begun && seen == DataPlane::kNotReady && core_->config().VoterCount() == 1;
+    const bool moves = has_begun || (must_begin && Transfer("").ok());
+    vote_moves_until_ = moves ? Now() + kVoteMovesWithin : Now();
+  }
+  return Now() < *vote_moves_until_;
+}
+
 void Failover::OnPoll() {
-  if (const DataPlane seen = LookAtDataPlane(); seen != data_plane_) {
+  if (const DataPlane seen = LookAtDataPlane(); !AwaitsVoteMove(seen) && seen != data_plane_) {
     data_plane_ = seen;
     Step([&](auto& core, Instant now, Outbox& out) { core.SetDataPlane(now, seen, out); });
   }

@@ -49,6 +49,7 @@ struct FailoverDeps {
   election::Settings settings;
   std::string peer_addr;  // the address at which our data plane takes requests forwarded by other nodes
   bool tells = true;      // false: leadership has no meaning in this mode, and nobody is told about it
+  bool gates = false;     // true: requests need the lease
   // Sends to a node with a Control stream. Without a stream the message is lost, which the core allows for.
   std::function<void(const election::Uid&, const v1::ControlFrame&)> send;
   std::function<std::string(const election::Uid&)> node_id_of;    // returns the uid itself if the node is unknown
@@ -146,6 +147,7 @@ class Failover {
   void OnPoll();
   void LookAtClose();
   election::DataPlane LookAtDataPlane();
+  bool AwaitsVoteMove(election::DataPlane seen);
   void NoteLeader();
   // The leader, its term and whether it is active. It comes from the core, or from the last Renew received while the
   // core holds off.
@@ -177,6 +179,7 @@ class Failover {
   uint64_t tick_seen_ = 0;
   int still_ = 0;  // checks in a row that found an old tick
   bool drained_ = false;
+  std::optional<Instant> vote_moves_until_;  // present while the data plane of this leader is not ready
 
   // The close that is under way.
   uint64_t core_close_ = 0;

@@ -241,6 +241,7 @@ std::unique_ptr<failover::Failover> ClusterImpl::MakeFailover() {
   deps.settings.timers = lan ? election::LanTimers() : election::AggressiveTimers();
   deps.peer_addr = PeerAddr();
   deps.tells = node_.Leads();
+  deps.gates = node_.Exclusive();
   deps.seed = crypto::RandomU64();
   deps.send = [this](const election::Uid& uid, const v1::ControlFrame& frame) { node_.links->Send(uid, frame); };
   deps.node_id_of = [this](const election::Uid& uid) {

@@ -196,7 +196,8 @@ std::vector<std::string> FailoverReport::FailoverReasons(const failover::Failove
   }
   AddDiskProblems(view, reasons);
   if (LacksLeader(view) && !node_.stand_in.allowed) {
-    reasons.push_back(StandInAdvice());
+    const bool needs_removal = reached < voters && !node_.settings.AllowsStandIn();
+    reasons.push_back(StandInAdvice() + (needs_removal ? "; a node that is gone needs `aurora-ctl nodes remove`" : ""));
   }
   if (view.drained) {
     reasons.push_back("this node is drained: it cannot become the leader until `nodes undrain " +

@@ -81,7 +81,9 @@ std::map<std::string, v1::ReachPeer> ReachLink::Peers() const {
     peer.set_node_id(node.node_id);
     peer.set_region(node.region);
     peer.set_address(link->hello->peer_addr());
-    const bool may_follow = stand_in_.serves() ? !role_.leaf() && !IsLeafPeer(*link) : voters.Votes(node.uid);
+    // The only voter passes its vote on together with the lease.
+    const bool needs_vote = !stand_in_.serves() && voters.VoterCount() > 1;
+    const bool may_follow = needs_vote ? voters.Votes(node.uid) : !role_.leaf() && !IsLeafPeer(*link);
     peer.set_can_lead(may_follow && !node.drained);
     peer.set_report(link->heartbeat->reach());
     peer.set_has_problem(!link->heartbeat->problem().empty());

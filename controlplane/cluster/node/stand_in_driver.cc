@@ -127,6 +127,7 @@ void StandInDriver::Review() {
   core_->Tick(Boottime(), Facts(), out);
   Carry(out);
   Announce(role_.leaf() && !serves() ? ReadHubs().stand_in : AddressOf(core_->chosen()));
+  TellPage();
 }
 
 void StandInDriver::OnOffer(const streams::PeerState& from, const v1::StandInOffer& offer) {
@@ -184,12 +185,34 @@ failover::LeaderAddress StandInDriver::AddressOf(const std::string& node_id) con
   return {};
 }
 
+// The guess is certain only if one other node can serve.
+failover::LeaderAddress StandInDriver::LikelySuccessor() const {
+  std::string node_id;
+  for (const streams::PeerState* const peer : node_.links->Peers()) {
+    const bool can_serve = peer->up && !IsLeafPeer(*peer) && peer->heartbeat != nullptr &&
+                           peer->heartbeat->data_plane() == "up" && !peer->heartbeat->drained();
+    if (can_serve && (node_id.empty() || peer->node_id < node_id)) {
+      node_id = peer->node_id;
+    }
+  }
+  return AddressOf(node_id);
+}
+
+// A data plane forwards only while its gate is closed. If that happens because this process has died, nothing can tell
+// it the next stand-in, so a node that serves names its successor in advance.
+void StandInDriver::TellPage() {
+  const bool gate_is_open = serves() || node_.failover->View().active;
+  const failover::LeaderAddress next = gate_is_open ? LikelySuccessor() : node_.stand_in.serving;
+  if (std::exchange(on_page_, next) != next) {
+    node_.deps.page->SetNearest({0, next.node_id, next.address});
+  }
+}
+
 void StandInDriver::Announce(const failover::LeaderAddress& serving) {
   const failover::LeaderAddress before = std::exchange(node_.stand_in.serving, serving);
   if (before == serving) {
     return;
   }
-  node_.deps.page->SetNearest({0, serving.node_id, serving.address});
 
   if (serving.node_id.empty()) {
     node_.Tell(/*warning=*/false, "failover_stand_in_ended", before.node_id + " no longer serves as a stand-in");

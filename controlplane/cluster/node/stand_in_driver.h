@@ -43,12 +43,15 @@ class StandInDriver {
   standin::Facts Facts() const;
   failover::LeaderAddress AddressOf(const std::string& node_id) const;
   void Carry(const standin::Outbox& out);
+  failover::LeaderAddress LikelySuccessor() const;
+  void TellPage();
   void Announce(const failover::LeaderAddress& serving);
 
   NodeContext& node_;
   const HubRole& role_;
   std::optional<standin::StandIn> core_;  // present once the node belongs to a cluster
   uv::Timer tick_;
+  failover::LeaderAddress on_page_;
   bool stopping_ = false;
 };
 

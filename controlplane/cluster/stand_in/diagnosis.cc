@@ -26,10 +26,11 @@ std::string AbsenceOf(const Voter& voter) {
 }  // namespace
 
 std::vector<std::string> ExplainMissingLeader(const std::vector<Voter>& voters) {
-  std::vector<std::string> causes;
   if (voters.empty()) {
-    return causes;
+    return {"this node is new or has lost its disk, and has met no leader since; `status` on an older member says why"};
   }
+
+  std::vector<std::string> causes;
   for (const Voter& voter : voters) {
     if (voter.presence != Presence::kConnected) {
       causes.push_back(AbsenceOf(voter));

@@ -60,7 +60,7 @@ uint64_t LoopFailover::PageVersion() const {
 }
 
 std::optional<rolepage::Leader> LoopFailover::PageNode() const {
-  // In active_passive the nearest node that serves is the stand-in, which is named only while no leader serves.
+  // In active_passive the nearest node is the stand-in, or the successor of this node while it serves.
   std::optional<rolepage::Leader> nearest = options_.page->nearest();
   const bool follows_leader = options_.admission == nullptr && nearest.has_value() && nearest->node_id.empty();
   return follows_leader ? options_.page->leader() : nearest;

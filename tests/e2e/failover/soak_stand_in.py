@@ -143,3 +143,29 @@ def test_a_standby_that_starts_alone_serves_from_its_disk():
         standby.launch()
         until(lambda: rig.passing("/traffic") == ["n2"], standby.readiness, 30)
         assert rig.caller(standby) == "n2"
+
+
+@pytest.mark.parametrize("fault", ["provider", "stop"])
+@sandboxed
+def test_the_only_voter_passes_its_vote_on_also_by_default(fault):
+    with Rig("active_passive", 2) as rig:
+        rig.start()
+        active, standby = rig.nodes
+        assert rig.caller(standby, text="take 11") == "n1"  # Voters change at most every 10 s.
+        if fault == "provider":
+            rig.network.block(active.host)
+        else:
+            active.kill("dataplane", signal.SIGTERM)
+            active.shut_down()
+        assert rig.caller(standby) == "n2"
+        assert rig.passing("/active") == ["n2"]
+
+
+@sandboxed
+def test_the_active_node_forwards_to_the_standby_after_its_control_plane_has_died():
+    with Rig("active_passive", 2, **SERVE) as rig:
+        rig.start()
+        assert rig.caller(rig.first, text="take 2") == "n1"
+        rig.first.kill("controlplane")
+        until(lambda: rig.passing("/active") == [], "the lease ends")
+        assert rig.caller(rig.first) == "n2"

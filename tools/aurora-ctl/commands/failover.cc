@@ -22,7 +22,7 @@ grpc::Status Ask(Session& session, v1::GetFailoverStatusResponse* response) {
 }
 
 bool Healthy(const v1::GetFailoverStatusResponse& status) {
-  return !status.enabled() || !status.leader_id().empty() || status.failover_mode() == "single_node";
+  return !status.enabled() || !status.leader_id().empty() || status.failover_mode() != "active_passive";
 }
 
 int Off(Session& session) {
@@ -45,7 +45,7 @@ int PrintVoters(Session& session, const grpc::Status& status, const Response& re
 
 }  // namespace
 
-// Exit code 7 while there is no leader.
+// Exit code 7 while active_passive has no leader.
 int FailoverStatus(Session& session) {
   v1::GetFailoverStatusResponse response;
   if (const grpc::Status status = Ask(session, &response); !status.ok()) {

@@ -195,7 +195,7 @@ bool Mentions(const std::vector<Voter>& voters, const std::string& words) {
 
 TEST_CASE("unsafe-recover is mentioned only if most voters are gone") {
   using enum Presence;
-  CHECK(ExplainMissingLeader({}).empty());
+  CHECK_FALSE(Mentions({}, "unsafe-recover"));
   CHECK(ExplainMissingLeader({{"a"}, {"b"}, {"c"}}).empty());
   CHECK_FALSE(Mentions({{"a"}, {"b", kDisconnected}, {"c", kDisconnected}}, "unsafe-recover"));
   CHECK_FALSE(Mentions({{"a"}, {"b", kDisconnected}, {"c", kLostDisk}}, "unsafe-recover"));
