@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 
-# Names such as "content" and "type" are missing, because they also mean other things.
+# Names such as "content", "type" and "finish_reason" are missing, because other formats have them too.
 MEMBERS = """
     messages contents choices candidates tool_calls tool_call_id tool_use_id call_id functionCall functionResponse
     toolUse toolUseId toolResult content_block partial_json stop_reason stopReason finishReason systemInstruction
     reasoning_content
+    system_instruction
 """.split()
 QUOTED_MEMBER = re.compile(rf'"({"|".join(MEMBERS)})\\?"')
 
