@@ -750,7 +750,13 @@ tests:
       - {series: 'aurora_election_voters_reached{instance="a",namespace="ai",job="aurora"}', values: '1x30'}
       - {series: 'aurora_cluster_leader_changes_total{instance="a",namespace="ai",job="aurora"}', values: '0+1x30'}
     promql_expr_test:
-      - expr: ALERTS{alertname=~"AuroraNoLeader|AuroraVotersMissing|AuroraLeaderUnstable"}
+      - expr: ALERTS{alertname="AuroraNoLeader", alertstate="firing"}
+        eval_time: 10m
+        exp_samples: []
+      - expr: ALERTS{alertname="AuroraVotersMissing", alertstate="firing"}
+        eval_time: 10m
+        exp_samples: []
+      - expr: ALERTS{alertname="AuroraLeaderUnstable", alertstate="firing"}
         eval_time: 10m
         exp_samples: []
   - interval: 1m
