@@ -44,6 +44,7 @@ struct ProviderConfig {
   std::string region;       // for Bedrock and Vertex only
   std::string token_url;    // "" = the account's own
   std::string role_arn;     // for Bedrock only
+  std::string external_id;  // for role_arn only
   std::string ca_file;
   bool stamp = false;
   bool share_objects = false;

@@ -197,6 +197,9 @@ void CheckProvider(Loading& loading, const std::string& prefix, ProviderConfig& 
   if (const std::string_view problem = provider::CheckRoleArn(provider.type, provider.role_arn); !problem.empty()) {
     loading.Refuse(prefix + "role_arn", provider.role_arn, std::string(problem));
   }
+  if (const auto problem = provider::CheckExternalId(provider.role_arn, provider.external_id); !problem.empty()) {
+    loading.Refuse(prefix + "external_id", provider.external_id, std::string(problem));
+  }
   if (!provider.token_url.empty() && !IsBaseUrl(provider.token_url)) {
     loading.Refuse(prefix + "token_url", provider.token_url,
                    "is not allowed, want http:// or https://, a host, an optional port and path");

@@ -366,6 +366,7 @@ constexpr ProviderSetting kProviderSettings[] = {
      "Amazon's region or Google's location, such as `eu-west-1`; unset: the one that `base_url` names, or `global`"},
     {"token_url", Text(), "", TEXT(token_url), "OAuth token endpoint; unset: Google's or Microsoft's"},
     {"role_arn", Text(), "", TEXT(role_arn), "IAM role that the keys or the identity of a Bedrock provider assume"},
+    {"external_id", Text(), "", TEXT(external_id), "sts:ExternalId that the trust policy of role_arn requires"},
     {"organization", Text(), "", TEXT(organization),
      "OpenAI's organization, which pays for the requests; unset: the key's own"},
     {"project", Text(), "", TEXT(project), "OpenAI's project, or Google's; unset: the key's own"},

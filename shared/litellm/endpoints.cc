@@ -227,6 +227,9 @@ bool ReadEndpoint(Deployment& deployment, Draft& draft) {
   if (deployment.service->type == provider::Type::kBedrock && !deployment.Param("api_key").present()) {
     if (const std::optional<std::string> role = draft.variables.Text(deployment.Param("aws_role_name"))) {
       deployment.endpoint["role_arn"] = *role;
+      if (const std::optional<std::string> id = draft.variables.Text(deployment.Param("aws_external_id"))) {
+        deployment.endpoint["external_id"] = *id;
+      }
     }
   }
   return true;

@@ -74,6 +74,7 @@ constexpr std::string_view kWhen = "always|without_reasoning|never";
 
 constexpr Capability kCapabilities[] = {
     Choice<&Capabilities::api>("api", "both|chat|responses|responses_for_tools|messages"),
+    Choice<&Capabilities::native_api>("native_api", "none|messages|chat|chat_and_responses"),
     Tokens<&Capabilities::max_output_tokens>("max_output_tokens"),
     Choice<&Capabilities::max_completion_tokens>("max_completion_tokens"),
     Choice<&Capabilities::rejected_limit>("rejected_limit", "none|max_tokens|max_completion_tokens"),

@@ -46,6 +46,8 @@ struct Capabilities {
     kResponsesForTools,  // Chat Completions rejects tools while the model reasons
     kMessages,           // on Vertex AI, instead of Gemini's
   };
+  // The API of the model's own vendor, which Bedrock or Azure serves beside its common one.
+  enum class NativeApi : uint8_t { kNone, kMessages, kChat, kChatAndResponses };
   enum class Reasoning : uint8_t { kNone, kEffort, kBudget, kAdaptive };
   // The member that holds an effort in Chat Completions and Converse.
   enum class ReasoningField : uint8_t { kReasoningEffort, kReasoning, kThinking, kQwenConfig, kNovaConfig };
@@ -70,6 +72,7 @@ struct Capabilities {
   };
 
   Api api = Api::kBoth;
+  NativeApi native_api = NativeApi::kNone;
   int32_t max_output_tokens = 0;  // 0 = unknown
   bool max_completion_tokens = true;
   LimitName rejected_limit = LimitName::kNone;

@@ -45,4 +45,19 @@ constexpr std::string_view CheckRoleArn(Type type, std::string_view arn) {
   return valid ? "" : "is not allowed, want arn:aws:iam::ACCOUNT:role/NAME";
 }
 
+// Why STS would not take this external id; "": it would, or there is none.
+constexpr std::string_view CheckExternalId(std::string_view role_arn, std::string_view id) {
+  constexpr size_t kIdBytesMax = 1224;
+  constexpr std::string_view kAllowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+=,.@:/-";
+  if (id.empty()) {
+    return "";
+  }
+  if (role_arn.empty()) {
+    return "is allowed only with role_arn";
+  }
+  const bool valid =
+      id.size() >= 2 && id.size() <= kIdBytesMax && id.find_first_not_of(kAllowed) == std::string_view::npos;
+  return valid ? "" : "is not allowed, want 2 to 1224 letters, digits and _+=,.@:/-";
+}
+
 }  // namespace aurora::provider

@@ -58,6 +58,7 @@ void EnvironmentToView(const config::Config& config, const config::ProviderConfi
   v->set_region(p.region);
   v->set_token_url(p.token_url);
   v->set_role_arn(p.role_arn);
+  v->set_external_id(p.external_id);
   if (!p.api_key.empty()) {
     v1::ProviderCredential* c = v->add_credentials();
     c->set_id("environment");

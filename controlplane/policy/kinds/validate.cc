@@ -134,6 +134,9 @@ absl::Status Validate(const v1::ProviderSpec& spec) {
   if (const std::string_view problem = provider::CheckRoleArn(type.type, spec.role_arn()); !problem.empty()) {
     return Bad("role_arn", Quote(spec.role_arn()) + " " + std::string(problem));
   }
+  if (const auto problem = provider::CheckExternalId(spec.role_arn(), spec.external_id()); !problem.empty()) {
+    return Bad("external_id", Quote(spec.external_id()) + " " + std::string(problem));
+  }
   if (spec.client_credential() && !spec.credentials().empty()) {
     return Bad("client_credential", "true excludes credentials; store those in a second provider");
   }

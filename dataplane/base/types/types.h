@@ -44,6 +44,7 @@ struct TokenAccount {
   std::string scope;     // "": the one of `source`
   std::string resource;  // RFC 8707; "": none
   std::string role_arn;  // that Amazon's keys assume; "": none
+  std::string external_id;  // that the role's trust policy requires; "": none
   bool identity = false;  // of the machine (shared/provider/identity.h); never true for a stored credential
   // Any thread sets it when a server rejects the token, which is then renewed early.
   std::shared_ptr<SharedFlag> rejected = std::make_shared<SharedFlag>();
@@ -99,6 +100,7 @@ struct Provider {
   std::string api_version;
   std::string region;  // Amazon's; "" = the one that `host` names
   std::string role_arn;
+  std::string external_id;
   std::string ca_file;
   std::vector<Credential> credentials;  // empty: the provider needs none (Ollama)
   std::vector<std::string> models;      // the configured list; if it is empty, the discovered models count

@@ -75,7 +75,9 @@ absl::StatusOr<std::shared_ptr<const model::TokenAccount>> AccountOf(std::string
     parsed->account.url = accounts::StsUrl(RegionOf(p));
   }
   parsed->account.role_arn = p.role_arn;
-  const crypto::Digest digest = crypto::Sha256Of(std::string(secret) + "\n" + parsed->account.url + p.role_arn);
+  parsed->account.external_id = p.external_id;
+  const crypto::Digest digest =
+      crypto::Sha256Of(std::string(secret) + "\n" + parsed->account.url + p.role_arn + "\n" + p.external_id);
   parsed->account.key = p.name + "/" + std::string(id) + "/" +
                         crypto::HexLower({reinterpret_cast<const char*>(digest.data()), digest.size()});
   return std::make_shared<const model::TokenAccount>(std::move(parsed->account));
@@ -259,6 +261,7 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
   p.api_version = proto.api_version();
   p.region = proto.region();
   p.role_arn = proto.role_arn();
+  p.external_id = proto.external_id();
   p.ca_file = proto.ca_file();
   p.models.assign(proto.models().begin(), proto.models().end());
   p.capability_overrides.assign(proto.capability_overrides().begin(), proto.capability_overrides().end());
@@ -305,6 +308,7 @@ absl::StatusOr<model::Provider> ConvertProvider(const config::ProviderConfig& co
   p.api_version = config.api_version;
   p.region = config.region;
   p.role_arn = config.role_arn;
+  p.external_id = config.external_id;
   p.ca_file = config.ca_file;
   p.models = config.models;
   p.capability_overrides = config.capability_overrides;

@@ -226,6 +226,9 @@ absl::StatusOr<Call> AssumeRoleCall(const model::TokenAccount& account, const st
                 Or(account.id == provider::kInstance ? "" : account.url, StsUrl(region)));
   call.body = "Action=AssumeRole&Version=2011-06-15&RoleArn=" + Encoded(account.role_arn) +
               "&RoleSessionName=" + Encoded(Or(tools.variable("AWS_ROLE_SESSION_NAME"), "aurora"));
+  if (!account.external_id.empty()) {
+    call.body += "&ExternalId=" + Encoded(account.external_id);
+  }
   AURORA_ASSIGN_OR_RETURN(const http::Url url, http::ParseBaseUrl(call.url));
   const aws::Signer signer(*std::move(keys), region, "sts");
   call.lines.resize(signer.BytesMax());
