@@ -65,6 +65,8 @@ class Calls {
   virtual bool Next(Call& call) = 0;
   // Takes the reply to a request; Next is asked again afterwards. False: the other requests are not needed any more.
   virtual bool OnReply(size_t id, const Reply& reply) = 0;
+  // Returns how many bytes of the latest reply were not kept. They no longer count as memory of the request.
+  virtual size_t freed_bytes() const { return 0; }
 };
 
 // It has one of `server`, `job`, `start` and `calls`. The reply to the last three is empty.

@@ -38,6 +38,8 @@ enum class Endpoint : uint8_t {
   kKey,
   kMcp,
   kRealtime,
+  kInteractions,
+  kCachedContents,
 };
 
 struct EndpointNames {
@@ -73,6 +75,8 @@ inline constexpr EndpointNames kEndpointNames[] = {
     {Endpoint::kKey, "/v1/key", "key", ""},
     {Endpoint::kMcp, "/mcp", "mcp", "execute_tool"},
     {Endpoint::kRealtime, "/v1/realtime", "realtime", "chat"},
+    {Endpoint::kInteractions, "/v1beta/interactions", "interactions", "chat"},
+    {Endpoint::kCachedContents, "/v1beta/cachedContents", "cached_contents", ""},
 };
 inline constexpr size_t kEndpoints = std::size(kEndpointNames);
 

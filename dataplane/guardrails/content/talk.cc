@@ -70,6 +70,7 @@ Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json 
   protocol = route.dialect;
   switch (route.request_text) {
     case RequestText::kConversation:
+    case RequestText::kInteraction:
       return Talk::kYes;
     case RequestText::kConversationIfListed:
       return body[dialect::InfoOf(protocol).request.fields.list] ? Talk::kYes : Talk::kNone;

@@ -60,6 +60,7 @@ enum class Metering : uint8_t {
 enum class RequestText : uint8_t {
   kConversation,          // it has, in the route's protocol
   kConversationIfListed,  // it has if the body contains the protocol's list of messages
+  kInteraction,           // it has, in Google's Interactions API
   kAnyProtocol,           // the provider and the body decide
   kPromptWithoutPlace,    // a model reads a prompt, but a guardrail cannot add to it and fails
   kNoPrompt,              // system prompts do not apply
@@ -86,6 +87,7 @@ enum class Objects : uint8_t {
   kStoresOnRequest,  // in the body; the provider stores the response if the request has `"store":true`
   kStoresByDefault,  // in the body; it stores the response unless told not to, and tools can create containers
   kToolsCreate,      // in the body; tools can create containers and files
+  kCreates,          // in the body; the response is a new object of the route's collection
   kInPathOrBody,     // the path names a collection, in which a POST creates an object
   kUnknown,          // the same if the path names a known collection
 };
@@ -97,7 +99,7 @@ enum class ResponseStore : uint8_t { kUnused, kUsed };
 enum class Affinity : uint8_t { kNone, kByConversation };
 
 // The providers that take the request as it is.
-enum class RelayedBy : uint8_t { kNone, kOwnProtocol, kOpenAiAndCohere, kAll };
+enum class RelayedBy : uint8_t { kNone, kOwnProtocol, kOpenAiAndCohere, kGoogle, kAll };
 
 // The other providers that the router may choose. The request is translated for them.
 enum class TranslatedFor : uint8_t { kNone, kEmbeddingProviders, kAll };
@@ -187,5 +189,8 @@ extern const std::span<const PathSpace> kPathSpaces;
 // For requests that this node makes or simulates.
 extern const RouteInfo& kChatCompletions;
 extern const RouteInfo& kMessages;
+
+// The parts of a resumable upload are authorized by their URL (dataplane/proxy/exchange/uploads.h).
+extern const RouteInfo& kGoogleUpload;
 
 }  // namespace aurora::routes

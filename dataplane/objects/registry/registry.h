@@ -44,6 +44,7 @@ struct Object {
   std::string owner;                         // a user path
   std::shared_ptr<const Job> job = nullptr;  // null: no usage is reported later
   std::string results_of = {};               // the batch whose results this file holds
+  bool named_by_path = false;                // see aurora.v1.StoredObjectSpec
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 

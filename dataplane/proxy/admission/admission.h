@@ -88,6 +88,8 @@ class Admission {
   // The same for a credential that may also be a Realtime client secret, whose content `secret` then gets.
   Rejected AuthenticateSocket(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt,
                               Caller& caller, policy::ClientSecret& secret);
+  // Early stage for a token that this gateway has issued in the name of a key. Null: it is invalid or has expired.
+  Rejected AuthenticateIssued(const policy::ClientSecret* secret, Caller& caller);
   // Early stage for a request that is only replayed, of whose secret only the hash is known.
   Rejected AuthenticateReplayed(const model::SecretHash& hash);
   // Early stage for a later part of a session, by the present policy. After a rejection the other methods use the

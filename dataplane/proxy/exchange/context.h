@@ -76,6 +76,8 @@ struct Options {
   std::shared_ptr<const policy::OwnCredentials> own_credentials;  // those in the settings; null: there are none
   bool agent_endpoints = false;  // Claude Code's optional gateway endpoints and budget headers are served
   bool in_kubernetes = false;
+  bool serves_tls = false;
+  std::string public_url;  // "": the headers of a request say where its client reaches this gateway
 };
 
 struct Context : admission::Environment {

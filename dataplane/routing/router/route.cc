@@ -277,6 +277,8 @@ bool Relays(const model::Provider& provider, const routes::RouteInfo& endpoint) 
       return provider.Speaks(endpoint.dialect);
     case routes::RelayedBy::kOpenAiAndCohere:
       return provider.dialect == model::Dialect::kOpenAi || provider.dialect == model::Dialect::kCohere;
+    case routes::RelayedBy::kGoogle:
+      return provider.dialect == model::Dialect::kGemini || provider.dialect == model::Dialect::kVertex;
     case routes::RelayedBy::kAll:
       return true;
     case routes::RelayedBy::kNone:

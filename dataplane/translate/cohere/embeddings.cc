@@ -2,6 +2,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/cohere/cohere.h"
+#include "dataplane/translate/ir/embeddings.h"
 
 namespace aurora::dialect {
 namespace {

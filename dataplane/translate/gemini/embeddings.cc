@@ -5,6 +5,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/gemini/gemini.h"
+#include "dataplane/translate/ir/embeddings.h"
 
 namespace aurora::dialect {
 namespace {

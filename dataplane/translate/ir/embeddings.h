@@ -10,6 +10,7 @@
 
 #include "dataplane/base/json/json.h"
 #include "dataplane/translate/ir/message.h"
+#include "dataplane/translate/ir/protocol_info.h"
 
 namespace aurora::dialect {
 
@@ -55,6 +56,20 @@ struct EmbeddingCall {
   std::vector<std::string>& more;  // see TranslatedRequest
   std::string& operation;
   provider::Type type;
+};
+
+struct EmbeddingClient {
+  std::string_view list = kRequired;  // the member with the texts
+  void (*read)(Json body, EmbeddingPlan& plan, EmbeddingRequest& request, memory::Arena& arena,
+               Losses& losses) = kRequired;
+  void (*write)(const Embeddings& answer, const EmbeddingPlan& plan, std::string_view model,
+                JsonWriter& writer) = kRequired;
+};
+
+struct EmbeddingProvider {
+  size_t (*texts_max)(const Capabilities& capabilities) = kRequired;
+  void (*write)(const EmbeddingRequest& request, const EmbeddingCall& call, Losses& losses) = kRequired;
+  Embeddings (*read)(Json document) = kRequired;
 };
 
 }  // namespace aurora::dialect

@@ -14,7 +14,6 @@
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/translate/ir/answer.h"
-#include "dataplane/translate/ir/embeddings.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/model_list.h"
@@ -126,19 +125,10 @@ struct TokenCounter {
   std::string_view object = kRequired;   // the value of the response's member `object`; "" = it has none
 };
 
-struct EmbeddingClient {
-  std::string_view list = kRequired;  // the member with the texts
-  void (*read)(Json body, EmbeddingPlan& plan, EmbeddingRequest& request, memory::Arena& arena,
-               Losses& losses) = kRequired;
-  void (*write)(const Embeddings& answer, const EmbeddingPlan& plan, std::string_view model,
-                JsonWriter& writer) = kRequired;
-};
-
-struct EmbeddingProvider {
-  size_t (*texts_max)(const Capabilities& capabilities) = kRequired;
-  void (*write)(const EmbeddingRequest& request, const EmbeddingCall& call, Losses& losses) = kRequired;
-  Embeddings (*read)(Json document) = kRequired;
-};
+// These are in dataplane/translate/ir/embeddings.h.
+struct EmbeddingClient;
+struct EmbeddingProvider;
+struct EmbeddingRequest;
 
 struct ModelListFormat {
   std::string_view begin = kRequired;  // up to the bracket of the array

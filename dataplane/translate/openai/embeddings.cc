@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/translate/ir/embeddings.h"
 #include "dataplane/translate/openai/chat.h"
 #include "shared/crypto/encoding.h"
 

@@ -203,6 +203,7 @@ bool ClientRequest::MayBelongToOtherAccount(int status) const {
     case routes::Objects::kStoresOnRequest:
     case routes::Objects::kStoresByDefault:
     case routes::Objects::kToolsCreate:
+    case routes::Objects::kCreates:
       return RefersToStoredObject(body(), abridged());
     case routes::Objects::kNone:
     case routes::Objects::kUnknown:
