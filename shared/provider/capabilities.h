@@ -69,6 +69,8 @@ struct Capabilities {
     kUnchanged,
     kAdapted,
     kForAliases,  // only its parameters, and only if the client cannot know the model
+    kOnError,     // only what the provider has rejected
+    kLimit,       // the same, and the name of the token limit, which the provider would ignore
   };
 
   Api api = Api::kBoth;
@@ -79,7 +81,10 @@ struct Capabilities {
 
   Reasoning reasoning = Reasoning::kEffort;
   EffortSet reasoning_levels;  // with kNone, reasoning can be turned off
+  EffortSet possible_levels;   // those of its family, if the catalog has replaced them; the catalog often lacks some
   bool reasons_by_default = false;
+  bool between_tools = false;  // Claude's thinking is turned off by this type instead of "disabled"
+  bool top_effort_needs_thinking = false;
   int32_t reasoning_budget_min = 1;
   int32_t reasoning_budget_max = 0;  // 0 = unlimited
   ReasoningField reasoning_field = ReasoningField::kReasoningEffort;
@@ -101,6 +106,7 @@ struct Capabilities {
   bool parallel_tool_calls = true;  // the option to forbid them
   bool strict_tools = true;
   bool free_text_tools = false;
+  bool tool_namespaces = true;  // Responses takes other tools of the client than plain functions
   bool root_unions = true;
   ToolIds tool_ids = ToolIds::kAny;
   ResultMedia tool_result_media = ResultMedia::kNone;
@@ -109,6 +115,7 @@ struct Capabilities {
   bool json_mode = true;
 
   SystemMessages system_messages = SystemMessages::kFirst;
+  bool system_role = true;  // Messages takes it in the list of messages
   AfterResults after_tool_results = AfterResults::kAnything;
   bool alternating_roles = false;
   Prefill prefill = Prefill::kYes;
@@ -121,13 +128,16 @@ struct Capabilities {
   bool cache_ttl = false;
   bool auto_cache = false;
 
-  Relayed adapt_relayed = Relayed::kUnchanged;
+  bool inherited = false;  // the model is newer than the rules, so all of this is a guess
+  Relayed adapt_relayed = Relayed::kOnError;
   Search web_search = Search::kNone;
   bool bills_each_query = true;  // of a web search by Gemini; otherwise a grounded response is one search
   EmbeddingFormat embedding_format = EmbeddingFormat::kTitan;  // on Bedrock and Vertex AI
 
+  // Whether a relayed request may be changed before the provider has rejected it.
   bool AdaptsRelayed(bool by_alias) const {
-    return adapt_relayed == Relayed::kAdapted || (adapt_relayed == Relayed::kForAliases && by_alias);
+    return adapt_relayed == Relayed::kAdapted || adapt_relayed == Relayed::kLimit ||
+           (adapt_relayed == Relayed::kForAliases && by_alias);
   }
   // Whether a request can control reasoning at all.
   bool controls_reasoning() const {

@@ -72,7 +72,8 @@ struct UsageRow {
 
 // A cost_source beyond those of CostSource: the response cache gave the answer, so there was no cost.
 inline constexpr int64_t kCostOfCacheHit = 4;
-inline constexpr std::array<const char*, 6> kCostSources = {"", "stored", "provider", "catalog", "", "client"};
+inline constexpr int64_t kCostOfEstimate = 6;
+inline constexpr std::array kCostSources = {"", "stored", "provider", "catalog", "", "client", "estimate"};
 
 inline constexpr size_t kUsageNames = 10;
 

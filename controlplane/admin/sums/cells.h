@@ -46,6 +46,8 @@ enum Number : uint8_t {
   // No number is negative, so requests with negative prompt cache savings are added up separately.
   kPromptCacheGainNanoUsd,
   kPromptCacheLossNanoUsd,
+  kEstimated,
+  kEstimatedCostNanoUsd,
   kNumbers
 };
 

@@ -98,6 +98,10 @@ void RowAdder::Add(const schema::UsageRow& row) {
     n[sums::kRejected] = row.outcome == "rejected" || (row.outcome == "rate_limited" && row.attempts == 0) ? 1 : 0;
     n[sums::kProviderErrors] = n[sums::kFailedAttempts] = provider_failed ? 1 : 0;
     n[sums::kUnpriced] = row.cost_source == 0 && (row.input_tokens > 0 || row.output_tokens > 0) ? 1 : 0;
+    if (row.cost_source == schema::kCostOfEstimate) {
+      n[sums::kEstimated] = 1;
+      n[sums::kEstimatedCostNanoUsd] = n[sums::kCostNanoUsd];
+    }
     sums.SetPromptCacheSavings(row.prompt_cache_savings_nano_usd);
     sums.last_start_s = cell.time_s;
     if (!cell.failed) {

@@ -92,7 +92,11 @@ Charge ChargeOf(const Catalog& catalog, const Facts* facts, const Bill& bill) {
             .nano_usd = bill.tokens->charged_nano_usd,
             .prompt_cache_savings_nano_usd = listed == nullptr ? 0 : PromptCacheSavings(*listed, *bill.tokens)};
   }
-  return listed == nullptr ? Charge{} : ChargeFrom(CostSource::kCatalog, *listed, *bill.tokens);
+  if (listed == nullptr) {
+    return {};
+  }
+  const CostSource source = facts->estimated_from.empty() ? CostSource::kCatalog : CostSource::kEstimate;
+  return ChargeFrom(source, *listed, *bill.tokens);
 }
 
 const Price* PriceOf(const Catalog& catalog, const Facts* facts, std::string_view provider, std::string_view model,
@@ -138,6 +142,12 @@ const CountedLimit* FindBudget(const Snapshot& snapshot, std::string_view key_id
 bool IsUnpriced(const Catalog& catalog, const Provider& provider, std::string_view model, int64_t unix_s) {
   return !IsOwnMachine(provider.type) &&
          PriceOf(catalog, FactsOf(catalog, provider.name, model), provider.name, model, unix_s) == nullptr;
+}
+
+bool IsEstimated(const Catalog& catalog, std::string_view provider, std::string_view model, int64_t unix_s) {
+  const Facts* const facts = FactsOf(catalog, provider, model);
+  return facts != nullptr && !facts->estimated_from.empty() &&
+         PriceOf(catalog, /*facts=*/nullptr, provider, model, unix_s) == nullptr;
 }
 
 const Facts* FactsOf(const Catalog& catalog, std::string_view provider, std::string_view name) {

@@ -1,5 +1,6 @@
 // Charge: what a request costs, and who says so (docs/pricing.md). The operator's price counts first, then the
-// provider's own figure, then the model catalog. Thread: pure. Errors: none; without a price a request costs 0.
+// provider's own figure, then the model catalog, then an estimate.
+// Thread: pure. Errors: none; without a price a request costs 0.
 #pragma once
 
 #include <cstdint>
@@ -34,7 +35,7 @@ Charge ChargeAt(const Price& price, const TokenCounts& tokens);
 // `facts`: those of the model; null: nothing is known of it.
 Charge ChargeOf(const Catalog& catalog, const Facts* facts, const Bill& bill);
 
-// The price of a model whose provider names none: the operator's, or else the catalog's. Null: it has none.
+// The price of a model whose provider names none: the operator's, the catalog's, or an estimate. Null: it has none.
 const Price* PriceOf(const Catalog& catalog, const Facts* facts, std::string_view provider, std::string_view model,
                      int64_t unix_s);
 
@@ -53,6 +54,9 @@ const CountedLimit* FindBudget(const Snapshot& snapshot, std::string_view key_id
 
 // Whether a request for this model would count 0 although it may cost money. `model` "": the request names none.
 bool IsUnpriced(const Catalog& catalog, const Provider& provider, std::string_view model, int64_t unix_s);
+
+// Whether the only price of this model is that of a related one.
+bool IsEstimated(const Catalog& catalog, std::string_view provider, std::string_view model, int64_t unix_s);
 
 // The facts of "provider/name"; null: nothing is known of it.
 const Facts* FactsOf(const Catalog& catalog, std::string_view provider, std::string_view name);

@@ -19,13 +19,14 @@ struct Facts {
   std::vector<std::string> output_modalities;
   std::vector<std::string> reasoning_levels;  // "low", "medium" and so on; empty: it does not reason, or unknown
   Versions prices;                            // of the provider; empty = unknown
+  std::string estimated_from = {};            // the model that `prices` are taken from; "": they are its own
 };
 
 // Finds the facts of a model by its name at a provider.
 class FactsIndex {
  public:
   virtual ~FactsIndex() = default;
-  // Null: the catalog does not know it.
+  // Null: the catalog has neither the model nor an estimate of its price.
   virtual std::shared_ptr<const Facts> Find(const Provider& provider, std::string_view name) const = 0;
 };
 

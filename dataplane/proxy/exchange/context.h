@@ -52,6 +52,7 @@ struct Recorder;  // dataplane/telemetry/tracing/trace.h
 
 namespace aurora::exchange {
 
+class CorrectionMemory;  // dataplane/proxy/exchange/attempts/correction_memory.h
 class Gate;        // the lease of this node (dataplane/proxy/exchange/gate.h)
 struct Tools;      // per-loop parsers and digests, built once (dataplane/proxy/exchange/tools.h)
 
@@ -74,6 +75,7 @@ struct Options {
   // A provider does not know a model that the policy names. May be empty.
   std::function<void(const model::Provider& provider, std::string_view model)> on_unknown_model;
   std::shared_ptr<const policy::OwnCredentials> own_credentials;  // those in the settings; null: there are none
+  std::shared_ptr<CorrectionMemory> corrections;  // of all loops; null: none are remembered
   bool agent_endpoints = false;  // Claude Code's optional gateway endpoints and budget headers are served
   bool in_kubernetes = false;
   bool serves_tls = false;

@@ -219,7 +219,7 @@ void JudgeTargets(const exchange::Context& loop, const model::AuthKey& key, cons
 
 // What the request's first target brings with it: guardrails and a price. False: its workflow switches budgets off.
 bool AddRules(const exchange::Context& context, const Served& served, size_t prompt_bytes, Explanation& out) {
-  constexpr std::array<std::string_view, 6> kSources = {"", "stored", "provider", "catalog", "", "client"};
+  constexpr std::array<std::string_view, 7> kSources = {"", "stored", "provider", "catalog", "", "client", "estimate"};
   const model::Catalog& catalog = *context.snapshot->catalog;
   const auto& [provider, model, slot] = served;
   const guard::Choice choice =

@@ -30,6 +30,7 @@ struct ClaudePlan {
   int64_t budget = 0;  // of thinking; 0 = it is adaptive
   bool thinks = false;
   bool disabled = false;           // thinking must be turned off explicitly
+  bool between_tools = false;      // see Capabilities
   Effort effort = Effort::kUnset;  // of adaptive thinking
   // The values to write; "" = leave the field out.
   std::string_view temperature;

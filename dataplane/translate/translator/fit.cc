@@ -28,7 +28,7 @@ class Fitter {
       : can_(capabilities), lookup_(lookup), extra_body_(extra_body) {}
 
   std::vector<ParameterChange> Fit(Protocol protocol) && {
-    if (can_.adapt_relayed == Capabilities::Relayed::kUnchanged) {
+    if (!can_.AdaptsRelayed(/*by_alias=*/true)) {
       return {};
     }
     if (protocol == Protocol::kChat) {

@@ -18,6 +18,7 @@
 #include "dataplane/base/types/usage_record.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/http/routes/route_info.h"
+#include "dataplane/translate/translator/correction.h"
 #include "dataplane/translate/translator/count.h"
 #include "dataplane/translate/translator/embeddings.h"
 #include "dataplane/translate/translator/translate.h"
@@ -47,11 +48,16 @@ struct Task {
   const model::UnknownNames* unknown_names = nullptr;
   std::string betas = {};
   std::string extra_body = {};  // of the alias's target
+  std::vector<dialect::Correction> corrections = {};  // of values that the target has rejected
+  bool rejected = false;  // The target has rejected this very request, and this is its only retry.
 };
 
 // Whether a request for this endpoint must be translated for this provider. The body decides too: thinking that another
 // protocol's provider has signed must be taken out.
 bool Needed(const Task& task);
+
+// Those of the task's model, whatever its route and alias.
+provider::Capabilities CapabilitiesOfModel(const Task& task);
 
 // Whether the task goes to the provider's /responses although the model may be served by Chat Completions too.
 bool MayFallBackToChat(const Task& task);
@@ -81,6 +87,7 @@ class Translation final : public steps::ResponseFilter {
   bool lacks_search() const { return request_.lacks_search; }
   const std::optional<std::string>& betas() const { return request_.betas; }
   std::string_view body() const { return request_.body; }
+  dialect::Protocol protocol() const { return protocol_; }  // of body()
   std::string_view operation() const { return request_.operation; }
   std::string_view dropped() const { return request_.dropped; }
   // Task::files lists files that must be fetched first. Then the request is translated anew.
@@ -144,6 +151,7 @@ class Translation final : public steps::ResponseFilter {
 
   dialect::Workspace* workspace_;
   const dialect::Protocol client_;
+  dialect::Protocol protocol_ = client_;
   dialect::TranslatedRequest request_;
   std::optional<dialect::AnswerTranslator> answer_;
   dialect::EmbeddingPlan plan_;

@@ -240,6 +240,7 @@ absl::StatusOr<v1::ListKeyUsageResponse> KeysOf(const v1::ListKeyUsageRequest& r
         key.set_requests(sums[sums::kRequests]);
         key.set_cost_nano_usd(sums[sums::kCostNanoUsd]);
         key.set_unpriced(sums[sums::kUnpriced]);
+        key.set_estimated(sums[sums::kEstimated]);
       }
     }
     *out.add_keys() = std::move(key);
@@ -347,6 +348,7 @@ class TeamTree {
     team->set_total_tokens(group.total_tokens());
     team->set_cost_nano_usd(group.cost_nano_usd());
     team->set_unpriced(group.unpriced());
+    team->set_estimated(group.estimated());
     team->set_prompt_cache_hit_rate(group.prompt_cache_hit_rate());
     team->set_prompt_cache_savings_nano_usd(group.prompt_cache_savings_nano_usd());
     if (group.has_last_used_at()) {

@@ -20,6 +20,7 @@
 #include "dataplane/routing/retries/retry.h"
 #include "dataplane/routing/retries/targets.h"
 #include "dataplane/routing/retries/timeouts.h"
+#include "dataplane/translate/translator/correction.h"
 #include "shared/http/message.h"
 
 namespace aurora::exchange {
@@ -164,6 +165,7 @@ class Attempts {
 
  private:
   friend class Fallback;
+  friend class Correcting;
 
   static constexpr uint32_t kFailureBits = 4;
   static constexpr uint32_t kFailureMask = (1U << kFailureBits) - 1;
@@ -208,6 +210,8 @@ class Attempts {
     Cause cause = {};
     Instant resume_at = {};
     int uncharged = 0;  // the attempts at fallbacks since the current target was suspended
+    std::vector<std::pair<uint8_t, dialect::Correction>> corrections = {};  // with the target that needs each
+    uint8_t corrected = 0;  // bit mask: the targets that have had their retry with corrections
   };
   std::unique_ptr<Log> log_;  // null until an attempt is repeated
   Targets targets_;
