@@ -146,6 +146,9 @@ void Charges::AlertInstances(const Hold& hold, const Cost& cost) {
     }
     const int64_t booked = hold.bookings[i].units;
     const int64_t before = hold.hub == nullptr ? hold.unspent[i - first] : hold.left[i] + booked;
+    if (hold.hub == nullptr && words_[limit.place].Unspent() + booked > before) {
+      keeper_.AwaitCollection();  // Either others were refunded, or this request's own estimate is missing.
+    }
     const int64_t others = hold.hub == nullptr ? words_[limit.place].Unspent() + booked : before;
     const int was = PercentSpent(limit, before);
     const int percent = PercentSpent(limit, others - UnitsCharged(hold, limit, cost));

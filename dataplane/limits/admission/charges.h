@@ -113,6 +113,8 @@ class Keeper {
   // pinned.
   virtual bool Pin(std::span<model::CountedLimit> /*instances*/) { return false; }
   virtual void Unpin(std::span<const model::CountedLimit> /*instances*/) {}
+  // While the keeper collects what loops have spent, a word shows none of it. This returns when that is over.
+  virtual void AwaitCollection() {}
   // A request has taken the instance of a budget past its alert threshold, or has exhausted it.
   virtual void Alert(const model::CountedLimit& /*instance*/, int /*percent*/) {}
 };

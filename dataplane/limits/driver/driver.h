@@ -82,6 +82,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   agent_sessions::Counter* sessions() override { return &sessions_; }
   bool Pin(std::span<model::CountedLimit> instances) override;
   void Unpin(std::span<const model::CountedLimit> instances) override;
+  void AwaitCollection() override { const std::lock_guard lock(mu_); }
   void Alert(const model::CountedLimit& instance, int percent) override;
   std::vector<BudgetNews> TakeAlerts();
   // The role page says whether this node is a leaf. It does so before the first request; the socket may be later.
