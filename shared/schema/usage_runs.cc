@@ -1,10 +1,21 @@
 #include "shared/schema/usage_runs.h"
 
+#include <algorithm>
 #include <string>
 
 #include "shared/base/status.h"
 
 namespace aurora::schema {
+
+int64_t IdBeforeUsageRun(int64_t last_id, int64_t now_us) {
+  constexpr int64_t kMinuteUs = 60'000'000;
+  const int64_t ahead_us = last_id - now_us;
+  if (ahead_us < kMinuteUs) {
+    return last_id;
+  }
+  const int64_t least = std::min(ahead_us / 8, 5 * kMinuteUs);
+  return last_id + least + now_us % least;
+}
 
 absl::Status BeginUsageRun(sqlite::Database& db, int64_t first_id) {
   AURORA_RETURN_IF_ERROR(

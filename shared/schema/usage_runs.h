@@ -10,6 +10,10 @@
 
 namespace aurora::schema {
 
+// Returns the id after which a run begins, given the newest id on the disk. Ids follow the clock, so a run never uses
+// those of lost rows. After a clock that was ahead they only count up, and a run therefore skips a varying number.
+int64_t IdBeforeUsageRun(int64_t last_id, int64_t now_us);
+
 // Call this before the first row is inserted. It also forgets the runs that began before the oldest row.
 absl::Status BeginUsageRun(sqlite::Database& db, int64_t first_id);
 

@@ -163,8 +163,16 @@ absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored() const {
       out->created_ms[name] = traffic::MicrosOf(spec.created_at()) / 1000;
       out->periods[name] = kinds::NameOfPeriod(spec.period());
     };
-    const absl::Status status = ForEachBudget<v1::BudgetSpec>(reader, schema::kBudget, add);
-    return status.ok() ? ForEachBudget<v1::ModelBudgetSpec>(reader, schema::kModelBudget, add_of_models) : status;
+    absl::Status status = ForEachBudget<v1::BudgetSpec>(reader, schema::kBudget, add);
+    status.Update(ForEachBudget<v1::ModelBudgetSpec>(reader, schema::kModelBudget, add_of_models));
+
+    // A disk that has lost usage has lost counts too, so every budget is treated as if it had been written then.
+    if (int64_t returned_ms = 0; absl::SimpleAtoi(reader.Meta(kMetaUsageReturned).value_or(""), &returned_ms)) {
+      for (auto& [name, updated_ms] : out->updated_ms) {
+        updated_ms = std::max(updated_ms, returned_ms);
+      }
+    }
+    return status;
   };
   absl::StatusOr<Stored> stored = Await<Stored>([&](auto done) {
     deps_.store->Read(read,

@@ -391,6 +391,13 @@ void Blocks::CacheOnly(const NodeIds& members) {
   std::erase_if(folded_rows_, [&members](const auto& cached) { return !members.contains(cached.first); });
 }
 
+absl::StatusOr<int64_t> Blocks::AdvanceRetention(int64_t now_ms, int64_t step_ms) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t last_ms, Number("retention_ms"));
+  const int64_t time_ms = last_ms == 0 ? now_ms : std::min(now_ms, last_ms + step_ms);
+  AURORA_RETURN_IF_ERROR(time_ms > last_ms ? Set("retention_ms", time_ms) : absl::OkStatus());
+  return time_ms;
+}
+
 absl::Status Blocks::Prune(int64_t days_since_ms, int64_t hours_since_ms) {
   std::erase_if(folded_rows_, [](const auto& cached) { return !cached.second.all().empty(); });
   const int64_t first_day = std::max<int64_t>(days_since_ms / kDayMs, 0);

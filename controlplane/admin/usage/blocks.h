@@ -55,6 +55,9 @@ class Blocks {
   void CacheOnly(const NodeIds& members);
   // Deletes the days before `days_since_ms`, and the hours of those before `hours_since_ms`.
   absl::Status Prune(int64_t days_since_ms, int64_t hours_since_ms);
+  // Returns the time from which retention counts back. It gains at most `step_ms` in a call, so that a clock that is
+  // far ahead deletes little.
+  absl::StatusOr<int64_t> AdvanceRetention(int64_t now_ms, int64_t step_ms);
   // The earliest day that is kept.
   absl::StatusOr<int64_t> FirstDay() { return Number("first_day"); }
 

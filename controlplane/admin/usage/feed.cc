@@ -99,6 +99,20 @@ void Feed::Want(const std::string& node_id, const v1::UsageBlockOffer& offer, in
   }
 }
 
+absl::Status Feed::Add(const v1::UsageBlockHeader& header, std::string_view cells, int64_t now_ms) {
+  if (!header.folded() && !header.spans().empty() && header.spans(0).source() == node_id_) {
+    const int64_t last_id = header.spans().rbegin()->last_id();
+    AURORA_ASSIGN_OR_RETURN(const std::vector<Block> own, FindBlocks(blocks_.db(), "source = ?2 AND last_id > ?1",
+                                                                     header.spans(0).after_id(), &node_id_));
+    int64_t known = 0;
+    for (const Block& block : own) {
+      known += block.last_id <= last_id ? block.header.requests() : 0;
+    }
+    returned_ = returned_ || header.requests() > known;
+  }
+  return blocks_.Add(header, cells, false, now_ms);
+}
+
 absl::StatusOr<bool> Feed::Take(const std::string& node_id, const v1::UsageBlockOffer& offer, int64_t now_ms) {
   Peer& peer = peers_[node_id];
   AURORA_ASSIGN_OR_RETURN(const bool wants, blocks_.Wants(offer.header(), now_ms));
@@ -114,7 +128,7 @@ absl::StatusOr<bool> Feed::Take(const std::string& node_id, const v1::UsageBlock
     }
     peer.partial += continues || offer.offset() == 0 ? offer.data() : "";
     if (std::ssize(peer.partial) >= offer.size()) {
-      const absl::Status added = blocks_.Add(offer.header(), std::exchange(peer.partial, {}), false, now_ms);
+      const absl::Status added = Add(offer.header(), std::exchange(peer.partial, {}), now_ms);
       // A malformed block must not hold up those behind it.
       AURORA_RETURN_IF_ERROR(absl::IsDataLoss(added) ? absl::OkStatus() : added);
       return true;

@@ -29,6 +29,8 @@ class Feed {
   absl::StatusOr<v1::UsageBlocksResponse> Respond(const v1::UsageBlocksRequest& request, int64_t now_ms);
   // False: the node has more.
   absl::StatusOr<bool> Learn(const v1::UsageBlocksResponse& response, int64_t now_ms);
+  // Whether Learn has added requests of this node itself since the last call.
+  bool TakeReturned() { return std::exchange(returned_, false); }
 
   // Forgets the cursors of all other nodes.
   void KeepOnly(const NodeIds& members);
@@ -58,12 +60,14 @@ class Feed {
   absl::StatusOr<int64_t> FeedId(int64_t now_ms);
   // True: this node needs nothing more of the block.
   absl::StatusOr<bool> Take(const std::string& node_id, const v1::UsageBlockOffer& offer, int64_t now_ms);
+  absl::Status Add(const v1::UsageBlockHeader& header, std::string_view cells, int64_t now_ms);
   void Want(const std::string& node_id, const v1::UsageBlockOffer& offer, int64_t now_ms);
 
   Blocks& blocks_;
   const std::string node_id_;
   const size_t response_bytes_;
   bool begun_ = false;  // this run has its own feed id
+  bool returned_ = false;
   std::map<std::string, Peer> peers_;
   std::map<std::string, Claim> claims_;  // by encoded header
 };

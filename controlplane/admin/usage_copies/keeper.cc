@@ -26,6 +26,8 @@ constexpr int kTotalsPartsAtOnce = 8;
 constexpr size_t kReusedFromGroups = 2000;
 constexpr int64_t kReusedForMs = 15'000;
 constexpr size_t kReusedMax = 4;
+// Upkeep runs hourly, so a node that was off for a month deletes its backlog within a week.
+constexpr int64_t kRetentionStepMs = 6 * traffic::kHourMs;
 
 // The pages of a report, in any order and with any search, have the same key.
 std::string ReportKey(v1::GetUsageSummaryRequest request, bool latencies) {
@@ -136,6 +138,7 @@ absl::StatusOr<UsageKeeper::Files*> UsageKeeper::Opened() {
     }
     const std::string& node_id = deps().config->cluster.node_id;
     AURORA_ASSIGN_OR_RETURN(traffic::Blocks blocks, traffic::Blocks::Open(deps().sums_path));
+    AURORA_RETURN_IF_ERROR(blocks.AdvanceRetention(deps().unix_ms(), /*step_ms=*/0).status());
     auto opened = std::make_unique<Files>(std::move(blocks), node_id);
     AURORA_ASSIGN_OR_RETURN(
         opened->own, traffic::OwnSums::Open(opened->blocks, node_id, deps().cluster != nullptr, deps().traffic_path));
@@ -255,9 +258,10 @@ void UsageKeeper::Upkeep() {
   state_->Warn([this]() -> absl::Status {
     const int64_t now_ms = deps().unix_ms();
     const config::Storage& storage = deps().config->storage;
-    const int64_t log_since_ms = now_ms - storage.traffic_max_age.millis();
     AURORA_ASSIGN_OR_RETURN(Files* const files, Opened());
-    AURORA_RETURN_IF_ERROR(files->blocks.Prune(std::min(log_since_ms, now_ms - storage.usage_sums_max_age.millis()),
+    AURORA_ASSIGN_OR_RETURN(const int64_t aged_ms, files->blocks.AdvanceRetention(now_ms, kRetentionStepMs));
+    const int64_t log_since_ms = aged_ms - storage.traffic_max_age.millis();
+    AURORA_RETURN_IF_ERROR(files->blocks.Prune(std::min(log_since_ms, aged_ms - storage.usage_sums_max_age.millis()),
                                                log_since_ms - 2 * traffic::kDayMs));
     if (const absl::StatusOr<traffic::Totals*> totals = OlderTotals(false); totals.ok()) {
       AURORA_RETURN_IF_ERROR((*totals)->MoveInto(files->blocks, now_ms));
@@ -298,7 +302,11 @@ absl::StatusOr<bool> UsageKeeper::Store(const std::string& response) {
   }
   AURORA_ASSIGN_OR_RETURN(Files* const files, Opened());
   state_->members.insert(parsed.node_id());
-  return files->feed.Learn(parsed, deps().unix_ms());
+  absl::StatusOr<bool> all = files->feed.Learn(parsed, deps().unix_ms());
+  if (files->feed.TakeReturned()) {
+    deps().store->SetMeta(std::string(kMetaUsageReturned), std::to_string(deps().unix_ms()));
+  }
+  return all;
 }
 
 void UsageKeeper::Unsupported(const std::string& node_id) {

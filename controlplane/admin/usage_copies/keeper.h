@@ -28,6 +28,9 @@ class Totals;
 
 namespace aurora::admin {
 
+// In the store's table meta: when other hubs last returned usage that this node's disk had lost.
+inline constexpr std::string_view kMetaUsageReturned = "usage_returned_ms";
+
 class UsageKeeper final : public service::Service, public Fetcher {
  public:
   UsageKeeper(const service::Deps& deps, service::Executor& worker);

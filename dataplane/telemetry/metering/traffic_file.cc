@@ -88,6 +88,9 @@ absl::Status TrafficFile::Add(const UsageRing& ring, size_t count, std::string_v
     if (!r.metered) {
       continue;
     }
+    if (!run_begun_ && batch_.count() == 0) [[unlikely]] {
+      last_id_ = schema::IdBeforeUsageRun(last_id_, r.started_unix_us + r.latency_us);
+    }
     last_id_ = std::max(last_id_ + 1, r.started_unix_us + r.latency_us);
     if (batch_.count() >= kBatchRows ||
         (batch_.count() > 0 && last_id_ - batch_.first_id() > kBatchSpan.micros())) {

@@ -175,7 +175,8 @@ int64_t DataPlane::Serve(size_t request, int64_t cost) {
 
   std::map<int64_t, Row>& rows = node_.disk.rows;
   const int64_t now_us = node_.UnixMs() * 1000;
-  const int64_t id = std::max(now_us, rows.empty() ? 0 : rows.rbegin()->first + 1);
+  const int64_t last_id = rows.empty() ? 0 : rows.rbegin()->first;
+  const int64_t id = std::max(now_us, (run_begun_ ? last_id : schema::IdBeforeUsageRun(last_id, now_us)) + 1);
   if (!std::exchange(run_begun_, true)) {
     Must(schema::BeginUsageRun(log_, id));
   }

@@ -27,6 +27,45 @@ std::string OldSnapshot(World& world) {
   return HealAndCheck(world);
 }
 
+std::string OldSnapshotAfterClockAhead(World& world) {
+  Node& node = world.nodes[2];
+  world.SetClock(node, 35);
+  world.Serve(node, 1);
+  world.SetClock(node, 0);
+  return OldSnapshot(world);
+}
+
+// The restored hub's newer and lower count replaces the one that the others have.
+std::string OldSnapshotAndOlderBudget(World& world) {
+  Node& node = world.nodes[2];
+  world.CreateBudgetOfLastMonth();
+  world.Serve(node, 20);
+  world.scheduler.Run(5000);
+  world.TakeSnapshot(node);
+  world.Serve(node, 50);
+  world.scheduler.Run(5000);
+
+  world.SetCutOff(node, /*cut_off=*/true);
+  world.RestoreSnapshot(node);
+  world.Start(node);
+  world.scheduler.Run(12'000);
+  world.Serve(node, 30);
+  world.scheduler.Run(2000);
+  world.Kill(node);
+  return HealAndCheck(world);
+}
+
+std::string ClocksYearsAhead(World& world) {
+  world.Serve(world.nodes[2], 10);
+  world.scheduler.Run(5000);
+  world.LoseDisk(world.nodes[2], "n4");
+  for (Node& node : world.nodes) {
+    world.SetClock(node, 3650);
+  }
+  world.scheduler.Run(70'000);
+  return HealAndCheck(world);
+}
+
 std::string BudgetWhileLeafChangesHub(World& world) {
   for (Node& node : world.nodes) {
     world.Serve(node, 2);
@@ -198,6 +237,9 @@ std::vector<std::pair<std::string, std::string>> RunScenarios() {
   };
   return {
       {"a node is restored from an old snapshot", run(OldSnapshot)},
+      {"the same after a clock that was ahead", run(OldSnapshotAfterClockAhead)},
+      {"the same alone, under last month's budget", run(OldSnapshotAndOlderBudget)},
+      {"all clocks are ten years ahead for a minute", run(ClocksYearsAhead)},
       {"a new budget while a leaf changes its hub", run(BudgetWhileLeafChangesHub)},
       {"all hubs are killed after the first budget", run(KillsBeforeFirstPass)},
       {"a disk is lost just after a repricing", run(LostRepricing)},

@@ -125,6 +125,15 @@ void World::CreateBudget(Node& hub) {
   hub.control->services().budgets().AfterPut([](const auto&) {})(written);
 }
 
+void World::CreateBudgetOfLastMonth() {
+  v1::BudgetSpec spec;
+  spec.mutable_created_at()->set_seconds(kEpochMs / 1000 - 30 * sums::kDayS);
+  *spec.mutable_updated_at() = spec.created_at();
+  truth.budget = spec.SerializeAsString();
+  StoreBudget(nodes.front());
+  UpdateLinks();
+}
+
 void World::StoreBudget(Node& hub) {
   const store::Edit edit = [this](const store::EditContext&) {
     replication::Write write;

@@ -94,6 +94,7 @@ class World {
   void Serve(Node& node, int64_t requests);
   void Reprice(Node& node);
   void CreateBudget(Node& hub);
+  void CreateBudgetOfLastMonth();
   void WriteAuditEntry(Node& hub);
   void MakeBadChange(Node& hub);
 
