@@ -73,8 +73,9 @@ class Scanner {
       case 4:
         return key != "user" || Ignore(value.get_string().get(out_.user));
       case 5:
-        return key == "model" ? CountModel() && Model(value) : !http::EqualsIgnoreCase(key, "model") || CountModel();
+        return key == "model" ? CountModel() && Model(value) : OtherThanModel(key);
       case 6:
+        out_.has_input_or_system |= key == "system";
         return key == "prompt" ? Prompt(value) : key != "stream" || Stream(value);
       case 7:
         return key != "best_of" || Choices(value);
@@ -94,6 +95,12 @@ class Scanner {
       default:
         return true;
     }
+  }
+
+  bool OtherThanModel(std::string_view key) {
+    out_.has_tools |= key == "tools";
+    out_.has_input_or_system |= key == "input";
+    return !http::EqualsIgnoreCase(key, "model") || CountModel();
   }
 
   // If there are several, the provider may obey any of them. It also checks the type.

@@ -67,7 +67,7 @@ Ended Dispatch::Start(Outbox& out) {
   const model::Alias* const alias = s_.attempts.route().alias;
   const bool may_translate =  // a quick check that spares most requests the full one
       s_.request.by_model() &&
-      (s_.without_responses != 0 || (alias != nullptr && alias->auto_cache) ||
+      (s_.without_responses != 0 || (alias != nullptr && alias->auto_cache) || s_.request.may_mix_protocols() ||
        !routing::Relays(provider, s_.request.route()) ||
        s_.context.health->LacksResponses(provider.slot, s_.context.now) || listed == nullptr ||
        listed->capabilities.api != provider::Capabilities::Api::kBoth || listed->capabilities.auto_cache ||
@@ -136,6 +136,7 @@ translation::Task Dispatch::Task() const {
               request.instructions_changed() ? dialect::Instructions::kChanged : dialect::Instructions::kOfClient,
           .chat_only = (s_.without_responses & s_.attempts.target_bit()) != 0,
           .stream = request.stream(),
+          .may_mix_protocols = request.may_mix_protocols(),
           .unix_s = s_.context.unix_us / 1'000'000};
 }
 

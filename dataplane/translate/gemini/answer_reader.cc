@@ -12,6 +12,11 @@ namespace aurora::dialect {
 namespace {
 
 void ReadPart(Json part, AnswerSink& sink) {
+  // Google wants the steps of its search back in the next turn, so the client gets each of them as a signature.
+  if (sink.answer().searches && (part["toolCall"] || part["toolResponse"])) {
+    sink.Sign(Escape(part.raw(), sink.arena()));
+    return;
+  }
   const std::string_view signature = Plain(part["thoughtSignature"].text(), sink.arena());
   if (part["thought"].is_true()) {
     sink.Run(BlockKind::kThinking, part["text"].text());

@@ -89,6 +89,7 @@ constexpr ModelListFormat kGeminiModelList{.begin = R"({"models":[)",
 
 SearchSupport GeminiSearch(const Target& target) {
   return {.runs = target.capabilities.web_search == Capabilities::Search::kTool,
+          .beside_functions = target.capabilities.call_signatures,  // Signatures carry the results between turns.
           .blocked_domains = target.type == provider::Type::kVertex};
 }
 

@@ -109,11 +109,7 @@ class GeminiRequestWriter : RequestWriterBase {
     };
     for (const Block* block = begin; block != end; ++block) {
       if (block->kind == BlockKind::kThinking) {
-        if (block->maker == target_.provider || block->maker == kGoogleMaker) {
-          signature = block->signature;
-        } else {
-          DropHistory(*block);
-        }
+        Thought(*block, part, signature);
       } else if (block->kind == BlockKind::kToolCall) {
         const std::string_view name = SentName(block->space, block->name, arena_);
         part().Object("functionCall").Text("name", name);
@@ -145,6 +141,18 @@ class GeminiRequestWriter : RequestWriterBase {
     }
     if (open) {
       writer_.EndArray().EndObject();
+    }
+  }
+
+  // A step of a search returns as the part that it was (see ReadPart). Other thinking signs the next part.
+  void Thought(const Block& block, absl::FunctionRef<JsonWriter&()> part, std::string_view& signature) {
+    const bool own = block.maker == target_.provider || block.maker == kGoogleMaker;
+    if (own && !block.signature.starts_with('{')) {
+      signature = block.signature;
+    } else if (JsonTree step; own && SearchesBesideFunctions() && step.Parse(Unescape(block.signature, arena_))) {
+      part().Members(step.root(), {"toolCall", "toolResponse", "thoughtSignature"}).EndObject();
+    } else {
+      DropHistory(block);
     }
   }
 
@@ -288,24 +296,35 @@ class GeminiRequestWriter : RequestWriterBase {
   }
 
   void Search(const WebSearch& search) {
-    writer_.Array("tools").Object().Name("googleSearch");
+    writer_.Object().Name("googleSearch");
     if (search.google || search.blocked_domains.empty()) {
       writer_.Raw(search.google ? search.google.raw() : "{}");
     } else {
       writer_.Object().Raw("excludeDomains", search.blocked_domains.raw()).EndObject();
     }
-    writer_.EndObject().EndArray();
+    writer_.EndObject();
   }
 
+  bool SearchesBesideFunctions() const { return request_.search && !request_.tools.empty(); }
+
   void Tools() {
-    if (request_.tools.empty()) {
-      if (request_.search) {
-        Search(request_.search);
-      }
+    if (request_.tools.empty() && !request_.search) {
       return;
     }
+    writer_.Array("tools");
+    if (!request_.tools.empty()) {
+      Functions();
+    }
+    if (request_.search) {
+      Search(request_.search);
+    }
+    writer_.EndArray();
+    ToolConfig();
+  }
+
+  void Functions() {
     const ToolChoice& choice = request_.choice;
-    writer_.Array("tools").Object().Array("functionDeclarations");
+    writer_.Object().Array("functionDeclarations");
     for (const Tool& tool : request_.tools) {
       if (choice.choice != Choice::kAny && !MayCall(choice, tool)) {
         continue;
@@ -320,11 +339,27 @@ class GeminiRequestWriter : RequestWriterBase {
       }
       writer_.EndObject();
     }
-    writer_.EndArray().EndObject().EndArray();
-    if (choice.choice == Choice::kUnset || choice.choice == Choice::kAuto) {
+    writer_.EndArray().EndObject();
+  }
+
+  void ToolConfig() {
+    const ToolChoice& choice = request_.choice;
+    const bool has_mode = !request_.tools.empty() && choice.choice != Choice::kUnset && choice.choice != Choice::kAuto;
+    if (!has_mode && !SearchesBesideFunctions()) {
       return;
     }
-    writer_.Object("toolConfig").Object("functionCallingConfig");
+    writer_.Object("toolConfig");
+    if (SearchesBesideFunctions()) {
+      writer_.Bool("includeServerSideToolInvocations", true);  // Google rejects the combination without it.
+    }
+    if (has_mode) {
+      CallingMode(choice);
+    }
+    writer_.EndObject();
+  }
+
+  void CallingMode(const ToolChoice& choice) {
+    writer_.Object("functionCallingConfig");
     writer_.Text("mode", choice.choice == Choice::kAny ? "ANY" : "NONE");
     if (choice.choice == Choice::kAny && !choice.only.empty()) {
       writer_.Array("allowedFunctionNames");
@@ -335,7 +370,7 @@ class GeminiRequestWriter : RequestWriterBase {
       }
       writer_.EndArray();
     }
-    writer_.EndObject().EndObject();
+    writer_.EndObject();
   }
 
   void Config() {

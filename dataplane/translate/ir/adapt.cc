@@ -11,6 +11,7 @@
 #include "dataplane/translate/ir/instruct.h"
 #include "dataplane/translate/ir/names.h"
 #include "dataplane/translate/ir/schema_merge.h"
+#include "dataplane/translate/ir/stray_results.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
@@ -32,6 +33,7 @@ class Adapter {
     ForcedSearch();
     Speakers();
     SystemMessages();
+    TellStrayResultsAsText(request_, arena_);
     JoinCallingMessages();
     UniqueCallIds();
     AdaptCacheMarks(request_, to_, can_, losses_);

@@ -13,7 +13,7 @@ bool HasRestrictions(const WebSearch& search) {
   return search.restricted || !search.allowed_domains.empty() || !search.blocked_domains.empty();
 }
 
-// No vendor takes both lists at once.
+// Only OpenAI takes both lists at once, and only its own clients can send both.
 bool KeepsRestrictions(const WebSearch& search, const SearchSupport& support) {
   const bool allows = !search.allowed_domains.empty();
   const bool blocks = !search.blocked_domains.empty();

@@ -71,6 +71,7 @@ SearchSupport ResponsesSearch(const Target& target) {
   return {.runs = target.capabilities.web_search == Capabilities::Search::kTool,
           .beside_functions = true,
           .allowed_domains = true,
+          .blocked_domains = true,
           .location = true,
           .max_uses = true,
           .context_size = true};

@@ -155,6 +155,8 @@ class ResponsesRequestWriter : RequestWriterBase {
     writer_.Object().Text("type", "web_search");
     if (!search.allowed_domains.empty()) {
       writer_.Object("filters").Raw("allowed_domains", search.allowed_domains.raw()).EndObject();
+    } else if (!search.blocked_domains.empty()) {
+      writer_.Object("filters").Raw("blocked_domains", search.blocked_domains.raw()).EndObject();
     }
     if (search.context_size) {
       writer_.Text("search_context_size", search.context_size.text());

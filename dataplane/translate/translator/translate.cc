@@ -10,6 +10,7 @@
 #include "dataplane/translate/ir/screen.h"
 #include "dataplane/translate/ir/search.h"
 #include "dataplane/translate/translator/files.h"
+#include "dataplane/translate/translator/mixed_request.h"
 #include "dataplane/translate/translator/relay.h"
 #include "dataplane/translate/translator/vendor_fields.h"
 
@@ -52,6 +53,19 @@ void RejectNestedResults(const Request& request, Losses& losses) {
 // Some editors send a body of the Responses API to the address of Chat Completions, and expect a Chat answer.
 Protocol ProtocolOfBody(Json body, Protocol client) {
   return client == Protocol::kChat && !body["messages"] && body["input"] ? Protocol::kResponses : client;
+}
+
+// Leaves the request in the workspace's tree. Returns whether a provider of the client's protocol would accept it.
+bool ParseRequest(std::string_view body, Protocol client, Workspace& workspace, Losses& losses) {
+  if (!ParseObject(body, "", workspace.tree, losses) || client != Protocol::kChat) {
+    return true;
+  }
+  const Json root = workspace.tree.root();
+  if (!IsMixedRequest(root)) {
+    return ProtocolOfBody(root, client) == client;
+  }
+  ParseObject(workspace.arena.Copy(AsPlainChat(root)), "", workspace.tree, losses);
+  return false;
 }
 
 Target TargetFor(RequestFacts facts, bool relayed, memory::Arena& arena) {
@@ -119,19 +133,20 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
   workspace.Reset();
   Losses losses;
   losses.rules().settings = facts.unknown_names;
-  if (!ParseObject(body, "", workspace.tree, losses)) {
+  out.relayed = ParseRequest(body, client, workspace, losses) && client == provider;
+  if (losses.refused()) {
     out.refusal = RefusalOf(losses);
     return false;
   }
   workspace.Pause();
   const Json root = workspace.tree.root();
-  const Target target = TargetFor(facts, client == provider, workspace.arena);
+  const Target target = TargetFor(facts, out.relayed, workspace.arena);
   Request& request = workspace.request;
   const RequestFormat& from = InfoOf(client).request;
   const RequestFormat& to = InfoOf(provider).request;
   out.body.reserve(body.size() + body.size() / 16);  // growing would copy it, and leave up to half of it unused
   bool stream = from.stream_flag == StreamFlag::kInPath && facts.stream;
-  if (client == provider) {
+  if (out.relayed) {
     stream = stream || root["stream"].is_true();
     Relay(root, client, target, workspace, facts, losses, out);
   } else {

@@ -107,6 +107,7 @@ struct TranslatedRequest {
   std::string dropped;               // fields that were left out: "seed, top_k"; "" = none
   std::optional<std::string> betas;  // replaces the client's header anthropic-beta
   bool lacks_search = false;         // the model cannot run the request's web search in this protocol
+  bool relayed = false;              // the body is a copy, and the response needs no translation
   AnswerPlan plan;
   Failure refusal;  // if the request was refused
 };

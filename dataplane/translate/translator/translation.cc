@@ -49,7 +49,7 @@ bool UsesToolsWithReasoning(std::string_view body, const provider::Capabilities&
   const size_t value =
       name == std::string_view::npos ? name : body.find_first_not_of(": \t\r\n", name + kEffort.size());
   if (value == std::string_view::npos || body[value] != '"') {
-    return capabilities.reasons_by_default;
+    return capabilities.reasons_by_default || scan::Contains(body, R"({"effort":)");  // the form of Responses
   }
   return !body.substr(value).starts_with(R"("none")");
 }
@@ -130,7 +130,7 @@ bool Needed(const Task& task) {
   if (task.route->action == Action::kNone) {
     return false;
   }
-  if (task.provider->dialect == model::Dialect::kVertex) {
+  if (task.provider->dialect == model::Dialect::kVertex || task.may_mix_protocols) {
     return true;
   }
   if (IsOther(task)) {
@@ -244,7 +244,7 @@ void Translation::TranslateGeneration(const Task& task, const dialect::RequestFa
   if (served_ && provider == client_ && array_) {  // the provider's own array is relayed
     request_.operation.replace(request_.operation.rfind(':'), std::string::npos, task.route->suffix);
   }
-  if (served_ && provider != client_) {
+  if (served_ && !request_.relayed) {
     answer_.emplace(dialect::AnswerFacts{.client = client_,
                                          .provider = provider,
                                          .model = model_,

@@ -41,6 +41,7 @@ struct Task {
   dialect::Instructions instructions = dialect::Instructions::kOfClient;
   bool chat_only = false;  // the provider has responded to /responses with 404
   bool stream = false;
+  bool may_mix_protocols = false;  // see dataplane/translate/translator/mixed_request.h
   int64_t unix_s = 0;
   uint64_t random = 0;
   uint32_t node_tag = 0;

@@ -72,6 +72,13 @@ def test_anthropics_sdk_reads_the_search_and_claude_does_not_get_it_back(gateway
     assert gateway.models.sent["messages"][1]["content"] == [{"type": "text", "text": FOUND.text}]
 
 
+def test_openai_gets_the_blocked_domains_of_anthropics_sdk(gateway: Gateway) -> None:
+    client = anthropic.Anthropic(base_url=gateway.node.url, api_key=gateway.key)
+    tool = SEARCH["messages"]["tools"][0] | {"blocked_domains": ["a.org"]}
+    client.messages.create(model="openai/gpt-5", tools=[tool], **replay.HELLO["messages"])
+    assert gateway.models.sent["tools"] == [{"type": "web_search", "filters": {"blocked_domains": ["a.org"]}}]
+
+
 def test_openais_sdk_reads_one_message_with_the_cited_span(gateway: Gateway) -> None:
     client = openai.OpenAI(base_url=f"{gateway.node.url}/v1", api_key=gateway.key)
     request = {"model": CLAUDE, "input": "hi", **SEARCH["responses"]}

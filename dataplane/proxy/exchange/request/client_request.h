@@ -92,6 +92,8 @@ class ClientRequest : public ReceivedRequest {
            (!by_model() && rules_->endpoint == model::Endpoint::kResponses &&
             target().find("stream=true") != std::string_view::npos);
   }
+  // It may be a Chat request with parts of other protocols (dataplane/translate/translator/mixed_request.h).
+  bool may_mix_protocols() const { return may_mix_protocols_; }
   bool form() const { return multipart_; }
   // The client sent anthropic-version, so it speaks that protocol on every route.
   bool names_version() const { return names_version_; }
@@ -182,6 +184,7 @@ class ClientRequest : public ReceivedRequest {
   bool release_due_ = false;
   bool instructions_changed_ : 1 = false;
   bool hides_model_ : 1 = false;
+  bool may_mix_protocols_ : 1 = false;
 };
 
 }  // namespace aurora::exchange

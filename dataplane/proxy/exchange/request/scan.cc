@@ -16,6 +16,7 @@
 #include "dataplane/objects/isolation/references.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
+#include "dataplane/translate/translator/mixed_request.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -80,6 +81,9 @@ void ClientRequest::TakeScan(const llm::RequestScan& scan) {
   if (!scan.abridged.empty()) [[unlikely]] {
     extras().abridged = llm::TakeAbridged(context_.tools->json, scan.abridged);
   }
+  may_mix_protocols_ = (scan.has_input_or_system || scan.has_tools) &&
+                       route_->endpoint == model::Endpoint::kChatCompletions &&
+                       (scan.has_input_or_system || dialect::MayHaveFlatTools(abridged()));
   const uint64_t of_all = uint64_t{scan.max_tokens} * scan.choices;
   const bool known = of_all > 0 && of_all < UINT32_MAX && LimitsOutput(*rules_, scan.max_tokens_name);
   max_tokens_ = known ? static_cast<uint32_t>(of_all) : 0;

@@ -452,7 +452,7 @@ TEST_CASE("a search keeps its restrictions, or does not run", "[dialect]") {
   Check({
       {A, R, "openai", "gpt-5", allowed, R"({"type":"web_search","filters":{"allowed_domains":["a.org"]}})"},
       {A, R, "openai", "gpt-5", claude(R"("max_uses":8)"), R"("max_tool_calls":8)"},
-      {A, R, "openai", "gpt-5", blocked, "400 tools"},
+      {A, R, "openai", "gpt-5", blocked, R"({"type":"web_search","filters":{"blocked_domains":["a.org"]}})"},
       {A, C, "perplexity", "sonar", allowed, R"("search_domain_filter":["a.org"])"},
       {A, C, "perplexity", "sonar", blocked, R"("search_domain_filter":["-a.org"])"},
       {A, G, "vertex", "gemini-3-pro", blocked, R"({"googleSearch":{"excludeDomains":["a.org"]}})"},

@@ -52,6 +52,17 @@ rule("gemini", "", "", "Google's guide to thinking", "The thinking budget is inv
 rule(
     "gemini",
     "",
+    "",
+    "cloudwego/eino-ext#762",
+    "Please enable tool_config.include_server_side_tool_invocations to use Built-in tools with Function calling.",
+    lambda r: (
+        {"googleSearch", "functionDeclarations"} <= {name for tool in r.body.get("tools", []) for name in tool}
+        and not r.body.get("toolConfig", {}).get("includeServerSideToolInvocations")
+    ),
+)
+rule(
+    "gemini",
+    "",
     r"3(\.1)?-pro|3\.[7-9]-flash",
     "pydantic-ai, profiles/google.py",
     "Thinking level MINIMAL is not supported.",
