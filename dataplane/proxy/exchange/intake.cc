@@ -1,6 +1,7 @@
 // From the request's headers to its targets.
 #include "dataplane/http/headers/request_id.h"
 #include "dataplane/proxy/admission/body_memory.h"
+#include "dataplane/proxy/admission/gateway_names.h"
 #include "dataplane/proxy/admission/tags.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/exchange/tools.h"
@@ -255,7 +256,10 @@ Rejected Intake::CheckNamedModels() {
     s_.record().model = listed;
     s_.request.RenameModel(listed);
   }
-  return s_.admission.CheckModels(s_.attempts.route(), models);
+  const Rejected rejected = s_.admission.CheckModels(s_.attempts.route(), models);
+  return rejected || s_.request.route().endpoint != model::Endpoint::kBatches
+             ? rejected
+             : admission::RejectGatewayNames(s_.admission.catalog(), provider, s_.request.json(), *s_.context.arena);
 }
 
 }  // namespace aurora::exchange
