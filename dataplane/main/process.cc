@@ -56,6 +56,7 @@ loop::ServerOptions OptionsFrom(const config::Config& config, upstream::Outbound
   options.exchange.body_bytes_max = static_cast<uint64_t>(config.server.limits.body_max_bytes);
   options.exchange.body_timeout = config.server.limits.body_timeout;
   options.exchange.keepalive_comment = config.server.keepalive_interval;
+  options.exchange.route_headers = config.server.route_headers;
   options.exchange.fetches_files = config.server.fetch_files != config::FetchFiles::kNone;
   // Clients may not choose what operators may not store.
   options.exchange.public_files_only =

@@ -111,6 +111,7 @@ struct Server {
   TlsFiles tls;
   ServerLimits limits;
   bool revoke_running_streams = true;
+  bool route_headers = true;
   Duration keepalive_interval = Duration::Seconds(15);
   int64_t slow_client_watermark_bytes = 262144;
   int64_t kept_responses_bytes = 0;

@@ -249,6 +249,8 @@ constexpr Setting kSettings[] = {
     {"server.prompt_log_body_max_bytes", Bytes(1024, 262144), "16384", INT(server.audit_body_max_bytes),
      "Prompt logging: maximum size of each logged prompt and response",
      {}, "server.audit_body_max_bytes"},
+    {"server.route_headers", Bool(), "true", BOOL(server.route_headers),
+     "Name the target, the number of attempts and the cost in the headers of responses"},
     {"server.cors_origins", {kStrings, 0, 0, {}}, "", STORE(server.cors_origins, std::move(v.list)),
      "CORS origins for the client API, such as `https://app.example.com`, or `*`; unset: none"},
     {"server.public_url", Text(), "", TEXT(server.public_url),

@@ -30,6 +30,18 @@ class Pieces {
     AURORA_CHECK(count_ < pieces_.size());
     pieces_[count_++] = s;
   }
+  // Does nothing if the first piece does not continue after `prefix`, or if the list is full.
+  void ReplacePrefix(std::string_view prefix, std::string_view replacement) {
+    if (count_ == 0 || count_ == pieces_.size() || pieces_[0] == prefix || !pieces_[0].starts_with(prefix)) {
+      return;
+    }
+    pieces_[0].remove_prefix(prefix.size());
+    for (size_t i = count_++; i > 0; --i) {
+      pieces_[i] = pieces_[i - 1];
+    }
+    pieces_[0] = replacement;
+    bytes_ = bytes_ - prefix.size() + replacement.size();
+  }
   void Clear() {
     count_ = 0;
     bytes_ = 0;

@@ -12,7 +12,8 @@ constexpr std::string_view kAskedHeaders = "access-control-request-headers";
 constexpr std::string_view kExposed =
     "Access-Control-Expose-Headers: x-request-id, retry-after, retry-after-ms, x-ratelimit-limit-requests, "
     "x-ratelimit-limit-tokens, x-ratelimit-remaining-requests, x-ratelimit-remaining-tokens, "
-    "x-ratelimit-reset-requests, x-ratelimit-reset-tokens, mcp-session-id, www-authenticate\r\n";
+    "x-ratelimit-reset-requests, x-ratelimit-reset-tokens, x-aurora-target, x-aurora-attempts, x-aurora-cost-usd, "
+    "mcp-session-id, www-authenticate\r\n";
 constexpr std::string_view kPreflight =
     "Access-Control-Allow-Methods: GET, HEAD, POST, PUT, PATCH, DELETE\r\nAccess-Control-Max-Age: 7200\r\n"
     "Access-Control-Allow-Headers: ";

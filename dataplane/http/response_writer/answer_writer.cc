@@ -1,5 +1,6 @@
 #include "dataplane/http/response_writer/answer_writer.h"
 
+#include <algorithm>
 #include <cstring>
 #include <span>
 #include <string>
@@ -28,7 +29,24 @@ void AppendStatus(http::Buffer& buffer, int status) {
 }
 
 size_t IdsBound(const RequestIds& ids) {
-  return 2 * ids.own.size() + ids.upstream.size() + 64;
+  return 2 * ids.own.size() + ids.upstream.size() + ids.provider.size() + ids.model.size() + 128;
+}
+
+// A client can choose the name of a model, so that may hold any character.
+void AppendTarget(http::Buffer& buffer, const RequestIds& ids) {
+  const auto is_printable = [](char c) { return c > ' ' && c <= '~'; };
+  buffer.Append("x-aurora-target: ");
+  buffer.Append(ids.provider);
+  if (!ids.model.empty() && std::ranges::all_of(ids.model, is_printable)) {
+    buffer.Append("/");
+    buffer.Append(ids.model);
+  }
+  if (ids.attempts == 1) [[likely]] {
+    buffer.Append("\r\nx-aurora-attempts: 1\r\n");
+  } else {
+    buffer.Append("\r\n");
+    buffer.Header("x-aurora-attempts", uint64_t{ids.attempts});
+  }
 }
 
 void AppendIds(http::Buffer& buffer, const RequestIds& ids) {
@@ -43,6 +61,9 @@ void AppendIds(http::Buffer& buffer, const RequestIds& ids) {
   }
   if (!ids.upstream.empty()) {
     buffer.Header("x-upstream-request-id", ids.upstream);
+  }
+  if (ids.attempts > 0) {
+    AppendTarget(buffer, ids);
   }
 }
 
@@ -109,6 +130,24 @@ bool IsEventStream(const http::Head& head) {
 bool IsIdentity(const http::Head& head) {
   const std::string_view encoding = head.Value(http::HeaderId::kContentEncoding);
   return encoding.empty() || http::EqualsIgnoreCase(encoding, "identity");
+}
+
+void InsertCost(int64_t nano_usd, memory::Arena& arena, memory::Pieces& client) {
+  constexpr uint64_t kNanosPerUsd = 1'000'000'000;
+  constexpr size_t kBytesMax = 64;
+  constexpr std::string_view kStatusLine = "HTTP/1.1 200 OK\r\n";
+  char* const text = arena.Allocate(kBytesMax);
+  http::Buffer lines(std::span<char>(text, kBytesMax));
+  lines.Append(kStatusLine);
+  lines.Append("x-aurora-cost-usd: ");
+  lines.AppendDecimal(static_cast<uint64_t>(nano_usd) / kNanosPerUsd);
+
+  // A leading 1 keeps the zeros of the fraction, and the point then replaces it.
+  char* const point = text + lines.size();
+  lines.AppendDecimal(kNanosPerUsd + static_cast<uint64_t>(nano_usd) % kNanosPerUsd);
+  *point = '.';
+  lines.Append("\r\n");
+  client.ReplacePrefix(kStatusLine, lines.view());
 }
 
 void AnswerWriter::AppendAddedLines(http::Buffer& head) const {

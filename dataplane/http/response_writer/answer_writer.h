@@ -34,6 +34,9 @@ struct RequestIds {
   std::string_view own = {};       // "": the answer has its own
   std::string_view upstream = {};  // the provider's; "" if it gave none
   bool anthropic = false;          // the caller reads `own` from the header request-id too
+  uint16_t attempts = 0;           // 0: neither they nor the target are named
+  std::string_view provider = {};
+  std::string_view model = {};
 };
 
 // Whether a header from the server behind this node is relayed to the client. Hop-by-hop headers, headers that
@@ -48,6 +51,9 @@ bool HasFrames(const http::Head& head);
 bool IsEventStream(const http::Head& head);
 // Whether the body is uncompressed.
 bool IsIdentity(const http::Head& head);
+
+// Adds the header with the cost to a response with status 200, whose head is still at the start of `client`.
+void InsertCost(int64_t nano_usd, memory::Arena& arena, memory::Pieces& client);
 
 class AnswerWriter {
  public:

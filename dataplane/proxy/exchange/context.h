@@ -80,6 +80,7 @@ struct Options {
   bool in_kubernetes = false;
   bool serves_tls = false;
   std::string public_url;  // "": the headers of a request say where its client reaches this gateway
+  bool route_headers = false;  // responses name their target, attempts and cost
 };
 
 struct Context : admission::Environment {

@@ -10,9 +10,20 @@ namespace {
 // Before a retry, this much of the failed response is read so that its connection can be reused.
 constexpr uint16_t kDiscardBytesMax = UINT16_MAX;
 constexpr Duration kDiscardTimeMax = Duration::Millis(500);
+// How long the start of a stream is held only because it may report a rate limit.
+constexpr Duration kBriefPreviewTime = Duration::Millis(500);
 
 bool IsRedirect(int status) {
   return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+}
+
+bool NamesPause(const http::Head& head) {
+  return head.Find(http::HeaderId::kRetryAfter) != nullptr || head.Find("retry-after-ms") != nullptr;
+}
+
+// Whether the response goes on without a result of its preview. The status of a 429 says enough.
+bool IsDispensable(const ResponsePreview& preview) {
+  return preview.status() == 429 || preview.brief();
 }
 
 }  // namespace
@@ -31,15 +42,32 @@ Ended Delivery::OnHead(const http::Head& head, Outbox& out) {
     return s_.attempts.FollowRedirect(head, s_.replayable()) ? Dispatch(s_).Dial(out)
                                                              : Ended(s_.attempts.RedirectError(head));
   }
+  const bool may_be_limited = head.status == 429 || (s_.request.stream() && head.status == 200 && NamesPause(head));
   const bool classifies =
-      (s_.attempts.has_alternative() || head.status == 429) && s_.replayable() && ResponsePreview::MayShowFailure(head);
+      (s_.attempts.has_alternative() || may_be_limited) && s_.replayable() && ResponsePreview::MayShowFailure(head);
   const bool sniffs = s_.request.may_stream() && ResponsePreview::MayBeMislabelled(head);
   if (!classifies && !sniffs) [[likely]] {
-    return RelayOrRetry(head, llm::FailureClass::kNone, "", out);
+    return s_.request.stream() && AwaitRateLimit(head) ? Ended()
+                                                       : RelayOrRetry(head, llm::FailureClass::kNone, "", out);
   }
-  s_.lane->attempt->preview.Begin(head, {classifies, classifies && HoldsOpening(), sniffs}, *s_.context.buffers);
+  const bool past_opening = classifies && (HoldsOpening() || NamesPause(head));
+  s_.lane->attempt->preview.Begin(head, {classifies, past_opening, sniffs}, *s_.context.buffers);
   AwaitPreview(s_.attempts.timeouts().first_byte());
   return {};
+}
+
+// A request with a single account can still wait for the end of a rate limit. Responses reports one after the events
+// that open its stream, and the other protocols in the first event.
+bool Delivery::AwaitRateLimit(const http::Head& head) {
+  const bool can_wait = s_.context.capacity != nullptr && s_.request.by_model() && s_.replayable() &&
+                        !s_.attempts.provider()->client_credential && !s_.races();
+  if (!can_wait || head.status != 200 || !answer::IsEventStream(head)) {
+    return false;
+  }
+  const bool past_opening = s_.request.route().dialect == model::Dialect::kResponses;
+  s_.lane->attempt->preview.Begin(head, {.past_opening = past_opening, .brief = true}, *s_.context.buffers);
+  (void)s_.Await(Phase::kPreview, kBriefPreviewTime);
+  return true;
 }
 
 // Whether anything depends on the first content. The strategy `latency` must measure all targets alike.
@@ -55,6 +83,9 @@ bool Delivery::HoldsOpening() const {
 void Delivery::AwaitPreview(Duration silence) {
   const ResponsePreview& preview = s_.lane->attempt->preview;
   s_.lane->phase = Phase::kPreview;
+  if (preview.brief()) {
+    return;
+  }
   s_.attempts.latest().opened = preview.opened();
   if (preview.status() == 429) {
     s_.lane->deadline = s_.context.now + kDiscardTimeMax;
@@ -63,10 +94,9 @@ void Delivery::AwaitPreview(Duration silence) {
   }
 }
 
-// The status of a 429 says enough.
 Ended Delivery::OnPreviewTimeout(Outbox& out) {
-  return s_.lane->attempt->preview.status() == 429 ? EndPreview(llm::FailureClass::kNone, out)
-                                                   : Failed(AttemptFailure::kFirstByteTimeout);
+  return IsDispensable(s_.lane->attempt->preview) ? EndPreview(llm::FailureClass::kNone, out)
+                                                  : Failed(AttemptFailure::kFirstByteTimeout);
 }
 
 Ended Delivery::ContinuePreview(std::string_view bytes, bool last, Outbox& out) {
@@ -81,7 +111,7 @@ Ended Delivery::ContinuePreview(std::string_view bytes, bool last, Outbox& out) 
         preview.held_bytes() > llm::kErrorBytesMax && preview.opened() && s_.FitMemory(preview.held_bytes());
     return no_memory ? EndPreview(llm::FailureClass::kNone, out) : Ended();
   }
-  if (last && preview.opened() && *failure == llm::FailureClass::kNone && !preview.decided()) {
+  if (last && preview.opened() && *failure == llm::FailureClass::kNone && !preview.decided() && !preview.brief()) {
     return OnStopped({ResponseRelay::Result::kIncomplete, "the stream is incomplete"}, out);
   }
   return EndPreview(*failure, out);
@@ -91,7 +121,7 @@ Ended Delivery::EndPreview(llm::FailureClass failure, Outbox& out) {
   ResponsePreview& preview = s_.lane->attempt->preview;
   http::Head head;
   const std::string_view body = preview.Take(head, *s_.context.arena);
-  if (body.empty() && preview.accepted() && s_.request.stream() &&
+  if (body.empty() && preview.accepted() && !preview.brief() && s_.request.stream() &&
       s_.request.rules().action == routes::Action::kGenerate) {
     return OnStopped({ResponseRelay::Result::kIncomplete, "it is empty"}, out);
   }
@@ -135,6 +165,7 @@ Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, 
 
 Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
   s_.lane->phase = Phase::kRelay;
+  s_.record().attempts = static_cast<uint16_t>(s_.attempts.count());
   if (s_.workflows != nullptr && !s_.workflows->differ) [[unlikely]] {
     s_.workflows.reset();
   }
@@ -284,7 +315,7 @@ Ended Delivery::OnFailure(UpstreamFailure failure, std::string_view detail, Outb
   if (out.dial != nullptr) {
     return {};  // an event of a connection that has just been given up
   }
-  if (s_.lane->phase == Phase::kPreview && s_.lane->attempt->preview.status() == 429) {
+  if (s_.lane->phase == Phase::kPreview && IsDispensable(s_.lane->attempt->preview)) {
     if (Ended ended = OnPreviewTimeout(out); ended || out.dial != nullptr) {
       return ended;
     }

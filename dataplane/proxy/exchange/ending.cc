@@ -71,6 +71,7 @@ void TellClient(State& s, const Ending& ending, EndAction action, Outbox& out) {
       s.client.ForbidRetry();
     }
     Workflow(s).ShowBudget(s.record().limited == model::Limited::kBudget);
+    s.record().attempts = static_cast<uint16_t>(s.attempts.count());
     s.client.SendError(error, ending.rejection.headers, out);
   } else if (action == EndAction::kErrorEvent && s.client.provisional()) {
     s.record().status = static_cast<uint16_t>(error.status);
@@ -113,6 +114,7 @@ void Finish(State& s, settlement::Ending ending, Outbox& out) {
     s.settlement.reservation().Cancel();
   }
   s.settlement.Settle(ending);
+  s.client.TellCost(out);
   s.filters.Settle(record, relay != nullptr);
   if (relay != nullptr) {
     relay->filters().Settle(record);

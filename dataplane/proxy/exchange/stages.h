@@ -217,6 +217,7 @@ class Delivery {
 
  private:
   Ended ContinuePreview(std::string_view bytes, bool last, Outbox& out);
+  bool AwaitRateLimit(const http::Head& head);
   bool HoldsOpening() const;
   Ended RelayOrRetry(const http::Head& head, llm::FailureClass in_body, std::string_view body, Outbox& out);
   Ended BeginRelay(const http::Head& head, Outbox& out);

@@ -42,6 +42,19 @@ Duration RetryAfter(const http::Head& head, int64_t unix_us, Duration fallback) 
                             fallback);
 }
 
+// The error event of a stream comes too late for headers, so it may hold them itself.
+Duration RetryAfterInEvent(std::string_view events, int64_t unix_us) {
+  const auto value_of = [events](std::string_view name) {
+    const size_t at = events.find(name);
+    std::string_view rest = at == std::string_view::npos ? std::string_view() : events.substr(at + name.size());
+    rest.remove_prefix(std::min(rest.find_first_not_of(":\" "), rest.size()));
+    return rest.substr(0, rest.find_first_of("\",}"));
+  };
+  const std::string_view lower = value_of(R"("retry-after")");
+  const std::string_view seconds = lower.empty() ? value_of(R"("Retry-After")") : lower;
+  return health::ParsePause(value_of(R"("retry-after-ms")"), seconds, unix_us / 1'000'000, Duration());
+}
+
 }  // namespace
 
 Duration PauseOf(const http::Head& head, int64_t unix_us, Duration fallback) {
@@ -54,6 +67,7 @@ Duration PauseOf429(const http::Head& head, std::string_view body, int64_t unix_
   const bool used_up = IsUsedUp(head.Value("x-ratelimit-remaining"));
   const Duration implied =
       std::max({reset < patience ? reset : Duration(), health::ParseReset(llm::RetryDelayIn(body)),
+                head.status == 200 ? RetryAfterInEvent(body, unix_us) : Duration(),
                 UntilReset(used_up ? head.Value("x-ratelimit-reset") : "", unix_us),
                 UntilReset(llm::FindMember(body, "error.metadata.headers.X-RateLimit-Reset"), unix_us)});
   return RetryAfter(head, unix_us, implied);

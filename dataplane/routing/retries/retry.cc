@@ -69,8 +69,9 @@ RetryAction DecideRetry(AttemptFailure failure, const RetryState& state) {
   }
   const bool next_credential = (rule.next_credential || state.doubts_account) && state.other_credential;
   const bool has_other = state.other_target || next_credential;
-  const bool may_wait = failure == AttemptFailure::kRateLimited && state.may_queue;
-  if (state.may_stay && has_other && state.time_left && (may_wait || (rule.same_target && !state.breaker_open))) {
+  const bool may_wait = failure == AttemptFailure::kRateLimited && state.may_queue && state.may_repeat;
+  const bool same_target = rule.same_target && state.may_repeat;
+  if (state.may_stay && has_other && state.time_left && (may_wait || (same_target && !state.breaker_open))) {
     return RetryAction::kStay;
   }
   const int allowed = AttemptsAllowed(failure, state, may_wait && !has_other);
@@ -95,7 +96,7 @@ RetryAction DecideRetry(AttemptFailure failure, const RetryState& state) {
     return RetryAction::kQueue;
   }
   const bool soon = state.pause > Duration() ? state.pause <= kPauseMax : !state.breaker_open;
-  return rule.same_target && soon ? RetryAction::kSameTarget : RetryAction::kGiveUp;
+  return same_target && soon ? RetryAction::kSameTarget : RetryAction::kGiveUp;
 }
 
 }  // namespace aurora::exchange

@@ -64,6 +64,7 @@ struct RetryState {
   bool may_stay = false;          // it is a conversation that would rather wait than lose its prompt cache
   bool outlasts = false;          // the 429 names no pause, so only further attempts can find its end
   bool doubts_account = false;    // a conversation gets server errors, which may concern only its own account
+  bool may_repeat = true;         // false: the provider does not want this request again at this account
 };
 
 enum class RetryAction : uint8_t {

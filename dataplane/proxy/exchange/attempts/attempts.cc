@@ -195,7 +195,10 @@ bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failur
   if (LeadsElsewhere(failure)) {
     return true;  // the header is about the same request again, and the next attempt goes elsewhere
   }
-  return failure == AttemptFailure::kNone ? should == "true" : should != "false";
+  latest_->last_here = should == "false";
+  // A gateway in front of a provider says so if the request may be running there.
+  const bool may_run = latest_->last_here && (head.status == 502 || head.status == 504);
+  return failure == AttemptFailure::kNone ? should == "true" : !may_run;
 }
 
 bool Attempts::OnFailure(AttemptFailure failure, bool replayable) {
@@ -308,7 +311,8 @@ RetryState Attempts::StateAfter(AttemptFailure failure, bool replayable, uint32_
                    .other_server = HasOtherServer(),
                    .may_queue = latest_->may_queue,
                    .may_stay = MayStay(),
-                   .outlasts = latest_->pause_ms == 0};
+                   .outlasts = latest_->pause_ms == 0,
+                   .may_repeat = !latest_->last_here};
   state.doubts_account = failure == AttemptFailure::kServerError && route().requester.cached && !moved_ &&
                          !state.breaker_open && !latest_->provider->pool && targets_.patience() > Duration();
   return state;

@@ -48,8 +48,9 @@ class Attempts {
     bool may_queue : 1 = false;  // see RetryState
     bool stray : 1 = false;      // no cooldown has followed its 429, so the request has to pause on its own
     bool requeued : 1 = false;
-    bool repeated : 1 = false;  // the next attempt has the same target and credential
-    bool resumes : 1 = false;   // the next attempt follows Fallback::Resume
+    bool repeated : 1 = false;   // the next attempt has the same target and credential
+    bool resumes : 1 = false;    // the next attempt follows Fallback::Resume
+    bool last_here : 1 = false;  // its response has x-should-retry: false
   };
 
   // `latest` must stay valid while it is selected.

@@ -26,7 +26,7 @@ void ClientResponse::Send(int status, std::string_view content_type, Approved bo
   record_.status = static_cast<uint16_t>(status);
   record_.response_bytes +=
       writer_.Own(status, content_type, body.bytes(), ids(), headers, asker(), *context_.arena, out.client.pieces_);
-  HeadersSent(true);
+  HeadersSent(true, out);
 }
 
 void ClientResponse::SendError(const llm::ApiError& error, std::string_view headers, Outbox& out) {
@@ -38,13 +38,14 @@ void ClientResponse::SendError(const llm::ApiError& error, std::string_view head
 
 std::string_view ClientResponse::RelayedHeaders(const http::Head& head, answer::Passes passes,
                                                 std::string_view upstream_id) const {
-  return answer::AnswerWriter::LinesOf(head, passes, {ids().own, upstream_id.substr(0, 64), ids().anthropic},
-                                       *context_.arena);
+  answer::RequestIds named = ids();
+  named.upstream = upstream_id.substr(0, 64);
+  return answer::AnswerWriter::LinesOf(head, passes, named, *context_.arena);
 }
 
 void ClientResponse::SendRelayed(std::string_view headers, Approved body, Outbox& out) {
   record_.response_bytes += writer_.RelayWhole(headers, asker(), body.bytes(), *context_.arena, out.client.pieces_);
-  HeadersSent(true);
+  HeadersSent(true, out);
 }
 
 void ClientResponse::BeginRelayed(const http::Head& head, answer::Passes passes, std::string_view headers,
@@ -55,12 +56,12 @@ void ClientResponse::BeginRelayed(const http::Head& head, answer::Passes passes,
   }
   writer_.Relay(head, asker(), passes, ids(), length_may_change, *context_.arena, out.client.pieces_);
   set_common_headers(common);
-  HeadersSent(false);
+  HeadersSent(false, out);
 }
 
 void ClientResponse::BeginStream(std::string_view content_type, std::string_view headers, Outbox& out) {
   writer_.BeginEvents(ids(), asker(), headers, *context_.arena, out.client.pieces_, content_type);
-  HeadersSent(false);
+  HeadersSent(false, out);
 }
 
 void ClientResponse::End(Outbox& out) {

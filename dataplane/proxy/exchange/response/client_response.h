@@ -68,6 +68,13 @@ class ClientResponse {
     memory::AddJoining(out.client.pieces_, *context_.arena, bytes.bytes());
   }
   void End(Outbox& out);
+  // Call this when the record is final. The cost is omitted if the headers have left already.
+  void TellCost(Outbox& out) const {
+    const bool priced = record_.cost_source != model::CostSource::kNone && !record_.partly_priced && !record_.unread;
+    if (priced && out.has_headers && context_.options.route_headers && !events()) {
+      answer::InsertCost(record_.cost_nano_usd, *context_.arena, out.client.pieces_);
+    }
+  }
   // Ends a response that cannot be completed. `inside_event`: the bytes so far end within an event.
   void Break(const llm::ApiError& error, bool inside_event, Outbox& out);
   // The same without an error, by closing the connection.
@@ -103,12 +110,20 @@ class ClientResponse {
 
  private:
   answer::RequestIds ids() const {
-    return {record_.request_id.view(), record_.upstream_request_id.view(), dialect_ == model::Dialect::kAnthropic};
+    // The headers of a provisional stream leave before its target is known.
+    const bool names_target = context_.options.route_headers && !provisional_;
+    return {.own = record_.request_id.view(),
+            .upstream = record_.upstream_request_id.view(),
+            .anthropic = dialect_ == model::Dialect::kAnthropic,
+            .attempts = names_target ? record_.attempts : uint16_t{0},
+            .provider = record_.provider.view(),
+            .model = record_.model.view()};
   }
   answer::Asker asker() const {
     return {head_request_, old_client_, keeps_connection(), context_.options.announced_idle_s};
   }
-  void HeadersSent(bool whole) {
+  void HeadersSent(bool whole, Outbox& out) {
+    out.has_headers = true;
     close_ = close_ || !writer_.keeps_connection();
     EnableKeepAlive(events() && keepalive_at_ != Instant::Never());
     whole_ = whole;

@@ -58,6 +58,10 @@ std::optional<llm::FailureClass> ResponsePreview::Add(std::string_view bytes, bo
     reading_.purpose.sniffs = false;
     BeginDetector(reading_.mislabelled = *events);
   }
+  if (brief()) {
+    const std::optional<llm::FailureClass> failure = reading_.detector.Read(body(), last);
+    return !failure || failure == llm::FailureClass::kRateLimited ? failure : llm::FailureClass::kNone;
+  }
   return reading_.purpose.classifies ? reading_.detector.Read(body(), last) : llm::FailureClass::kNone;
 }
 

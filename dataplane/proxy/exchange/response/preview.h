@@ -26,6 +26,7 @@ class ResponsePreview {
     bool classifies : 1 = false;
     bool past_opening : 1 = false;  // see llm::FailureDetector::Body
     bool sniffs : 1 = false;
+    bool brief : 1 = false;  // only a rate limit counts, and nothing fails because the response is held
   };
   void Begin(const http::Head& head, Purpose purpose, memory::BufferPool& pool);
   // Empty: more of the body is needed. `last`: the body has ended.
@@ -34,6 +35,7 @@ class ResponsePreview {
   std::string_view Take(http::Head& head, memory::Arena& arena);
 
   int status() const { return reading_.status; }
+  bool brief() const { return reading_.purpose.brief; }
   size_t held_bytes() const { return buffer_.size(); }
   // See llm::FailureDetector.
   bool opened() const { return reading_.detector.opened(); }
