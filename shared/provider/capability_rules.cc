@@ -222,6 +222,11 @@ constexpr CapabilityRule kProviderRules[] = {
     // OpenRouter converts its own reasoning options for every model.
     {.types = "openrouter", .set = "reasoning=effort reasoning_field=reasoning reasoning_history=reasoning_details"},
     {.types = "openrouter", .family = "gemini", .set = "cache_marks=messages"},
+
+    {.types = "bedrock|azure", .family = "claude", .set = "native_api=messages"},
+    {.types = "azure", .family = "claude", .set = "top_k=true cache_marks=all cache_ttl=true json_mode=false"},
+    {.types = "bedrock", .family = "gpt-", .set = "native_api=chat_and_responses"},
+    {.types = "bedrock", .family = "gpt-oss", .set = "native_api=chat"},
 };
 
 }  // namespace

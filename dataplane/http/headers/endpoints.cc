@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "dataplane/http/routes/cloud_modes.h"
 #include "shared/http/url.h"
 
 namespace aurora::heads {
@@ -42,6 +43,15 @@ std::string_view GoogleModel(std::string_view before_method) {
   return begin == 0 || begin >= before_method.size() ? std::string_view() : before_method.substr(begin);
 }
 
+// The version, the project and the location before it have no meaning here. The counter stands in a model's place.
+std::string_view VertexClaudeModel(const EndpointInfo& info, std::string_view before_method) {
+  constexpr std::string_view kModels = "/publishers/anthropic/models/";
+  const size_t models = before_method.find(kModels);
+  const std::string_view name = models == std::string_view::npos ? "" : before_method.substr(models + kModels.size());
+  const bool matches = info.model_in == routes::ModelIn::kPath || name == info.path.substr(info.path.rfind('/') + 1);
+  return matches ? name : std::string_view();
+}
+
 // "": the path is not this route's.
 std::string_view ModelOf(const EndpointInfo& info, std::string_view path) {
   if (!path.ends_with(info.suffix)) {
@@ -51,6 +61,9 @@ std::string_view ModelOf(const EndpointInfo& info, std::string_view path) {
   if (info.matching == Matching::kGoogleMethod) {
     return GoogleModel(path);
   }
+  if (info.matching == Matching::kVertexClaude) {
+    return VertexClaudeModel(info, path);
+  }
   const std::string_view before = info.path.substr(0, info.path.find('{'));
   return path.starts_with(before) ? path.substr(before.size()) : std::string_view();
 }
@@ -58,7 +71,7 @@ std::string_view ModelOf(const EndpointInfo& info, std::string_view path) {
 bool FindModelRoute(std::string_view path, memory::Arena& arena, Match& out) {
   for (const EndpointInfo& info : routes::kModelRoutes) {
     if (const std::string_view model = ModelOf(info, path); !model.empty()) {
-      out = {&info, path, Decoded(model, arena)};
+      out = {&info, path, info.model_in == routes::ModelIn::kBody ? "" : Decoded(model, arena)};
       return true;
     }
   }
@@ -99,7 +112,7 @@ Match FindMended(std::string_view path, memory::Arena& arena) {
   Match out;
   std::string_view rest = path;
   std::string_view segment = NextSegment(rest);
-  while (segment == "v1" || segment == "openai") {
+  while (segment == "v1" || segment == "openai" || segment == "anthropic") {
     segment = NextSegment(rest);
   }
   if (segment == "deployments" || segment == "engines") {
@@ -169,6 +182,9 @@ std::string_view NormalizedPath(std::string_view path, memory::Arena& arena) {
 Match FindProviderEndpoint(std::string_view path, memory::Arena& arena) {
   path = NormalizedPath(path, arena);
   Match match = FindEndpoint(path, arena);
+  if (match.endpoint != nullptr && routes::IsCloudMode(*match.endpoint)) {
+    return {nullptr, path, ""};  // At a provider, these paths take the bodies of any vendor.
+  }
   if (match.endpoint != nullptr) {
     return match;
   }

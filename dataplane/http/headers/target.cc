@@ -10,10 +10,25 @@ void AppendPathSegment(http::Buffer& buffer, std::string_view text) {
   http::PercentEncode(text, [&buffer](std::string_view part) { buffer.Append(part); });
 }
 
+// Anthropic's API lies beside OpenAI's in an Azure resource. The base URL may name either.
+std::string_view AzureResourcePath(std::string_view base_path) {
+  for (const std::string_view api : {"/openai/v1", "/openai", "/anthropic/v1", "/anthropic"}) {
+    if (base_path.ends_with(api)) {
+      return base_path.substr(0, base_path.size() - api.size());
+    }
+  }
+  return base_path;
+}
+
 // Azure's older API: the path names the model as a deployment. The newer one finds it by the model in the body.
 void AppendDeployment(const Target& target, std::string_view operation, http::Buffer& buffer) {
   const model::Provider& provider = target.provider;
   const provider::TypeInfo& type = provider::InfoOf(provider.type);
+  if (operation.starts_with("/anthropic/")) {
+    buffer.Append(AzureResourcePath(provider.base_path));
+    buffer.Append(operation);
+    return;
+  }
   buffer.Append(provider.base_path);
   if (provider.base_path.ends_with(type.version_path)) {
     buffer.Append(operation);

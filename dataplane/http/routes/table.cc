@@ -1,4 +1,5 @@
 // Every route of the client API: its path, its path at the provider, its protocol, its names and its rules.
+#include "dataplane/http/routes/cloud_modes.h"
 #include "dataplane/http/routes/route_info.h"
 #include "dataplane/http/routes/rules.h"
 
@@ -17,8 +18,25 @@ constexpr Pattern Prefix(std::string_view path) {
 constexpr Pattern AroundModel(std::string_view path, std::string_view suffix) {
   return {Matching::kAroundModel, path, suffix};
 }
+constexpr Pattern BedrockClaude(std::string_view operation) {
+  return {Matching::kBedrockClaude, "/model/{model}", operation};
+}
+constexpr Pattern VertexClaude(std::string_view method) {
+  return {Matching::kVertexClaude, "/v1/publishers/anthropic/models/{model}", method};
+}
 constexpr Pattern GoogleMethod(std::string_view method) {
   return {Matching::kGoogleMethod, "/v1beta/models/{model}", method};
+}
+
+constexpr Pattern kVertexCounter{Matching::kVertexClaude, "/v1/publishers/anthropic/models/count-tokens:rawPredict",
+                                 ""};
+
+// The rules of a plain route for the same request in the form of a cloud.
+constexpr Rules WithModelInPath(Rules plain, Streaming streaming) {
+  plain.model_in = ModelIn::kPath;
+  plain.streaming = streaming;
+  plain.keep_alive = streaming == Streaming::kNever ? KeepAlive::kNone : plain.keep_alive;
+  return plain;
 }
 
 // Searched in this order, so the busiest routes come first.
@@ -102,6 +120,17 @@ constexpr RouteInfo kModelRows[] = {
     {AroundModel("/model/{model}", "/converse"), "/model/", Protocol::kConverse, Endpoint::kConverse, rules::kConverse},
     {AroundModel("/model/{model}", "/converse-stream"), "/model/", Protocol::kConverse, Endpoint::kConverse,
      rules::kConverseStream},
+    {BedrockClaude("/invoke"), "/messages", Protocol::kMessages, Endpoint::kMessages,
+     WithModelInPath(rules::kMessages, Streaming::kNever)},
+    {BedrockClaude("/invoke-with-response-stream"), "/messages", Protocol::kMessages, Endpoint::kMessages,
+     WithModelInPath(rules::kMessages, Streaming::kAlways)},
+    {BedrockClaude("/count-tokens"), "/messages/count_tokens", Protocol::kMessages, Endpoint::kCountTokens,
+     WithModelInPath(rules::kCountTokens, Streaming::kNever)},
+    {kVertexCounter, "/messages/count_tokens", Protocol::kMessages, Endpoint::kCountTokens, rules::kCountTokens},
+    {VertexClaude(":rawPredict"), "/messages", Protocol::kMessages, Endpoint::kMessages,
+     WithModelInPath(rules::kMessages, Streaming::kOnRequest)},
+    {VertexClaude(":streamRawPredict"), "/messages", Protocol::kMessages, Endpoint::kMessages,
+     WithModelInPath(rules::kMessages, Streaming::kAlways)},
 };
 
 constexpr RouteInfo kHandlerRows[] = {
@@ -140,5 +169,10 @@ constinit const std::span<const RouteInfo> kModelRoutes = kModelRows;
 constinit const std::span<const PathSpace> kPathSpaces = kSpaces;
 constinit const RouteInfo& kChatCompletions = RowOf("/v1/chat/completions");
 constinit const RouteInfo& kMessages = RowOf("/v1/messages");
+
+const RouteInfo& PlainRouteOf(const RouteInfo& route) {
+  static constexpr const RouteInfo& kCounter = RowOf("/v1/messages/count_tokens");
+  return route.action == Action::kCountTokens ? kCounter : kMessages;
+}
 
 }  // namespace aurora::routes

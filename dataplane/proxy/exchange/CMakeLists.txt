@@ -1,6 +1,6 @@
 aurora_module(proxy_exchange
   SOURCES delivery.cc detour.cc dispatch.cc ending.cc exchange.cc filter_chain.cc hedging.cc intake.cc intake_body.cc
-          intake_objects.cc pacing.cc state.cc workflow.cc
+          intake_cloud.cc intake_objects.cc native_route.cc pacing.cc state.cc workflow.cc
           attempts/attempts.cc attempts/errors.cc attempts/fallback.cc attempts/text_calls.cc attempts/upstream_request.cc
           request/body_edits.cc request/client_request.cc request/scan.cc
           response/cache_lookup.cc response/client_response.cc response/preview.cc response/relay_events.cc
@@ -10,5 +10,5 @@ aurora_module(proxy_exchange
        aurora::proxy_settlement aurora::routing_auth aurora::routing_health aurora::routing_router
        aurora::telemetry_tracing aurora::translate_file_fetch aurora::translate_translator aurora::translate_protocols
        aurora::base_scan aurora::http_roles aurora::routing_capacity aurora::routing_retries aurora::proxy_self_service
-       aurora::routing_detours)
+       aurora::routing_detours aurora::translate_clouds)
 # The stages call each other for every request, so they must be in one unit.

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "dataplane/proxy/admission/body_memory.h"
+#include "dataplane/proxy/exchange/native_route.h"
 #include "dataplane/proxy/exchange/stages.h"
 
 namespace aurora::exchange {
@@ -43,8 +44,8 @@ Ended Delivery::OnHead(const http::Head& head, Outbox& out) {
                                                              : Ended(s_.attempts.RedirectError(head));
   }
   const bool may_be_limited = head.status == 429 || (s_.request.stream() && head.status == 200 && NamesPause(head));
-  const bool classifies =
-      (s_.attempts.has_alternative() || may_be_limited) && s_.replayable() && ResponsePreview::MayShowFailure(head);
+  const bool may_go_on = s_.attempts.has_alternative() || may_be_limited || TakesNativeRoute(*s_.lane);
+  const bool classifies = may_go_on && s_.replayable() && ResponsePreview::MayShowFailure(head);
   const bool sniffs = s_.request.may_stream() && ResponsePreview::MayBeMislabelled(head);
   if (!classifies && !sniffs) [[likely]] {
     return s_.request.stream() && AwaitRateLimit(head) ? Ended()
@@ -134,6 +135,11 @@ Ended Delivery::EndPreview(llm::FailureClass failure, Outbox& out) {
 
 // `in_body`: the class of failure that `body`, its start, has shown.
 Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, std::string_view body, Outbox& out) {
+  if (TakesNativeRoute(*s_.lane) || s_.attempts.latest().common_route) [[unlikely]] {
+    if (const std::optional<Ended> repeated = NativeRoute(s_).OnResponse(head, in_body, body, out)) {
+      return *repeated;
+    }
+  }
   in_body = Pacing(s_).OnResponse(head, in_body, body);
   // A name that only the client has chosen is no concern of the operator.
   if (in_body == llm::FailureClass::kUnknownModel && s_.context.options.on_unknown_model &&

@@ -7,6 +7,7 @@
 #include "dataplane/proxy/exchange/attempts/fallback.h"
 #include "dataplane/proxy/exchange/attempts/text_calls.h"
 #include "dataplane/proxy/exchange/gate.h"
+#include "dataplane/proxy/exchange/native_route.h"
 #include "dataplane/proxy/exchange/request/body_jobs.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/exchange/tools.h"
@@ -70,6 +71,7 @@ Ended Dispatch::Start(Outbox& out) {
       (s_.without_responses != 0 || (alias != nullptr && alias->auto_cache) || s_.request.may_mix_protocols() ||
        !routing::Relays(provider, s_.request.route()) ||
        s_.context.health->LacksResponses(provider.slot, s_.context.now) || listed == nullptr ||
+       listed->capabilities.native_api != provider::Capabilities::NativeApi::kNone ||
        listed->capabilities.api != provider::Capabilities::Api::kBoth || listed->capabilities.auto_cache ||
        listed->capabilities.AdaptsRelayed(alias != nullptr) || dialect::HoldsForeignThinking(s_.request.abridged()));
   return may_translate ? Translate(out) : Send(out);
@@ -149,6 +151,7 @@ Ended Dispatch::Translate(Outbox& out) {
   }
   s_.lane->attempt->translation = nullptr;
   translation::Task task = Task();
+  NativeRoute(s_).Plan(task);
   const model::TargetDefaults* const defaults = s_.attempts.defaults();
   const std::string added =
       defaults == nullptr ? "" : ParameterDefaults(*defaults, *task.route, *task.provider, task.body);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "dataplane/proxy/exchange/native_route.h"
 #include "dataplane/proxy/exchange/stages.h"
 
 namespace aurora::exchange {
@@ -156,10 +157,17 @@ void Exchange::UpstreamFailed(UpstreamFailure failure, std::string_view detail, 
 }
 
 void Exchange::ResponseHead(const http::Head& head, Outbox& out) {
+  if (Lane& lane = *state_->lane; TakesNativeRoute(lane)) [[unlikely]] {
+    Take(*state_, Delivery(Enter(*state_, out)).OnHead(NativeRoute::DecodeHead(lane, head), out), out);
+    return;
+  }
   Take(*state_, Delivery(Enter(*state_, out)).OnHead(head, out), out);
 }
 
 void Exchange::ResponseBody(std::string_view bytes, Outbox& out) {
+  if (Lane& lane = *state_->lane; TakesNativeRoute(lane)) [[unlikely]] {
+    bytes = NativeRoute(*state_).DecodeBody(lane, bytes);
+  }
   Take(*state_, Delivery(Enter(*state_, out)).OnBody(bytes, out), out);
 }
 
@@ -168,10 +176,17 @@ void Exchange::ResponseEnd(bool reusable, Outbox& out) {
 }
 
 void Exchange::ParkedHead(const http::Head& head, Outbox& out) {
+  if (Lane& lane = state_->first_lane; TakesNativeRoute(lane)) {
+    Take(*state_, Hedging(Enter(*state_, out)).OnHead(NativeRoute::DecodeHead(lane, head), out), out);
+    return;
+  }
   Take(*state_, Hedging(Enter(*state_, out)).OnHead(head, out), out);
 }
 
 void Exchange::ParkedBody(std::string_view bytes, Outbox& out) {
+  if (Lane& lane = state_->first_lane; TakesNativeRoute(lane)) {
+    bytes = NativeRoute(*state_).DecodeBody(lane, bytes);
+  }
   Take(*state_, Hedging(Enter(*state_, out)).OnBody(bytes, out), out);
 }
 

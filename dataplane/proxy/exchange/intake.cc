@@ -1,5 +1,6 @@
 // From the request's headers to its targets.
 #include "dataplane/http/headers/request_id.h"
+#include "dataplane/http/routes/cloud_modes.h"
 #include "dataplane/proxy/admission/body_memory.h"
 #include "dataplane/proxy/admission/gateway_names.h"
 #include "dataplane/proxy/admission/tags.h"
@@ -59,6 +60,9 @@ Rejected Intake::AdmitEarly(const http::Head& head, const heads::Match& match) {
   const routes::RouteInfo* const route = match.endpoint;
   s_.client.set_dialect(route == nullptr ? heads::DialectOfPath(http::PathOf(head.target)) : route->dialect);
   s_.record().endpoint = route == nullptr ? model::Endpoint::kOther : route->endpoint;
+  if (route != nullptr && route->matching == routes::Matching::kBedrockClaude) [[unlikely]] {
+    s_.client.UseBedrockForm();
+  }
   if (Rejected rejected = CheckRoute(head, match, *s_.context.arena)) {
     return rejected;
   }
@@ -124,8 +128,8 @@ Ended Intake::OnEnd(Outbox& out) {
   if (s_.lane->phase != Phase::kReadBody) {
     return s_.lane->phase == Phase::kSwallow ? Ended(EndReason::kComplete) : Ended();
   }
-  return s_.request.compressed() || s_.request.all().size() > memory::kUncountedBytes ? ContinueBody(out)
-                                                                                      : RouteAndFilter(out);
+  const bool encoded = s_.request.compressed() || routes::IsCloudMode(s_.request.route());
+  return encoded || s_.request.all().size() > memory::kUncountedBytes ? ContinueBody(out) : RouteAndFilter(out);
 }
 
 Ended Intake::RouteAndFilter(Outbox& out) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/http/routes/cloud_modes.h"
 #include "dataplane/proxy/admission/body_memory.h"
 #include "dataplane/proxy/exchange/request/body_jobs.h"
 #include "dataplane/proxy/exchange/stages.h"
@@ -42,6 +43,9 @@ Ended Intake::ContinueBody(Outbox& out) {
     return ended;
   }
   if (s_.request.ended()) {
+    if (routes::IsCloudMode(s_.request.route()) && !s_.request.needs_decompression()) [[unlikely]] {
+      return UnwrapCloudRequest(out);
+    }
     return s_.request.needs_decompression()
                ? Decompress(out)
                : Scan([&s = s_](Outbox& later) { return Intake(s).RouteAndFilter(later); }, out);

@@ -22,7 +22,7 @@ Ended OnObjectsChecked(State& s, objects::ObjectCheck& check, Outbox& out) {
   if (!check.unsealed.body.has_value()) {
     return Workflow(s).Begin(out);
   }
-  if (s.may_hand_over()) {
+  if (s.may_hand_over() && s.workflows == nullptr) {  // A request in the form of a cloud is kept already.
     s.KeepRequest(&State::Workflows::received);
   }
   s.request.ReplaceBody(*check.unsealed.body);

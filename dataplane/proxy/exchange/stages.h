@@ -41,6 +41,8 @@ class Intake {
   Ended AwaitMemory(Outbox& out);
   Ended Decompress(Outbox& out);
   Ended Scan(std::function<Ended(Outbox&)> then, Outbox& out);
+  // dataplane/proxy/exchange/intake_cloud.cc
+  Ended UnwrapCloudRequest(Outbox& out);
   // dataplane/proxy/exchange/intake_objects.cc
   Ended CheckObjects(Outbox& out);
 
@@ -104,9 +106,9 @@ class Dispatch {
   Ended OnWriteRefused(Outbox& out);
   void RecordTarget();
   translation::Task Task() const;
+  Ended Translate(Outbox& out);
 
  private:
-  Ended Translate(Outbox& out);
   Ended OnTranslated(Outbox& out);
   Ended Send(Outbox& out);
   Ended SendTexts(Outbox& out);

@@ -2,6 +2,7 @@
 // Thread: one loop.
 #pragma once
 
+#include "dataplane/translate/clouds/refusals.h"
 #include "dataplane/translate/translator/translate.h"
 #include "dataplane/http/payload/json_parser.h"
 #include "dataplane/http/payload/json_scan.h"
@@ -19,6 +20,7 @@ struct Tools {
   // Set within one callback: a job has scanned the body of the current request, so `json` need not.
   const llm::RequestScan* scanned = nullptr;
   dialect::Workspace translation;
+  clouds::RefusalMemory refusals;  // of the native routes that this loop has tried
   policy::JwtReader* jwt = nullptr;  // null: clients send API keys only
 };
 

@@ -77,7 +77,7 @@ void Forward::Commit(const http::Head& head, Outbox& out) {
   writer_.Relay(head, AskerNow(), Passes, {}, false, *deps_.context.arena, out.client.pieces_);
   close_ = close_ || !writer_.keeps_connection();
   record_.stream = writer_.events() && writer_.framing() != answer::Framing::kLength;
-  if (record_.stream && record_.endpoint == model::Endpoint::kPassthrough) {
+  if (record_.stream && (record_.endpoint == model::Endpoint::kPassthrough || answer::HasFrames(head))) {
     dialect_ = DialectOfPassthrough(head_, head, *deps_.context.arena);
   }
 }

@@ -226,7 +226,9 @@ void CopyRequest(Json body, const CopyRules& rules, memory::Arena& arena, Losses
   const bool adapts =
       rules.protocol == Protocol::kChat && capabilities.adapt_relayed == Capabilities::Relayed::kAdapted;
   // A provider that rejects the option reports usage without it, so nothing is lost.
-  const bool omits_options = rules.asks_usage || (adapts && !provider::InfoOf(rules.target.type).takes_stream_options);
+  const bool takes_options =
+      provider::InfoOf(rules.target.type).takes_stream_options || rules.target.type == provider::Type::kBedrock;
+  const bool omits_options = rules.asks_usage || (adapts && !takes_options);
   JsonWriter writer(out);
   const Files none;
   Copier messages(rules.files, arena, writer);

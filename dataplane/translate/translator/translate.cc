@@ -22,7 +22,8 @@ namespace {
 void Relay(Json root, Protocol protocol, const Target& target, Workspace& workspace, const RequestFacts& facts,
            Losses& losses, TranslatedRequest& out) {
   Files* const files = facts.files;
-  const bool bytes = files != nullptr && protocol == Protocol::kMessages && target.type == provider::Type::kVertex;
+  const bool takes_no_urls = target.type == provider::Type::kVertex || target.type == provider::Type::kBedrock;
+  const bool bytes = files != nullptr && protocol == Protocol::kMessages && takes_no_urls;
   out.waits = bytes && !FindFiles(root, *files, workspace.arena, losses);
   if (bytes && !files->empty() && !out.waits) {
     CheckContent(CopiedFileBytes(root, *files, workspace.arena), root.raw().size(), files, losses);

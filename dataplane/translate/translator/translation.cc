@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "dataplane/base/scan/scan.h"
+#include "dataplane/http/payload/json_members.h"
 #include "dataplane/translate/translator/fit.h"
 #include "shared/http/query.h"
 #include "shared/provider/types.h"
@@ -37,21 +38,6 @@ provider::Capabilities CapabilitiesOfTask(const Task& task, const model::Facts* 
 // What a search for names needs of the body.
 std::string_view NamesOf(const Task& task) {
   return task.abridged.empty() ? task.body : task.abridged;
-}
-
-// Of a Chat Completions request, without parsing it. Inside a text, the quotes of these names would be escaped.
-bool UsesToolsWithReasoning(std::string_view body, const provider::Capabilities& capabilities) {
-  constexpr std::string_view kEffort = R"("reasoning_effort")";
-  if (!scan::Contains(body, R"("tools")")) {
-    return false;
-  }
-  const size_t name = scan::Find(body, kEffort);
-  const size_t value =
-      name == std::string_view::npos ? name : body.find_first_not_of(": \t\r\n", name + kEffort.size());
-  if (value == std::string_view::npos || body[value] != '"') {
-    return capabilities.reasons_by_default || scan::Contains(body, R"({"effort":)");  // the form of Responses
-  }
-  return !body.substr(value).starts_with(R"("none")");
 }
 
 Protocol ProviderProtocol(const Task& task, const provider::Capabilities& capabilities, Protocol client) {
@@ -122,6 +108,21 @@ bool WantsArray(const Task& task) {
 
 }  // namespace
 
+// Of a Chat Completions request, without parsing it. Inside a text, the quotes of these names would be escaped.
+bool UsesToolsWithReasoning(std::string_view body, const provider::Capabilities& capabilities) {
+  constexpr std::string_view kEffort = R"("reasoning_effort")";
+  if (!scan::Contains(body, R"("tools")")) {
+    return false;
+  }
+  const size_t name = scan::Find(body, kEffort);
+  const size_t value =
+      name == std::string_view::npos ? name : body.find_first_not_of(": \t\r\n", name + kEffort.size());
+  if (value == std::string_view::npos || body[value] != '"') {
+    return capabilities.reasons_by_default || scan::Contains(body, R"({"effort":)");  // the form of Responses
+  }
+  return !body.substr(value).starts_with(R"("none")");
+}
+
 bool Needed(const Task& task) {
   if (IsEmbedding(task)) {
     return task.provider->dialect != task.route->dialect;
@@ -137,6 +138,9 @@ bool Needed(const Task& task) {
     return !task.provider->Speaks(client);
   }
   const provider::Capabilities capabilities = CapabilitiesOfTask(task);
+  if (task.native >= NativeUse::kKnownBetas && NativeProtocol(task, capabilities).has_value()) {
+    return true;
+  }
   if (IsCount(task)) {
     return client == Protocol::kResponses || CounterProtocol(task, capabilities) != client;
   }
@@ -223,8 +227,19 @@ void Translation::Translate(const Task& task) {
     served_ = dialect::TranslateEmbeddings(*workspace_, client_, task.body, facts, plan_, request_);
     return;
   }
+  if (const std::optional<Protocol> native = NativeProtocol(task, capabilities)) {
+    ChooseRoute(task, facts, *native);
+  } else {
+    TranslateCommon(task, facts);
+  }
+  if (!task.guardrail_config.empty() && !native_ && !counts_ && !request_.body.empty()) {
+    request_.body = llm::MergeDefaults(request_.body, R"({"guardrailConfig":)" + task.guardrail_config + "}");
+  }
+}
+
+void Translation::TranslateCommon(const Task& task, const dialect::RequestFacts& facts) {
   if (counts_) {
-    count_.provider = CounterProtocol(task, capabilities);
+    count_.provider = CounterProtocol(task, *facts.capabilities);
     served_ = dialect::TranslateCount(*workspace_, client_, task.body, facts, count_, request_);
     if (served_ && count_.provider == client_ && !task.query.empty()) {
       request_.operation.append("?").append(task.query);
@@ -244,6 +259,10 @@ void Translation::TranslateGeneration(const Task& task, const dialect::RequestFa
   if (served_ && provider == client_ && array_) {  // the provider's own array is relayed
     request_.operation.replace(request_.operation.rfind(':'), std::string::npos, task.route->suffix);
   }
+  BeginAnswer(task, provider);
+}
+
+void Translation::BeginAnswer(const Task& task, Protocol provider) {
   if (served_ && !request_.relayed) {
     answer_.emplace(dialect::AnswerFacts{.client = client_,
                                          .provider = provider,
@@ -278,7 +297,7 @@ void Translation::SetBreakReason(const llm::ApiError& error) {
 }
 
 std::string_view Translation::content_type() const {
-  return answer_.has_value() ? answer_->content_type() : std::string_view("application/json");
+  return answer_.has_value() && !native_error_ ? answer_->content_type() : std::string_view("application/json");
 }
 
 steps::Verdict Translation::Take(dialect::AnswerTranslator::State state, steps::Work& work) {
@@ -315,6 +334,9 @@ steps::Verdict Translation::OnBody(int status, std::string_view body, steps::Wor
   }
   text_.clear();
   workspace_->Reset();
+  if (native_error_.has_value() && !counts_) {
+    return OnNativeError(status, body, work);
+  }
   status_ = counts_       ? dialect::TranslateCountAnswer(*workspace_, client_, count_, status, body, text_)
             : embeddings_ ? dialect::TranslateEmbeddingsAnswer(*workspace_, client_, plan_, model_, status, body, text_)
                           : answer_->ReadWhole(*workspace_, status, body, text_);

@@ -18,12 +18,21 @@
 #include "dataplane/base/types/usage_record.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/http/routes/route_info.h"
+#include "dataplane/translate/clouds/event_stream.h"
 #include "dataplane/translate/translator/correction.h"
 #include "dataplane/translate/translator/count.h"
 #include "dataplane/translate/translator/embeddings.h"
 #include "dataplane/translate/translator/translate.h"
 
 namespace aurora::translation {
+
+// Whether a request may take the route on which Bedrock or Azure serves the API of the model's own vendor.
+enum class NativeUse : uint8_t {
+  kNever,
+  kLastResort,  // only if the request cannot be translated for the common route
+  kKnownBetas,  // preferred, with only the betas that Bedrock is known to accept
+  kPreferred,
+};
 
 struct Task {
   const routes::RouteInfo* route = nullptr;  // of the client
@@ -49,6 +58,8 @@ struct Task {
   const model::UnknownNames* unknown_names = nullptr;
   std::string betas = {};
   std::string extra_body = {};  // of the alias's target
+  NativeUse native = NativeUse::kNever;
+  std::string guardrail_config = {};  // for Converse, in place of the headers that only the native routes read
   std::vector<dialect::Correction> corrections = {};  // of values that the target has rejected
   bool rejected = false;  // The target has rejected this very request, and this is its only retry.
 };
@@ -59,6 +70,12 @@ bool Needed(const Task& task);
 
 // Those of the task's model, whatever its route and alias.
 provider::Capabilities CapabilitiesOfModel(const Task& task);
+
+// The protocol of the native route that could serve the task, whatever Task::native says.
+std::optional<dialect::Protocol> NativeProtocol(const Task& task, const provider::Capabilities& capabilities);
+
+// Whether a Chat Completions request has tools while the model reasons. Newer models serve that only in Responses.
+bool UsesToolsWithReasoning(std::string_view body, const provider::Capabilities& capabilities);
 
 // Whether the task goes to the provider's /responses although the model may be served by Chat Completions too.
 bool MayFallBackToChat(const Task& task);
@@ -106,8 +123,16 @@ class Translation final : public steps::ResponseFilter {
     std::vector<std::string>().swap(request_.more);
   }
 
+  // The protocol of the cloud's native route, if the request takes it.
+  std::optional<dialect::Protocol> native() const { return native_; }
+  // Call it before an error of that route is relayed. It may have the cloud's form, so OnBody rewrites it.
+  void ExpectNativeError(std::string_view kind) { native_error_ = kind; }
+  // Null unless the response is expected to be a stream of InvokeModel.
+  clouds::InvokeStreamDecoder* invoke_stream() { return invoke_stream_.get(); }
+  void ExpectNoInvokeStream() { invoke_stream_.reset(); }
+
   // The answer's own protocol is that of the client already.
-  bool relays_answer() const { return !answer_.has_value() && !embeddings_ && !counts_; }
+  bool relays_answer() const { return !answer_.has_value() && !embeddings_ && !counts_ && !native_error_; }
   // The whole answer to a request that only counts tokens, where the provider has no counter. "" = ask the provider.
   std::string_view Estimate();
   // Whether the answer, once it is there, is an estimate.
@@ -147,6 +172,13 @@ class Translation final : public steps::ResponseFilter {
 
  private:
   void Translate(const Task& task);
+  void TranslateCommon(const Task& task, const dialect::RequestFacts& facts);
+  void BeginAnswer(const Task& task, dialect::Protocol provider);
+  // These four are in translation_native.cc. False: the native route cannot serve the request.
+  void ChooseRoute(const Task& task, const dialect::RequestFacts& facts, dialect::Protocol native);
+  bool TranslateNative(const Task& task, const dialect::RequestFacts& facts, dialect::Protocol native);
+  bool WrapForBedrock(const Task& task, const dialect::RequestFacts& facts, dialect::Protocol native);
+  steps::Verdict OnNativeError(int status, std::string_view body, steps::Work& work);
   void TranslateGeneration(const Task& task, const dialect::RequestFacts& facts);
   steps::Verdict Take(dialect::AnswerTranslator::State state, steps::Work& work);
 
@@ -160,6 +192,9 @@ class Translation final : public steps::ResponseFilter {
   std::string model_;  // the name that the client used
   std::string provider_name_;
   std::string text_;  // memory that the calls reuse
+  std::unique_ptr<clouds::InvokeStreamDecoder> invoke_stream_;
+  std::optional<std::string> native_error_;  // the header x-amzn-ErrorType
+  std::optional<dialect::Protocol> native_;
   int status_ = 200;
   bool embeddings_ = false;
   bool counts_ = false;

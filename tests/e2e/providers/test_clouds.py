@@ -17,6 +17,7 @@ from support.upstream import Connection, Upstream
 Json = dict[str, Any]
 OK = polyglot.Said("", "ok", [])
 ROLE, OWN_SECRET, TENANT = "arn:aws:iam::123456789012:role/team/bedrock", "own-secret", "tenant0secret0value0123456789"
+EXTERNAL_ID = "team+a=1@example"
 OWN_KEYS = f"{converse.KEY_ID}:{OWN_SECRET}:{converse.TOKEN}"
 
 
@@ -26,6 +27,8 @@ def assume_role(head: str, body: bytes) -> tuple[int, str]:
         ["AssumeRole"],
         [ROLE],
     ):
+        return 403, "<ErrorResponse/>"
+    if form.get("ExternalId") != [EXTERNAL_ID]:
         return 403, "<ErrorResponse/>"
     keys = {
         "AccessKeyId": converse.KEY_ID,
@@ -75,7 +78,8 @@ class Clouds(Upstream):
         )
         self.node = Node(
             f'[providers.chained]\ntype = "bedrock"\nbase_url = "{self.url}"\ntoken_url = "{self.url}"\n'
-            f'region = "{converse.REGION}"\napi_key = "profile:own"\nrole_arn = "{ROLE}"\n',
+            f'region = "{converse.REGION}"\napi_key = "profile:own"\nrole_arn = "{ROLE}"\n'
+            f'external_id = "{EXTERNAL_ID}"\n',
             AWS_SHARED_CREDENTIALS_FILE=str(profile),
         )
 
@@ -122,7 +126,12 @@ def clouds(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Clouds]:
 
 def test_stored_keys_and_an_identity_assume_a_role(clouds: Clouds) -> None:
     clouds.store(
-        "bedrock", role_arn=ROLE, region=converse.REGION, token_url=clouds.url, credentials=[{"api_key": OWN_KEYS}]
+        "bedrock",
+        role_arn=ROLE,
+        external_id=EXTERNAL_ID,
+        region=converse.REGION,
+        token_url=clouds.url,
+        credentials=[{"api_key": OWN_KEYS}],
     )
     until(lambda: clouds.message("bedrock/m").status == 200, "the role is assumed")
     assert clouds.message("chained/m").status == 200
@@ -133,6 +142,8 @@ def test_stored_keys_and_an_identity_assume_a_role(clouds: Clouds) -> None:
     [
         ("bedrock", {"role_arn": "bedrock"}, "want arn:aws:iam::ACCOUNT:role/NAME"),
         ("bedrock", {"role_arn": ROLE}, "role_arn needs ACCESS_KEY_ID:SECRET"),
+        ("bedrock", {"external_id": "abc"}, "only with role_arn"),
+        ("bedrock", {"role_arn": ROLE, "external_id": "a b"}, "want 2 to 1224"),
         ("openai", {"role_arn": ROLE}, "only for the type bedrock"),
         ("openai", {"headers": [{"name": "Host", "value": "v"}]}, "controlled by the node"),
         ("openai", {"headers": [{"name": "authorization", "value": "v"}]}, "credential; remove one"),

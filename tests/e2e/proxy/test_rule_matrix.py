@@ -4,6 +4,7 @@ The matrix is the one in docs/api.md, which providers_page_test prints from the 
 without a change here. A new rule fails until PROBES has a way to try it.
 """
 
+import base64
 import itertools
 import json
 import re
@@ -22,6 +23,8 @@ from websockets.sync.client import connect
 PROVIDERS = {"OpenAI": "openai", "Anthropic": "anthropic", "Gemini": "gemini", "Bedrock": "bedrock", "Cohere": "cohere"}
 ASKED, SAID = "a forbidden question", "a forbidden reply"
 numbers = itertools.count()
+# Through /p/ these paths take the bodies of any vendor, and have the rules of an unknown path.
+CLOUD_MODES = re.compile(r"/invoke|/count-tokens|/publishers/anthropic/")
 NAMES_PEOPLE = {"person_header": "x-person", "person_from_body": True}
 
 
@@ -83,7 +86,7 @@ class Gateway:
                 self.serve_tool(connection, json.loads(body))
                 continue
             self.received += 1
-            if b'"stream":true' not in body:
+            if b'"stream":true' not in body or path.endswith("/messages"):
                 connection.answer(json.dumps(reply_to(path)))
                 continue
             delta = {"type": "response.output_text.delta", "output_index": 0, "content_index": 0, "delta": SAID}
@@ -156,6 +159,9 @@ class Gateway:
             body = {"model": model, "input": text, "store": False}
         else:
             body = {"model": model, "messages": [{"role": "user", "content": text}]}
+        if path.endswith("/count-tokens"):
+            encoded = base64.b64encode(json.dumps(body | more).encode()).decode()
+            body, more = {"input": {"invokeModel": {"body": encoded}}}, {}
         response = request(
             self.node.proxy,
             "GET" if listing else "POST",
@@ -170,8 +176,9 @@ class Gateway:
 
     def spend(self, key):
         """Until it is rejected. If the key names people, only for the person of call()."""
-        until(lambda: self.node.chat(key, model="openai-model", text=str(next(numbers)), user="ann").status == 429,
-              "429")
+        until(
+            lambda: self.node.chat(key, model="openai-model", text=str(next(numbers)), user="ann").status == 429, "429"
+        )
         return key
 
     def guarded_key(self, direction, pattern):
@@ -322,7 +329,7 @@ def test_a_rule_holds_on_exactly_the_routes_that_the_matrix_names(gateway, rule)
     probe, wrong = PROBES[rule](gateway), []
     for route in ROUTES:
         relayed = route.decisions["request limits"] and not route.path.startswith(("/p/", "/mcp", "ws:"))
-        for passed in (False, True) if relayed else (False,):
+        for passed in (False, True) if relayed and not CLOUD_MODES.search(route.path) else (False,):
             responses = []
 
             def call(key, *text, route=route, passed=passed, responses=responses, **more):

@@ -98,10 +98,13 @@ TEST_CASE("the router's stream_timeout applies to deployments without their own"
 TEST_CASE("headers and roles go only to the provider of their deployment") {
   const Imported got = Read(ModelList({{"a", "model: openai/a, extra_headers: {X-Team: os.environ/T, Host: h}"},
                                        {"b", "model: openai/b"},
-                                       {"c", "model: bedrock/c, aws_role_name: 'arn:aws:iam::1:role/r'"}}));
+                                       {"c",
+                                        "model: bedrock/c, aws_role_name: 'arn:aws:iam::1:role/r', "
+                                        "aws_external_id: e1"}}));
   CHECK(SpecJson(got, "Provider", "openai")["headers"].dump() == R"([{"name":"x-team","value":"env:T"}])");
   CHECK_FALSE(SpecJson(got, "Provider", "openai-2").contains("headers"));
   CHECK(SpecJson(got, "Provider", "bedrock")["role_arn"] == "arn:aws:iam::1:role/r");
+  CHECK(SpecJson(got, "Provider", "bedrock")["external_id"] == "e1");
 }
 
 TEST_CASE("the model * stands for every service that has a key") {

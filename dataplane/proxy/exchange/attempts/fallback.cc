@@ -25,6 +25,21 @@ void Fallback::Suspend(AttemptFailure failure) {
   }
 }
 
+void Fallback::RepeatOnOtherRoute(int status) {
+  constexpr int kCountedMax = 64;  // The count must still hold all retries.
+  Attempts::Latest& latest = *a_.latest_;
+  latest.status = static_cast<uint16_t>(status);
+  a_.LogAttempt(AttemptFailure::kNone);
+  if (a_.count_ < kCountedMax) {
+    ++a_.count_;
+    ++a_.log_->uncharged;
+  }
+
+  latest.status = 0;
+  latest.sent = false;
+  latest.location.reset();
+}
+
 bool Fallback::Resume() {
   constexpr int kCountMax = 128;  // One target has at most 100 more attempts, which the count can still hold.
   if (a_.log_ == nullptr || a_.log_->suspended.empty() || a_.context_.now >= a_.deadline_ || a_.count_ >= kCountMax) {

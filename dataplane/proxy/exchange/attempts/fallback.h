@@ -20,6 +20,9 @@ class Fallback {
   // The request is about to leave the target that has failed. Notes the retries that it has left there.
   void Suspend(AttemptFailure failure);
 
+  // The provider has rejected the call before execution, and gets it again in another form. That costs no retry.
+  void RepeatOnOtherRoute(int status);
+
   // True in these three: another attempt follows, after Delay().
   // Returns to a suspended target.
   bool Resume();

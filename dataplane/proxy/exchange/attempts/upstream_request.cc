@@ -12,7 +12,11 @@
 namespace aurora::exchange {
 
 bool LacksUsage(const Context& context, const ClientRequest& request, const model::Provider& provider) {
-  return request.lacks_stream_usage() && provider::InfoOf(provider.type).takes_stream_options &&
+  if (!request.lacks_stream_usage()) {
+    return false;
+  }
+  const bool may_be_native = provider.type == model::ProviderType::kBedrock && request.by_model();
+  return (provider::InfoOf(provider.type).takes_stream_options || may_be_native) &&
          !context.health->RefusesStreamOptions(provider.slot);
 }
 
@@ -60,6 +64,22 @@ std::string_view UpstreamRequest::WithBody(std::string_view body) const {
   return Render({&body, 1}, body.size(), true);
 }
 
+// Returns the header lines that the route needs unless the operator has set them.
+std::string_view UpstreamRequest::AppendForClaudeInCloud(std::vector<std::string>& replaced,
+                                                         http::Buffer& buffer) const {
+  if (to_.provider.type == model::ProviderType::kBedrock) {  // InvokeModel validates these two.
+    buffer.Append(heads::WithoutHeaders("Content-Type: application/json\r\nAccept: application/json\r\n", replaced));
+    replaced.insert(replaced.end(), {"content-type", "accept"});
+    return "";
+  }
+
+  // Azure reads x-api-key on this route. A proxy in front of it may still read api-key.
+  if (CredentialLines().starts_with("api-key:")) {
+    buffer.Append(heads::WithoutHeaders("x-" + std::string(CredentialLines()), replaced));
+  }
+  return request_.names_version() ? "" : provider::InfoOf(model::ProviderType::kAnthropic).version_header;
+}
+
 // The client's headers, except for those that the provider or the translation sets.
 [[gnu::cold]] void UpstreamRequest::AppendUnreplaced(std::string_view version, http::Buffer& buffer) const {
   std::vector<std::string> replaced = to_.provider.fixed_headers;
@@ -68,6 +88,9 @@ std::string_view UpstreamRequest::WithBody(std::string_view body) const {
     if (!betas->empty()) {
       buffer.Header("anthropic-beta", *betas);
     }
+  }
+  if (translation_ != nullptr && translation_->native() == model::Dialect::kMessages) {
+    version = AppendForClaudeInCloud(replaced, buffer);
   }
   buffer.Append(heads::WithoutHeaders(version, replaced));
   buffer.Append(heads::WithoutHeaders(request_.headers(), replaced));
@@ -78,7 +101,8 @@ void UpstreamRequest::AppendHeaders(http::Buffer& buffer) const {
   buffer.Append(CredentialLines());
   // The client's own version header takes precedence.
   const std::string_view version = request_.names_version() ? "" : provider::InfoOf(to_.provider.type).version_header;
-  if (to_.provider.fixed_headers.empty() && (translation_ == nullptr || !translation_->betas())) [[likely]] {
+  const bool translation_sets = translation_ != nullptr && (translation_->betas() || translation_->native());
+  if (to_.provider.fixed_headers.empty() && !translation_sets) [[likely]] {
     buffer.Append(version);
     buffer.Append(request_.headers());
   } else {
@@ -108,7 +132,7 @@ std::string_view UpstreamRequest::Render(std::span<const std::string_view> body,
   const aws::Signer* const signer = to_.credential == nullptr ? nullptr : to_.credential->signer.get();
   const size_t bound = 2048 + (signer == nullptr ? 0 : signer->BytesMax()) + heads::TargetBytesMax(target) +
                        to_.provider.constant_lines.size() +
-                       CredentialLines().size() + to_.location.size() +
+                       2 * CredentialLines().size() + to_.location.size() +
                        request_.headers().size() + context_.options.node_id.size() + (with_body ? body_size : 0);
   char* text = context_.arena->Allocate(bound);
   http::Buffer head(std::span<char>(text, bound));

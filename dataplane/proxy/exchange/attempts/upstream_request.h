@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "dataplane/base/memory/pieces.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
@@ -52,6 +53,7 @@ class UpstreamRequest {
   std::string_view Render(std::span<const std::string_view> body, size_t body_size, bool with_body) const;
   void AppendHeaders(http::Buffer& buffer) const;
   void AppendUnreplaced(std::string_view version, http::Buffer& buffer) const;
+  std::string_view AppendForClaudeInCloud(std::vector<std::string>& replaced, http::Buffer& buffer) const;
   std::string_view CredentialLines() const {
     return to_.credential == nullptr ? request_.CredentialFor(to_.provider) : to_.credential->header_lines;
   }

@@ -186,6 +186,16 @@ void ClientRequest::ReplaceBody(std::string_view body) {
   Edit().Append(*context_.buffers, name);
 }
 
+void ClientRequest::MoveToRoute(const routes::RouteInfo& route, const std::string& headers, const std::string& body) {
+  route_ = rules_ = &route;
+  multipart_ = false;
+  Edit().Shorten(buffer_.size());
+  Edit().Append(*context_.buffers, headers);
+  path_model_size_ = target_size_ = body_size_ = 0;
+  headers_size_ = static_cast<uint32_t>(headers.size());
+  ReplaceBody(body);
+}
+
 void ClientRequest::EditBody(std::span<const steps::Edit> edits) {
   const uint32_t body_size = PositionAfter(edits, body_size_);
   const size_t size = body_begin() + body_size + model_size_;

@@ -50,6 +50,8 @@ class ClientRequest : public ReceivedRequest {
   void RenameModel(std::string_view name);
   // The request must be scanned again afterwards. Until then model() stays.
   void ReplaceBody(std::string_view body);
+  // Before Scan: continues as if the client had sent these headers and this body to `route`, without a query.
+  void MoveToRoute(const routes::RouteInfo& route, const std::string& headers, const std::string& body);
   // Applies steps::Work::edits in place. What the scan has found stays valid.
   void EditBody(std::span<const steps::Edit> edits);
   // Whether ReplaceBody may have changed the `instructions` of a Responses request.

@@ -68,6 +68,7 @@ class ReceivedRequest {
   Duration age() const { return context_.now - started_; }
   bool compressed() const { return encoding_ != Encoding::kIdentity; }
   bool path_names_model() const { return path_model_size_ > 0; }
+  std::string_view model_in_path() const { return all().substr(0, path_model_size_); }
   std::string_view all() const { return buffer_.view(); }
   // A query, or a path with its query, or what follows the model in a path that names it.
   std::string_view target() const { return all().substr(path_model_size_, target_size_ - path_model_size_); }

@@ -28,6 +28,10 @@ class ClientResponse {
   // The protocol in which errors are written.
   model::Dialect dialect() const { return dialect_; }
   void set_dialect(model::Dialect dialect) { dialect_ = dialect; }
+  // The client has called Bedrock's InvokeModel or CountTokens, so what is written as Messages leaves in that form.
+  // Write then needs complete events, and other responses must be sent whole.
+  void UseBedrockForm() { bedrock_form_ = true; }
+  bool bedrock_form() const { return bedrock_form_; }
 
   // Headers that any response of this exchange gets, each with CRLF. They must outlive this object.
   std::string_view common_headers() const { return writer_.lines(); }
@@ -50,7 +54,7 @@ class ClientResponse {
   void Send(int status, std::string_view content_type, Approved body, std::string_view headers, Outbox& out);
   void SendError(const llm::ApiError& error, std::string_view headers, Outbox& out);
   // The provider's, whose headers were saved by RelayedHeaders.
-  void SendRelayed(std::string_view headers, Approved body, Outbox& out);
+  void SendRelayed(int status, std::string_view headers, Approved body, Outbox& out);
   std::string_view RelayedHeaders(const http::Head& head, answer::Passes passes, std::string_view upstream_id) const;
 
   // A response in parts. `headers`: lines that this node adds.
@@ -58,6 +62,9 @@ class ClientResponse {
                     Outbox& out);
   void BeginStream(std::string_view content_type, std::string_view headers, Outbox& out);
   void Write(Approved bytes, Outbox& out) {
+    if (bedrock_form_ && events()) [[unlikely]] {
+      bytes = BedrockFrames(bytes);
+    }
     record_.response_bytes += writer_.Body(bytes.bytes(), *context_.arena, out.client.pieces_);
     EnableKeepAlive(keepalive_at_ != Instant::Never());
   }
@@ -109,6 +116,8 @@ class ClientResponse {
   answer::Framing framing() const { return writer_.framing(); }
 
  private:
+  Approved BedrockFrames(Approved events) const;
+  Approved BedrockBody(int status, Approved body) const;
   answer::RequestIds ids() const {
     // The headers of a provisional stream leave before its target is known.
     const bool names_target = context_.options.route_headers && !provisional_;
@@ -137,7 +146,8 @@ class ClientResponse {
   bool head_request_ = false;
   bool old_client_ = false;  // HTTP/1.0, which has no chunked framing
   bool close_ = false;
-  bool draining_ = false;
+  bool draining_ : 1 = false;
+  bool bedrock_form_ : 1 = false;
   bool provisional_ = false;
   bool whole_ = false;
   bool blocked_ = false;

@@ -136,7 +136,7 @@ std::string_view ResponseRelay::TakeCarry() {
 // Keeps the start of an event until the rest arrives.
 ResponseRelay::Result ResponseRelay::HoldPart(std::string_view part, Outbox& out) {
   carry_.Append(*context_.buffers, part);
-  if (filters_.sees(ResponseFilter::kEvents)) [[unlikely]] {
+  if (filters_.sees(ResponseFilter::kEvents) || client_.bedrock_form()) [[unlikely]] {
     return carry_.size() > context_.options.body_bytes_max
                ? Result{Result::kUnusable, "an event is larger than this gateway can check"}
                : Result();

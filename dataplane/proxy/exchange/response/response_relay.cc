@@ -134,7 +134,7 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
     BeginUnits(source.listed);
   }
   decompresses_ = !identity &&
-                  (answer::HasEvents(head) || client_.provisional() ||
+                  (answer::HasEvents(head) || client_.provisional() || client_.bedrock_form() ||
                    filters_.sees(ResponseFilter::kBytes | ResponseFilter::kBody)) &&
                   StartInflater(head);
   if (cache != nullptr && (identity || decompresses_)) {
@@ -162,7 +162,7 @@ void ResponseRelay::ChooseReading(const http::Head& head, const Source& source, 
                       (!translates() || (translation_->sees() & ResponseFilter::kEvents) != 0);
   suspect_path_ = source.may_lack_responses && plain;
   const bool whole = !events && (filters_.sees(ResponseFilter::kBody) || client_.provisional() || suspect_path_ ||
-                                 (hides_usage_ && plain && RejectsBody(head.status)));
+                                 client_.bedrock_form() || (hides_usage_ && plain && RejectsBody(head.status)));
   if (events && request_.held() && request_.rules().endpoint != model::Endpoint::kMessages) {  // it has no choices
     completion_.ExpectChoicesOf(request_.abridged());
   }
@@ -451,7 +451,7 @@ ResponseRelay::Result ResponseRelay::OnWhole(const Filtered& filtered, Outbox& o
   if (translates()) {
     SendTranslated(filtered.output, out);
   } else {
-    client_.SendRelayed(context_.arena->Copy(held_->headers.view()), filtered.output, out);
+    client_.SendRelayed(status_, context_.arena->Copy(held_->headers.view()), filtered.output, out);
   }
   return {Result::kComplete};
 }

@@ -22,7 +22,7 @@ std::vector<const RouteInfo*> AllRoutes() {
 
 std::string ExamplePath(const RouteInfo& route) {
   std::string path(route.path.substr(0, route.path.find('{')));
-  if (route.matching == Matching::kWhole) {
+  if (route.matching != Matching::kPrefix && route.suffix.empty()) {
     return path;
   }
   return path + (path.ends_with('/') ? "" : "/") + "example" + std::string(route.suffix);

@@ -4,6 +4,8 @@
 #include <tuple>
 #include <vector>
 
+#include "dataplane/http/routes/cloud_modes.h"
+#include "shared/crypto/encoding.h"
 #include "tests/dataplane/proxy/admission/counters.h"
 #include "tests/dataplane/proxy/exchange/harness.h"
 #include "tests/support/gzip.h"
@@ -58,6 +60,13 @@ struct Example {
   const routes::RouteInfo* route;
   std::string path;
   std::string body;
+
+  // `members` are added to the body, and end with a comma.
+  std::string Request(const std::string& members = "") const {
+    const std::string json = "{" + members + body.substr(1);
+    const bool wraps = route->suffix == "/count-tokens";
+    return Post(path, wraps ? R"({"input":{"invokeModel":{"body":")" + crypto::Base64Encode(json) + R"("}}})" : json);
+  }
 };
 
 std::vector<Example> AllExamples() {
@@ -78,6 +87,10 @@ std::vector<Example> AllExamples() {
       } else if (route.matching != routes::Matching::kWhole && path.ends_with('/')) {
         path += name + std::string(route.suffix);
       }
+      if (routes::IsCloudMode(route)) {  // Through /p/, its path counts as an unknown one.
+        all.push_back({&route, path, R"({"model":")" + name + R"(","messages":[]})"});
+        continue;
+      }
       const std::string body = R"({"model":")" + name + R"(","input":"hi"})";
       all.push_back({&route, path, body});
       if (route.handling != routes::Handling::kPassthrough) {
@@ -91,6 +104,9 @@ std::vector<Example> AllExamples() {
 // The routes that cost nothing, written out so that a change of the table has to be made twice.
 bool IsFree(const Example& example) {
   const std::string_view path = example.route->path;
+  if (example.path.ends_with("/count-tokens") || example.path.ends_with("/count-tokens:rawPredict")) {
+    return true;
+  }
   return path == "/v1/messages/count_tokens" || path == "/v1/responses/input_tokens" || path == "/v1/files" ||
          path == "/v1/uploads" || path == "/v1/conversations" || example.route->suffix == ":countTokens";
 }
@@ -104,7 +120,7 @@ TEST_CASE("a spent budget or token limit stops every route that can cost") {
       REQUIRE(gateway.Try(Post("/v1/chat/completions", R"({"model":"gpt-4o"})")) == 429);
       for (const Example& example : AllExamples()) {
         CAPTURE(example.path, unit, spent);
-        CHECK(gateway.Try(Post(example.path, example.body)) == (IsFree(example) ? 0 : 429));
+        CHECK(gateway.Try(example.Request()) == (IsFree(example) ? 0 : 429));
       }
       CHECK(gateway.Try(Post("/v1/videos", R"({"prompt":"no model, so no price"})")) == 429);
       CHECK(gateway.Try(Get("/p/openai/v1/unknown")) == 429);
@@ -120,11 +136,11 @@ TEST_CASE("every route is served while the budget lasts, and stopped by a limit 
     CAPTURE(example.path);
     Gateway budgeted;
     budgeted.Limit(LimitUnit::kMicroUsd, 10'000);
-    CHECK(budgeted.Try(Post(example.path, example.body)) == 0);
+    CHECK(budgeted.Try(example.Request()) == 0);
     Gateway limited;
     limited.Limit(LimitUnit::kRequests, 1);
     limited.Spend(1);
-    CHECK(limited.Try(Post(example.path, example.body)) == 429);
+    CHECK(limited.Try(example.Request()) == 429);
   }
 }
 
@@ -132,9 +148,7 @@ TEST_CASE("a forbidden model is rejected on every route, wherever the request na
   for (const Example& example : AllExamples()) {
     Gateway gateway;
     gateway.key.denied_models = {"big"};
-    const auto with = [&](const std::string& member) {
-      return gateway.Try(Post(example.path, "{" + member + "," + example.body.substr(1)));
-    };
+    const auto with = [&](const std::string& member) { return gateway.Try(example.Request(member + ",")); };
     for (const char* member :
          {R"("models":["gpt-4o","big"])", R"("tools":[{"type":"advisor","model":"big"}])",
           R"("fallbacks":[{"model":"big"}])", R"("fallbacks":["big"])", R"("requests":[{"params":{"model":"big"}}])",

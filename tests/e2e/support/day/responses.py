@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import base64
 import math
+import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -156,10 +158,19 @@ def converse_stream(usage: Usage) -> Stream:
     )
 
 
+def invoke_stream(usage: Usage) -> Stream:
+    opening, content, ending = (
+        b"".join(frame("chunk", {"bytes": base64.b64encode(data).decode()}) for data in re.findall(b"data: (.*)", part))
+        for part in messages_stream(usage)[:3]
+    )
+    return Stream(opening, content, ending, "application/vnd.amazon.eventstream")
+
+
 # The last segment of a path selects the protocol.
 STREAMS: dict[str, Callable[[Usage], Stream]] = {
     "messages": messages_stream,
     "responses": responses_stream,
     "completions": chat_stream,
     "converse-stream": converse_stream,
+    "invoke-with-response-stream": invoke_stream,
 }

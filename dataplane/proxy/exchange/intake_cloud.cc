@@ -1,0 +1,76 @@
+// Turns the request of a client in its mode for Bedrock or Vertex AI into plain Messages, before any rule reads it.
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "dataplane/http/headers/forwarded.h"
+#include "dataplane/http/routes/cloud_modes.h"
+#include "dataplane/proxy/exchange/stages.h"
+#include "dataplane/routing/router/cloud_names.h"
+#include "dataplane/translate/clouds/client_mode.h"
+
+namespace aurora::exchange {
+namespace {
+
+class UnwrapJob final : public steps::Job {
+ public:
+  UnwrapJob(const routes::RouteInfo& route, std::string_view body) : route_(route), body_(body) {}
+
+  void Run() override { plain = clouds::ReadCloudRequest(route_, body_); }
+  // The tree of values, and up to three copies of a request for a token count.
+  uint64_t work_bytes() const override { return 6 * uint64_t{body_.size()}; }
+
+  clouds::PlainRequest plain;
+
+ private:
+  const routes::RouteInfo& route_;
+  const std::string_view body_;
+};
+
+std::string PlainHeaders(std::string_view lines, const clouds::PlainRequest& plain, bool bedrock) {
+  std::vector<std::string> replaced = {"content-type", "accept"};
+  if (bedrock && plain.betas.has_value()) {
+    replaced.emplace_back("anthropic-beta");
+  }
+
+  std::string headers = heads::WithoutHeaders(lines, replaced) + "Content-Type: application/json\r\n";
+  if (plain.betas.has_value() && !plain.betas->empty()) {
+    headers += "anthropic-beta: " + *plain.betas + "\r\n";
+  }
+  return headers;
+}
+
+Ended OnUnwrapped(State& s, clouds::PlainRequest& plain, Outbox& out) {
+  if (!plain.error.empty()) {
+    return admission::ClientError(400, plain.error_code, plain.error);
+  }
+  if (s.may_hand_over()) {  // Another node gets the client's path, so it needs the client's body.
+    s.KeepRequest(&State::Workflows::received);
+  }
+
+  const bool bedrock = s.request.route().matching == routes::Matching::kBedrockClaude;
+  const model::ProviderType cloud = bedrock ? model::ProviderType::kBedrock : model::ProviderType::kVertex;
+  const std::string_view asked = s.request.path_names_model() ? s.request.model_in_path() : plain.model;
+  std::string member = R"("model":)";
+  llm::AppendJsonString(member, routing::NameForCloudClient(s.admission.catalog(), s.admission.key(), cloud, asked));
+  plain.body.insert(1, member + ",");
+
+  s.request.MoveToRoute(routes::PlainRouteOf(s.request.route()), PlainHeaders(s.request.headers(), plain, bedrock),
+                        plain.body);
+  return Intake(s).ContinueBody(out);
+}
+
+}  // namespace
+
+Ended Intake::UnwrapCloudRequest(Outbox& out) {
+  constexpr size_t kOnLoopBytesMax = size_t{256} << 10;
+  const auto job = std::make_shared<UnwrapJob>(s_.request.route(), s_.request.body());
+  const auto then = [&s = s_, job](Outbox& later) { return OnUnwrapped(s, job->plain, later); };
+  if (s_.context.options.offloads && s_.request.body().size() > kOnLoopBytesMax) {
+    return s_.Offload(job, then, out);
+  }
+  job->Run();
+  return then(out);
+}
+
+}  // namespace aurora::exchange

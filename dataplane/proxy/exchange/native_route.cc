@@ -1,0 +1,131 @@
+#include "dataplane/proxy/exchange/native_route.h"
+
+#include <span>
+#include <string>
+
+#include "dataplane/http/headers/betas.h"
+#include "dataplane/http/payload/json_members.h"
+#include "dataplane/proxy/exchange/attempts/fallback.h"
+#include "dataplane/proxy/exchange/stages.h"
+#include "dataplane/proxy/exchange/tools.h"
+#include "dataplane/routing/health/ids.h"
+#include "dataplane/translate/clouds/bedrock_request.h"
+
+namespace aurora::exchange {
+
+// A policy may differ by credential, model and operation, and streaming has a permission of its own.
+uint64_t NativeRoute::RouteId(std::string_view betas) const {
+  const model::Provider& provider = *s_.attempts.provider();
+  const std::string_view parts =
+      s_.context.arena->Join({provider.authority, provider.base_path, " ", s_.attempts.credential_id(), " ",
+                              s_.request.route().path, s_.request.stream() ? " stream " : " ", betas});
+  return health::IdBelow(s_.attempts.latest().target_id, parts);
+}
+
+uint64_t NativeRoute::BetasId() const {
+  return RouteId("betas:" + heads::AnthropicBetas(s_.request.headers()));
+}
+
+void NativeRoute::Plan(translation::Task& task) const {
+  using translation::NativeUse;
+  const bool bedrock = task.provider->type == model::ProviderType::kBedrock;
+  if (!bedrock && task.provider->type != model::ProviderType::kAzure) {
+    return;
+  }
+
+  const clouds::RefusalMemory& memory = s_.context.tools->refusals;
+  const Attempts::Latest& latest = s_.attempts.latest();
+  const uint64_t caller = s_.attempts.route().requester.caller;
+  if (latest.common_route || (!memory.empty() && memory.Has(RouteId(), caller, s_.context.now))) {
+    // Another target may serve what the common route cannot, unless it needs an object that is stored here.
+    const bool has_fallback = s_.attempts.route().count > 1 && !s_.request.MayBelongToOtherAccount(404);
+    task.native = has_fallback ? NativeUse::kNever : NativeUse::kLastResort;
+  } else if (latest.known_betas || (!memory.empty() && memory.Has(BetasId(), caller, s_.context.now))) {
+    task.native = NativeUse::kKnownBetas;
+  } else {
+    task.native = NativeUse::kPreferred;
+  }
+
+  // A guardrail must not be lost on the way to Converse, and a client must not replace the operator's.
+  const model::TargetDefaults* const defaults = s_.attempts.defaults();
+  if (bedrock && (defaults == nullptr || llm::FindMember(defaults->extra_body, "guardrailConfig").empty())) {
+    task.guardrail_config =
+        clouds::GuardrailConfigOf(s_.context.arena->Join({task.provider->constant_lines, s_.request.headers()}));
+  }
+}
+
+http::Head NativeRoute::DecodeHead(Lane& lane, const http::Head& head) {
+  translation::Translation& translation = *lane.attempt->translation;
+  if (head.status >= 400) {
+    translation.ExpectNoInvokeStream();
+  }
+
+  http::Head decoded = head;
+  if (translation.invoke_stream() == nullptr || head.status != 200 || !answer::HasFrames(head)) {
+    return decoded;
+  }
+  for (http::Header& header : std::span(decoded.headers).first(decoded.header_count)) {
+    if (header.id == http::HeaderId::kContentType) {
+      header.value = dialect::kServerSentEvents;
+    } else if (header.id == http::HeaderId::kContentEncoding && !answer::IsIdentity(head)) {
+      translation.invoke_stream()->ExpectCompressed();
+      header.value = "identity";
+    }
+  }
+  return decoded;
+}
+
+std::string_view NativeRoute::DecodeBody(Lane& lane, std::string_view bytes) {
+  clouds::InvokeStreamDecoder* const decoder = lane.attempt->translation->invoke_stream();
+  // In other phases the bytes are the rest of a response that was given up.
+  if (decoder == nullptr || (lane.phase != Phase::kPreview && lane.phase != Phase::kRelay)) {
+    return bytes;
+  }
+  std::string events;
+  decoder->Read(bytes, events);
+  return s_.context.arena->Copy(events);
+}
+
+// Only a success shows that the route or a beta was the obstacle, and not the credential or the model.
+void NativeRoute::Remember() {
+  const Attempts::Latest& latest = s_.attempts.latest();
+  const uint64_t caller = s_.attempts.route().requester.caller;
+  if (latest.route_closed && !TakesNativeRoute(*s_.lane)) {
+    s_.context.tools->refusals.Add(RouteId(), caller, s_.context.now);
+  } else if (latest.known_betas) {
+    s_.context.tools->refusals.Add(BetasId(), caller, s_.context.now);
+  }
+}
+
+std::optional<Ended> NativeRoute::OnResponse(const http::Head& head, llm::FailureClass in_body, std::string_view body,
+                                             Outbox& out) {
+  using clouds::Refusal;
+  Attempts::Latest& latest = s_.attempts.latest();
+  const bool may_repeat = !latest.common_route && s_.replayable();
+  const Refusal refusal =
+      may_repeat ? clouds::RefusalOf(latest.provider->type, head.status, in_body, body) : Refusal::kNone;
+  if (refusal == Refusal::kNone) {
+    if (head.status < 300) {
+      Remember();
+    } else if (TakesNativeRoute(*s_.lane)) {
+      s_.lane->attempt->translation->ExpectNativeError(head.Value("x-amzn-errortype"));
+    }
+    return std::nullopt;
+  }
+
+  if (refusal == Refusal::kBeta && !latest.known_betas) {
+    latest.known_betas = true;
+  } else {
+    latest.common_route = true;
+    latest.route_closed = refusal == Refusal::kRoute;
+  }
+
+  Fallback(s_.attempts).RepeatOnOtherRoute(head.status);
+  s_.tracer.EndAttempt(AttemptFailure::kNone, s_.request.age());
+  s_.lane->phase = Phase::kBackoff;
+  out.close_upstream = true;
+  out.upstream.Clear();  // It may lie in the translation, which is replaced.
+  return std::optional<Ended>(std::in_place, Dispatch(s_).Translate(out));
+}
+
+}  // namespace aurora::exchange

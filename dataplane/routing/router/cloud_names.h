@@ -1,0 +1,17 @@
+// Finds the model that a client means by a cloud's name for Claude, such as "us.anthropic.claude-opus-4-6-v1".
+// Source: docs/clouds.md#model-names. Thread: pure.
+// Always: the result is a name that the client could have sent, so it grants no access.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "dataplane/base/types/snapshot.h"
+
+namespace aurora::routing {
+
+// `cloud` is the one that the client believes it calls. Returns `name` if it is known here, or if no other one is.
+std::string NameForCloudClient(const model::Catalog& catalog, const model::AuthKey& key, model::ProviderType cloud,
+                               std::string_view name);
+
+}  // namespace aurora::routing

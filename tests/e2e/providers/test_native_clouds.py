@@ -1,0 +1,200 @@
+"""Claude and GPT on the native routes of the clouds, and Anthropic's clients in their cloud modes."""
+
+import json
+from collections.abc import Iterator
+from typing import Any
+
+import anthropic
+import botocore.session
+import pytest
+from support.billed_cluster import admin, new_key
+from support.native_clouds import Json, NativeClouds, native_clouds, without_network
+
+CLAUDE, PROFILE = "claude-sonnet-4-5", "us.anthropic.claude-sonnet-4-5-20250929-v1:0"
+BEDROCK, AZURE, GPT = f"bedrock/{PROFILE}", f"azure/{CLAUDE}", "bedrock/us.openai.gpt-5.6-sol"
+COMPUTER = {"type": "computer_20250124", "name": "computer", "display_width_px": 8, "display_height_px": 8}
+GUARDRAIL = {"guardrailIdentifier": "g1", "guardrailVersion": "2"}
+
+
+def ask(model: str, text: str = "hello", **more: Any) -> Json:
+    return {"model": model, "max_tokens": 50, "messages": [{"role": "user", "content": text}], **more}
+
+
+@pytest.fixture(scope="module")
+def running() -> Iterator[NativeClouds]:
+    with native_clouds() as clouds:
+        yield clouds
+
+
+@pytest.fixture
+def clouds(running: NativeClouds) -> NativeClouds:
+    running.begin()
+    return running
+
+
+@pytest.mark.parametrize("stream", [False, True])
+@pytest.mark.parametrize("model", [BEDROCK, AZURE])
+def test_claude_gets_what_the_client_sent(clouds: NativeClouds, model: str, stream: bool) -> None:
+    fields = {
+        "safeguards": [{"type": "dangerous_tool_use"}],
+        "context_management": {"edits": [{"type": "compact_20260112"}]},
+        "tools": [COMPUTER, {"name": "late", "input_schema": {"type": "object"}, "defer_loading": True}],
+    }
+    betas = ["compact-2026-01-12", "computer-use-2025-01-24", "compact-2099-01-01"]
+    headers = {"anthropic-beta": ",".join(betas), "accept": "text/event-stream"}
+    response = clouds.post("/v1/messages", ask(model, stream=stream, **fields), headers)
+    assert response.status == 200 and b"tool_use" in response.body, response.body
+    assert (b"event: message_stop\n" in response.body) == stream
+
+    (call,) = clouds.calls
+    assert {name: call.body[name] for name in fields} == fields and call.betas == betas
+    (row,) = clouds.rows(1)
+    at_list_price = 7 * 3000 + 5 * 15000 + 1000 * 300 + 100 * 3750
+    assert int(row["cost_nano_usd"]) == round(at_list_price * (1.1 if model == BEDROCK else 1))
+
+
+@pytest.mark.parametrize("model", [BEDROCK, AZURE])
+def test_the_cloud_counts_tokens(clouds: NativeClouds, model: str) -> None:
+    body = {"model": model, "messages": ask(model)["messages"], "tools": [COMPUTER]}
+    assert clouds.post("/v1/messages/count_tokens", body).json() == {"input_tokens": 42}
+
+
+@pytest.mark.parametrize("stream", [False, True])
+@pytest.mark.parametrize(
+    ("path", "model", "route"),
+    [
+        ("/v1/chat/completions", GPT, "chat"),
+        ("/v1/responses", GPT, "responses"),
+        ("/v1/messages", GPT, "responses"),
+        ("/v1/chat/completions", "bedrock/openai.gpt-oss-120b-1:0", "chat"),
+        ("/v1/responses", "bedrock/openai.gpt-oss-120b-1:0", "converse"),
+        ("/v1/chat/completions", BEDROCK, "converse"),
+        ("/v1/chat/completions", AZURE, "azure"),
+        ("/v1/responses", AZURE, "azure"),
+    ],
+)
+def test_model_and_client_select_the_route(
+    clouds: NativeClouds, path: str, model: str, route: str, stream: bool
+) -> None:
+    body = {"model": model, "input": "hello"} if path == "/v1/responses" else ask(model)
+    response = clouds.post(path, body | {"stream": stream})
+    assert b"hello" in response.body and clouds.routes() == [route]
+    if stream and route == "chat":
+        assert clouds.calls[0].body["stream_options"] == {"include_usage": True} and b"usage" not in response.body
+
+
+@pytest.mark.parametrize(
+    ("path", "model", "status", "routes"),
+    [
+        ("/v1/messages", BEDROCK + "a", 403, ["invoke", "converse"]),
+        ("/v1/messages", BEDROCK + "b", 405, ["invoke", "converse"]),
+        ("/v1/chat/completions", GPT + "-a", 404, ["chat", "converse"]),
+        ("/v1/messages", AZURE + "-a", 401, ["azure", "chat"]),
+        ("/v1/chat/completions", AZURE + "-b", 404, ["azure", "chat"]),
+    ],
+)
+def test_a_closed_route_falls_back(clouds: NativeClouds, path: str, model: str, status: int, routes: list[str]) -> None:
+    clouds.closed[routes[0]] = status
+    response = clouds.post(path, ask(model, "hello " * 30_000))  # It is translated on another thread.
+    assert response.status == 200 and b"hello" in response.body and clouds.routes() == routes
+
+
+def test_what_only_a_closed_route_serves_gets_its_error_or_another_target(clouds: NativeClouds) -> None:
+    clouds.closed["invoke"] = 403
+    error = clouds.post("/v1/messages", ask(BEDROCK, tools=[COMPUTER])).json()["error"]
+    assert error == {"type": "permission_error", "message": "not authorized to perform this action"}
+    clouds.alias("either", {"model": BEDROCK}, {"model": AZURE, "order": 1})
+    assert clouds.post("/v1/messages", ask("either", tools=[COMPUTER])).status == 200
+
+
+def test_an_unknown_beta_costs_only_itself(clouds: NativeClouds) -> None:
+    response = clouds.post("/v1/messages", ask(BEDROCK), {"anthropic-beta": "new-2099-01-01,effort-2025-11-24"})
+    assert clouds.routes() == ["invoke", "invoke"] and clouds.calls[1].betas == ["effort-2025-11-24"]
+    assert "new-2099-01-01" in response.headers["x-aurora-dropped"]
+
+
+def test_a_request_that_translation_repairs_is_still_served(clouds: NativeClouds) -> None:
+    content = [{"type": "text", "text": ""}, {"type": "text", "text": "hello"}]
+    assert clouds.post("/v1/messages", ask(BEDROCK, messages=[{"role": "user", "content": content}])).status == 200
+    assert clouds.routes() == ["invoke", "converse"]
+
+
+def test_a_full_context_window_is_reported_in_the_words_of_anthropic(clouds: NativeClouds) -> None:
+    error = clouds.post("/v1/messages", ask(BEDROCK, "fail context", stream=True)).json()["error"]
+    assert error["message"].startswith("prompt is too long") and clouds.routes() == ["invoke"]
+
+
+def test_a_bedrock_guardrail_is_never_lost(clouds: NativeClouds) -> None:
+    headers = {f"X-Amzn-Bedrock-{name}": value for name, value in GUARDRAIL.items()}
+    clouds.alias("guarded", {"model": BEDROCK, "extra_body": {"guardrailConfig": GUARDRAIL}})
+    clouds.post("/v1/messages", ask("guarded"), dict.fromkeys(headers, "9"))
+    clouds.post("/v1/chat/completions", ask(GPT, guardrailConfig=GUARDRAIL))
+    clouds.closed["invoke"] = 403
+    clouds.post("/v1/messages", ask(BEDROCK), headers)
+
+    assert clouds.calls.pop(2).headers["x-amzn-bedrock-guardrailidentifier"] == "g1"
+    assert [(call.route, call.body.get("guardrailConfig")) for call in clouds.calls] == [("converse", GUARDRAIL)] * 3
+
+
+def test_guardrails_read_the_stream_of_invoke_model(clouds: NativeClouds) -> None:
+    spec = {"type": "regex_block", "direction": "output", "user_path": clouds.user_path}
+    admin(clouds.node, "PUT", "guardrails/out?wait=all", {**spec, "config": {"patterns": ["top secret"]}})
+    assert b"message_stop" in clouds.post("/v1/messages", ask(BEDROCK, stream=True)).body
+    blocked = clouds.post("/v1/messages", ask(BEDROCK, "top secret", stream=True)).body
+    assert b"guardrail" in blocked and b"secret" not in blocked
+
+
+def test_a_response_that_bedrock_stores_belongs_to_its_team(clouds: NativeClouds) -> None:
+    body = {"model": GPT, "input": "hello"}
+    body["previous_response_id"] = clouds.post("/v1/responses", body).json()["id"]
+    assert clouds.post("/v1/responses", body).status == 200
+    assert clouds.calls[1].body["previous_response_id"] == "resp_1"
+    response = clouds.post("/v1/responses", body, {"x-api-key": new_key(clouds.node, "/other")})
+    assert response.status in (400, 404) and len(clouds.calls) == 2
+
+
+def test_a_clouds_name_finds_an_alias_or_that_cloud(clouds: NativeClouds) -> None:
+    clouds.alias("claude-haiku-4-5", {"model": AZURE})
+    vertex = "/v1/projects/x/locations/y/publishers/anthropic/models"
+    clouds.post("/model/eu.anthropic.claude-haiku-4-5-20251001-v1%3A0/invoke", ask("ignored"))
+    clouds.post(f"{vertex}/claude-haiku-4-5@20251001:rawPredict", ask("ignored"))
+    clouds.post(f"/model/{PROFILE}/invoke", ask("ignored"))
+    clouds.post(f"{vertex}/{CLAUDE}:rawPredict", ask("ignored"))
+    assert clouds.routes() == ["azure", "azure", "invoke", "vertex"]
+
+
+def check_anthropic_client(client: Any) -> None:
+    for model in (BEDROCK, AZURE, f"vertex/{CLAUDE}", f"anthropic/{CLAUDE}", "openai/gpt-4o"):
+        assert client.messages.create(**ask(model)).content[0].text == "hello"
+        with client.beta.messages.stream(**ask(model, "one two"), betas=["effort-2025-11-24"]) as stream:
+            assert stream.get_final_text() == "one two"
+    with client.messages.stream(**ask(BEDROCK, "x" * 300_000)) as stream:
+        assert stream.get_final_text() == "x" * 300_000
+    with pytest.raises(anthropic.NotFoundError, match="There is no model"):
+        client.messages.create(**ask("unknown"))
+    with pytest.raises(anthropic.APIError, match="busy on purpose"):
+        list(client.messages.create(**ask(BEDROCK, "fail later"), stream=True))
+    assert client.messages.count_tokens(model=AZURE, messages=ask("")["messages"]).input_tokens == 42
+
+
+@without_network
+def test_the_sdks_of_the_clouds_reach_any_target() -> None:
+    with native_clouds() as clouds:
+        url, key = clouds.node.url, clouds.key
+        check_anthropic_client(anthropic.AnthropicBedrock(base_url=url, api_key=key, aws_region="us-east-1"))
+        check_anthropic_client(
+            anthropic.AnthropicVertex(base_url=f"{url}/v1", access_token=key, region="global", project_id="x")
+        )
+        check_anthropic_client(anthropic.AnthropicFoundry(base_url=f"{url}/anthropic", api_key=key))
+        assert {call.status for call in clouds.calls} == {200}
+
+        amazon = botocore.session.get_session().create_client(
+            "bedrock-runtime", "us-east-1", endpoint_url=url, aws_access_key_id=key, aws_secret_access_key="x"
+        )
+        body = json.dumps(ask("") | {"anthropic_version": "bedrock-2023-05-31"})
+        events = amazon.invoke_model_with_response_stream(modelId=AZURE, body=body)["body"]
+        types = [json.loads(event["chunk"]["bytes"])["type"] for event in events]
+        assert (types[0], types[-1]) == ("message_start", "message_stop")
+        assert amazon.count_tokens(modelId=BEDROCK, input={"invokeModel": {"body": body}})["inputTokens"] == 42
+        with pytest.raises(amazon.exceptions.ResourceNotFoundException, match="There is no model"):
+            amazon.invoke_model(modelId="unknown", body=body)
