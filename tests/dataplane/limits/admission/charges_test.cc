@@ -52,6 +52,9 @@ class Rig final : public Keeper {
   void Wake() override { ++wakes; }
   Duration ConfirmationTime() const override { return Duration::Millis(500); }
   Duration RetryAfter(quota::Index limit, int64_t units) override { return keeper.RetryAfter(Now(), limit, units); }
+  bool Pin(std::span<CountedLimit> /*instances*/) override { return true; }  // They use the place of their default.
+  void AwaitCollection() override { words[0].fresh += std::exchange(collected, 0); }
+  void Alert(const CountedLimit& /*instance*/, int percent) override { alerted = percent; }
 
   quota::Moment Now() const { return {Instant::FromMicros(1'000'000 + ms_ * 1000), 1'767'571'200 + ms_ / 1000}; }
 
@@ -64,6 +67,8 @@ class Rig final : public Keeper {
   model::Price price = PriceOf(1'000'000);  // 0.000001 USD a token
   bool known = true;
   int wakes = 0;
+  int64_t collected = 0;  // from the first word, and not published yet
+  int alerted = 0;
   Charges charges{words, 0, *this, {Duration::Millis(30)}};
 };
 
@@ -88,6 +93,21 @@ TEST_CASE("a request takes its estimate and pays what it cost") {
   Hold* const third = rig.Start();
   CHECK(third->booked.tokens < 100);  // it has learnt
   rig.charges.Cancel(third);
+}
+
+TEST_CASE("a person's budget alerts also if the request ends while the keeper collects its estimate") {
+  Rig rig;
+  model::CountedLimits each = {rig.Place(1, LimitUnit::kMicroUsd, LimitWindow::kMonth, 10'000)};
+  each[0].alert_percent = 10;
+  rig.shared->defaults["/team"] = &each;
+  rig.key.user_path = "/team/ann";
+  Hold* const hold = rig.Start();
+  REQUIRE(rig.charges.Admit(*hold).limit == nullptr);
+
+  rig.collected = rig.words[0].fresh.exchange(0);
+  REQUIRE(rig.collected > 0);
+  rig.charges.End(hold, {.tokens = 1000, .nano_usd = 1'000'000}, 10);
+  CHECK(rig.alerted == 10);
 }
 
 TEST_CASE("a guess that is larger than the whole limit keeps out no request, but a prompt that is does") {
