@@ -173,7 +173,8 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
       to.write(request, target, workspace.arena, losses, out.plan.tools, out.body);
       out.body.insert(out.body.size() - 1, vendor_members);
     }
-    out.plan.stream_usage = request.stream_usage;
+    out.plan.stream_usage =
+        request.client == client ? request.stream_usage : root["stream_options"]["include_usage"].is_true();
     if (const auto settings = InfoOf(client).response.repeat_settings; settings != nullptr) {
       out.plan.settings = settings(root, facts.instructions);
     }

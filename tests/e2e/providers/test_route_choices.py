@@ -15,11 +15,6 @@ OK = polyglot.Said("", "ok", [])
 HI = [{"role": "user", "content": "hi"}]
 LIMIT = {"code": "rate_limit_exceeded", "type": "tokens", "message": "Rate limit reached."}
 TOML = """
-[providers.two]
-type = "openai"
-base_url = "http://{0}/v1"
-api_keys = ["limited", "free"]
-models = ["m", "unpriced"]
 [providers.one]
 type = "openai"
 base_url = "http://{0}/v1"
@@ -64,6 +59,9 @@ def gateway(request):
     own = Gateway(**getattr(request, "param", {}))
     try:
         key = own.node.start().create_key()[1]
+        two = {"type": "openai", "base_url": f"http://{own.provider.host}:{own.provider.port}/v1"}
+        two |= {"credentials": [{"api_key": "limited"}, {"api_key": "free"}], "models": ["m", "unpriced"]}
+        admin(own.node, "PUT", "providers/two?wait=all", two)
         price = {"input_per_mtok": 0, "output_per_mtok": 0, "per_request": 1.0025}
         admin(own.node, "PUT", "model-pricing/one%2Fm?wait=all", price)
         own.openai = openai.OpenAI(base_url=f"{own.node.url}/v1", api_key=key, max_retries=0)
@@ -128,7 +126,8 @@ def test_a_batch_may_name_only_models_that_its_provider_knows(gateway):
     def create(model):
         gateway.script = [response_of(200, {"id": f"msgbatch_{len(gateway.arrivals)}", "type": "message_batch"})]
         params = {"model": model, "max_tokens": 9, "messages": HI}
-        return gateway.anthropic.messages.batches.create(requests=[{"custom_id": "1", "params": params}])
+        client = gateway.anthropic.with_options(default_headers={"x-aurora-provider": "claude"})
+        return client.messages.batches.create(requests=[{"custom_id": "1", "params": params}])
 
     for alias in ("smart", "claude-opus-4-5"):
         admin(gateway.node, "PUT", f"aliases/{alias}?wait=all", {"targets": [{"model": "claude/claude-sonnet-4-5"}]})

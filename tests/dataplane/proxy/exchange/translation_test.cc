@@ -203,7 +203,7 @@ TEST_CASE("nothing follows the last event of a stream, however its connection en
       {"/v1/messages", kStreamedAsk, AnthropicStart() + AnthropicEnd()},
       {"/p/anthropic/v1/messages", kStreamedAsk, AnthropicStart() + AnthropicEnd() + ": ping\n\n"},
       {"/v1/chat/completions", kStreamedAsk, AnthropicStart() + AnthropicEnd()},
-      {"/v1/chat/completions", kGpt, "data: {}\n\ndata: [DONE]\n\n"},
+      {"/v1/chat/completions", R"({"model":"gpt-4o","stream":true})", "data: {}\n\ndata: [DONE]\n\n"},
       {"/v1/responses", kGpt, EventNamed("response.incomplete", "")},
       {"/v1/responses", kGpt, EventNamed("response.completed", R"(,"x":")" + std::string(100'000, 'x') + "\"")},
   };
