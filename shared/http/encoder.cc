@@ -48,7 +48,12 @@ struct Decimal {
 }  // namespace
 
 void Buffer::AppendDecimal(uint64_t value) {
-  Append(Decimal(value).view());
+  const auto [end, error] = std::to_chars(begin_ + size_, begin_ + capacity_, value);
+  if (error == std::errc()) [[likely]] {
+    size_ = static_cast<size_t>(end - begin_);
+  } else {
+    overflow_ = true;
+  }
 }
 
 void Buffer::Header(std::string_view name, std::string_view value) {
@@ -62,7 +67,7 @@ void Buffer::Header(std::string_view name, std::string_view value) {
   std::memcpy(at, ": ", 2);
   at += 2;
   if (value.empty()) {  // its data() may be null, which memcpy does not allow
-  } else if (SkipText(value.data(), value.data() + value.size()) == value.data() + value.size()) [[likely]] {
+  } else if (IsText(value)) [[likely]] {
     std::memcpy(at, value.data(), value.size());
     at += value.size();
   } else {

@@ -73,7 +73,7 @@ const char* StatusLine(const char* at, const char* end, Head* head) {
 
 // "name: value\r\n"
 const char* HeaderLine(const char* at, const char* end, Header* header) {
-  const char* const name_end = Skip(at, end, kToken);
+  const char* const name_end = Skip(SkipUsualName(at, end), end, kToken);
   if (name_end == at || name_end == end || *name_end != ':') {
     return nullptr;
   }

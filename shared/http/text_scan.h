@@ -4,6 +4,8 @@
 
 #include <bit>
 #include <cstdint>
+#include <cstring>
+#include <string_view>
 
 #if defined(__SSE2__)
 #include <emmintrin.h>
@@ -29,6 +31,37 @@ inline const char* SkipText(const char* at, const char* end) {
   while (at != end && *at >= 0x20 && *at < 0x7f) {
     ++at;
   }
+  return at;
+}
+
+// Whether all bytes are 0x20..0x7e. Most values are short, so it reads words, of which the last may overlap.
+inline bool IsText(std::string_view text) {
+  constexpr uint64_t kOnes = 0x0101010101010101;
+  const char* const end = text.data() + text.size();
+  if (text.size() < sizeof kOnes || text.size() > 2 * sizeof kOnes) {
+    return SkipText(text.data(), end) == end;
+  }
+
+  const auto high_bits_of_others = [](const char* at) {
+    uint64_t word = 0;
+    std::memcpy(&word, at, sizeof word);
+    return (word | (word + kOnes) | (word - 0x20 * kOnes)) & 0x80 * kOnes;
+  };
+  return (high_bits_of_others(text.data()) | high_bits_of_others(end - sizeof kOnes)) == 0;
+}
+
+// Skips letters and '-', of which nearly all names of headers consist. It may stop early.
+inline const char* SkipUsualName(const char* at, [[maybe_unused]] const char* end) {
+#if defined(__SSE2__)
+  if (end - at >= 16) {
+    const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(at));
+    const __m128i lower = _mm_or_si128(bytes, _mm_set1_epi8(0x20));
+    const __m128i letters =
+        _mm_and_si128(_mm_cmpgt_epi8(lower, _mm_set1_epi8('a' - 1)), _mm_cmplt_epi8(lower, _mm_set1_epi8('z' + 1)));
+    const __m128i usual = _mm_or_si128(letters, _mm_cmpeq_epi8(bytes, _mm_set1_epi8('-')));
+    return at + std::countr_one(static_cast<uint32_t>(_mm_movemask_epi8(usual)));
+  }
+#endif
   return at;
 }
 

@@ -36,6 +36,7 @@ class Ring {
     // The next slot was last used a whole round ago, so it has left the cache. The first level would lose it again
     // before the next Push.
     const auto* const next = reinterpret_cast<const char*>(&slots_[(tail + 1) % kCapacity]);
+#pragma GCC unroll 32
     for (size_t at = 0; at < sizeof(T); at += 64) {
       __builtin_prefetch(next + at, 1, 2);
     }

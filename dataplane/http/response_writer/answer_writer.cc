@@ -1,11 +1,11 @@
 #include "dataplane/http/response_writer/answer_writer.h"
 
-#include <algorithm>
 #include <cstring>
 #include <span>
 #include <string>
 
 #include "shared/base/check.h"
+#include "shared/http/text_scan.h"
 
 namespace aurora::answer {
 namespace {
@@ -34,10 +34,9 @@ size_t IdsBound(const RequestIds& ids) {
 
 // A client can choose the name of a model, so that may hold any character.
 void AppendTarget(http::Buffer& buffer, const RequestIds& ids) {
-  const auto is_printable = [](char c) { return c > ' ' && c <= '~'; };
   buffer.Append("x-aurora-target: ");
   buffer.Append(ids.provider);
-  if (!ids.model.empty() && std::ranges::all_of(ids.model, is_printable)) {
+  if (!ids.model.empty() && http::IsText(ids.model)) {
     buffer.Append("/");
     buffer.Append(ids.model);
   }
@@ -140,13 +139,17 @@ void InsertCost(int64_t nano_usd, memory::Arena& arena, memory::Pieces& client) 
   http::Buffer lines(std::span<char>(text, kBytesMax));
   lines.Append(kStatusLine);
   lines.Append("x-aurora-cost-usd: ");
-  lines.AppendDecimal(static_cast<uint64_t>(nano_usd) / kNanosPerUsd);
+  if (const uint64_t usd = static_cast<uint64_t>(nano_usd) / kNanosPerUsd; usd > 0) {
+    lines.AppendDecimal(usd);
+  } else {
+    lines.Append("0");
+  }
 
-  // A leading 1 keeps the zeros of the fraction, and the point then replaces it.
-  char* const point = text + lines.size();
-  lines.AppendDecimal(kNanosPerUsd + static_cast<uint64_t>(nano_usd) % kNanosPerUsd);
-  *point = '.';
-  lines.Append("\r\n");
+  lines.Append(".000000000\r\n");
+  char* digit = text + lines.size() - http::kCrlf.size();
+  for (auto rest = static_cast<uint32_t>(static_cast<uint64_t>(nano_usd) % kNanosPerUsd); rest > 0; rest /= 10) {
+    *--digit = static_cast<char>('0' + rest % 10);
+  }
   client.ReplacePrefix(kStatusLine, lines.view());
 }
 

@@ -43,6 +43,20 @@ const std::vector<std::string>& Seeds() {
   return seeds;
 }
 
+TEST_CASE("IsText and SkipUsualName judge every byte at every position") {
+  for (size_t size = 1; size <= 20; ++size) {
+    for (size_t at = 0; at < size; ++at) {
+      for (int byte = 0; byte < 256; ++byte) {
+        std::string text(size, 'a');
+        text[at] = static_cast<char>(byte);
+        const bool skipped = SkipUsualName(text.data(), text.data() + size) > text.data() + at;
+        REQUIRE(IsText(text) == (byte >= ' ' && byte <= '~'));
+        REQUIRE((!skipped || IsToken(text)));
+      }
+    }
+  }
+}
+
 TEST_CASE("usual heads are taken without llhttp") {
   Head head;
   for (const std::string& seed : {Seeds()[0], Seeds()[1], Seeds()[2]}) {
