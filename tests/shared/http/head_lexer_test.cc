@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "shared/base/rng.h"
+#include "shared/http/encoder.h"
 #include "shared/http/head_parser.h"
 #include "shared/http/text_scan.h"
 #include "tests/support/test.h"
