@@ -22,6 +22,9 @@ void AddNumbers(const v1::UsageGroup& group, nlohmann::ordered_json& out) {
   out["input_tokens"] = group.input_tokens();
   out["output_tokens"] = group.output_tokens();
   out["cost_usd"] = group.cost_usd();
+  if (group.estimated() > 0) {
+    out["estimated"] = group.estimated();
+  }
 }
 
 std::string KeyUsageBody(const v1::ReadKeyUsage& read, v1::GetUsageSummaryResponse usage) {
@@ -60,6 +63,7 @@ void AddGroup(const v1::UsageGroup& more, v1::UsageGroup* sum) {
   sum->set_input_tokens(sum->input_tokens() + more.input_tokens());
   sum->set_output_tokens(sum->output_tokens() + more.output_tokens());
   sum->set_cost_nano_usd(sum->cost_nano_usd() + more.cost_nano_usd());
+  sum->set_estimated(sum->estimated() + more.estimated());
   sum->set_cost_usd(static_cast<double>(sum->cost_nano_usd()) / 1e9);
 }
 

@@ -36,7 +36,7 @@ int64_t FirstPriced(const model::Catalog& catalog, const model::Facts* facts, co
       all.push_back(&found->second);
     }
   }
-  if (facts != nullptr) {
+  if (facts != nullptr && facts->estimated_from.empty()) {
     all.push_back(&facts->prices);
   }
   int64_t first = 0;
@@ -50,11 +50,11 @@ int64_t FirstPriced(const model::Catalog& catalog, const model::Facts* facts, co
 }
 
 // The price in effect when the request began counts. If there was none, the first later one does: an operator who
-// stores a missing price and then recalculates past costs means it for them too.
+// stores a missing price and then recalculates past costs means it for them too. It also replaces an estimate.
 model::Charge Recalculate(const model::Catalog& catalog, model::Bill bill, int64_t now_s) {
   const model::Facts* const facts = model::FactsOf(catalog, bill.provider, bill.model);
   const model::Charge then = model::ChargeOf(catalog, facts, bill);
-  if (then.source != model::CostSource::kNone) {
+  if (then.source != model::CostSource::kNone && then.source != model::CostSource::kEstimate) {
     return then;
   }
   bill.began_s = std::max(bill.began_s, FirstPriced(catalog, facts, bill, now_s));
@@ -85,7 +85,8 @@ void PriceWiring::SaveUnpriced() {
 
 // Models on the operator's own machines need no price.
 void PriceWiring::ReportUnpriced(const model::UsageRecord& record) {
-  if (const std::shared_ptr<const model::Snapshot> snapshot = SnapshotWithCatalog(); snapshot != nullptr) {
+  const bool estimated = record.cost_source == model::CostSource::kEstimate;
+  if (const std::shared_ptr<const model::Snapshot> snapshot = SnapshotWithCatalog(); snapshot && !estimated) {
     unpriced_in_budgets_.Note(*snapshot, record);
   }
   const std::string name =
@@ -93,13 +94,21 @@ void PriceWiring::ReportUnpriced(const model::UsageRecord& record) {
   if (unpriced_.size() >= kReportedMax || !unpriced_.insert(name).second) {
     return;
   }
+
+  std::string effect = "count 0";
   if (const std::shared_ptr<const model::Catalog> catalog = snapshots_.Catalog(); catalog != nullptr) {
     const auto found = catalog->provider_by_name.find(record.provider.view());
     if (found != catalog->provider_by_name.end() && model::IsOwnMachine(catalog->providers[found->second].type)) {
       return;
     }
+    const model::Facts* const facts = model::FactsOf(*catalog, record.provider.view(), record.model.view());
+    if (estimated && facts != nullptr) {
+      effect = "are estimated at that of " + facts->estimated_from;
+    }
   }
-  const std::string text = name + " has no price, so its requests count 0; store one with aurora-ctl pricing set";
+
+  const std::string text =
+      name + " has no price, so its requests " + effect + "; store one with aurora-ctl pricing set";
   log::Warn(text, {{"event", "model_without_price"}});
   metering_.writer().SaveEvent("warning", "model_without_price", text);
 }

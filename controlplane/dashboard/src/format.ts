@@ -52,5 +52,9 @@ export function span(seconds: number): string {
 }
 
 // Requests without a price add nothing to a sum. A sum of such requests alone is not known, which is not the same as 0.
-export const spent = (sum: { cost_usd: number; unpriced: number }) => (sum.cost_usd === 0 && sum.unpriced > 0 ? "unpriced" : usd(sum.cost_usd));
-export const spentNano = (sum: { cost_nano_usd: number; unpriced: number }) => spent({ cost_usd: sum.cost_nano_usd / 1e9, unpriced: sum.unpriced });
+// A sum that includes estimated prices is marked as approximate.
+export function spent(sum: { cost_usd: number; unpriced: number; estimated?: number }): string {
+  if (sum.cost_usd === 0 && sum.unpriced > 0) return "unpriced";
+  return `${(sum.estimated ?? 0) > 0 ? "≈" : ""}${usd(sum.cost_usd)}`;
+}
+export const spentNano = (sum: { cost_nano_usd: number; unpriced: number; estimated?: number }) => spent({ ...sum, cost_usd: sum.cost_nano_usd / 1e9 });

@@ -100,7 +100,9 @@ bool AddUsage(const Scope& scope, const Object& object, dialect::Json holder, in
   tokens.tier = job.batch ? model::ServiceTier::kBatch : tokens.tier;
   requests = std::min(requests, kRequestsMax);
   Usage usage = Priced(scope, object.provider, name, tokens, requests);
-  if (usage.cost_source == model::CostSource::kNone && WithoutDate(name) != name) {
+  const bool lacks_price =
+      usage.cost_source == model::CostSource::kNone || usage.cost_source == model::CostSource::kEstimate;
+  if (lacks_price && WithoutDate(name) != name) {
     const Usage undated = Priced(scope, object.provider, WithoutDate(name), tokens, requests);
     usage = undated.cost_source == model::CostSource::kNone ? usage : undated;
   }

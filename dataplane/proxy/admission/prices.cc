@@ -1,4 +1,4 @@
-// Budgets that reject requests for models without a price.
+// Budgets that reject requests for models without a price. An estimate is not enough for them.
 #include <optional>
 #include <string>
 
@@ -14,7 +14,10 @@ namespace {
 // provider has no price for all of its models.
 std::optional<std::string_view> FindUnpriced(const model::Catalog& catalog, const model::Provider& provider,
                                              std::string_view asked, const OtherModels& others, int64_t unix_s) {
-  const auto unpriced = [&](std::string_view name) { return model::IsUnpriced(catalog, provider, name, unix_s); };
+  const auto unpriced = [&](std::string_view name) {
+    return model::IsUnpriced(catalog, provider, name, unix_s) ||
+           model::IsEstimated(catalog, provider.name, name, unix_s);
+  };
   if ((!others.readable || (asked.empty() && others.names.empty())) && unpriced("")) {
     return "";
   }

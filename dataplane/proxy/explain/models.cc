@@ -31,8 +31,9 @@ void WriteServed(const model::Catalog& catalog, const model::Model& model, const
   if (const model::Price* price = model::PriceOf(catalog, model.facts.get(), provider, model.id, unix_s)) {
     writer.Raw("input_per_mtok", UsdPerMillion(price->rates.input));
     writer.Raw("output_per_mtok", UsdPerMillion(price->rates.output));
-    writer.Text("cost_source",
-                price == model::FindPrice(catalog.prices, provider, model.id, unix_s) ? "stored" : "catalog");
+    const bool stored = price == model::FindPrice(catalog.prices, provider, model.id, unix_s);
+    const bool estimated = model::IsEstimated(catalog, provider, model.id, unix_s);
+    writer.Text("cost_source", stored ? "stored" : estimated ? "estimate" : "catalog");
   }
   std::set<std::string_view> names;
   for (const std::string& target : {id, model.id}) {

@@ -18,6 +18,13 @@ namespace {
 
 using Entry = dialect::ListedModel;
 
+// Clients would take an estimate for the model's price, so the list has none.
+const model::Price* ListedPrice(const Lister& lister, const model::Facts* facts, std::string_view provider,
+                                std::string_view name) {
+  const bool estimated = facts != nullptr && !facts->estimated_from.empty();
+  return model::PriceOf(lister.catalog, estimated ? nullptr : facts, provider, name, lister.unix_s);
+}
+
 // Of the targets that an alias tries regularly, the most expensive one. Null: one of them has no price.
 const model::Price* PriceOfAlias(const Lister& lister, const routing::Route& route, std::string_view alias) {
   const model::Catalog& catalog = lister.catalog;
@@ -28,7 +35,7 @@ const model::Price* PriceOfAlias(const Lister& lister, const routing::Route& rou
     const std::string_view name = routing::ModelName(catalog, target, alias);
     const model::Facts* const facts = target.model == routing::kNoModel ? model::FactsOf(catalog, provider.name, name)
                                                                         : catalog.models[target.model].facts.get();
-    const model::Price* const price = model::PriceOf(catalog, facts, provider.name, name, lister.unix_s);
+    const model::Price* const price = ListedPrice(lister, facts, provider.name, name);
     if (price == nullptr && !model::IsOwnMachine(provider.type)) {
       return nullptr;
     }
@@ -98,7 +105,7 @@ void ForEachModel(const Lister& lister, Visit visit) {
     const bool first = seen.insert(model.id).second;
     visit(Entry{first ? model.id : provider.name + "/" + model.id, model.display_name, provider.name, model.created_s,
                 model.facts.get()},
-          model::PriceOf(catalog, model.facts.get(), provider.name, model.id, lister.unix_s));
+          ListedPrice(lister, model.facts.get(), provider.name, model.id));
   }
 }
 

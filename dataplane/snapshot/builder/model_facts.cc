@@ -1,12 +1,28 @@
 #include "dataplane/snapshot/builder/model_facts.h"
 
+#include <map>
+#include <tuple>
 #include <utility>
 
 #include "aurora/v1/policy.pb.h"
 #include "dataplane/snapshot/builder/convert.h"
 #include "shared/catalog/catalog.h"
+#include "shared/catalog/lineage.h"
 
 namespace aurora::snapshot {
+
+struct ModelFacts::Service {
+  // A model whose price can be the estimate for another one.
+  struct Relative {
+    catalog::Lineage lineage;
+    int64_t cost = 0;  // of one input and one output token
+    std::shared_ptr<const model::Facts> estimate;
+  };
+
+  StringMap<std::shared_ptr<const model::Facts>> models;  // by the service's name of the model
+  std::map<std::string_view, std::vector<Relative>> families;
+};
+
 namespace {
 
 template <class Words>
@@ -27,26 +43,121 @@ std::shared_ptr<const model::Facts> FactsOf(const v1::CatalogModel& from) {
   return facts;
 }
 
+// The sizes and reasoning levels of a relative are not passed on, because they would change requests.
+void AddRelative(const std::string& name, const model::Facts& facts, ModelFacts::Service& service) {
+  std::optional<catalog::Lineage> lineage = catalog::LineageOf(name);
+  if (!lineage || facts.prices.empty()) {
+    return;
+  }
+  const model::Rates& rates = facts.prices.back().rates;
+  if (rates.input + rates.output == 0) {
+    return;
+  }
+
+  auto estimate = std::make_shared<model::Facts>();
+  estimate->prices = facts.prices;
+  estimate->estimated_from = name;
+  service.families[lineage->family].push_back({*lineage, rates.input + rates.output, std::move(estimate)});
+}
+
 class ServiceIndex final : public model::FactsIndex {
  public:
-  explicit ServiceIndex(StringMap<std::shared_ptr<const ModelFacts::Service>> services)
-      : services_(std::move(services)) {}
+  using Found = std::shared_ptr<const model::Facts>;
 
-  std::shared_ptr<const model::Facts> Find(const model::Provider& provider, std::string_view name) const override {
-    for (const catalog::Place& place : catalog::PlacesOf(provider.name, provider::InfoOf(provider.type).name, name)) {
+  explicit ServiceIndex(StringMap<std::shared_ptr<const ModelFacts::Service>> services)
+      : services_(std::move(services)) {
+    for (const auto& [name, service] : services_) {
+      EstimateEntries(name, *service);
+    }
+  }
+
+  Found Find(const model::Provider& provider, std::string_view name) const override {
+    const provider::TypeInfo& type = provider::InfoOf(provider.type);
+    const std::vector<catalog::Place> places = catalog::PlacesOf(provider.name, type.name, name);
+    Found entry = FindEntry(places);
+    if (type.self_hosted || (entry != nullptr && !entry->prices.empty())) {
+      return entry;
+    }
+
+    if (entry == nullptr) {
+      return Estimate(places, name);
+    }
+    const auto estimated = estimated_entries_.find(entry.get());
+    return estimated == estimated_entries_.end() ? entry : estimated->second;
+  }
+
+ private:
+  Found FindEntry(std::span<const catalog::Place> places) const {
+    for (const catalog::Place& place : places) {
       const auto service = services_.find(place.service);
       if (service == services_.end()) {
         continue;
       }
-      if (const auto found = service->second->find(place.model); found != service->second->end()) {
+      if (const auto found = service->second->models.find(place.model); found != service->second->models.end()) {
         return found->second;
       }
     }
     return nullptr;
   }
 
- private:
+  std::span<const ModelFacts::Service::Relative> FamilyIn(std::string_view name, std::string_view family) const {
+    const auto service = services_.find(name);
+    if (service == services_.end()) {
+      return {};
+    }
+    const auto found = service->second->families.find(family);
+    if (found == service->second->families.end()) {
+      return {};
+    }
+    return found->second;
+  }
+
+  Found Estimate(std::span<const catalog::Place> places, std::string_view name) const {
+    const std::optional<catalog::Lineage> lineage = catalog::LineageOf(name);
+    if (!lineage) {
+      return nullptr;
+    }
+
+    // Of equally near relatives it prefers the provider's own list, the same region, a plain name and a high price.
+    using Rank = std::tuple<catalog::Distance, size_t, bool, size_t, int, int64_t>;
+    Rank best;
+    Found nearest;
+    for (size_t i = 0; i < places.size(); ++i) {
+      if (places[i].model != name) {
+        continue;  // Each service is also listed with the whole name.
+      }
+      for (const auto& [other, cost, estimate] : FamilyIn(places[i].service, lineage->family)) {
+        const std::optional<catalog::Distance> distance = catalog::DistanceBetween(*lineage, other);
+        if (!distance) {
+          continue;
+        }
+        const Rank rank(*distance, i, other.prefix != lineage->prefix, other.prefix.size(), other.labels, -cost);
+        if (nearest == nullptr || rank < best) {
+          best = rank;
+          nearest = estimate;
+        }
+      }
+    }
+    return nearest;
+  }
+
+  // An entry without a price keeps its other facts. They are joined in advance, because callers of Find rely on the
+  // index to own what it returns.
+  void EstimateEntries(std::string_view service_name, const ModelFacts::Service& service) {
+    for (const auto& [name, entry] : service.models) {
+      const Found estimate =
+          entry->prices.empty() ? Estimate(catalog::PlacesOf(service_name, service_name, name), name) : nullptr;
+      if (estimate != nullptr) {
+        auto both = std::make_shared<model::Facts>(*entry);
+        both->prices = estimate->prices;
+        both->estimated_from = estimate->estimated_from;
+        estimated_entries_.emplace(entry.get(), std::move(both));
+      }
+    }
+  }
+
   const StringMap<std::shared_ptr<const ModelFacts::Service>> services_;
+  std::map<const model::Facts*, Found> estimated_entries_;
 };
 
 }  // namespace
@@ -76,11 +187,13 @@ std::shared_ptr<const ModelFacts::Service> ModelFacts::Load(const std::string& s
   } else if (auto built_in = catalog::BuiltIn(service); built_in.ok()) {
     spec = *std::move(built_in);
   }
-  auto models = std::make_shared<Service>();
+  auto list = std::make_shared<Service>();
   for (const v1::CatalogModel& model : spec.models()) {
-    models->emplace(model.id(), FactsOf(model));
+    std::shared_ptr<const model::Facts> facts = FactsOf(model);
+    AddRelative(model.id(), *facts, *list);
+    list->models.emplace(model.id(), std::move(facts));
   }
-  return place = std::move(models);
+  return place = std::move(list);
 }
 
 std::shared_ptr<const model::FactsIndex> ModelFacts::IndexFor(std::span<const model::Provider> providers) {

@@ -18,13 +18,14 @@ namespace aurora::snapshot {
 
 class ModelFacts {
  public:
-  using Service = StringMap<std::shared_ptr<const model::Facts>>;  // by the service's name of the model
+  struct Service;  // one list of the catalog
 
   // `spec`: an aurora.v1.CatalogSpec; absent = nothing is stored.
   void Apply(std::string_view service, std::optional<std::string_view> spec);
   void Clear();
 
-  // Knows every model of these providers that the catalog has, whether they list it or not.
+  // Knows every model of these providers that the catalog has, whether they list it or not, and estimates the
+  // prices of their relatives.
   std::shared_ptr<const model::FactsIndex> IndexFor(std::span<const model::Provider> providers);
 
  private:

@@ -307,8 +307,9 @@ class Writer::Thread {
   }
 
   void TellIfUnpriced(const model::UsageRecord& record) const {
-    if (record.metered && record.cost_source == model::CostSource::kNone &&
-        record.tokens.input + record.tokens.output > 0 && options_.on_unpriced) {
+    const bool lacks_price =
+        record.cost_source == model::CostSource::kNone || record.cost_source == model::CostSource::kEstimate;
+    if (record.metered && lacks_price && record.tokens.input + record.tokens.output > 0 && options_.on_unpriced) {
       options_.on_unpriced(record);
     }
   }

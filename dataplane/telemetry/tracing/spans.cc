@@ -97,6 +97,9 @@ Span RequestSpan(const Trace& trace, const SpanOptions& options) {
   if (record.cost_source != model::CostSource::kNone) {
     attributes.Add("aurora.cost_usd", static_cast<double>(record.cost_nano_usd) / 1e9);
   }
+  if (record.cost_source == model::CostSource::kEstimate) {
+    attributes.Text("aurora.cost_source", "estimate");
+  }
   if (trace.attempts.empty()) {  // such as a cache hit
     AddTranscript(trace.transcript, attributes);
   }

@@ -291,6 +291,7 @@ int ModelsList(Session& session, const std::string& which) {
     return code == kOk ? session.Fail(kOk, "warning: only stored models are shown: " + status.error_message()) : code;
   }
   const Json body = protojson::ToJson(response);
+  const bool estimates = std::ranges::count(response.models(), "estimate", &v1::ServedModel::cost_source) > 0;
   Print(session.out, session.format, body, body["models"],
         {{"PROVIDER", "provider"},
          {"MODEL", "model"},
@@ -300,7 +301,7 @@ int ModelsList(Session& session, const std::string& which) {
          {"HEALTH", "health"},
          {"ALIASES", "aliases"},
          {"CONTEXT", "context_window", true},
-         {"PRICE-FROM", "cost_source", true},
+         {"PRICE-FROM", "cost_source", /*wide=*/!estimates},
          {"ATTEMPTS", "attempts", true},
          {"FAILED", "failed_attempts", true}});
   return kOk;

@@ -44,7 +44,9 @@ const std::vector<Column> kGroupColumns = {{"GROUP", "group"},
                                            {"P95-MS", "latency_p95_ms", true},
                                            {"COST-NANO-USD", "cost_nano_usd", true},
                                            {"PROMPT-CACHE", "prompt_cache_hit_rate"},
-                                           {"SAVED-USD", "prompt_cache_savings_usd"}};
+                                           {"SAVED-USD", "prompt_cache_savings_usd"},
+                                           {"ESTIMATED", "estimated", true},
+                                           {"ESTIMATED-NANO-USD", "estimated_cost_nano_usd", true}};
 const std::vector<Column> kRequestColumns = {{"STARTED", "started_at"},
                                              {"STATUS", "status"},
                                              {"PROVIDER", "provider"},
@@ -82,6 +84,14 @@ Json Unpriced(Format format) {
   return format == Format::kCsv ? Json() : Json("unpriced");
 }
 
+// A table marks a total that includes estimated prices. A spreadsheet keeps the number, and has a column for that.
+void MarkEstimate(Format format, Json& row) {
+  if (format != Format::kCsv && row.value("estimated", int64_t{0}) > 0 && row["cost_usd"].is_number()) {
+    const bool all = row["estimated"] == row["requests"];
+    row["cost_usd"] = row["cost_usd"].dump() + (all ? " (estimated)" : " (partly estimated)");
+  }
+}
+
 // `head`: false if rows were printed before, because CSV has one line of names.
 void PrintRequests(Session& session, const Json& entries, bool head) {
   Json rows = Json::array();
@@ -102,6 +112,7 @@ Json WithDollars(Format format, Json rows) {
   for (Json& row : rows) {
     const bool unpriced = row["unpriced"] != 0 && row["cost_nano_usd"] == 0;
     row["cost_usd"] = unpriced ? Unpriced(format) : Json(row["cost_nano_usd"].get<double>() / 1e9);
+    MarkEstimate(format, row);
     if (Json& budget = row["budget"]; budget.is_object()) {
       budget["max_usd"] = budget["max"].get<double>() / 1e6;
       budget["left_usd"] = budget["left"].get<double>() / 1e6;
@@ -247,7 +258,9 @@ Json ShownRequest(Format format, Json entry) {
   } else {
     entry["cost_usd"] = entry["cost_nano_usd"].get<double>() / 1e9;
   }
-  if (entry.value("partly_priced", false) && format != Format::kCsv) {
+  if (entry["cost_source"] == "estimate" && format != Format::kCsv) {
+    entry["cost_usd"] = entry["cost_usd"].dump() + " (estimated)";
+  } else if (entry.value("partly_priced", false) && format != Format::kCsv) {
     entry["cost_usd"] = entry["cost_usd"].dump() + " (partly priced)";
   }
   entry["findings"] = FindingsLine(entry["findings"]);
@@ -274,6 +287,7 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
     if (row["unpriced"] != 0 && row["cost_nano_usd"] == 0) {
       row["cost_usd"] = Unpriced(session.format);
     }
+    MarkEstimate(session.format, row);
   }
   ShowPromptCache(session.format, rows);
   std::vector<Column> columns = kGroupColumns;
@@ -320,7 +334,8 @@ int UsageKeys(Session& session, const std::string& user_path, const std::string&
          {"BUDGET-PER", "budget.window", true},
          {"BUDGET-OF", "budget.user_path", true},
          {"UNPRICED", "unpriced", true},
-         {"ID", "id", true}});
+         {"ID", "id", true},
+         {"ESTIMATED", "estimated", true}});
   WarnOfMissing(session, response.nodes());
   return kOk;
 }
@@ -355,7 +370,8 @@ int UsageTeams(Session& session, const TrafficFlags& flags, bool recursive) {
          {"TOKENS", "total_tokens", true},
          {"UNPRICED", "unpriced", true},
          {"PROMPT-CACHE", "prompt_cache_hit_rate"},
-         {"SAVED-USD", "prompt_cache_savings_usd"}});
+         {"SAVED-USD", "prompt_cache_savings_usd"},
+         {"ESTIMATED", "estimated", true}});
   WarnOfMissing(session, response.nodes());
   return kOk;
 }

@@ -32,6 +32,7 @@ interface Key {
   requests: number;
   cost_nano_usd: number;
   unpriced: number;
+  estimated?: number;
   budget: LimitState | null;
 }
 

@@ -20,6 +20,7 @@ interface Model {
   context_window: number;
   input_per_mtok?: number;
   output_per_mtok?: number;
+  cost_source: string;
   health: string;
   attempts: number;
   failed_attempts: number;
@@ -27,7 +28,10 @@ interface Model {
 
 const kKeys = [["providers"]];
 
-const priceOf = (perMillion: number | undefined) => (perMillion === undefined ? <span className="muted">no price</span> : usd(perMillion));
+function priceOf(perMillion: number | undefined, source: string) {
+  if (perMillion === undefined) return <span className="muted">no price</span>;
+  return source === "estimate" ? `${usd(perMillion)} (estimated)` : usd(perMillion);
+}
 
 const kColumns: Column<Model>[] = [
   {
@@ -42,8 +46,8 @@ const kColumns: Column<Model>[] = [
   { title: "Provider", sort: "provider", cell: (model) => <Cut text={model.provider} /> },
   { title: "Health", sort: "health", cell: (model) => <Badge tone={healthOf(model.health).tone}>{healthOf(model.health).text}</Badge> },
   { title: "Attempts, 15 min", sort: "attempts", number: true, roomy: true, cell: ({ attempts, failed_attempts: failed }) => `${compact(attempts)}${failed > 0 ? `, ${compact(failed)} failed` : ""}` },
-  { title: "Input / 1M", sort: "input_per_mtok", number: true, roomy: true, cell: (model) => priceOf(model.input_per_mtok) },
-  { title: "Output / 1M", sort: "output_per_mtok", number: true, roomy: true, cell: (model) => priceOf(model.output_per_mtok) },
+  { title: "Input / 1M", sort: "input_per_mtok", number: true, roomy: true, cell: (model) => priceOf(model.input_per_mtok, model.cost_source) },
+  { title: "Output / 1M", sort: "output_per_mtok", number: true, roomy: true, cell: (model) => priceOf(model.output_per_mtok, model.cost_source) },
   { title: "Context", sort: "context_window", number: true, roomy: true, cell: (model) => (model.context_window === 0 ? "–" : compact(model.context_window)) },
   { title: "Aliases", roomy: true, cell: (model) => <Cut text={model.aliases.join(", ")} /> },
 ];

@@ -22,7 +22,8 @@ const kChangesMarked = 200;
 const kSplits: Record<string, string> = { "": "All together", model: "By model", subteam: "By team", provider: "By provider", alias: "By alias" };
 
 function costNote(total: UsageGroup): string {
-  if (total.unpriced === 0) return "At the prices in effect";
+  const estimated = total.estimated ?? 0;
+  if (total.unpriced === 0) return estimated > 0 ? `Estimated price for ${compact(estimated)} of the requests` : "At the prices in effect";
   return partlyPriced(total) ? withoutUnpriced(total) : `No price for ${compact(total.unpriced)} of the requests`;
 }
 

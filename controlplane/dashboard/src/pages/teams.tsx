@@ -35,6 +35,7 @@ interface Team extends PromptCacheUse {
   total_tokens: number;
   cost_nano_usd: number;
   unpriced: number;
+  estimated?: number;
   budget: LimitState | null;
   last_used_at: string | null;
 }

@@ -14,6 +14,7 @@ export const unpriced = (request: LoggedRequest) => request.cost_source === "" &
 export function costOf(request: LoggedRequest): string {
   if (unpriced(request)) return "unpriced";
   const cost = usd(request.cost_nano_usd / 1e9);
+  if (request.cost_source === "estimate") return `${cost} (estimated price)`;
   if (!request.tokens_unread) return request.partly_priced === true ? `${cost} (partly priced)` : cost;
   return request.cost_nano_usd === 0 ? "unknown" : `${cost} (estimated)`;
 }

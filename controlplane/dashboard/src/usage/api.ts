@@ -26,6 +26,7 @@ export interface UsageGroup extends PromptCacheUse {
   cost_nano_usd: number;
   prompt_cache_savings_usd?: number;
   unpriced: number; // requests whose cost is not known
+  estimated?: number; // requests whose price is an estimate
   latency_p50_ms: number;
   latency_p95_ms: number;
 }
@@ -71,7 +72,7 @@ export const sheetColumns = (groupBy: string) => [
   ...(groupBy.includes(",") ? groupBy.split(",") : ["group"]),
   ...["name", "requests", "errors", "input_tokens", "output_tokens", "total_tokens", "cost_usd", "unpriced", "cached_input_tokens"],
   ...["cache_creation_input_tokens", "reasoning_tokens", "rejected", "provider_errors", "latency_p50_ms", "latency_p95_ms", "cost_nano_usd"],
-  ...["prompt_cache_hit_rate", "prompt_cache_savings_usd"],
+  ...["prompt_cache_hit_rate", "prompt_cache_savings_usd", "estimated", "estimated_cost_nano_usd"],
 ];
 
 export async function readSheet(groupBy: string, range: Range, filter: UsageQuery): Promise<Sheet> {

@@ -36,6 +36,7 @@ function attemptsOf({ name, attempts = 0, failed_attempts = 0, unreachable_from 
 function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: ClusterNode[], models: UsageGroup[], team: boolean): Finding[] {
   const budgets = limits.filter((limit) => limit.unit === "micro_usd");
   const down = nodes.filter((node) => node.status === "failed" || node.status === "suspect" || (node.status === "alive" && node.data_plane === "down" && node.role !== "witness" && node.role !== "guest"));
+  const pricing = team ? { to: "/requests", action: "See requests" } : { to: "/policy?kind=model-pricing", action: "Set a price" };
   const all: Finding[] = [
     { tone: "bad", label: "Providers failing", names: providers.filter(({ health }) => health === "failing").map(attemptsOf), to: "/providers", action: "See providers" },
     { tone: "bad", label: "Nodes down", names: down.map((node) => node.node_id), to: "/cluster", action: "See the cluster" },
@@ -46,8 +47,9 @@ function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: Clu
       tone: "warn",
       label: "Models without a price",
       names: models.filter(({ unpriced }) => unpriced > 0).map(({ values, unpriced }) => `${values.join("/")} (${compact(unpriced)} ${unpriced === 1 ? "request" : "requests"})`),
-      ...(team ? { to: "/requests", action: "See requests" } : { to: "/policy?kind=model-pricing", action: "Set a price" }),
+      ...pricing,
     },
+    { tone: "warn", label: "Estimated prices", names: models.filter(({ estimated = 0 }) => estimated > 0).map(({ values }) => values.join("/")), ...pricing },
   ];
   return all.filter(({ names }) => names.length > 0);
 }
@@ -77,7 +79,7 @@ export function Attention({ refresh }: { refresh: Refresh }) {
   const nodes = useClusterNodes(refresh, !team);
   const cluster = useClusterStatus(refresh, !team);
   const limits = usePolled<{ limits: LimitState[] }>(["limits", "most used"], `limits?search=micro_usd&sort=-used&page_size=${kBudgetsRead}`, refresh);
-  const models = useUsage({ group_by: "provider,model", sort: "-unpriced", page_size: "50" }, lastHours(24), refresh);
+  const models = useUsage({ group_by: "provider,model", sort: "-unpriced", page_size: "200" }, lastHours(24), refresh);
   const status = useNodeStatus(refresh, !team);
   const requests = useRequests({ page_size: String(kLatestRead) }, lastHours(0.25), refresh);
   const alarms = status.data?.data.alarms ?? [];
