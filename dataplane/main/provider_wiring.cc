@@ -38,6 +38,7 @@ void ProviderWiring::Wire(Worker::Options& worker) {
   worker.server.exchange.on_unknown_model = [this](const model::Provider& provider, std::string_view model) {
     watch_.ModelUnknown(provider, model, uv::Loop::Now());
   };
+  worker.server.exchange.corrections = corrections_;
   worker.on_failures = [this](const model::Provider& provider, std::string_view model, uint64_t failures) {
     watch_.Failed(provider, model, failures, uv::Loop::Now());
   };

@@ -11,6 +11,7 @@
 #include "dataplane/main/metering_wiring.h"
 #include "dataplane/main/provider_trials.h"
 #include "dataplane/main/published_snapshots.h"
+#include "dataplane/main/shared_corrections.h"
 #include "dataplane/main/workers.h"
 #include "dataplane/server/downstream/provider_watch.h"
 #include "shared/config/config.h"
@@ -45,6 +46,7 @@ class ProviderWiring {
   const MeteringWiring& metering_;
   limits::Driver& limits_;
   ProviderWatch watch_{[this](const ProviderNews& news) { Report(news); }};
+  const std::shared_ptr<SharedCorrections> corrections_ = std::make_shared<SharedCorrections>();
   std::unique_ptr<ProviderTrials> trials_;  // null: no provider has been tested yet
 };
 

@@ -29,9 +29,9 @@ constexpr Family kFamilies[] = {
 };
 
 // A word that begins with one of these shows open weights, also in a model that was distilled from a vendor's.
-constexpr std::string_view kOpenWeights[] = {"oss",     "gemma",  "qwen",   "llama", "ollama", "mistral", "deepseek",
-                                             "distill", "alpaca", "vicuna", "neox",  "gguf",   "gptq",    "awq",
-                                             "mlx",     "lora",   "local",  "vllm"};
+constexpr std::string_view kOpenWeights[] = {"oss",      "gemma",   "qwen",   "llama",  "ollama", "mistral",
+                                             "deepseek", "distill", "alpaca", "vicuna", "neox",   "gguf",
+                                             "gptq",     "awq",     "mlx",    "lora",   "local",  "vllm"};
 constexpr std::string_view kSellers[] = {"anthropic", "openai", "google",  "xai", "ai",        "amazon",
                                          "azure",     "vertex", "bedrock", "ft",  "databricks"};
 constexpr std::string_view kLabels[] = {"latest", "preview", "exp", "experimental", "beta", "default"};

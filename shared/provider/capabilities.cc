@@ -67,6 +67,7 @@ bool SetLevels(std::string_view /*allowed*/, std::string_view value, Capabilitie
     return false;
   }
   out.reasoning_levels = levels;
+  out.possible_levels = {};
   return true;
 }
 
@@ -81,6 +82,8 @@ constexpr Capability kCapabilities[] = {
     Choice<&Capabilities::reasoning>("reasoning", "none|effort|budget|adaptive"),
     {"reasoning_levels", "some of none+minimal+low+medium+high+xhigh+max", SetLevels},
     Choice<&Capabilities::reasons_by_default>("reasons_by_default"),
+    Choice<&Capabilities::between_tools>("between_tools"),
+    Choice<&Capabilities::top_effort_needs_thinking>("top_effort_needs_thinking"),
     Tokens<&Capabilities::reasoning_budget_min>("reasoning_budget_min"),
     Tokens<&Capabilities::reasoning_budget_max>("reasoning_budget_max"),
     Choice<&Capabilities::reasoning_field>("reasoning_field",
@@ -102,6 +105,7 @@ constexpr Capability kCapabilities[] = {
     Choice<&Capabilities::parallel_tool_calls>("parallel_tool_calls"),
     Choice<&Capabilities::strict_tools>("strict_tools"),
     Choice<&Capabilities::free_text_tools>("free_text_tools"),
+    Choice<&Capabilities::tool_namespaces>("tool_namespaces"),
     Choice<&Capabilities::root_unions>("root_unions"),
     Choice<&Capabilities::tool_ids>("tool_ids", "any|nine_alphanumeric"),
     Choice<&Capabilities::tool_result_media>("tool_result_media", "none|images|documents|all"),
@@ -109,6 +113,7 @@ constexpr Capability kCapabilities[] = {
     Choice<&Capabilities::structured_output>("structured_output", "native|tool|json_mode"),
     Choice<&Capabilities::json_mode>("json_mode"),
     Choice<&Capabilities::system_messages>("system_messages", "any|first|none"),
+    Choice<&Capabilities::system_role>("system_role"),
     Choice<&Capabilities::after_tool_results>("after_tool_results", "anything|no_documents|assistant"),
     Choice<&Capabilities::alternating_roles>("alternating_roles"),
     Choice<&Capabilities::prefill>("prefill", "yes|no|prefix"),
@@ -119,7 +124,8 @@ constexpr Capability kCapabilities[] = {
     Choice<&Capabilities::cache_marks>("cache_marks", "none|messages|all"),
     Choice<&Capabilities::cache_ttl>("cache_ttl"),
     Choice<&Capabilities::auto_cache>("auto_cache"),
-    Choice<&Capabilities::adapt_relayed>("adapt_relayed", "false|true|aliases"),
+    Choice<&Capabilities::adapt_relayed>("adapt_relayed", "false|true|aliases|on_error|limit"),
+    Choice<&Capabilities::inherited>("inherited"),
     Choice<&Capabilities::web_search>("web_search", "none|tool|always"),
     Choice<&Capabilities::bills_each_query>("bills_each_query"),
     Choice<&Capabilities::embedding_format>("embedding_format", "titan|cohere|predict|predict_one|embed_content"),
@@ -217,6 +223,7 @@ void ApplyCatalogLevels(std::span<const std::string> words, Capabilities& out) {
   if (out.reasoning == Capabilities::Reasoning::kAdaptive && out.reasoning_levels.Has(Effort::kNone)) {
     levels.Add(Effort::kNone);
   }
+  out.possible_levels = out.reasoning_levels;
   out.reasoning_levels = levels;
 }
 
@@ -228,6 +235,15 @@ std::string ComparableName(std::string_view model) {
     c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
   }
   return name;
+}
+
+// An operator who sets one of these knows what the model rejects.
+bool DescribesRejections(std::string_view text) {
+  return IndexIn(
+             "adapt_relayed|forced_tool|max_output_tokens|penalties|reasoning|reasoning_levels|rejected_limit|sampling|"
+             "stop|temperature_with_top_p|verbosity|between_tools|top_effort_needs_thinking|system_role",
+             TakeItem(text, '='))
+      .has_value();
 }
 
 }  // namespace
@@ -256,16 +272,28 @@ Effort EffortSet::Nearest(Effort effort) const {
 }
 
 Capabilities CapabilitiesOf(Type type, std::string_view model, const CapabilitySources& sources) {
+  return CapabilitiesByRules({FamilyRules(), ProviderRules()}, type, model, sources);
+}
+
+Capabilities CapabilitiesByRules(RuleSet rules, Type type, std::string_view model, const CapabilitySources& sources) {
   const TypeInfo& info = InfoOf(type);
   const std::string name = ComparableName(model);
   Capabilities out;
-  ApplyRules(FamilyRules(), info.name, name, out);
+  ApplyRules(rules.families, info.name, name, out);
   ApplyCatalogLevels(sources.catalog_levels, out);
-  ApplyRules(ProviderRules(), info.name, name, out);
+  ApplyRules(rules.providers, info.name, name, out);
   for (const std::span<const std::string> overrides : {sources.provider_overrides, sources.model_overrides}) {
     for (const std::string& text : overrides) {
-      ApplyOverride(text, out);
+      if (ApplyOverride(text, out) && DescribesRejections(text)) {
+        out.inherited = false;
+      }
     }
+  }
+
+  // A guess is no reason to change a request that the provider may accept.
+  using Relayed = Capabilities::Relayed;
+  if (out.inherited && (out.adapt_relayed == Relayed::kAdapted || out.adapt_relayed == Relayed::kForAliases)) {
+    out.adapt_relayed = Relayed::kOnError;
   }
   return out;
 }

@@ -11,6 +11,8 @@ constexpr std::string_view kMistral = "mistral|mixtral|ministral|magistral|devst
 // Many names that begin with "gpt-" have no version and are no chat models of OpenAI.
 constexpr int kVersioned = kUnversioned;
 
+constexpr std::string_view kNoneToMax = "reasoning_levels=none+low+medium+high+xhigh+max";
+
 constexpr CapabilityRule kFamilyRules[] = {
     // Unknown models, by provider type.
     {.types = kOpenAi, .set = "user_id=true openai_options=true"},
@@ -21,6 +23,19 @@ constexpr CapabilityRule kFamilyRules[] = {
     {.types = "cohere", .set = "reasoning=none top_k=true system_messages=any"},
     {.types = "openrouter|together|fireworks|vllm|sglang|llamacpp|lmstudio", .set = "top_k=true"},
     {.types = "openrouter", .set = "reasoning_levels=none+low+medium+high"},
+
+    // The versions that these rules were checked for. Others inherit them as a guess.
+    {.family = "gpt-", .from = 56, .below = kVersioned, .set = "inherited=true"},
+    {.family = "gpt-", .from = 56, .below = 57, .set = "inherited=false"},
+    {.family = "gpt-", .variant = "astra", .from = 60, .below = 64, .set = "inherited=false"},
+    {.family = "gpt-", .variant = "sol", .from = 60, .below = 63, .set = "inherited=false"},
+    {.family = "gpt-", .variant = "terra", .from = 61, .below = 62, .set = "inherited=false"},
+    {.family = "gpt-", .variant = "luna", .from = 60, .below = 61, .set = "inherited=false"},
+    {.family = "claude", .from = 49, .set = "inherited=true"},
+    {.family = "claude", .variant = "opus|sonnet", .from = 50, .below = 51, .set = "inherited=false"},
+    {.family = "claude", .variant = "opus|sonnet", .from = 55, .below = 57, .set = "inherited=false"},
+    {.family = "claude", .variant = "haiku", .from = 55, .below = 56, .set = "inherited=false"},
+    {.family = "claude", .variant = "fable|mythos", .from = 50, .below = 53, .set = "inherited=false"},
 
     // OpenAI
     {.family = "gpt-", .below = kVersioned, .set = "system_messages=any reasoning_history=none root_unions=false"},
@@ -41,6 +56,9 @@ constexpr CapabilityRule kFamilyRules[] = {
      .set = "reasoning_levels=none+low+medium+high reasons_by_default=false"},
     {.family = "gpt-", .from = 52, .below = 60, .set = "reasoning_levels=none+low+medium+high+xhigh"},
     {.family = "gpt-", .from = 60, .below = kVersioned, .set = "reasoning_levels=low+medium+high+xhigh+max"},
+    {.family = "gpt-", .from = 56, .below = 60, .set = kNoneToMax},
+    {.family = "gpt-", .variant = "sol", .from = 60, .below = 61, .set = kNoneToMax},
+    {.family = "gpt-", .variant = "luna|terra", .from = 60, .below = kVersioned, .set = kNoneToMax},
     {.family = "gpt-",
      .variant = "codex",
      .below = 53,
@@ -85,9 +103,14 @@ constexpr CapabilityRule kFamilyRules[] = {
      .variant = "opus|sonnet",
      .from = 55,
      .set = "reasoning_levels=low+medium+high+xhigh+max forced_tool=never"},
-    {.family = "claude",
-     .variant = "fable|mythos",
-     .set = "reasoning_levels=low+medium+high+xhigh+max forced_tool=never"},
+    {.family = "claude", .variant = "sonnet", .from = 55, .below = 56, .set = kNoneToMax},
+    {.family = "claude", .variant = "sonnet", .from = 55, .below = 56, .set = "between_tools=true"},
+    {.family = "claude", .variant = "opus", .from = 50, .set = "top_effort_needs_thinking=true"},
+    {.family = "claude", .from = 55, .set = "top_effort_needs_thinking=true"},
+    {.family = "claude", .variant = "fable|mythos", .from = 50, .set = "reasoning_levels=low+medium+high+xhigh+max"},
+    {.family = "claude", .variant = "fable|mythos", .from = 51, .set = "forced_tool=never"},
+    {.family = "claude-mythos-preview", .set = "forced_tool=always"},
+    {.family = "claude", .below = 48, .set = "system_role=false"},
 
     // Google
     {.family = "gemini", .set = "max_output_tokens=8192 reasoning=none"},
@@ -127,6 +150,7 @@ constexpr CapabilityRule kFamilyRules[] = {
 
 constexpr CapabilityRule kProviderRules[] = {
     // The catalog lists "low, medium, high" for every model that reasons, also if it takes other levels or none.
+    {.family = "gpt-", .variant = "sol|terra|luna", .from = 56, .below = 57, .set = kNoneToMax},
     {.family = "^o1-mini|^o1-preview", .set = "reasoning=none system_messages=none"},
     {.family = "gpt-", .variant = "chat", .from = 50, .below = 51, .set = "reasoning=none sampling=always stop=true"},
     {.family = "gpt-",
@@ -158,6 +182,13 @@ constexpr CapabilityRule kProviderRules[] = {
     {.types = "bedrock", .set = "json_mode=false root_unions=false system_messages=first"},
     {.types = "bedrock", .family = "claude", .set = "after_tool_results=no_documents anthropic_beta=true"},
     {.types = "bedrock", .family = "gpt-|qwen3", .set = "stop=false"},
+    {.types = "bedrock",
+     .family = "gpt-",
+     .from = 50,
+     .below = kVersioned,
+     .set = "sampling=never reasoning=effort reasoning_field=reasoning adapt_relayed=true rejected_limit=max_tokens"},
+    {.types = "bedrock", .family = "grok", .from = 46, .set = "sampling=never"},
+    {.types = "bedrock|azure", .family = "claude", .from = 35, .below = kVersioned, .set = "adapt_relayed=true"},
     {.types = "bedrock", .family = "claude", .below = 45, .set = "cache_ttl=false parallel_tool_calls=false"},
     {.types = "bedrock", .family = "claude", .below = 37, .set = "cache_marks=none"},
     {.types = "bedrock", .family = "claude-3-5-haiku", .set = "cache_marks=all"},
@@ -198,7 +229,10 @@ constexpr CapabilityRule kProviderRules[] = {
     {.types = "groq", .set = "reasoning_history=none message_names=false"},
     {.types = "cerebras|ollama", .set = "reasoning_history=reasoning"},
     {.types = "deepseek|mistral|groq", .set = "adapt_relayed=true"},
-    {.types = "mistral", .set = "rejected_limit=max_completion_tokens"},
+    // Only Mistral rejects that name. The others ignore it, so the response would have no limit.
+    {.types = "mistral|deepseek|ollama|lmstudio", .set = "rejected_limit=max_completion_tokens"},
+    {.types = "ollama|lmstudio", .set = "adapt_relayed=limit"},
+    {.types = "ollama", .set = "tool_namespaces=false"},
     {.types = kOpenAi, .family = kOSeries, .set = "adapt_relayed=true rejected_limit=max_tokens"},
     {.types = kOpenAi, .family = "gpt-", .from = 35, .below = 50, .set = "adapt_relayed=aliases"},
     {.types = kOpenAi,
@@ -207,7 +241,7 @@ constexpr CapabilityRule kProviderRules[] = {
      .below = kVersioned,
      .set = "adapt_relayed=true rejected_limit=max_tokens"},
     {.family = "gpt-5-chat", .set = "rejected_limit=none"},
-    {.family = "gpt-5.1-codex-max", .set = "reasoning_levels=low+medium+high+xhigh"},
+    {.family = "gpt-5.1-codex-max|gpt-5.2-codex", .set = "reasoning_levels=low+medium+high+xhigh"},
     {.types = "anthropic|vertex", .family = "claude", .from = 40, .below = kVersioned, .set = "adapt_relayed=aliases"},
     {.types = "perplexity", .set = "alternating_roles=true web_search=always"},
     {.types = "gemini|vertex", .set = "web_search=tool"},

@@ -5,6 +5,8 @@
 #include <span>
 #include <string_view>
 
+#include "shared/provider/capabilities.h"
+
 namespace aurora::provider {
 
 // Versions are numbers such as 45 for 4.5. A name without one, such as an alias, counts as the newest.
@@ -24,5 +26,13 @@ struct CapabilityRule {
 std::span<const CapabilityRule> FamilyRules();
 // These apply after them: what a type of provider imposes on all families, and where the catalog is wrong.
 std::span<const CapabilityRule> ProviderRules();
+
+struct RuleSet {
+  std::span<const CapabilityRule> families;
+  std::span<const CapabilityRule> providers;
+};
+
+// CapabilitiesOf with other rules, such as those that an earlier release would have had.
+Capabilities CapabilitiesByRules(RuleSet rules, Type type, std::string_view model, const CapabilitySources& sources);
 
 }  // namespace aurora::provider

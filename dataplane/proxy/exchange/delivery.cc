@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "dataplane/proxy/admission/body_memory.h"
+#include "dataplane/proxy/exchange/attempts/correcting.h"
 #include "dataplane/proxy/exchange/native_route.h"
 #include "dataplane/proxy/exchange/stages.h"
 
@@ -47,12 +48,14 @@ Ended Delivery::OnHead(const http::Head& head, Outbox& out) {
   const bool may_go_on = s_.attempts.has_alternative() || may_be_limited || TakesNativeRoute(*s_.lane);
   const bool classifies = may_go_on && s_.replayable() && ResponsePreview::MayShowFailure(head);
   const bool sniffs = s_.request.may_stream() && ResponsePreview::MayBeMislabelled(head);
-  if (!classifies && !sniffs) [[likely]] {
+  const bool reads_error = Correcting(s_).Reads(head);
+  if (!classifies && !sniffs && !reads_error) [[likely]] {
     return s_.request.stream() && AwaitRateLimit(head) ? Ended()
                                                        : RelayOrRetry(head, llm::FailureClass::kNone, "", out);
   }
   const bool past_opening = classifies && (HoldsOpening() || NamesPause(head));
-  s_.lane->attempt->preview.Begin(head, {classifies, past_opening, sniffs}, *s_.context.buffers);
+  s_.lane->attempt->preview.Begin(head, {classifies, past_opening, sniffs, /*brief=*/false, reads_error},
+                                  *s_.context.buffers);
   AwaitPreview(s_.attempts.timeouts().first_byte());
   return {};
 }
@@ -153,7 +156,8 @@ Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, 
     }
     Hedging(s_).EndParked(AttemptFailure::kHedged, out);
   }
-  if (!s_.attempts.OnResponse(head, in_body, s_.replayable(),
+  if (!Correcting(s_).OnResponse(head, in_body, body) &&
+      !s_.attempts.OnResponse(head, in_body, s_.replayable(),
                               head.status >= 400 && s_.request.MayBelongToOtherAccount(head.status))) [[likely]] {
     return BeginRelay(head, out);
   }

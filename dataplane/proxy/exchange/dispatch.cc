@@ -4,6 +4,7 @@
 
 #include "dataplane/http/headers/betas.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/proxy/exchange/attempts/correcting.h"
 #include "dataplane/proxy/exchange/attempts/fallback.h"
 #include "dataplane/proxy/exchange/attempts/text_calls.h"
 #include "dataplane/proxy/exchange/gate.h"
@@ -73,6 +74,7 @@ Ended Dispatch::Start(Outbox& out) {
        s_.context.health->LacksResponses(provider.slot, s_.context.now) || listed == nullptr ||
        listed->capabilities.native_api != provider::Capabilities::NativeApi::kNone ||
        listed->capabilities.api != provider::Capabilities::Api::kBoth || listed->capabilities.auto_cache ||
+       !listed->capabilities.tool_namespaces || Correcting(s_).MayApply() ||
        listed->capabilities.AdaptsRelayed(alias != nullptr) || dialect::HoldsForeignThinking(s_.request.abridged()));
   return may_translate ? Translate(out) : Send(out);
 }
@@ -159,6 +161,9 @@ Ended Dispatch::Translate(Outbox& out) {
   if (!with_defaults.empty()) {
     task.body = s_.context.arena->Copy(with_defaults);
     task.abridged = {};
+  }
+  if (Correcting(s_).MayApply()) [[unlikely]] {
+    Correcting(s_).AddTo(task);
   }
   if (!translation::Needed(task)) {
     return Send(out);

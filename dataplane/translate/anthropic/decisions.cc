@@ -21,7 +21,7 @@ translated
   metadata: user_id
   output_config: effort format
   output_config.format: [json_schema] schema
-  thinking: [enabled] [disabled] [adaptive] budget_tokens display
+  thinking: [enabled] [disabled] [between_tools] [adaptive] budget_tokens display
   tool_choice: [auto] [any] [tool] [none] name disable_parallel_tool_use
   tools: [custom] name description strict
 like system messages.content
@@ -60,7 +60,7 @@ dropped This request is complete. A later one that continues from it is rejected
   thread: [create]
   : resumption
 dropped It tunes how Claude reasons; the request's effort and token limit still apply.
-  thinking: [between_tools] block_binding
+  thinking: block_binding
   output_config: task_budget
   messages: output_config
 dropped The model gets the tool at once, calls it directly and waits for its result.

@@ -72,6 +72,7 @@ class Planner {
     // On Bedrock the model may be an inference profile, whose default is not known.
     const bool may_think = adaptive || can_.reasons_by_default || target_.type == provider::Type::kBedrock;
     plan_.disabled = thinking.off() && may_think && can_.reasoning_levels.Has(Effort::kNone);
+    plan_.between_tools = can_.between_tools;
     if (adaptive) {
       plan_.effort = plan_.disabled ? Effort::kUnset : EffortFor(thinking, can_);
     } else if (plan_.thinks) {
@@ -178,7 +179,7 @@ void WriteClaudeThinking(const ClaudePlan& plan, bool show, JsonWriter& writer) 
   } else if (plan.thinks) {
     writer.Raw("thinking", show ? R"({"type":"adaptive","display":"summarized"})" : R"({"type":"adaptive"})");
   } else if (plan.disabled) {
-    writer.Raw("thinking", R"({"type":"disabled"})");
+    writer.Raw("thinking", plan.between_tools ? R"({"type":"between_tools"})" : R"({"type":"disabled"})");
   }
 }
 

@@ -325,6 +325,8 @@ class ConverseRequestWriter : RequestWriterBase {
         writer_.Text("maxReasoningEffort", word);
       }
       writer_.EndObject();
+    } else if (can_.reasoning_field == Capabilities::ReasoningField::kReasoning) {
+      writer_.Object("reasoning").Text("effort", word).EndObject();
     } else {
       const bool qwen = can_.reasoning_field == Capabilities::ReasoningField::kQwenConfig;
       writer_.Text(qwen ? "reasoning_config" : "reasoning_effort", word);

@@ -177,6 +177,9 @@ class Adapter {
     if (request_.choice.choice != Choice::kAny || Allows(can_.forced_tool, Reasons(request_.thinking, can_))) {
       return;
     }
+    if (can_.inherited) {
+      return;  // The provider knows better.
+    }
     if (can_.forced_tool == Capabilities::When::kNever) {
       losses_.Refuse(request_.fields->choice, "This model does not support forced tool calls.");
     } else if (request_.thinking.asked() || !StopReasoning()) {

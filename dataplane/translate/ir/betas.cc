@@ -1,7 +1,6 @@
 #include "dataplane/translate/ir/betas.h"
 
 #include <algorithm>
-#include <span>
 
 namespace aurora::dialect {
 namespace {
@@ -15,30 +14,35 @@ constexpr std::string_view kBedrockBetas[] = {
 constexpr std::string_view kAdvancedToolsBeta = "advanced-tool-use-2025-11-20";
 constexpr std::string_view kToolSearchBeta = "tool-search-tool-2025-10-19";
 
-constexpr std::string_view kVertexBetas[] = {kAdvancedToolsBeta,
-                                             kToolSearchBeta,
-                                             "claude-code-20250219",
-                                             "compact-2026-01-12",
-                                             "compact-2026-09-04",
-                                             "computer-use-2025-01-24",
-                                             "computer-use-2025-11-24",
-                                             "context-1m-2025-08-07",
-                                             "context-management-2025-06-27",
-                                             "dangerous-tool-use-2026-09-03",
-                                             "fine-grained-tool-streaming-2025-05-14",
-                                             "interleaved-thinking-2025-05-14",
-                                             "per-turn-control-2026-07-01",
-                                             "thinking-binding-controls-2026-08-01",
-                                             "thinking-display-updates-2026-08-18",
-                                             "web-search-2025-03-05"};
+// The beginnings of betas for services that only Anthropic's own API has.
+constexpr std::string_view kNotOnVertex[] = {"advisor-tool-2026-03",
+                                             "cache-diagnosis-2026-04",
+                                             "code-execution-2025",
+                                             "extended-cache-ttl-2025",
+                                             "fast-mode-2026-02",
+                                             "files-api-2025",
+                                             "mcp-client-2025",
+                                             "message-batches-2024",
+                                             "oauth-",
+                                             "prompt-caching-2024",
+                                             "prompt-caching-scope-2026-01",
+                                             "redact-thinking-2026-02",
+                                             "skills-2025"};
 
-std::vector<std::string_view> KnownBetas(std::string_view header, std::span<const std::string_view> known,
-                                         Losses& losses) {
+bool BedrockTakes(std::string_view beta) {
+  return std::ranges::find(kBedrockBetas, beta) != std::end(kBedrockBetas);
+}
+
+bool VertexMayTake(std::string_view beta) {
+  return std::ranges::none_of(kNotOnVertex, [beta](std::string_view start) { return beta.starts_with(start); });
+}
+
+std::vector<std::string_view> PassedBetas(std::string_view header, bool (*passes)(std::string_view), Losses& losses) {
   std::vector<std::string_view> betas;
   while (!header.empty()) {
     const std::string_view beta = header.substr(0, header.find_first_of(", \t"));
     header.remove_prefix(std::min(beta.size() + 1, header.size()));
-    if (std::ranges::find(known, beta) != known.end()) {
+    if (!beta.empty() && passes(beta)) {
       betas.push_back(beta);
     } else if (!beta.empty()) {
       losses.Drop("anthropic-beta", beta);
@@ -50,12 +54,12 @@ std::vector<std::string_view> KnownBetas(std::string_view header, std::span<cons
 }  // namespace
 
 std::vector<std::string_view> BedrockBetas(std::string_view header, Losses& losses) {
-  return KnownBetas(header, kBedrockBetas, losses);
+  return PassedBetas(header, BedrockTakes, losses);
 }
 
 std::string VertexBetas(std::string_view header, Losses& losses) {
   std::string value;
-  for (const std::string_view beta : KnownBetas(header, kVertexBetas, losses)) {
+  for (const std::string_view beta : PassedBetas(header, VertexMayTake, losses)) {
     value.append(value.empty() ? "" : ",").append(beta == kAdvancedToolsBeta ? kToolSearchBeta : beta);
   }
   return value;

@@ -12,7 +12,7 @@ namespace aurora::dialect {
 
 std::vector<std::string_view> BedrockBetas(std::string_view header, Losses& losses);
 
-// The new value of the header.
+// The new value of the header. It keeps a beta that is not known here, because the body keeps its fields too.
 std::string VertexBetas(std::string_view header, Losses& losses);
 
 }  // namespace aurora::dialect

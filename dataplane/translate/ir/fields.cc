@@ -92,7 +92,7 @@ void ReadMessagesThinking(Json thinking, Thinking& out, Losses& losses) {
   const bool enabled = type == "enabled";
   out.adaptive = type == "adaptive";
   out.show = (enabled || out.adaptive) && thinking["display"].text() != "omitted";
-  if (type == "disabled") {
+  if (type == "disabled" || type == "between_tools") {
     out.budget = 0;
   } else if (enabled) {
     out.budget = thinking["budget_tokens"].Int().value_or(BudgetOf(Effort::kHigh));

@@ -71,7 +71,8 @@ class ChatRequestWriter : RequestWriterBase {
     if (effort == Effort::kUnset) {
       return;
     }
-    if (can_.reasoning_field == Capabilities::ReasoningField::kReasoning) {
+    // On Bedrock, only Converse has this field.
+    if (can_.reasoning_field == Capabilities::ReasoningField::kReasoning && target_.type != provider::Type::kBedrock) {
       writer_.Object("reasoning").Text("effort", EffortWord(effort)).EndObject();
       return;
     }

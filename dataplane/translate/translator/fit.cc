@@ -10,6 +10,8 @@
 namespace aurora::dialect {
 namespace {
 
+constexpr std::string_view kClaudeEffort = "output_config.effort";
+
 std::string_view FirstStep(std::string_view path) {
   return path.substr(0, path.find('.'));
 }
@@ -31,7 +33,11 @@ class Fitter {
     if (!can_.AdaptsRelayed(/*by_alias=*/true)) {
       return {};
     }
-    if (protocol == Protocol::kChat) {
+    if (can_.adapt_relayed == Capabilities::Relayed::kLimit) {
+      if (protocol == Protocol::kChat) {
+        ChatLimit();
+      }
+    } else if (protocol == Protocol::kChat) {
       ChatLimit();
       OpenAi("reasoning_effort", "verbosity");
     } else if (protocol == Protocol::kResponses) {
@@ -40,8 +46,51 @@ class Fitter {
       Limit("max_tokens");
       ClaudeThinking();
       ClaudeSampling();
+    } else if (protocol == Protocol::kConverse && can_.sampling == Capabilities::When::kNever) {
+      RemoveNumber("inferenceConfig.temperature", 1);
+      RemoveNumber("inferenceConfig.topP");
     }
-    return std::move(changes_);
+    return Take();
+  }
+
+  std::vector<ParameterChange> Take() { return std::move(changes_); }
+
+  void MoveLimit(bool from_old_name) {
+    const std::string_view rejected = from_old_name ? "max_tokens" : "max_completion_tokens";
+    const std::string_view accepted = from_old_name ? "max_completion_tokens" : "max_tokens";
+    const std::optional<int64_t> tokens = Number<int64_t>(rejected);
+    if (!tokens) {
+      Limit(accepted);
+      return;
+    }
+
+    const int64_t other = Number<int64_t>(accepted).value_or(0);
+    if (other > 0 && (*tokens <= 0 || other <= *tokens)) {
+      Limit(accepted);
+      changes_.push_back({.path = rejected, .listed = *tokens > 0});
+    } else {
+      changes_.push_back({.path = accepted, .listed = other > 0});  // It may be there as null.
+      changes_.push_back({rejected, std::to_string(Capped(*tokens)), accepted, /*listed=*/Capped(*tokens) != *tokens});
+    }
+  }
+
+  void SetThinking(std::string_view type) {
+    constexpr int64_t kBudgetMin = 1024;
+    std::string value;
+    if (type == "enabled") {
+      const Effort effort = EffortOf(Word(kClaudeEffort));
+      const int64_t budget = std::min(BudgetOf(effort == Effort::kUnset ? Effort::kHigh : effort),
+                                      Number<int64_t>("max_tokens").value_or(0) / 2);
+      if (budget >= std::max<int64_t>(kBudgetMin, can_.reasoning_budget_min)) {
+        value = R"({"type":"enabled","budget_tokens":)" + std::to_string(budget) + "}";
+      }
+    } else if (type == "adaptive") {
+      value = Word("thinking.display") == "omitted" ? R"({"type":"adaptive","display":"omitted"})"
+                                                    : R"({"type":"adaptive","display":"summarized"})";
+    } else if (!type.empty()) {
+      value = R"({"type":")" + std::string(type) + R"("})";
+    }
+    changes_.push_back({"thinking", std::move(value)});
   }
 
  private:
@@ -63,35 +112,32 @@ class Fitter {
     }
   }
 
+  // A model on the operator's own server may only have the name of a vendor's.
+  bool HasMaximum() const { return can_.max_output_tokens > 0 && can_.adapt_relayed != Capabilities::Relayed::kLimit; }
+
   int64_t Capped(int64_t tokens) const {
-    return can_.max_output_tokens > 0 ? std::min<int64_t>(tokens, can_.max_output_tokens) : tokens;
+    return HasMaximum() ? std::min<int64_t>(tokens, can_.max_output_tokens) : tokens;
   }
 
   void Limit(std::string_view path) {
-    if (can_.max_output_tokens > 0 && Number(path) > can_.max_output_tokens) {
+    if (HasMaximum() && Number(path) > can_.max_output_tokens) {
       changes_.push_back({path, std::to_string(can_.max_output_tokens)});
     }
   }
 
   void ChatLimit() {
-    std::string_view rejected = "max_tokens";
-    std::string_view accepted = "max_completion_tokens";
-    if (can_.rejected_limit == Capabilities::LimitName::kMaxCompletionTokens) {
-      std::swap(rejected, accepted);
-    }
-    Limit(accepted);
     if (can_.rejected_limit == Capabilities::LimitName::kNone) {
-      Limit(rejected);
-    } else if (const std::optional<int64_t> tokens = Number<int64_t>(rejected); tokens && Number(accepted) > 0) {
-      changes_.push_back({.path = rejected, .listed = *tokens > 0});
-    } else if (tokens) {
-      changes_.push_back({.path = accepted, .listed = false});  // It may be there as null.
-      changes_.push_back({rejected, std::to_string(Capped(*tokens)), accepted, false});
+      Limit("max_completion_tokens");
+      Limit("max_tokens");
+    } else {
+      MoveLimit(/*from_old_name=*/can_.rejected_limit == Capabilities::LimitName::kMaxTokens);
     }
   }
 
   void Level(std::string_view path, Effort asked) {
-    if (const Effort level = EffortFor({.effort = asked}, can_); level != asked) {
+    const bool may_take = can_.controls_reasoning() && can_.possible_levels.Has(asked);
+    const Effort level = may_take ? asked : EffortFor({.effort = asked}, can_);
+    if (level != asked) {
       changes_.push_back({path, level == Effort::kUnset ? "" : '"' + std::string(EffortWord(level)) + '"'});
     }
   }
@@ -107,7 +153,8 @@ class Fitter {
     }
     const bool turned_off = effort == Effort::kUnset && llm::FindMember(extra_body_, effort_path) == R"("none")";
     const Effort effective = EffortFor({.effort = turned_off ? Effort::kNone : effort}, can_);
-    const bool fixed = !Allows(can_.sampling, Reasons({.effort = effective}, can_));
+    const bool may_be_off = effort == Effort::kNone && can_.possible_levels.Has(effort);
+    const bool fixed = !Allows(can_.sampling, !may_be_off && Reasons({.effort = effective}, can_));
     if (fixed) {
       RemoveNumber("temperature", 1);
       RemoveNumber("top_p");
@@ -119,22 +166,30 @@ class Fitter {
   }
 
   void ClaudeThinking() {
-    constexpr std::string_view kEffort = "output_config.effort";
-    if (can_.reasoning == Capabilities::Reasoning::kAdaptive) {
-      Level(kEffort, EffortOf(Word(kEffort)));
-      // Budgets ended with the same version as sampling.
-      if (can_.sampling == Capabilities::When::kNever && Number("thinking.budget_tokens")) {
-        changes_.push_back({"thinking", R"({"type":"adaptive","display":"summarized"})"});
-      } else if (!can_.reasoning_levels.Has(Effort::kNone) && Word("thinking.type") == "disabled") {
-        changes_.push_back({"thinking"});
-      }
-    } else if (Word("thinking.type") == "adaptive") {
-      const Effort effort = EffortOf(Word(kEffort));
-      const int64_t budget = std::min(BudgetOf(effort == Effort::kUnset ? Effort::kHigh : effort),
-                                      Number<int64_t>("max_tokens").value_or(0) / 2);
-      const std::string enabled = R"({"type":"enabled","budget_tokens":)" + std::to_string(budget) + "}";
-      changes_.push_back({"thinking", can_.controls_reasoning() && budget >= can_.reasoning_budget_min ? enabled : ""});
-      changes_.push_back({.path = kEffort, .listed = false});
+    const std::string_view type = Word("thinking.type");
+    const bool off = type == "disabled" || type == "between_tools";
+    const bool adaptive = can_.reasoning == Capabilities::Reasoning::kAdaptive;
+
+    std::string_view taken = type;
+    if (off && adaptive && !can_.reasoning_levels.Has(Effort::kNone)) {
+      taken = "";
+    } else if (off) {
+      taken = can_.between_tools ? "between_tools" : "disabled";
+    } else if (type == "adaptive" && !adaptive) {
+      taken = can_.controls_reasoning() ? "enabled" : "";
+      changes_.push_back({.path = kClaudeEffort, .listed = false});
+    } else if (type == "enabled" && adaptive && can_.sampling == Capabilities::When::kNever) {
+      taken = "adaptive";  // Budgets ended with the same version as sampling.
+    }
+
+    const Effort effort = adaptive ? EffortOf(Word(kClaudeEffort)) : Effort::kUnset;
+    if (off && !taken.empty() && can_.top_effort_needs_thinking && effort > Effort::kHigh) {
+      changes_.push_back({kClaudeEffort, R"("high")"});
+    } else {
+      Level(kClaudeEffort, effort);
+    }
+    if (taken != type) {
+      SetThinking(taken);
     }
   }
 
@@ -157,6 +212,10 @@ class Fitter {
 // Most names occur once or never, so a search spares the walk through the conversation. A single occurrence may lie
 // elsewhere, such as in a schema, which FitParameters then finds out.
 std::string_view GuessMember(std::string_view body, std::string_view abridged, std::string_view path) {
+  if (path == "thinking.type") {  // Nearly every object has a type.
+    return llm::FindMember(GuessMember(body, abridged, "thinking"), "type");
+  }
+
   const std::string_view name = LastStep(path);
   std::string_view found;
   for (size_t at = scan::Find(abridged, name, 1); at != scan::kNone; at = scan::Find(abridged, name, at + 1)) {
@@ -200,6 +259,28 @@ bool MayNeedFitting(Protocol protocol, const Capabilities& capabilities, std::st
   return !Fitter(capabilities, lookup).Fit(protocol).empty();
 }
 
+std::vector<ParameterChange> FitUnparsed(Protocol protocol, const Capabilities& capabilities, std::string_view body,
+                                         std::string_view extra_body) {
+  const auto lookup = [body](std::string_view path) { return llm::FindMember(body, path); };
+  return Fitter(capabilities, lookup, extra_body).Fit(protocol);
+}
+
+std::vector<ParameterChange> ChangeThinking(std::string_view type, std::string_view body) {
+  const auto lookup = [body](std::string_view path) { return llm::FindMember(body, path); };
+  const Capabilities unknown;
+  Fitter fitter(unknown, lookup);
+  fitter.SetThinking(type);
+  return fitter.Take();
+}
+
+std::vector<ParameterChange> RenameLimit(std::string_view rejected, std::string_view body) {
+  const auto lookup = [body](std::string_view path) { return llm::FindMember(body, path); };
+  const Capabilities unknown;
+  Fitter fitter(unknown, lookup);
+  fitter.MoveLimit(/*from_old_name=*/rejected == "max_tokens");
+  return fitter.Take();
+}
+
 bool WriteFitted(Json member, std::span<const ParameterChange> changes, JsonWriter& writer) {
   const auto change =
       std::ranges::find(changes, member.name(), [](const ParameterChange& one) { return FirstStep(one.path); });
@@ -210,13 +291,22 @@ bool WriteFitted(Json member, std::span<const ParameterChange> changes, JsonWrit
     WriteChange(*change, writer);
     return true;
   }
+
   writer.Object(member.name());
+  const auto is_inside = [member](const ParameterChange& one) { return FirstStep(one.path) == member.name(); };
   for (const Json inner : member.is_object() ? member : Json()) {
-    if (inner.name() != LastStep(change->path)) {
+    const auto replaces = [&](const ParameterChange& one) {
+      return is_inside(one) && LastStep(one.path) == inner.name();
+    };
+    if (std::ranges::none_of(changes, replaces)) {
       writer.Raw(inner.name(), inner.raw());
     }
   }
-  WriteChange(*change, writer);
+  for (const ParameterChange& one : changes) {
+    if (is_inside(one)) {
+      WriteChange(one, writer);
+    }
+  }
   writer.EndObject();
   return true;
 }

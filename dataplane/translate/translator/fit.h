@@ -27,6 +27,16 @@ std::vector<ParameterChange> FitParameters(Protocol protocol, const Capabilities
 bool MayNeedFitting(Protocol protocol, const Capabilities& capabilities, std::string_view body,
                     std::string_view abridged);
 
+// FitParameters for a body that is not parsed.
+std::vector<ParameterChange> FitUnparsed(Protocol protocol, const Capabilities& capabilities, std::string_view body,
+                                         std::string_view extra_body);
+
+// The changes that give Claude's thinking this type; "": the model's default.
+std::vector<ParameterChange> ChangeThinking(std::string_view type, std::string_view body);
+
+// The changes that move the token limit of Chat Completions to its other name. If both are set, the lower one stays.
+std::vector<ParameterChange> RenameLimit(std::string_view rejected, std::string_view body);
+
 // Writes a member of the body with its changes. False: it has none, and nothing was written.
 bool WriteFitted(Json member, std::span<const ParameterChange> changes, JsonWriter& writer);
 

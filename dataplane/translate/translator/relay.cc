@@ -11,6 +11,7 @@
 #include "dataplane/translate/protocols/table.h"
 #include "dataplane/translate/translator/files.h"
 #include "dataplane/translate/translator/fit.h"
+#include "dataplane/translate/translator/system_role.h"
 #include "dataplane/translate/translator/translate.h"
 
 namespace aurora::dialect {
@@ -190,6 +191,10 @@ bool NeedsCacheMark(Protocol protocol, const Capabilities& capabilities, std::st
          !scan::Contains(body, R"("cache_control")");
 }
 
+bool RewritesSystemRole(Protocol protocol, const Capabilities& capabilities) {
+  return protocol == Protocol::kMessages && !capabilities.system_role && capabilities.AdaptsRelayed(/*by_alias=*/true);
+}
+
 void AskForUsage(Json options, JsonWriter& writer) {
   writer.Object("stream_options");
   for (const Json option : options.is_object() ? options : Json()) {
@@ -210,6 +215,9 @@ bool MayNeedAdapting(Protocol protocol, const Capabilities& capabilities, std::s
   using History = Capabilities::ReasoningHistory;
   if (NeedsCacheMark(protocol, capabilities, body)) {
     return true;
+  }
+  if (RewritesSystemRole(protocol, capabilities)) {
+    return MayHaveSystemRole(body);
   }
   const auto has = [body](std::string_view name) { return scan::Contains(body, name); };
   const bool adapts_calls = capabilities.reasoning_history == History::kRequired ||
@@ -259,6 +267,9 @@ void CopyRequest(Json body, const CopyRules& rules, memory::Arena& arena, Losses
     writer.Raw("cache_control", kCacheMark);
   }
   writer.EndObject();
+  if (RewritesSystemRole(rules.protocol, capabilities)) {
+    RewriteSystemRole(out, losses);
+  }
   if (messages.lost_thinking() || others.lost_thinking()) {
     losses.Drop(format.fields.list, "thinking");
   }

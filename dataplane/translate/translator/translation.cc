@@ -6,6 +6,7 @@
 
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/translate/translator/correct.h"
 #include "dataplane/translate/translator/fit.h"
 #include "shared/http/query.h"
 #include "shared/provider/types.h"
@@ -29,6 +30,9 @@ provider::Capabilities CapabilitiesOfTask(const Task& task, const model::Facts* 
                                             ? *task.capabilities
                                             : provider::CapabilitiesOf(provider.type, task.model_there, sources);
   capabilities.auto_cache = capabilities.auto_cache || (task.alias != nullptr && task.alias->auto_cache);
+  if (capabilities.adapt_relayed == provider::Capabilities::Relayed::kUnchanged) {
+    capabilities.tool_namespaces = true;
+  }
   if (!capabilities.AdaptsRelayed(task.alias != nullptr) || task.route->action != Action::kGenerate) {
     capabilities.adapt_relayed = provider::Capabilities::Relayed::kUnchanged;
   }
@@ -38,6 +42,30 @@ provider::Capabilities CapabilitiesOfTask(const Task& task, const model::Facts* 
 // What a search for names needs of the body.
 std::string_view NamesOf(const Task& task) {
   return task.abridged.empty() ? task.body : task.abridged;
+}
+
+// A translation to Chat Completions turns such tools into plain functions, and their calls back.
+bool LosesToolsInResponses(const Task& task, const provider::Capabilities& capabilities) {
+  const bool rejected =
+      std::ranges::count(task.corrections, dialect::Correction::Kind::kNamespaces, &dialect::Correction::kind) > 0;
+  return (rejected || !capabilities.tool_namespaces) && dialect::NeedsPlainFunctions(task.body);
+}
+
+void ApplyCorrections(const Task& task, Protocol protocol, dialect::TranslatedRequest& request) {
+  if (task.corrections.empty() || request.body.empty()) {
+    return;
+  }
+
+  // The capabilities of a model without a known family are only defaults.
+  const provider::Capabilities capabilities = CapabilitiesOfModel(task);
+  const bool has_rules =
+      capabilities.inherited || capabilities.adapt_relayed == provider::Capabilities::Relayed::kForAliases;
+  dialect::Correct({.protocol = protocol,
+                    .corrections = task.corrections,
+                    .suspected = task.rejected && has_rules ? &capabilities : nullptr,
+                    .betas = task.betas,
+                    .extra_body = task.extra_body},
+                   request);
 }
 
 Protocol ProviderProtocol(const Task& task, const provider::Capabilities& capabilities, Protocol client) {
@@ -60,7 +88,7 @@ Protocol ProviderProtocol(const Task& task, const provider::Capabilities& capabi
     case Api::kMessages:
       break;
   }
-  return client == Protocol::kResponses ? client : Protocol::kChat;
+  return client == Protocol::kResponses && !LosesToolsInResponses(task, capabilities) ? client : Protocol::kChat;
 }
 
 // OpenAI's search tool exists only in that API.
@@ -123,7 +151,21 @@ bool UsesToolsWithReasoning(std::string_view body, const provider::Capabilities&
   return !body.substr(value).starts_with(R"("none")");
 }
 
+provider::Capabilities CapabilitiesOfModel(const Task& task) {
+  if (task.capabilities != nullptr) {
+    return *task.capabilities;
+  }
+  const model::Provider& provider = *task.provider;
+  return provider::CapabilitiesOf(provider.type, task.model_there,
+                                  {.provider_overrides = provider.capability_overrides});
+}
+
 bool Needed(const Task& task) {
+  for (const dialect::Correction& correction : task.corrections) {
+    if (dialect::Applies(correction, {task.route->dialect, task.body, task.betas})) {
+      return true;
+    }
+  }
   if (IsEmbedding(task)) {
     return task.provider->dialect != task.route->dialect;
   }
@@ -186,6 +228,7 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
       counts_(IsCount(task)),
       array_(WantsArray(task)) {
   Translate(task);
+  ApplyCorrections(task, protocol_, request_);
   // Only OpenAI's errors have a member for the name of the field.
   if (dialect::Failure& refusal = request_.refusal;
       !refusal.param.empty() && provider::FamilyOf(client_) != Protocol::kChat) {
@@ -239,7 +282,7 @@ void Translation::Translate(const Task& task) {
 
 void Translation::TranslateCommon(const Task& task, const dialect::RequestFacts& facts) {
   if (counts_) {
-    count_.provider = CounterProtocol(task, *facts.capabilities);
+    protocol_ = count_.provider = CounterProtocol(task, *facts.capabilities);
     served_ = dialect::TranslateCount(*workspace_, client_, task.body, facts, count_, request_);
     if (served_ && count_.provider == client_ && !task.query.empty()) {
       request_.operation.append("?").append(task.query);
@@ -263,6 +306,7 @@ void Translation::TranslateGeneration(const Task& task, const dialect::RequestFa
 }
 
 void Translation::BeginAnswer(const Task& task, Protocol provider) {
+  protocol_ = provider;
   if (served_ && !request_.relayed) {
     answer_.emplace(dialect::AnswerFacts{.client = client_,
                                          .provider = provider,

@@ -11,6 +11,7 @@ import pytest
 from support.browser import Browser, why_none
 from support.caching_provider import CachingProvider, turn
 from support.node import Node, until
+from support.vendors import running
 
 from dashboard.test_dashboard import look, quiet, sign_in
 
@@ -75,6 +76,19 @@ def test_usage_without_a_price_is_never_shown_as_free(browser: Browser, shared: 
     browser.see(".tile:has-text('Without 1 unpriced request') .tile-value:has-text('$')")
     browser.see("[aria-label='Spend by key'] td:has-text('$'):has-text('+ 1 unpriced')")
     quiet(browser)
+
+
+def test_an_estimated_price_is_marked(browser: Browser) -> None:
+    with running() as rig:
+        path, key = rig.key()
+        assert rig.send(key, "messages", "anthropic/claude-opus-9").status == 200
+        rig.rows(path, 1)
+        visit(browser, rig.node, "overview")
+        browser.see(".tile:has-text('Estimated price for 1 of') .tile-value:has-text('≈')")
+        browser.see("[aria-label='Needs attention'] li:has-text('Estimated prices'):has-text('claude-opus-9')")
+        browser.goto(f"http://{rig.node.host}:7949/admin/dashboard/requests")
+        browser.see("[data-request] td:has-text('(estimated price)')")
+        quiet(browser)
 
 
 def test_the_prompt_cache_is_shown_by_team_model_and_request(browser: Browser, node: Node) -> None:

@@ -88,7 +88,7 @@ Json Unpriced(Format format) {
 void MarkEstimate(Format format, Json& row) {
   if (format != Format::kCsv && row.value("estimated", int64_t{0}) > 0 && row["cost_usd"].is_number()) {
     const bool all = row["estimated"] == row["requests"];
-    row["cost_usd"] = row["cost_usd"].dump() + (all ? " (estimated)" : " (partly estimated)");
+    row["cost_usd"] = Cell(row["cost_usd"]) + (all ? " (estimated)" : " (partly estimated)");
   }
 }
 
@@ -259,7 +259,7 @@ Json ShownRequest(Format format, Json entry) {
     entry["cost_usd"] = entry["cost_nano_usd"].get<double>() / 1e9;
   }
   if (entry["cost_source"] == "estimate" && format != Format::kCsv) {
-    entry["cost_usd"] = entry["cost_usd"].dump() + " (estimated)";
+    entry["cost_usd"] = Cell(entry["cost_usd"]) + " (estimated)";
   } else if (entry.value("partly_priced", false) && format != Format::kCsv) {
     entry["cost_usd"] = entry["cost_usd"].dump() + " (partly priced)";
   }

@@ -49,6 +49,16 @@ void ResponsePreview::Begin(const http::Head& head, Purpose purpose, memory::Buf
 
 std::optional<llm::FailureClass> ResponsePreview::Add(std::string_view bytes, bool last, memory::BufferPool& pool) {
   buffer_.Append(pool, bytes);
+  if (reading_.purpose.reads_error && !last && body().size() <= llm::kErrorBytesMax) [[unlikely]] {
+    // An error that leads elsewhere need not be awaited to its end.
+    const std::optional<llm::FailureClass> failure =
+        reading_.purpose.classifies ? reading_.detector.Read(body(), last) : std::nullopt;
+    if (failure != llm::FailureClass::kNone) {
+      return failure;
+    }
+    reading_.purpose.classifies = false;
+    return std::nullopt;
+  }
   if (reading_.purpose.sniffs) [[unlikely]] {
     const std::optional<bool> events =
         (reading_.compressed ? llm::InflatesToEvents : llm::StartsWithEvents)(body(), last);

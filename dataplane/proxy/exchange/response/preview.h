@@ -26,7 +26,8 @@ class ResponsePreview {
     bool classifies : 1 = false;
     bool past_opening : 1 = false;  // see llm::FailureDetector::Body
     bool sniffs : 1 = false;
-    bool brief : 1 = false;  // only a rate limit counts, and nothing fails because the response is held
+    bool brief : 1 = false;        // only a rate limit counts, and nothing fails because the response is held
+    bool reads_error : 1 = false;  // The caller needs the whole error, even if it does not need its class.
   };
   void Begin(const http::Head& head, Purpose purpose, memory::BufferPool& pool);
   // Empty: more of the body is needed. `last`: the body has ended.

@@ -3,3 +3,4 @@ aurora_test(snapshot_test
        capacity_test.cc reader_change_test.cc reader_test.cc regions_test.cc token_test.cc
   DEPS aurora::snapshot_builder aurora::schema aurora::sqlite aurora::proto aurora::tls OpenSSL::SSL OpenSSL::Crypto
        Threads::Threads)
+aurora_test(model_facts_test SOURCES model_facts_test.cc DEPS aurora::snapshot_builder aurora::proto)

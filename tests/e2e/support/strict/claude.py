@@ -25,7 +25,8 @@ from .rules import (
 
 CLAUDE = "messages converse"
 FIXED_SAMPLING = r"claude-(opus-4-[7-9]|(opus|sonnet|fable|mythos)-5)"
-ALWAYS_THINKS = r"claude-((opus|sonnet)-5-5|fable|mythos)"
+ALWAYS_THINKS = r"claude-(opus-5-[56]|sonnet-5-6|fable|mythos)"
+NEVER_FORCED = r"claude-((opus|sonnet)-5-[56]|(fable|mythos)-5-[12])"
 BEFORE_ADAPTIVE = r"claude-(3|\w+-4-[015]|\w+-4-2025)"
 
 
@@ -201,8 +202,33 @@ rule(
     "",
     ALWAYS_THINKS,
     "LiteLLM's model list, thinking_always_on",
-    "This model always thinks and cannot be forced.",
-    lambda r: thinking_type(r) == "disabled" or forces_tool(r),
+    '"thinking.type.disabled" is not supported for this model.',
+    lambda r: thinking_type(r) == "disabled",
+)
+rule(CLAUDE, "", NEVER_FORCED, "pydantic-ai, profiles/anthropic.py", "tool_choice cannot force a tool.", forces_tool)
+rule(
+    CLAUDE,
+    "",
+    "claude-sonnet-5-5",
+    "pydantic-ai, profiles/anthropic.py",
+    '"thinking.type.disabled" is not supported for this model. Use "thinking.type.between_tools".',
+    lambda r: thinking_type(r) == "disabled",
+)
+rule(
+    CLAUDE,
+    "",
+    r"claude-(?!sonnet-5-5)",
+    "anthropic-sdk-python, BetaFallbackParam",
+    '"thinking.type.between_tools" is not supported for this model.',
+    lambda r: thinking_type(r) == "between_tools",
+)
+rule(
+    "messages",
+    "",
+    r"claude-\w+-4-[67]",
+    "anthropics/claude-code#61242",
+    "role 'system' is not supported on this model",
+    lambda r: "system" in r.roles,
 )
 rule(
     CLAUDE,
@@ -327,4 +353,12 @@ rule(
     "LiteLLM's model list, bedrock_converse_supports_strict_tools",
     "tools.strict: Extra inputs are not permitted.",
     lambda r: any(tool.get("strict") for tool in functions(r)),
+)
+rule(
+    "converse",
+    "",
+    r"gpt-[5-9]|grok-4.[6-9]",
+    "pydantic-ai, providers/bedrock.py",
+    "This model doesn't support the field",
+    lambda r: given(r.body.get("inferenceConfig", {}), "temperature", "topP")[:1],
 )

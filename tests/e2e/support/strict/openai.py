@@ -118,7 +118,10 @@ rule(
     r"^(o\d|gpt-5(-(?!chat)|$|\.[56]|\.1-codex))",
     "langchain-ai/langchain#35424",
     "Unsupported parameter while the model reasons:",
-    lambda r: effort_of(r) != "none" and (given(r.body, "top_p") or r.body.get("temperature") not in (None, 1)),
+    lambda r: (
+        effort_of(r) != "none"
+        and (given(r.body, "top_p") or ["temperature"] * (r.body.get("temperature") not in (None, 1)))
+    ),
 )
 rule(
     "chat responses",
