@@ -28,12 +28,13 @@ class UnwrapJob final : public steps::Job {
 };
 
 std::string PlainHeaders(std::string_view lines, const clouds::PlainRequest& plain, bool bedrock) {
-  std::vector<std::string> replaced = {"content-type", "accept"};
+  std::vector<std::string> replaced = {"content-type", "accept", "anthropic-version"};
   if (bedrock && plain.betas.has_value()) {
     replaced.emplace_back("anthropic-beta");
   }
 
   std::string headers = heads::WithoutHeaders(lines, replaced) + "Content-Type: application/json\r\n";
+  headers += "anthropic-version: " + plain.version + "\r\n";
   if (plain.betas.has_value() && !plain.betas->empty()) {
     headers += "anthropic-beta: " + *plain.betas + "\r\n";
   }

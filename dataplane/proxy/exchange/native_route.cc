@@ -29,6 +29,11 @@ uint64_t NativeRoute::BetasId() const {
 void NativeRoute::Plan(translation::Task& task) const {
   using translation::NativeUse;
   const bool bedrock = task.provider->type == model::ProviderType::kBedrock;
+  // Vertex AI has no route to fall back to, so it gets a later version only if the client has meant it for a cloud.
+  const bool version_in_body = bedrock || (task.provider->type == model::ProviderType::kVertex && s_.request.moved());
+  if (version_in_body && task.route->dialect == model::Dialect::kMessages) {
+    task.api_version = clouds::LaterApiVersionIn(s_.request.headers());
+  }
   if (!bedrock && task.provider->type != model::ProviderType::kAzure) {
     return;
   }

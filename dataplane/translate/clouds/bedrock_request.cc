@@ -9,6 +9,7 @@
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/translate/clouds/api_version.h"
 #include "dataplane/translate/ir/text.h"
 #include "shared/crypto/encoding.h"
 #include "shared/http/message.h"
@@ -206,6 +207,11 @@ std::string GuardrailConfigOf(std::string_view header_lines) {
   return config;
 }
 
+std::string LaterApiVersionIn(std::string_view header_lines) {
+  const std::string version = EscapedHeader(header_lines, "anthropic-version: ");
+  return IsLaterApiVersion(version) ? version : "";
+}
+
 bool OffersSearch(Json request) {
   bool found = false;
   for (const Json tool : request["tools"]) {
@@ -248,7 +254,7 @@ std::string InvokeBodyOf(Json request, const InvokeOptions& options, Losses& los
   std::string out;
   out.reserve(request.raw().size() + options.betas.size() + 256);
   JsonWriter writer(out);
-  writer.Object().Text("anthropic_version", "bedrock-2023-05-31");
+  writer.Object().Text("anthropic_version", options.version.empty() ? "bedrock-2023-05-31" : options.version);
   WriteInvokeBetas(request, options, losses, writer);
 
   InvokeCacheMarks marks(options.capabilities, losses);

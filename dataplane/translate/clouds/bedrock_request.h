@@ -19,6 +19,9 @@ bool HasConverseField(std::string_view object);
 // The value of Converse's guardrailConfig for the header lines that name a guardrail on the native routes; "": none.
 std::string GuardrailConfigOf(std::string_view header_lines);
 
+// The value of the header anthropic-version if the clouds know it by that name; otherwise "".
+std::string LaterApiVersionIn(std::string_view header_lines);
+
 // Bedrock runs no web search. Returns true if the request offers one to the model.
 bool OffersSearch(dialect::Json request);
 // Returns true if the request forces its search, or has no other tool.
@@ -28,6 +31,7 @@ std::string WithoutSearch(dialect::Json request, dialect::Losses& losses);
 struct InvokeOptions {
   const provider::Capabilities& capabilities;
   std::string_view betas = {};    // the values of the header anthropic-beta
+  std::string_view version = {};  // from LaterApiVersionIn
   bool only_known_betas = false;  // Bedrock has rejected a beta, and does not say which
   bool counts = false;            // the request is for CountTokens
 };

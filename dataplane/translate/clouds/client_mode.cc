@@ -5,6 +5,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/bedrock/converse.h"
+#include "dataplane/translate/clouds/api_version.h"
 #include "shared/crypto/encoding.h"
 
 namespace aurora::clouds {
@@ -17,7 +18,7 @@ constexpr auto kNotCounted =
     std::to_array<std::string_view>({"max_tokens", "metadata", "stop_sequences", "temperature", "top_k", "top_p"});
 
 PlainRequest InvalidCloudRequest(std::string_view code, std::string_view error) {
-  return {.error_code = code, .error = error, .body = "", .model = "", .betas = std::nullopt};
+  return {.error_code = code, .error = error, .body = "", .model = "", .version = "", .betas = std::nullopt};
 }
 
 // Returns nothing unless all values are names that a header can carry.
@@ -64,6 +65,8 @@ PlainRequest ReadCloudMessages(const routes::RouteInfo& route, Json root) {
   }
   writer.EndObject();
 
+  const std::string_view version = root["anthropic_version"].text();
+  plain.version = IsLaterApiVersion(version) ? version : "2023-06-01";
   dialect::AppendUnescaped(plain.model, root["model"].text());
   if (const Json betas = root["anthropic_beta"]) {
     plain.betas = BetaHeaderOf(betas);

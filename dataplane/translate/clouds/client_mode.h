@@ -17,6 +17,7 @@ struct PlainRequest {
   std::string_view error;
   std::string body;                  // a JSON object with at least one member, and without `model`
   std::string model;                 // the one that the client's body has named
+  std::string version;               // for the header anthropic-version
   std::optional<std::string> betas;  // If present, it replaces the header anthropic-beta, which Bedrock ignores.
 };
 

@@ -38,7 +38,7 @@ class ChatRequestWriter : RequestWriterBase {
     WritePlain(request_, Protocol::kChat, target_, writer_, losses_);
     if (request_.stream) {
       writer_.Bool("stream", true);
-      if (provider::InfoOf(target_.type).takes_stream_options) {
+      if (provider::InfoOf(target_.type).takes_stream_options || target_.type == provider::Type::kBedrock) {
         writer_.Raw("stream_options", R"({"include_usage":true})");
       }
     }

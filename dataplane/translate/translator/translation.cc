@@ -120,6 +120,13 @@ Protocol CounterProtocol(const Task& task, const provider::Capabilities& capabil
   return counts ? Protocol::kResponses : Protocol::kChat;
 }
 
+// A body for Claude on Vertex AI is written with the first version.
+void ReplaceApiVersion(const std::string& version, std::string& body) {
+  if (const std::string_view first = llm::FindMember(body, "anthropic_version"); !first.empty()) {
+    body.replace(static_cast<size_t>(first.data() - body.data()), first.size(), '"' + version + '"');
+  }
+}
+
 // Without alt=sse Google streams an array of answers. Such a client gets an array of one, when the answer is complete.
 bool WantsArray(const Task& task) {
   if (task.route->matching != routes::Matching::kGoogleMethod || task.route->streaming != routes::Streaming::kAlways) {
@@ -301,6 +308,9 @@ void Translation::TranslateGeneration(const Task& task, const dialect::RequestFa
   }
   if (served_ && provider == client_ && array_) {  // the provider's own array is relayed
     request_.operation.replace(request_.operation.rfind(':'), std::string::npos, task.route->suffix);
+  }
+  if (request_.relayed && !task.api_version.empty()) {
+    ReplaceApiVersion(task.api_version, request_.body);
   }
   BeginAnswer(task, provider);
 }

@@ -59,6 +59,7 @@ struct Task {
   std::string betas = {};
   std::string extra_body = {};  // of the alias's target
   NativeUse native = NativeUse::kNever;
+  std::string api_version = {};       // of a Messages client, for the body at a cloud; "": the first version
   std::string guardrail_config = {};  // for Converse, in place of the headers that only the native routes read
   std::vector<dialect::Correction> corrections = {};  // of values that the target has rejected
   bool rejected = false;  // The target has rejected this very request, and this is its only retry.

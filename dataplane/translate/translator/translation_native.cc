@@ -119,6 +119,7 @@ bool Translation::WrapForBedrock(const Task& task, const dialect::RequestFacts& 
   if (native == Protocol::kMessages) {
     const clouds::InvokeOptions options{.capabilities = *facts.capabilities,
                                         .betas = request_.betas.has_value() ? *request_.betas : facts.betas,
+                                        .version = task.api_version,
                                         .only_known_betas = task.native == NativeUse::kKnownBetas,
                                         .counts = counts_};
     request_.body = clouds::InvokeBodyOf(tree.root(), options, losses);

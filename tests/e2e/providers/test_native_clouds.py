@@ -174,7 +174,8 @@ def check_anthropic_client(client: Any) -> None:
         client.messages.create(**ask("unknown"))
     with pytest.raises(anthropic.APIError, match="busy on purpose"):
         list(client.messages.create(**ask(BEDROCK, "fail later"), stream=True))
-    assert client.messages.count_tokens(model=AZURE, messages=ask("")["messages"]).input_tokens == 42
+    if not isinstance(client, anthropic.AnthropicBedrock):  # It counts only in later versions, as botocore does below.
+        assert client.messages.count_tokens(model=AZURE, messages=ask("")["messages"]).input_tokens == 42
 
 
 @without_network
@@ -185,6 +186,7 @@ def test_the_sdks_of_the_clouds_reach_any_target() -> None:
         check_anthropic_client(
             anthropic.AnthropicVertex(base_url=f"{url}/v1", access_token=key, region="global", project_id="x")
         )
+        assert {call.version for call in clouds.calls if call.route != "chat"} == {"2026-10-21"}
         check_anthropic_client(anthropic.AnthropicFoundry(base_url=f"{url}/anthropic", api_key=key))
         assert {call.status for call in clouds.calls} == {200}
 

@@ -54,6 +54,11 @@ class Call:
     status: int = 200
 
     @property
+    def version(self) -> str | None:
+        in_header = self.route in ("azure", "anthropic")
+        return self.headers.get("anthropic-version") if in_header else self.body.get("anthropic_version")
+
+    @property
     def betas(self) -> list[str]:
         in_header = re.findall(r"[^, ]+", self.headers.get("anthropic-beta", ""))
         return list(self.body.get("anthropic_beta", [])) if self.route in ("invoke", "count") else in_header
@@ -66,20 +71,17 @@ def problem_of(call: Call) -> str:
 
     bedrock = call.route in ("invoke", "count")
     if bedrock:
-        own, versioned = (
-            {"anthropic_version", "anthropic_beta"},
-            call.body.get("anthropic_version") == "bedrock-2023-05-31",
-        )
+        own, first_version = {"anthropic_version", "anthropic_beta"}, "bedrock-2023-05-31"
     elif call.route == "vertex":
-        own, versioned = {"anthropic_version", "stream"}, call.body.get("anthropic_version") == "vertex-2023-10-16"
+        own, first_version = {"anthropic_version", "stream"}, "vertex-2023-10-16"
     else:
-        own, versioned = {"model", "stream", "cache_control"}, call.headers.get("anthropic-version") == "2023-06-01"
+        own, first_version = {"model", "stream", "cache_control"}, "2023-06-01"
 
     extra = set(call.body) - MEMBERS - own
     if "context_management" in call.body and not any(beta.startswith(("context-m", "compact")) for beta in call.betas):
         extra.add("context_management")
     problems = {
-        "The version is missing.": not versioned,
+        "Invalid API version": call.version not in (first_version, "2026-10-21"),
         f"{min(extra, default='')}: Extra inputs are not permitted": bool(extra),
         "max_tokens: only a counter takes none": ("max_tokens" in call.body) == call.path.endswith("/count_tokens"),
         "invalid beta flag": bedrock and not all(beta.startswith(BEDROCK_BETAS) for beta in call.betas),

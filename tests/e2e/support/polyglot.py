@@ -514,6 +514,7 @@ class Polyglot(Upstream):
         return "".join(
             f'[providers.{name}]\ntype = "{kind}"\nbase_url = "http://{address}/{name}{base}"\n'
             f'region = "eu-west-1"\napi_key = "a-key"\nmodels = ["{model}"]\n'
+            f"""capability_overrides = {["native_api=none"] if name == "converse" else []}\n"""
             f'[providers.{name}.timeouts]\nfirst_byte = "{first_byte if name in MODELS else "60s"}"\n'
             f"[providers.{name}.resilience]\nmax_retries = 3\nbreaker_failures = 0\nresend_unanswered = true\n"
             'cooldown = "0s"\n'

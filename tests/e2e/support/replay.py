@@ -51,7 +51,7 @@ PROVIDERS = {
     "responses": 'type = "openai"\ncapability_overrides = ["api=responses"]',
     "messages": 'type = "anthropic"',
     "gemini": 'type = "gemini"',
-    "converse": 'type = "bedrock"\nregion = "eu-west-1"',
+    "converse": 'type = "bedrock"\nregion = "eu-west-1"\ncapability_overrides = ["native_api=none"]',
     "cohere": 'type = "cohere"',
 }
 HELLO: dict[str, dict[str, Any]] = {

@@ -188,6 +188,8 @@ void ClientRequest::ReplaceBody(std::string_view body) {
 
 void ClientRequest::MoveToRoute(const routes::RouteInfo& route, const std::string& headers, const std::string& body) {
   route_ = rules_ = &route;
+  moved_ = true;
+  names_version_ = true;
   multipart_ = false;
   Edit().Shorten(buffer_.size());
   Edit().Append(*context_.buffers, headers);

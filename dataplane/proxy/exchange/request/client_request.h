@@ -51,7 +51,9 @@ class ClientRequest : public ReceivedRequest {
   // The request must be scanned again afterwards. Until then model() stays.
   void ReplaceBody(std::string_view body);
   // Before Scan: continues as if the client had sent these headers and this body to `route`, without a query.
+  // The headers must have anthropic-version.
   void MoveToRoute(const routes::RouteInfo& route, const std::string& headers, const std::string& body);
+  bool moved() const { return moved_; }
   // Applies steps::Work::edits in place. What the scan has found stays valid.
   void EditBody(std::span<const steps::Edit> edits);
   // Whether ReplaceBody may have changed the `instructions` of a Responses request.
@@ -186,6 +188,7 @@ class ClientRequest : public ReceivedRequest {
   bool release_due_ = false;
   bool instructions_changed_ : 1 = false;
   bool hides_model_ : 1 = false;
+  bool moved_ : 1 = false;
   bool may_mix_protocols_ : 1 = false;
 };
 
