@@ -5,6 +5,7 @@
 
 #include "dataplane/http/headers/betas.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/proxy/exchange/attempts/correcting.h"
 #include "dataplane/proxy/exchange/attempts/fallback.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/exchange/tools.h"
@@ -106,7 +107,8 @@ std::optional<Ended> NativeRoute::OnResponse(const http::Head& head, llm::Failur
                                              Outbox& out) {
   using clouds::Refusal;
   Attempts::Latest& latest = s_.attempts.latest();
-  const bool may_repeat = !latest.common_route && s_.replayable();
+  // A corrected parameter loses less than the common route does.
+  const bool may_repeat = !latest.common_route && s_.replayable() && !Correcting(s_).CanCorrect(head, in_body, body);
   const Refusal refusal =
       may_repeat ? clouds::RefusalOf(latest.provider->type, head.status, in_body, body) : Refusal::kNone;
   if (refusal == Refusal::kNone) {

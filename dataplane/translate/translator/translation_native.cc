@@ -92,7 +92,7 @@ bool Translation::TranslateNative(const Task& task, const dialect::RequestFacts&
     return false;
   }
 
-  native_ = native;
+  native_ = protocol_ = native;
   if (!counts_) {
     BeginAnswer(task, native);
   }

@@ -105,7 +105,8 @@ def claude_events(call: Call, said: polyglot.Said) -> Iterator[bytes]:
         if event["type"] == "message_start":
             event["message"] |= {"model": call.model, "usage": USAGE | {"output_tokens": 1}}
         if call.route != "invoke":
-            yield f'event: ping\ndata: {{"type":"ping"}}\n\nevent: {event["type"]}\ndata: {json.dumps(event)}\n\n'.encode()
+            yield b'event: ping\ndata: {"type":"ping"}\n\n'
+            yield f"event: {event['type']}\ndata: {json.dumps(event)}\n\n".encode()
             continue
         if event["type"] == "message_stop":
             event["amazon-bedrock-invocationMetrics"] = {"inputTokenCount": 7, "outputTokenCount": 5}

@@ -24,6 +24,10 @@ class Correcting {
 
   // Whether OnResponse needs the body of this response.
   bool Reads(const http::Head& head) const { return (head.status == 400 || head.status == 422) && MayRetry(head); }
+  // Whether OnResponse will retry after this error.
+  bool CanCorrect(const http::Head& head, llm::FailureClass in_body, std::string_view body) const {
+    return Reads(head) && in_body == llm::FailureClass::kNone && !Diagnose(body).empty();
+  }
   // Call this before Attempts::OnResponse. True: it has taken that call's place, and another attempt follows.
   bool OnResponse(const http::Head& head, llm::FailureClass in_body, std::string_view body) {
     if (HasRetried() && head.status == 200 && in_body == llm::FailureClass::kNone) [[unlikely]] {

@@ -67,6 +67,17 @@ TEST_CASE("a rejected body does not close the route") {
   CHECK(h.Ask());
 }
 
+TEST_CASE("a parameter that can be fitted keeps the request on the native route") {
+  OnBedrock h;
+  h.Send(Post("/model/anthropic.claude-sonnet-4-5/invoke", R"({"temperature":0.5,)" + std::string(kHi.substr(1))));
+  h.Ready();
+  REQUIRE(Has(h.upstream, "temperature"));
+  h.Respond(Reply(400, R"({"message":"`temperature` is deprecated for this model."})"));
+  h.Ready();
+  CHECK(Has(h.upstream, "/invoke"));
+  CHECK_FALSE(Has(h.upstream, "temperature"));
+}
+
 TEST_CASE("the fallback starts no cooldown and uses up no retry") {
   OnBedrock h;
   model::Provider& aws = h.catalog->providers.back();
