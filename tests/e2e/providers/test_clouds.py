@@ -167,11 +167,15 @@ def test_vertex_ai_embeds_texts(clouds: Clouds, model: str) -> None:
     assert clouds.post(f"/v1beta/models/vertex/{model}:embedContent", body).json()["embedding"] == {"values": [1, 2]}
 
 
-def test_vertex_ai_gets_only_the_betas_that_it_knows(clouds: Clouds) -> None:
+def test_vertex_ai_loses_only_the_betas_that_it_is_known_to_reject(clouds: Clouds) -> None:
     clouds.store("vertex")
-    for known in ([], ["context-1m-2025-08-07"]):
-        response = clouds.message("vertex/claude-sonnet-4-5", {"Anthropic-Beta": ", ".join(["novel", *known])})
-        assert (clouds.sent("anthropic-beta"), response.headers["x-aurora-dropped"]) == (known, "anthropic-beta.novel")
+    files = "files-api-2025-04-14"
+    for kept in ([], ["context-1m-2025-08-07"], ["novel"]):
+        response = clouds.message("vertex/claude-sonnet-4-5", {"Anthropic-Beta": ", ".join([files, *kept])})
+        assert (clouds.sent("anthropic-beta"), response.headers["x-aurora-dropped"]) == (
+            kept,
+            f"anthropic-beta.{files}",
+        )
 
 
 def test_coheres_embeddings_on_bedrock_are_billed_by_the_header(clouds: Clouds) -> None:

@@ -184,7 +184,9 @@ def test_every_model_name_in_the_manual_has_a_price(rig):
         else:
             rig.respond = lambda head, body: (200, RESPONSE if "/responses " in head else CHAT)
             sent[model] = rig.post(*chat(f"openai/{model}"))
-    assert [model for model, response in sent.items() if rig.row(response)["cost_source"] != "catalog"] == []
+    sources = {model: rig.row(response)["cost_source"] for model, response in sent.items()}
+    examples_of_estimates = ("claude-opus-5-6", "us.anthropic.claude-opus-5-6-v1:0")
+    assert sources == dict.fromkeys(names, "catalog") | dict.fromkeys(examples_of_estimates, "estimate")
 
 
 def test_a_key_without_credit_is_avoided_and_reported(rig):
