@@ -63,6 +63,8 @@ loop::ServerOptions OptionsFrom(const config::Config& config, upstream::Outbound
       config.server.fetch_files != config::FetchFiles::kAny || !config.admin.allow_private_networks;
   options.exchange.revoke_running_streams = config.server.revoke_running_streams;
   options.exchange.in_kubernetes = config.in_kubernetes;
+  options.exchange.serves_tls = config.server.tls.enabled();
+  options.exchange.public_url = config.server.public_url;
   options.exchange.node_id = config.cluster.node_id;
   if (!config.server.cors_origins.empty()) {
     options.exchange.cors = std::make_shared<const heads::Cors>(config.server.cors_origins);

@@ -254,7 +254,7 @@ constexpr Setting kSettings[] = {
     {"server.cors_origins", {kStrings, 0, 0, {}}, "", STORE(server.cors_origins, std::move(v.list)),
      "CORS origins for the client API, such as `https://app.example.com`, or `*`; unset: none"},
     {"server.public_url", Text(), "", TEXT(server.public_url),
-     "Origin at which clients reach the gateway, such as `https://ai.example.com`; for sign-in and MCP"},
+     "Origin at which clients reach the gateway, such as `https://ai.example.com`; for sign-in, MCP and uploads"},
 
     {"admin.grpc_listen", Address(), "127.0.0.1:7948", ADDRESS(admin.grpc_listen),
      "Admin API over gRPC"},

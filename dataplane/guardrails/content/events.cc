@@ -314,6 +314,31 @@ void ReadMessagesEvent(Json event, std::string_view type, EventTexts& out, Texts
   FindTextsBeside(event, "delta", texts);
 }
 
+bool IsInteractionEvent(std::string_view type) {
+  return type.starts_with("step.") || type.starts_with("content.") || type.starts_with("interaction.");
+}
+
+// The events of Google's Interactions API.
+void ReadInteractionEvent(Json event, std::string_view type, EventTexts& out, Texts& texts) {
+  const uint64_t group = PlaceBelow(GroupOf(event["index"]), "step");
+  const std::string_view kind = event["delta"]["type"].text();
+  if (kind == "text" || kind == "thought_summary" || kind == "arguments_delta") {
+    AddParts(event["delta"], group, group, /*last=*/false, out, texts);
+    FindTextsBeside(event, "delta", texts);
+    return;
+  }
+
+  if (type.ends_with(".stop")) {
+    out.ended.push_back(group);
+  } else if (type.starts_with("interaction.complete")) {
+    out.ended.push_back(kEverything);
+  }
+  out.unknown = static_cast<bool>(event["delta"]);
+  AddBeginnings(event["step"], group, out);
+  FindTexts(event["interaction"], /*answer=*/true, texts);
+  FindTextsBeside(event, "interaction", texts);
+}
+
 // The events of Converse. The type of one stands in its frame.
 void ReadConverse(Json event, std::string_view type, EventTexts& out, Texts& texts) {
   const uint64_t group = GroupOf(event["contentBlockIndex"]);
@@ -346,7 +371,7 @@ void MarkLastParts(EventTexts& out) {
 constexpr std::string_view kAddress[] = {"call_id",       "command_index",     "content_index",   "output_index",
                                          "summary_index", "contentBlockIndex", "event_id",        "index",
                                          "item_id",       "response_id",       "sequence_number", "thought",
-                                         "type"};
+                                         "type",          "event_type"};
 constexpr std::string_view kHead[] = {"created",           "id", "model", "modelVersion", "object", "responseId",
                                       "system_fingerprint"};
 
@@ -388,6 +413,8 @@ void ReadEvent(Json event, std::string_view frame, Items& items, EventTexts& out
     FindTextsBeside(event, "candidates", texts);
   } else if (type.starts_with("content_block_") || type == "message_delta" || type == "message_stop") {
     ReadMessagesEvent(event, type, out, texts);
+  } else if (type.empty() && IsInteractionEvent(event["event_type"].text())) {
+    ReadInteractionEvent(event, event["event_type"].text(), out, texts);
   } else if (const std::string_view object = event["object"].text(); object.starts_with("thread")) {
     ReadThreadEvent(event, object, out, texts);
   } else if (!ReadByTable(event, out, texts)) {

@@ -156,9 +156,12 @@ void FindJsonFileTexts(dialect::Json root, Texts& out) {
 }
 
 void FindFileTexts(std::string_view body, Texts& out) {
-  if (FindResultTexts(body, out)) {
-    return;
+  if (!FindResultTexts(body, out)) {
+    FindPlainFileTexts(body, out);
   }
+}
+
+void FindPlainFileTexts(std::string_view body, Texts& out) {
   // A model's tool can write any byte into a text, so valid UTF-8 never counts as media.
   const FileKind kind = IsUtf8Text(body) ? FileKind::kText : KindOfFile("", body);
   if (kind == FileKind::kUnreadable) {

@@ -16,6 +16,8 @@ bool MayBeList(std::string_view body);
 bool FindDownloadTexts(std::string_view body, Texts& out);
 // The same for a stored file, which is no stream. Media has no texts, and a binary document is unreadable.
 void FindFileTexts(std::string_view body, Texts& out);
+// The same for a file that a model reads as it is, whatever it resembles.
+void FindPlainFileTexts(std::string_view body, Texts& out);
 // Whether a member with tokens has a list or an object that is not empty. The text need not be valid JSON.
 bool HasTokenList(std::string_view text);
 // A file that is one JSON value, or a line of one. Only the result of a batch is read as a response.

@@ -150,8 +150,8 @@ class BodyCheck {
   // False: the body has no form that is known here.
   bool FindBodyTexts(Form form, std::string_view body) {
     work_.texts.Clear();
-    const dialect::Json root =
-        form != Form::kText && messages_.Parse(body) ? AsDocument(work_.json.root()) : dialect::Json();
+    const bool plain = form == Form::kText || (form == Form::kFile && !output_);
+    const dialect::Json root = !plain && messages_.Parse(body) ? AsDocument(work_.json.root()) : dialect::Json();
     root_ = form == Form::kBody && !output_ ? root : dialect::Json();
     respelled_ = Respelled(root, body);
     if (respelled_.has_value()) {
@@ -412,6 +412,10 @@ std::optional<std::string> Respelled(dialect::Json root, std::string_view conten
 }
 
 bool FindContentTexts(bool output, Form form, std::string_view content, dialect::Json root, Texts& out) {
+  if (form == Form::kFile && !output) {
+    FindPlainFileTexts(content, out);
+    return true;
+  }
   const bool file = form == Form::kFile || (form == Form::kStored && !root.is_object());
   out.download = output && (file || !root || root["custom_id"]);
   if (root) {

@@ -35,6 +35,21 @@ bool IsMislabelled(const steps::Request& request) {
          (!only_json && llm::HasUrlEncodedFields(request.body, request.headers));
 }
 
+enum class UploadPart : uint8_t { kNone, kFirst, kLater };
+
+// A part of Google's resumable upload is a piece of a file, and no request.
+UploadPart UploadPartOf(const steps::Request& request) {
+  constexpr std::string_view kOffset = "x-goog-upload-offset: ";
+  UploadPart part = UploadPart::kNone;
+  for (std::string_view lines = request.route == &routes::kGoogleUpload ? request.headers : ""; !lines.empty();) {
+    if (http::StartsWithIgnoreCase(lines, kOffset)) {
+      part = std::max(part, lines.substr(kOffset.size()).starts_with("0\r") ? UploadPart::kFirst : UploadPart::kLater);
+    }
+    lines.remove_prefix(std::min(lines.find('\n'), lines.size() - 1) + 1);
+  }
+  return part;
+}
+
 // `prompt`: a text, a list of tokens, or a list of either. It is not parsed, because the loop would wait for that.
 int64_t CountPrompts(std::string_view prompt) {
   int64_t count = 0;
@@ -82,13 +97,17 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
   }
   setting_.choices = plan.output.empty() ? 0 : ChoicesOf(request);
   download_ = !request.read_target.empty() && IsDownload(request.read_target, work.arena);
-  if (IsMislabelled(request) && !Unreadable(plan, false, inspection_.report())) {
+  const UploadPart part = UploadPartOf(request);
+  const bool may_split_match = part == UploadPart::kLater && !request.body.empty();
+  const bool unreadable = part == UploadPart::kNone ? IsMislabelled(request) : may_split_match;
+  if (unreadable && !Unreadable(plan, false, inspection_.report())) {
     return inspection_.Block(work);
   }
   if (request.body.empty() || (plan.input.empty() && plan.prompts.empty() && plan.prompts_of_models.empty())) {
     return steps::Verdict::kPass;
   }
-  return inspection_.Begin({.form = request.route->handling == routes::Handling::kMcp ? Form::kMcp : Form::kBody,
+  const Form form = request.route->handling == routes::Handling::kMcp ? Form::kMcp : Form::kBody;
+  return inspection_.Begin({.form = part == UploadPart::kNone ? form : Form::kFile,
                             .route = &request.rules(),
                             .dialect_there = request.dialect_there,
                             .user_path = setting_.user_path,

@@ -32,8 +32,13 @@ bool AddPromptsTo(const Plan& plan, const Passage::Subject& subject, std::string
   }
   dialect::Protocol protocol = dialect::Protocol::kChat;
   const Talk talk = TalkOf(route, subject.dialect_there, body, protocol);
+  const auto add = [&] {
+    const bool interaction = route.request_text == routes::RequestText::kInteraction;
+    return interaction ? AddInteractionPrompts(plan.prompts, body, edits)
+                       : AddPrompts(plan.prompts, protocol, body, edits);
+  };
   if (plan.prompts.empty() || (talk == Talk::kNone && !(converses && route.handling == routes::Handling::kAccount)) ||
-      (talk == Talk::kYes && AddPrompts(plan.prompts, protocol, body, edits))) {
+      (talk == Talk::kYes && add())) {
     report.checked = true;
     return true;
   }

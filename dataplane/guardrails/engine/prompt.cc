@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "dataplane/translate/gemini/interactions.h"
 #include "dataplane/translate/protocols/table.h"
 #include "shared/http/message.h"
 
@@ -87,6 +88,11 @@ bool AddPrompts(const std::vector<const Guardrail*>& prompts, Protocol protocol,
     edits.Take(std::move(added));
   }
   return done;
+}
+
+bool AddInteractionPrompts(const std::vector<const Guardrail*>& prompts, Json body, Edits& edits) {
+  const auto prompt_for = [&prompts](bool has_own) { return Combined(prompts, has_own); };
+  return body.is_object() && !IsAmbiguous(body) && dialect::AddInteractionPrompt(prompt_for, body, edits);
 }
 
 }  // namespace aurora::guard

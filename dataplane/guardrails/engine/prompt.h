@@ -15,5 +15,7 @@ namespace aurora::guard {
 // False: the body has a form in which no place for a system prompt is sure. `edits` is unchanged then.
 bool AddPrompts(const std::vector<const Guardrail*>& prompts, dialect::Protocol protocol, dialect::Json body,
                 Edits& edits);
+// The same for a request of Google's Interactions API.
+bool AddInteractionPrompts(const std::vector<const Guardrail*>& prompts, dialect::Json body, Edits& edits);
 
 }  // namespace aurora::guard

@@ -336,8 +336,11 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
 
 bool StreamCheck::IsReadable(dialect::Json event, const EventTexts& read) {
   // A client may ask for a stored response from any event on, and so from inside a match.
-  const bool resumed = !std::exchange(begun_, true) && event["sequence_number"].Int().value_or(0) > 0 &&
-                       !event["response"] && read.error.empty();
+  const auto is_later = [event] {
+    return (event["sequence_number"].Int().value_or(0) > 0 && !event["response"]) ||
+           event["event_type"].text().ends_with(".delta");
+  };
+  const bool resumed = !std::exchange(begun_, true) && is_later() && read.error.empty();
   bool readable = !work_->texts.unreadable && !resumed;
   if (read.unknown) {
     seams_.BeginEvent();

@@ -11,6 +11,7 @@ constexpr std::string_view kAskedHeaders = "access-control-request-headers";
 // The limits have names of their own, because a header cannot name them all with a wildcard.
 constexpr std::string_view kExposed =
     "Access-Control-Expose-Headers: x-request-id, retry-after, retry-after-ms, x-ratelimit-limit-requests, "
+    "x-goog-upload-url, x-goog-upload-status, "
     "x-ratelimit-limit-tokens, x-ratelimit-remaining-requests, x-ratelimit-remaining-tokens, "
     "x-ratelimit-reset-requests, x-ratelimit-reset-tokens, x-aurora-target, x-aurora-attempts, x-aurora-cost-usd, "
     "mcp-session-id, www-authenticate\r\n";

@@ -190,8 +190,6 @@ Match FindProviderEndpoint(std::string_view path, memory::Arena& arena) {
   }
   if (path.ends_with(routes::kChatCompletions.operation)) {  // "/v1beta/openai/chat/completions"
     match.endpoint = &routes::kChatCompletions;
-  } else if (PrefixMatches("/v1beta/files", path) || PrefixMatches("/upload/v1beta/files", path)) {
-    match.endpoint = LookUp("/v1/files");
   }
   return match;
 }

@@ -65,6 +65,31 @@ void AppendPassthrough(const Target& target, http::Buffer& buffer) {
   buffer.Append(rest);
 }
 
+// Google has "/upload" and "/download" before its version. Vertex AI serves interactions in its beta version.
+void AppendGoogleCollection(const Target& target, http::Buffer& buffer) {
+  constexpr std::string_view kVersion = "/v1beta";
+  const bool stored = target.endpoint.handling == Handling::kAccount;
+  const std::string_view path = stored ? target.path : target.endpoint.path;
+  std::string_view base = target.provider.base_path;
+
+  if (target.provider.dialect == model::Dialect::kVertex) {
+    if (target.endpoint.endpoint == model::Endpoint::kInteractions && base.starts_with("/v1/")) {
+      buffer.Append("/v1beta1");
+      base.remove_prefix(3);
+    }
+    buffer.Append(base);
+    buffer.Append(path.substr(path.find(kVersion) + kVersion.size()));
+  } else {
+    buffer.Append(base.substr(0, base.size() - (base.ends_with(kVersion) ? kVersion.size() : 0)));
+    buffer.Append(path);
+  }
+
+  if (!stored && !target.path.empty()) {
+    buffer.Append("?");
+    buffer.Append(target.path);
+  }
+}
+
 }  // namespace
 
 size_t TargetBytesMax(const Target& target) {
@@ -76,6 +101,10 @@ void AppendTarget(const Target& target, http::Buffer& buffer) {
   const model::Provider& provider = target.provider;
   if (target.endpoint.handling == Handling::kPassthrough) {
     AppendPassthrough(target, buffer);
+    return;
+  }
+  if (target.endpoint.dialect == model::Dialect::kGemini && target.endpoint.suffix.empty()) [[unlikely]] {
+    AppendGoogleCollection(target, buffer);
     return;
   }
   const provider::TypeInfo& type = provider::InfoOf(provider.type);

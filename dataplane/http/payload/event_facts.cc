@@ -87,12 +87,14 @@ class FactReader {
     parent_ = Parent::kOther;
     if (EqualShort(member.name, "type")) {
       facts_.type = member.text;
+    } else if (EqualShort(member.name, "event_type")) {  // Google's interactions
+      facts_.type = facts_.type.empty() ? member.text : facts_.type;
     } else if (EqualShort(member.name, "object")) {
       streams_choices_ = streams_choices_ || EqualShort(member.text, "text_completion");
       facts_.error = facts_.error.empty() && EqualShort(member.text, "error") ? json_ : facts_.error;
     } else if (IsAnyOf(member.name, "delta", "details", "promptFeedback")) {
       parent_ = Parent::kDetails;
-    } else if (IsAnyOf(member.name, "response", "message")) {
+    } else if (IsAnyOf(member.name, "response", "message", "interaction")) {
       parent_ = member.name.front() == 'r' ? Parent::kResponse : Parent::kMessage;
     } else {
       OnResponse(member);
@@ -204,7 +206,7 @@ void ReadType(std::string_view type, const SseEvent& event, EventFacts& facts) {
     return;
   }
   const auto begins = [type](auto... prefixes) { return (type.starts_with(prefixes) || ...); };
-  if (IsAnyOf(type, "message_start", "message-start", "messageStart", "messageStop") ||
+  if (IsAnyOf(type, "message_start", "message-start", "messageStart", "messageStop", "interaction.created") ||
       begins("response.", "transcript.text.", "speech.audio.", "image_generation.", "image_edit.")) {
     facts.kind = StreamKind::kTyped;
   }
@@ -212,7 +214,10 @@ void ReadType(std::string_view type, const SseEvent& event, EventFacts& facts) {
       facts.last || (event.frame && type == "metadata") ||
       IsAnyOf(type, "message_stop", "message-end", "response.completed", "response.incomplete", "response.failed");
   facts.closes = facts.closes || IsAnyOf(type, "messageStop", "transcript.text.done", "speech.audio.done",
-                                         "image_generation.completed", "image_edit.completed");
+                                         "image_generation.completed", "image_edit.completed", "interaction.completed");
+  if (EqualShort(type, "interaction.status_update")) {  // It may be the end, as when the interaction is cancelled.
+    facts.closes = !scan::Contains(event.data, "\"in_progress\"") && !scan::Contains(event.data, "\"queued\"");
+  }
   if (facts.error.empty() && (event.exception || IsAnyOf(type, "error", "response.failed"))) {
     facts.error = event.data.empty() ? "{}" : event.data;
   }

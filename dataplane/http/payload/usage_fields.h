@@ -47,6 +47,7 @@ enum class UsageField : uint8_t {
   kModalities,     // an array of {modality, tokenCount}
   kOutputModalities,
   kCachedModalities,
+  kGroundings,    // an array of {type, count}
   kLifetimes,     // an array of {ttl, inputTokens}
   kIterations,    // an array of usage objects, one for each run of a model
   kCost,          // US dollars with decimals, or an object with their sum
@@ -128,6 +129,10 @@ inline constexpr UsageName kUsageNames[] = {
     {"total_cached_tokens", UsageField::kCached},
     {"total_output_tokens", UsageField::kOutput},
     {"total_thought_tokens", UsageField::kThoughts},
+    {"input_tokens_by_modality", UsageField::kModalities},
+    {"output_tokens_by_modality", UsageField::kOutputModalities},
+    {"cached_tokens_by_modality", UsageField::kCachedModalities},
+    {"grounding_tool_count", UsageField::kGroundings},
     // xAI's cost, and the sum in the object `cost` of Perplexity. OpenRouter's `cost` is too short for this table.
     {"cost_in_usd_ticks", UsageField::kTicks},
     {"total_cost", UsageField::kCost},

@@ -105,12 +105,29 @@ int64_t CountOfElement(std::string_view list, std::string_view label, std::strin
   return number <= kCountMax ? number : 0;
 }
 
+// Interactions spell these lists in another way.
+int64_t AudioTokensIn(std::string_view list) {
+  return std::max(CountOfElement(list, "\"AUDIO\""), CountOfElement(list, "\"audio\"", "\"tokens\""));
+}
+
+int64_t ImageTokensIn(std::string_view list) {
+  return std::max(CountOfElement(list, "\"IMAGE\""), CountOfElement(list, "\"image\"", "\"tokens\""));
+}
+
+const char* ReadGroundings(const char* at, const char* end, UsageReport& report) {
+  const char* const after = SkipValue(at, end);
+  if (after != nullptr) {
+    report[UsageField::kWebSearches] = CountOfElement({at, after}, "\"google_search\"", "\"count\"");
+  }
+  return after;
+}
+
 const char* ReadModalities(const char* at, const char* end, UsageField audio, UsageField image, UsageReport& report) {
   const char* const after = SkipValue(at, end);
   if (after != nullptr) {
     const std::string_view list(at, static_cast<size_t>(after - at));
-    report[audio] = std::max(report[audio], CountOfElement(list, "\"AUDIO\""));
-    report[image] = std::max(report[image], CountOfElement(list, "\"IMAGE\""));
+    report[audio] = std::max(report[audio], AudioTokensIn(list));
+    report[image] = std::max(report[image], ImageTokensIn(list));
   }
   return after;
 }
@@ -118,7 +135,7 @@ const char* ReadModalities(const char* at, const char* end, UsageField audio, Us
 const char* ReadCachedModalities(const char* at, const char* end, UsageReport& report) {
   const char* const after = SkipValue(at, end);
   if (after != nullptr) {
-    report[UsageField::kCachedAudio] = CountOfElement({at, static_cast<size_t>(after - at)}, "\"AUDIO\"");
+    report[UsageField::kCachedAudio] = AudioTokensIn({at, after});
   }
   return after;
 }
@@ -176,6 +193,8 @@ const char* ReadOther(const char* at, const char* end, UsageField field, int lev
       return ReadModalities(at, end, UsageField::kAudioOutput, UsageField::kImageOutput, report);
     case UsageField::kCachedModalities:
       return ReadCachedModalities(at, end, report);
+    case UsageField::kGroundings:
+      return ReadGroundings(at, end, report);
     case UsageField::kLifetimes:
       return ReadLifetimes(at, end, report);
     case UsageField::kSeconds:

@@ -227,7 +227,7 @@ constexpr Row kGemini[] = {
     {kSetting, "generationConfig generation_config modelVersion responseId safetySettings safety_settings tool_config "
                "usageMetadata"},
     {kSetting | kUnread, "labels"},
-    {kSetting | kReference, "cachedContent cached_content"},
+    {kSetting | kReference | kAccountReference, "cachedContent cached_content"},
     {kConversation | kContent, "contents"},
     {kKeyword, "finishReason mimeType mime_type"},
     {kOpaque, "thoughtSignature thought_signature"},
@@ -243,7 +243,11 @@ constexpr Row kGemini[] = {
     {kLogprobs, "logprobsResult logprobs_result", {.value = kArray | kObject}},
     {kInputConfig, "inputConfig input_config"},
     {kInlineInput, "requests"},
-    {kReference | kSealable, "previous_interaction_id"},
+    {kSetting | kReference | kAccountReference | kSealable, "previous_interaction_id"},
+    {kKeyword, "environment_id event_type interaction_id"},
+    {kOpaque, "continuation_token"},
+    {kFileUri, "fileName file_name uri"},
+    {kContainer, "environment"},
 
     Spell(Piece::kBlocks, "parts"),
     Spell(Piece::kThoughtFlag, "thought"),

@@ -60,7 +60,8 @@ Tie TieOf(dialect::Json request) {
 }
 
 bool NamesAccountObject(std::string_view request) {
-  return ContainsName<kAccountReference>(request) || scan::Contains(request, "\"item_reference\"");
+  const bool google_file = scan::Contains(request, "/v1beta/files/") || scan::Contains(request, "\"files/");
+  return google_file || ContainsName<kAccountReference>(request) || scan::Contains(request, "\"item_reference\"");
 }
 
 }  // namespace aurora::roles

@@ -33,7 +33,7 @@ inline bool FillsThread(const RouteInfo& rules, std::string_view path) {
 inline bool OnlyStores(const RouteInfo& rules, std::string_view path) {
   const size_t last = path.rfind('/');
   const bool stored_chat = rules.path == "/v1/chat/completions/" && path.substr(last + 1).starts_with("chatcmpl");
-  return stored_chat || path.ends_with("/cancel") || path.ends_with("/pause");
+  return stored_chat || path.ends_with("/cancel") || path.ends_with(":cancel") || path.ends_with("/pause");
 }
 
 inline Metering MeteringOn(const RouteInfo& rules, bool post, std::string_view path) {

@@ -143,6 +143,43 @@ inline constexpr Rules kGooglePredict{
     RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kUntranslatable,
     Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
 
+// A request for an agent names no model.
+inline constexpr Rules kInteraction{
+    "POST", Handling::kRelay, ModelIn::kBodyOrDefault, Metering::kReported,
+    RequestText::kInteraction, ResponseText::kRead,
+    Caching::kNever, Objects::kStoresByDefault, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kGoogle, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kGoogleNewCache{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kOpaque,
+    RequestText::kConversation, ResponseText::kReadIfText,
+    Caching::kNever, Objects::kCreates, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kGoogle, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kGoogleNewBatch{
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kOpaque,
+    RequestText::kPromptWithoutPlace, ResponseText::kRead,
+    Caching::kNever, Objects::kCreates, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kGoogleNewEmbeddingBatch{
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kOpaque,
+    RequestText::kNoPrompt, ResponseText::kRead,
+    Caching::kNever, Objects::kCreates, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+// Interactions and caches that exist, at the Gemini API or at Vertex AI.
+inline constexpr Rules kGoogleStored{
+    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kOpaque,
+    RequestText::kNoPrompt, ResponseText::kRead,
+    Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kGoogle, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
 inline constexpr Rules kConverse{
     "POST", Handling::kRelay, ModelIn::kPath, Metering::kReported,
     RequestText::kConversation, ResponseText::kRead,

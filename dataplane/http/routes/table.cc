@@ -103,6 +103,15 @@ constexpr RouteInfo kFixedRows[] = {
     {Prefix("/v1/dreams"), "", Protocol::kMessages, Endpoint::kOther, rules::kAccount},
     {Prefix("/v1/vaults"), "", Protocol::kMessages, Endpoint::kOther, rules::kAccount},
     {Prefix("/v1/user_profiles"), "", Protocol::kMessages, Endpoint::kOther, rules::kAccount},
+    {Whole("/v1beta/interactions"), "/interactions", Protocol::kGemini, Endpoint::kInteractions, rules::kInteraction},
+    {Prefix("/v1beta/interactions/"), "", Protocol::kGemini, Endpoint::kInteractions, rules::kGoogleStored},
+    {Whole("/v1beta/cachedContents"), "/cachedContents", Protocol::kGemini, Endpoint::kCachedContents,
+     rules::kGoogleNewCache},
+    {Prefix("/v1beta/cachedContents/"), "", Protocol::kGemini, Endpoint::kCachedContents, rules::kGoogleStored},
+    {Prefix("/v1beta/files"), "", Protocol::kGemini, Endpoint::kFiles, rules::kFreeStorage},
+    {Whole("/upload/v1beta/files"), "", Protocol::kGemini, Endpoint::kFiles, rules::kFreeStorage},
+    {Prefix("/download/v1beta/files/"), "", Protocol::kGemini, Endpoint::kFiles, rules::kFreeStorage},
+    {Prefix("/v1beta/batches"), "", Protocol::kGemini, Endpoint::kBatches, rules::kBatch},
     {Prefix("/v1/realtime"), "", Protocol::kChat, Endpoint::kOther, rules::kUnsupported},
     {Prefix("/v1/live"), "", Protocol::kChat, Endpoint::kOther, rules::kUnsupported},
 };
@@ -117,6 +126,9 @@ constexpr RouteInfo kModelRows[] = {
     {GoogleMethod(":batchEmbedContents"), "/models/", Protocol::kGemini, Endpoint::kGenerateContent,
      rules::kGoogleEmbed},
     {GoogleMethod(":predict"), "/models/", Protocol::kGemini, Endpoint::kGenerateContent, rules::kGooglePredict},
+    {GoogleMethod(":batchGenerateContent"), "/models/", Protocol::kGemini, Endpoint::kBatches, rules::kGoogleNewBatch},
+    {GoogleMethod(":asyncBatchEmbedContent"), "/models/", Protocol::kGemini, Endpoint::kBatches,
+     rules::kGoogleNewEmbeddingBatch},
     {AroundModel("/model/{model}", "/converse"), "/model/", Protocol::kConverse, Endpoint::kConverse, rules::kConverse},
     {AroundModel("/model/{model}", "/converse-stream"), "/model/", Protocol::kConverse, Endpoint::kConverse,
      rules::kConverseStream},
@@ -169,6 +181,7 @@ constinit const std::span<const RouteInfo> kModelRoutes = kModelRows;
 constinit const std::span<const PathSpace> kPathSpaces = kSpaces;
 constinit const RouteInfo& kChatCompletions = RowOf("/v1/chat/completions");
 constinit const RouteInfo& kMessages = RowOf("/v1/messages");
+constinit const RouteInfo& kGoogleUpload = RowOf("/upload/v1beta/files");
 
 const RouteInfo& PlainRouteOf(const RouteInfo& route) {
   static constexpr const RouteInfo& kCounter = RowOf("/v1/messages/count_tokens");

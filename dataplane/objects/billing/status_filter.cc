@@ -1,5 +1,6 @@
 #include "dataplane/objects/billing/status_filter.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -10,21 +11,32 @@
 
 namespace aurora::objects {
 
+namespace {
+
+bool HasFinished(dialect::Json job) {
+  constexpr std::string_view kFinalStates[] = {
+      "completed", "incomplete",      "failed",          "cancelled",
+      "expired",   "budget_exceeded", "requires_action", "requires_continuation"};
+  return job["done"].is_true() || job["metadata"]["state"].text() == "BATCH_STATE_SUCCEEDED" ||
+         std::ranges::count(kFinalStates, job["status"].text()) > 0;
+}
+
+}  // namespace
+
 void StatusFilter::ChargeIfFinished(dialect::Json status) const {
-  const std::string_view state = status["status"].text();
   const ObjectPtr object = scope_.registry().Find(scope_.provider().name, IdOf(status));
-  const bool finished = status["done"].is_true() || state == "completed" || state == "incomplete" ||
-                        state == "failed" || state == "cancelled" || state == "expired";
   // Once some results are charged, the sum in the status would count them again.
-  if (!finished || object == nullptr || object->job == nullptr || object->job->billed ||
+  if (!HasFinished(status) || object == nullptr || object->job == nullptr || object->job->billed ||
       (object->job->batch && object->job->billed_results > 0)) {
     return;
   }
-  Bill bill{.object = object, .last = true};
+  Bill bill{.object = object, .last = true, .endpoint = scope_.job_endpoint()};
   AddUsage(scope_, *object, status, status["request_counts"]["completed"].Int().value_or(1), bill.usage);
-  const dialect::Json inlined = status["response"]["inlinedResponses"];  // of a batch at Google
-  for (const dialect::Json result : inlined.is_array() ? inlined : inlined["inlinedResponses"]) {
-    AddUsage(scope_, *object, result["response"], 1, bill.usage);
+  for (const std::string_view name : {"inlinedResponses", "inlinedEmbedContentResponses"}) {
+    const dialect::Json inlined = OutputOfBatch(status)[name];
+    for (const dialect::Json result : inlined.is_array() ? inlined : inlined["inlinedResponses"]) {
+      AddUsage(scope_, *object, result["response"], 1, bill.usage);
+    }
   }
   if (!bill.usage.empty()) {
     scope_.ledger.Charge(std::move(bill));
@@ -33,8 +45,9 @@ void StatusFilter::ChargeIfFinished(dialect::Json status) const {
 
 steps::Verdict StatusFilter::OnEvent(const steps::Event& event, steps::Work& /*work*/) {
   quarters_ += llm::ReadFactsOfDocument(event.data).quarters;
-  if (event.data.find("\"response\"") != std::string_view::npos && tree_.Parse(event.data)) {
-    const dialect::Json response = tree_.root()["response"];
+  const std::string_view holder = scope_.at_google() ? "interaction" : "response";
+  if (event.data.find(std::string(holder) + '"') != std::string_view::npos && tree_.Parse(event.data)) {
+    const dialect::Json response = tree_.root()[holder];
     if (!starts_) {
       ChargeIfFinished(response);
     }
@@ -65,7 +78,7 @@ void StatusFilter::ChargeWhatWasRead() const {
   }
   const std::string estimate = R"({"usage":{"output_tokens":)" + std::to_string(tokens) + "}}";
   dialect::JsonTree tree;
-  Bill bill{.object = object, .results = tokens};
+  Bill bill{.object = object, .results = tokens, .endpoint = scope_.job_endpoint()};
   if (tree.Parse(estimate) && AddUsage(scope_, *object, tree.root(), 1, bill.usage)) {
     scope_.ledger.Charge(std::move(bill));
   }

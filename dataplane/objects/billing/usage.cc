@@ -1,6 +1,7 @@
 #include "dataplane/objects/billing/usage.h"
 
 #include <algorithm>
+#include <charconv>
 #include <string>
 
 #include "dataplane/base/types/charge.h"
@@ -29,6 +30,15 @@ model::TokenCounts TokensOf(dialect::Json holder) {
   llm::UsageMeter meter;
   meter.WatchTier();
   meter.ReadWhole(std::string_view(document).substr(0, size), tokens);
+  return tokens;
+}
+
+// A result of Google's batch of embeddings has only this count, which may be a string.
+int64_t EmbeddedTokensOf(dialect::Json result) {
+  const dialect::Json count = result["tokenCount"];
+  const std::string_view digits = count.is_string() ? count.text() : count.raw();
+  uint32_t tokens = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), tokens);
   return tokens;
 }
 
@@ -87,9 +97,12 @@ bool AddUsage(const Scope& scope, const Object& object, dialect::Json holder, in
               std::vector<Usage>& all) {
   constexpr int64_t kRequestsMax = 1'000'000;
   const Job& job = *object.job;
-  const std::string_view name =
-      job.model.empty() ? holder[holder["model"] ? "model" : "modelVersion"].text() : job.model;
+  std::string_view name = job.model;
+  for (const std::string_view member : {"model", "modelVersion", "agent"}) {
+    name = name.empty() ? holder[member].text() : name;
+  }
   model::TokenCounts tokens = UsageIn(holder).is_object() ? TokensOf(holder) : model::TokenCounts();
+  tokens.input = tokens.input > 0 ? tokens.input : EmbeddedTokensOf(holder);
   if (name.empty() || tokens.input + tokens.output == 0) {
     return false;
   }

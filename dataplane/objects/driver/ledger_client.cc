@@ -19,6 +19,7 @@ void ToSpec(const Object& object, v1::StoredObjectSpec* spec) {
   spec->set_id(object.id);
   spec->set_owner(object.owner);
   spec->set_results_of(object.results_of);
+  spec->set_named_by_path(object.named_by_path);
   if (const Job* const job = object.job.get(); job != nullptr) {
     v1::ObjectJob* const to = spec->mutable_job();
     to->set_auth_key_id(job->auth_key_id);
@@ -198,7 +199,7 @@ void LedgerClient::Spend(const Bill& bill, uint64_t from) const {
     record.tags = job.tags;
     record.provider = bill.object->provider;
     record.model = usage.model;
-    record.endpoint = job.batch ? model::Endpoint::kBatches : model::Endpoint::kResponses;
+    record.endpoint = job.batch ? model::Endpoint::kBatches : bill.endpoint;
     record.metered = job.metered;
     record.status = 200;
     record.started_unix_us = options_.refresh();

@@ -46,10 +46,10 @@ constexpr std::array kCollections = {
     Rows("dreams"),
     Rows("vaults"),
     Rows("user_profiles"),
-    // Only through /p/.
     Collection{"interactions", Ownership::kSealedId, false},
-    Rows("operations"),
     Rows("cachedContents"),
+    // Only through /p/.
+    Rows("operations"),
     Rows("fileSearchStores"),
     Rows("corpora"),
     Rows("ragCorpora"),
@@ -118,13 +118,17 @@ Location Locate(std::string_view path) {
   Location location;
   size_t next = 0;
   for (; next < segments.size(); ++next) {
+    // Google's clients choose the names of their files, which may be any word.
+    if (location.in("files") && std::ranges::count(segments, "v1beta") > 0) {
+      break;
+    }
     if (const Collection* const collection = CollectionAt(segments, next); collection != nullptr) {
       location.collection = collection;
     } else if (location.collection != nullptr) {
       break;
     }
   }
-  if (next == segments.size() || IsOneOf(segments[next], kActions)) {
+  if (next == segments.size() || (IsOneOf(segments[next], kActions) && !location.in("files"))) {
     return location;
   }
   location.id = segments[next];

@@ -24,7 +24,7 @@ int64_t SecondsOf(std::string_view text) {
 
 int64_t CreatedAt(Json entry) {
   for (const std::string_view name : {"created_at", "created", "createTime"}) {
-    if (const Json time = entry[name]) {
+    if (const Json time = entry[name] ? entry[name] : entry["metadata"][name]) {
       return time.is_string() ? SecondsOf(time.text()) : time.Int().value_or(0);
     }
   }
@@ -60,6 +60,8 @@ Verdict Fail(const llm::ApiError& error, steps::Work& work) {
 }
 
 constexpr llm::ApiError kUnreadable{502, "provider_error", "A page of the provider's list could not be read.", ""};
+constexpr llm::ApiError kTooManyOthers{503, "too_many_objects",
+                                       "The provider lists too many objects of others before this key's own.", ""};
 
 }  // namespace
 
@@ -94,11 +96,18 @@ Verdict ListFilter::OnPage(std::string_view body, steps::Work& work) {
   }
   const Json root = tree_.root();
   const Json entries = EntriesOf(root);
+  if (!google_list_.empty() || (entries && root["nextPageToken"])) {
+    return OnGooglePage(root, work);
+  }
+  if (!entries && pages_ == 0) {
+    return Verdict::kPass;
+  }
   if (!entries) {
-    return pages_ == 0 || root.empty() ? Verdict::kPass : Fail(kUnreadable, work);
+    work.text = "{}";  // To pass would send the unfiltered first page.
+    return root.empty() ? Verdict::kReplace : Fail(kUnreadable, work);
   }
   // A token continues after the whole page, so only a list with ids as cursors can be cut.
-  const bool by_id = !root["next_page"] && !root["nextPageToken"];
+  const bool by_id = !root["next_page"];
   size_t count = 0;
   std::string_view last_id;
   for (const Json entry : entries) {
@@ -123,10 +132,49 @@ Verdict ListFilter::OnPage(std::string_view body, steps::Work& work) {
     return work.Ask({.server = &scope_.provider(), .request = std::move(request), .timeout = Duration::Seconds(30)});
   }
   if (!request.empty() && visible_.empty()) {
-    return Fail({503, "too_many_objects", "The provider lists too many objects of others before this key's own.", ""},
-                work);
+    return Fail(kTooManyOthers, work);
   }
   work.text = work.arena.Copy(Write(root, entries));
+  return Verdict::kReplace;
+}
+
+// Google's SDK fails on an empty page after a token. So the client gets only the token of a page with visible objects.
+Verdict ListFilter::OnGooglePage(Json root, steps::Work& work) {
+  if (google_list_.empty()) {
+    google_list_ = EntriesOf(root).name();
+  }
+  const bool looks_ahead = !visible_.empty();
+  bool more_follow = false;
+  for (const Json entry : root[google_list_]) {
+    if (looks_ahead) {
+      more_follow = more_follow || IsVisible(entry);
+    } else if (IsVisible(entry)) {
+      visible_.emplace_back(IdOf(entry), entry.raw());
+    }
+  }
+
+  if (!more_follow) {
+    google_token_ = root["nextPageToken"].text();
+    std::string request = NextRequest(root, "");
+    if (!request.empty() && ++pages_ <= kPagesMax) {
+      return work.Ask({.server = &scope_.provider(), .request = std::move(request), .timeout = Duration::Seconds(30)});
+    }
+    if (!request.empty() && visible_.empty()) {
+      return Fail(kTooManyOthers, work);
+    }
+  }
+
+  std::string out;
+  dialect::JsonWriter writer(out);
+  writer.Object().Array(google_list_);
+  for (const auto& [id, json] : visible_) {
+    writer.Raw(json);
+  }
+  writer.EndArray();
+  if (!google_token_.empty()) {
+    writer.Text("nextPageToken", google_token_);
+  }
+  work.text = work.arena.Copy(writer.EndObject().out());
   return Verdict::kReplace;
 }
 
@@ -135,8 +183,10 @@ std::string ListFilter::NextRequest(Json root, std::string_view last_id) const {
   if (!line.starts_with("GET ") || line.find("before") != std::string_view::npos) {
     return {};
   }
-  if (const Json token = root["next_page"] ? root["next_page"] : root["nextPageToken"]) {
-    return WithParameters(sent_, token.name() == "next_page" ? "page" : "pageToken", token.text(), false);
+  if (const Json token = root["next_page"] ? root["next_page"] : root["nextPageToken"]; !token.text().empty()) {
+    std::string plain;  // Google writes '=' as an escape.
+    dialect::AppendUnescaped(plain, token.text());
+    return WithParameters(sent_, token.name() == "next_page" ? "page" : "pageToken", plain, false);
   }
   const bool anthropic = scope_.provider().dialect == model::Dialect::kAnthropic;
   return root["has_more"].is_true() && !last_id.empty()

@@ -32,6 +32,7 @@ class ListFilter final : public steps::ResponseFilter {
  private:
   bool IsVisible(dialect::Json entry) const;
   steps::Verdict OnPage(std::string_view body, steps::Work& work);
+  steps::Verdict OnGooglePage(dialect::Json root, steps::Work& work);
   // "": there is none.
   std::string NextRequest(dialect::Json root, std::string_view last_id) const;
   std::string Write(dialect::Json root, dialect::Json entries) const;
@@ -40,6 +41,9 @@ class ListFilter final : public steps::ResponseFilter {
   const std::string& sent_;
   const Ownership ownership_;
   std::vector<std::pair<std::string, std::string>> visible_;  // id and JSON
+  // In a list of Google, these are the name of its array and the token of the page that was requested last.
+  std::string google_list_;
+  std::string google_token_;
   size_t wanted_ = 0;
   size_t pages_ = 0;
   bool overflow_ = false;  // more are visible than the page takes

@@ -11,6 +11,7 @@
 #include "dataplane/objects/isolation/references.h"
 #include "dataplane/objects/isolation/seal_filter.h"
 #include "dataplane/objects/isolation/sealed_id.h"
+#include "dataplane/objects/registry/object_json.h"
 
 namespace aurora::objects {
 namespace {
@@ -26,7 +27,15 @@ bool AnyProvider(const model::Catalog& catalog, const routing::Route& route, Tes
 }
 
 bool InPath(const Call& call) {
-  return call.rules.objects == Objects::kInPathOrBody || call.rules.objects == Objects::kUnknown;
+  const Objects objects = call.rules.objects;
+  return objects == Objects::kInPathOrBody || objects == Objects::kUnknown || objects == Objects::kCreates;
+}
+
+Location LocationOf(const Call& call) {
+  if (call.rules.objects == Objects::kCreates) {
+    return Locate(call.rules.suffix.empty() ? call.rules.path : call.rules.suffix);
+  }
+  return InPath(call) ? Locate(call.path) : Location();
 }
 
 // Some servers accept JSON in UTF-16 and UTF-32.
@@ -157,7 +166,7 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
   if (team && IsWideText(call.body)) {
     return llm::ApiError{400, "invalid_json", "The body is UTF-16 or UTF-32, and must be UTF-8.", ""};
   }
-  record_.location = InPath(call) ? Locate(call.path) : Location();
+  record_.location = LocationOf(call);
   if (team && !call.key.provider_admin && EvaluatesAccount(call, record_.location)) {
     return llm::ApiError{403, "provider_admin_required",
                          "This evaluation reads stored responses of the provider's whole account. An API key with a "
@@ -202,7 +211,8 @@ void ObjectAccess::PlanCollection(const Registry& registry, const Call& call, co
   if (at.collection == nullptr) {
     return;
   }
-  const bool post = call.method == http::Method::kPost;
+  const bool uploads = &call.rules == &routes::kGoogleUpload && call.method == http::Method::kPut;
+  const bool post = call.method == http::Method::kPost || uploads;
   const bool has_rows = at.collection->ownership == Ownership::kRow;
   const bool download = at.below == "content" || at.below == "results" || at.below == "download";
   if (post && at.id.empty() && !has_rows && isolates_) {
@@ -213,10 +223,14 @@ void ObjectAccess::PlanCollection(const Registry& registry, const Call& call, co
   record_.deletes = call.method == http::Method::kDelete && !at.id.empty() && at.below.empty();
   record_.reads = at.collection->makes_files && !download;
   lists_ = at.id.empty() && isolates_ && !IsRootPath(call.key.user_path);
-  reads_status_ = (at.in("batches") || at.in("responses")) && !download && at.below != "input_items";
+  const bool has_jobs = at.in("batches") || at.in("responses") || at.in("interactions");
+  reads_status_ = has_jobs && !download && at.below != "input_items";
   const ObjectPtr subject = registry.Find(provider.name, at.id);
   job_model_ = subject != nullptr && subject->job != nullptr ? subject->job->model : "";
   ObjectPtr batch = download ? subject : nullptr;
+  if (download && batch == nullptr) {  // The file is recorded only when the status of its batch is read.
+    batch = registry.Find(provider.name, BatchOfFile(at.id));
+  }
   if (batch != nullptr && !batch->results_of.empty()) {
     batch = registry.Find(batch->provider, batch->results_of);
   }
@@ -236,6 +250,9 @@ void ObjectAccess::PlanGeneration(const Registry& registry, const Call& call, bo
   }
   if (stored && isolates_) {
     seal_for_ = call.key.user_path;
+  }
+  if (call.rules.endpoint == model::Endpoint::kInteractions) {
+    runs_code = MayName(call.body, "\"environment\"") || MayName(call.body, "\"agent\"");
   }
   record_.runs_code = runs_code && isolates_ && (by_default || objects == Objects::kToolsCreate);
   record_.prepares = record_.background || record_.runs_code || (seal_for_.has_value() && registry.keys().empty());

@@ -38,14 +38,16 @@ void RecordFilter::AddCreated(Json root) {
 }
 
 void RecordFilter::AddFilesOf(Json object, const std::string& owner) {
-  for (const Json file : {object["output_file_id"], object["output_file"], object["response"]["responsesFile"]}) {
+  for (const Json file : {object["output_file_id"], object["output_file"], OutputOfBatch(object)["responsesFile"]}) {
     if (Object* const results = Add(IdIn(file), owner); results != nullptr) {
       results->results_of = IdOf(object);
     }
   }
   Add(IdIn(object["error_file_id"]), owner);
   Add(IdIn(object["error_file"]), owner);
-  Add(IdOf(object["file"]), owner);
+  if (Object* const file = Add(IdOf(object["file"]), owner); file != nullptr) {
+    file->named_by_path = scope_.at_google();
+  }
   for (const Json file : object["result_files"]) {
     Add(IdIn(file), owner);
   }
@@ -60,7 +62,8 @@ void RecordFilter::AddFilesOfRecorded(Json object) {
 // The parser bounds the depth.
 void RecordFilter::AddToolOutputs(Json value) {  // NOLINT(misc-no-recursion)
   const std::string_view type = value["type"].text();
-  for (const std::string_view container : {IdIn(value["container_id"]), IdOf(value["container"])}) {
+  for (const std::string_view container :
+       {IdIn(value["container_id"]), IdOf(value["container"]), IdIn(value["environment_id"])}) {
     if (!task_.named_containers.contains(container)) {
       Add(container, scope_.key.user_path);
     }
@@ -72,7 +75,8 @@ void RecordFilter::AddToolOutputs(Json value) {  // NOLINT(misc-no-recursion)
   for (const Json member : value) {
     const std::string_view name = member.name();
     if (value.is_array() || name == "response" || name == "output" || name == "item" || name == "message" ||
-        name == "delta" || name == "content" || name == "content_block" || name == "environment") {
+        name == "delta" || name == "content" || name == "content_block" || name == "environment" ||
+        name == "interaction") {
       AddToolOutputs(member);
     }
   }
@@ -80,7 +84,9 @@ void RecordFilter::AddToolOutputs(Json value) {  // NOLINT(misc-no-recursion)
 
 void RecordFilter::Forget(Json root) {
   const ObjectPtr known = scope_.registry().Find(scope_.provider().name, task_.location.id);
-  if (known != nullptr && known->provider == scope_.provider().name && !root["deleted"].is_false()) {
+  // The file with the results of Google's batch outlasts it, and is charged when it is read.
+  const bool owes = known != nullptr && known->job != nullptr && !known->job->billed && scope_.at_google();
+  if (known != nullptr && !owes && known->provider == scope_.provider().name && !root["deleted"].is_false()) {
     scope_.ledger.Forget(*known);
   }
 }

@@ -6,6 +6,7 @@
 #include "dataplane/objects/isolation/item_references.h"
 #include "dataplane/objects/isolation/sealed_id.h"
 #include "dataplane/objects/isolation/string_scanner.h"
+#include "dataplane/objects/registry/object_json.h"
 #include "dataplane/routing/auth/access.h"
 #include "dataplane/translate/openai/responses.h"
 #include "shared/http/url.h"
@@ -20,6 +21,27 @@ constexpr size_t kContainersMax = 1000;
 
 bool IsIdCharacter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
+}
+
+// Returns the id in "files/ID", or in the URI of such a file. "": the path is neither.
+std::string GoogleFileIn(std::string_view path) {
+  constexpr std::string_view kFiles = "files/";
+  const bool is_uri = http::StartsWithIgnoreCase(path, "http") && path.find("/v1") != std::string_view::npos;
+  if (!is_uri && !path.starts_with(kFiles)) {
+    return {};
+  }
+
+  std::string decoded;
+  path = http::PercentDecode(path, decoded) ? decoded : path;
+  const size_t at = path.find(kFiles);
+  path.remove_prefix(at == std::string_view::npos ? path.size() : at + kFiles.size());
+  return std::string(path.substr(0, path.find_first_of("/: ")));
+}
+
+// Unlike the path of a local file, an id has no extension.
+bool NamesGoogleFile(std::string_view value) {
+  const bool by_name = value.starts_with("files/") && value.find('.') == std::string_view::npos;
+  return by_name || value.find("generativelanguage.googleapis.com/") != std::string_view::npos;
 }
 
 // Builds a copy of a text with some parts replaced, from left to right.
@@ -60,13 +82,26 @@ std::optional<std::string> References::Note(std::string_view text, Place place, 
   if (std::optional<std::string> id = opens ? Open(text) : std::nullopt) {
     return id;
   }
-  // Google names an object by a path or a URL that ends in its id.
-  const std::string_view path = text.substr(0, text.find_first_of("?#"));
-  const std::string_view id = path.substr(path.rfind('/') + 1);
-  if (IsRootPath(user_path_) || (place == Place::kAny && id.size() < kDistinctIdBytes)) {
+  if (IsRootPath(user_path_)) {
     return std::nullopt;
   }
-  if (!registry_.Find(id).empty()) {
+
+  // Google names an object by a path or a URL that ends in its id.
+  const std::string_view path = text.substr(0, text.find_first_of("?#"));
+  const std::string file = GoogleFileIn(path);
+  std::string_view id = file.empty() ? path.substr(path.rfind('/') + 1) : file;
+  const bool may_be_word = place == Place::kAny && file.empty();
+  if (may_be_word && id.size() < kDistinctIdBytes) {
+    return std::nullopt;
+  }
+
+  std::span<const ObjectPtr> found = registry_.Find(id);
+  if (found.empty() && !may_be_word && !registry_.Find(BatchOfFile(id)).empty()) {
+    id = BatchOfFile(id);
+    found = registry_.Find(id);
+  }
+  // Otherwise a file with the name "assistant" would stop the conversations of all other teams.
+  if (std::ranges::any_of(found, [may_be_word](const ObjectPtr& one) { return !may_be_word || !one->named_by_path; })) {
     recorded_.emplace(id);
   } else if (place != Place::kAny && !id.starts_with(dialect::kOwnResponse) && !id.empty() && id != "auto" &&
              !allowed_.contains(id)) {
@@ -114,8 +149,13 @@ std::optional<std::string> References::NoteMember(const roles::Name& name, std::
   if ((name.Is(roles::kContainer) || own_id) && containers_.size() < kContainersMax) {
     containers_.emplace(value);
   }
-  const bool google_file =
-      name.Is(roles::kFileUri) && value.find("generativelanguage.googleapis.com/") != std::string_view::npos;
+  const bool google_file = name.Is(roles::kFileUri) && NamesGoogleFile(value);
+  if (name.Is(roles::kFileUri) && name.Is(roles::kFileReference) && !registry_.Find(value).empty()) {
+    return Note(value, Place::kReference, /*opens=*/false);
+  }
+  if (value == "auto" && name.Is(roles::kContainer)) {
+    return std::nullopt;
+  }
   const Place place = own_id                                      ? Place::kItem
                       : google_file || name.Is(roles::kReference) ? Place::kReference
                                                                   : Place::kAny;

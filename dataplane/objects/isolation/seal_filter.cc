@@ -15,7 +15,7 @@ bool HoldsId(std::string_view name) {
 // Other members may hold the client's or the model's own JSON.
 bool HoldsObjects(std::string_view name) {
   return name == "response" || name == "item" || name == "output" || name == "data" || name == "interaction" ||
-         name == "conversation";
+         name == "conversation" || name == "continuation_ids";
 }
 
 }  // namespace
@@ -23,7 +23,7 @@ bool HoldsObjects(std::string_view name) {
 // In the order of the text. The parser bounds the depth.
 void SealFilter::FindIds(dialect::Json value, std::vector<std::string_view>& ids) {  // NOLINT(misc-no-recursion)
   for (const dialect::Json member : value) {
-    if (member.is_string() && HoldsId(member.name())) {
+    if (member.is_string() && (HoldsId(member.name()) || value.name() == "continuation_ids")) {
       translated_ = translated_ || (member.name() == "id" && member.text().starts_with(dialect::kOwnResponse));
       if (!member.text().empty() && member.text().size() <= kIdBytesMax && !member.escaped()) {
         ids.push_back(member.text());

@@ -33,6 +33,7 @@ struct Bill {
   uint64_t results = 0;
   bool last = false;
   std::vector<Usage> usage = {};
+  model::Endpoint endpoint = model::Endpoint::kResponses;  // of a job that is no batch
 };
 
 class Ledger {
@@ -67,11 +68,17 @@ struct Scope {
   const model::Provider& provider() const {
     return catalog.providers[catalog.provider_by_name.find(record.provider.view())->second];
   }
-  // The job that this request starts.
+  bool at_google() const {
+    return provider().dialect == model::Dialect::kGemini || provider().dialect == model::Dialect::kVertex;
+  }
+  model::Endpoint job_endpoint() const {
+    return at_google() ? model::Endpoint::kInteractions : model::Endpoint::kResponses;
+  }
+  // The job that this request starts. Only Google's batches have one model.
   Job NewJob(bool batch) const {
     return {.auth_key_id = key.id,
             .user_path = std::string(record.user_path.view()),
-            .model = std::string(batch ? std::string_view() : record.model.view()),
+            .model = std::string(batch && !at_google() ? std::string_view() : record.model.view()),
             .batch = batch,
             .metered = record.metered,
             .budgets = budgets,

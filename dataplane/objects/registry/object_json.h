@@ -41,6 +41,18 @@ inline dialect::Json ResponseIn(dialect::Json root) {
   return root["response"].is_object() ? root["response"] : root;
 }
 
+// Google's batch has its results in one or both of these places.
+inline dialect::Json OutputOfBatch(dialect::Json batch) {
+  const dialect::Json output = batch["metadata"]["output"];
+  return output.is_object() && !output.empty() ? output : batch["response"];
+}
+
+// Returns the batch whose results Google stores in a file of this name, or "".
+inline std::string_view BatchOfFile(std::string_view id) {
+  constexpr std::string_view kPrefix = "batch-";
+  return id.starts_with(kPrefix) ? id.substr(kPrefix.size()) : std::string_view();
+}
+
 inline bool IsRunning(dialect::Json response) {
   const std::string_view status = response["status"].text();
   return status == "queued" || status == "in_progress";

@@ -21,7 +21,9 @@ const routes::RouteInfo* RouteWithModel(std::string_view endpoint) {
   for (const auto table : {routes::kFixedRoutes, routes::kModelRoutes, routes::kUpgradeRoutes}) {
     for (const routes::RouteInfo& route : table) {
       const bool by_model = route.handling == routes::Handling::kRelay || route.handling == routes::Handling::kRealtime;
-      if (by_model && model::NamesOf(route.endpoint).usage == endpoint) {
+      // The endpoint of Google's batches is also that of all other batches, which no model routes.
+      const bool shared = route.endpoint == model::Endpoint::kBatches;
+      if (by_model && !shared && model::NamesOf(route.endpoint).usage == endpoint) {
         return &route;
       }
     }

@@ -121,15 +121,28 @@ Rejected Admission::AuthenticateSocket(std::string_view credential, crypto::Sha2
                      model::Outcome::kRejected,
                      kChallenge};
   }
-  if (Rejected rejected = CheckKey(snapshot_.get(), secret.key, environment_.unix_us)) {
+  return AuthenticateIssued(&secret, caller);
+}
+
+Rejected Admission::AuthenticateIssued(const policy::ClientSecret* secret, Caller& caller) {
+  snapshot_ = environment_.snapshot;
+  if (Rejected rejected = CheckReadiness()) {
     return rejected;
   }
-  if (Rejected rejected = CheckSignOut(*snapshot_, secret.sign_in)) {
+  if (secret == nullptr) {
+    return Rejection{
+        {401, "invalid_api_key", "This URL is not valid, or has expired.", ""}, model::Outcome::kRejected, kChallenge};
+  }
+  if (Rejected rejected = CheckKey(snapshot_.get(), secret->key, environment_.unix_us)) {
     return rejected;
   }
-  secret_ = snapshot_->FindKey(secret.key);
-  sign_in_ = secret.sign_in;
-  token_ends_ms_ = secret.token_ends_ms;
+  if (Rejected rejected = CheckSignOut(*snapshot_, secret->sign_in)) {
+    return rejected;
+  }
+
+  secret_ = snapshot_->FindKey(secret->key);
+  sign_in_ = secret->sign_in;
+  token_ends_ms_ = secret->token_ends_ms;
   caller.key = &key();
   return std::nullopt;
 }

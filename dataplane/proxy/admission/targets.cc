@@ -111,7 +111,8 @@ Rejected Admission::RouteByModel(ModelCall& call, routing::Route& route, model::
 
 // Neither the key's rules nor the provider's path may need a model.
 Rejected Admission::RouteWithoutModel(const ModelCall& call, routing::Route& route) const {
-  if (Rejected rejected = FindProviders(call.dialect, false, route)) {
+  const bool google = call.route->relayed_by == routes::RelayedBy::kGoogle;
+  if (Rejected rejected = FindProviders(google ? model::Dialect::kVertex : call.dialect, false, route)) {
     return rejected;
   }
   const model::Provider& provider = catalog().providers[route.candidates[0].provider];
@@ -197,13 +198,23 @@ Rejected Admission::FindProviders(model::Dialect dialect, bool several, routing:
   route.count = 0;
   route.alias = nullptr;
   route.error = routing::RouteError::kNone;
+  // kVertex stands for both of Google's APIs. If only one provider may serve, the Gemini API comes first.
+  const auto open_gemini = [this](const model::Provider& one) {
+    return one.dialect == model::Dialect::kGemini && ProviderOpen(key(), catalog(), one.name);
+  };
+  if (dialect == model::Dialect::kVertex && !several && std::ranges::any_of(catalog().providers, open_gemini)) {
+    dialect = model::Dialect::kGemini;
+  }
+  const auto speaks = [&](const model::Provider& one) {
+    return one.dialect == provider::FamilyOf(dialect) || (dialect == model::Dialect::kVertex && open_gemini(one));
+  };
+
   std::string_view names;
   for (uint32_t i = 0; i < catalog().providers.size() && route.count < routing::kCandidatesMax; ++i) {
     const model::Provider& provider = catalog().providers[i];
-    if (pinned_ == routing::kNoModel
-            ? provider.dialect == provider::FamilyOf(dialect) && ProviderOpen(key(), catalog(), provider.name) &&
-                  (client_credential_ || !provider.client_credential)
-            : pinned_ == i) {
+    if (pinned_ == routing::kNoModel ? speaks(provider) && ProviderOpen(key(), catalog(), provider.name) &&
+                                           (client_credential_ || !provider.client_credential)
+                                     : pinned_ == i) {
       names = names.empty() ? std::string_view(provider.name) : arena.Join({names, ", ", provider.name});
       route.candidates[route.count++] = {i, routing::kNoModel, 0};
     }
@@ -216,7 +227,8 @@ Rejected Admission::FindProviders(model::Dialect dialect, bool several, routing:
         400, "provider_needed",
         arena.Join({"Several providers match; name one in the header x-aurora-provider: ", names.substr(0, 512), "."}));
   }
-  return SelectClientProvider(catalog(), {client_credential_, dialect, pinned_}, route, arena);
+  const model::Dialect of_client = dialect == model::Dialect::kVertex ? model::Dialect::kGemini : dialect;
+  return SelectClientProvider(catalog(), {client_credential_, of_client, pinned_}, route, arena);
 }
 
 Rejected Admission::CheckProvider(const model::Provider& provider, model::UsageRecord& record) const {

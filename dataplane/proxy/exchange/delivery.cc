@@ -5,6 +5,7 @@
 #include "dataplane/proxy/exchange/attempts/correcting.h"
 #include "dataplane/proxy/exchange/native_route.h"
 #include "dataplane/proxy/exchange/stages.h"
+#include "dataplane/proxy/exchange/uploads.h"
 
 namespace aurora::exchange {
 namespace {
@@ -159,6 +160,9 @@ Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, 
   if (!Correcting(s_).OnResponse(head, in_body, body) &&
       !s_.attempts.OnResponse(head, in_body, s_.replayable(),
                               head.status >= 400 && s_.request.MayBelongToOtherAccount(head.status))) [[likely]] {
+    if (&s_.request.route() == &routes::kGoogleUpload) [[unlikely]] {
+      return BeginRelay(*WithOwnUploadUrls(s_, head), out);
+    }
     return BeginRelay(head, out);
   }
   s_.tracer.EndAttempt(head.status < 400 ? AttemptFailure::kBadResponse : AttemptFailure::kNone, s_.request.age());

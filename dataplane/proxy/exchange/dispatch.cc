@@ -20,9 +20,13 @@
 namespace aurora::exchange {
 
 Destination Dispatch::destination() const {
+  std::string_view location = s_.attempts.location();
+  if (s_.request.upload() != nullptr && location.empty()) [[unlikely]] {
+    location = s_.request.upload()->target;
+  }
   return {*s_.attempts.provider(), s_.attempts.credential(),
-          routing::UpstreamName(s_.admission.catalog(), s_.attempts.target(), s_.request.model()),
-          s_.attempts.location(), s_.attempts.defaults()};
+          routing::UpstreamName(s_.admission.catalog(), s_.attempts.target(), s_.request.model()), location,
+          s_.attempts.defaults()};
 }
 
 UpstreamRequest Dispatch::upstream() const {
@@ -76,7 +80,10 @@ Ended Dispatch::Start(Outbox& out) {
        listed->capabilities.api != provider::Capabilities::Api::kBoth || listed->capabilities.auto_cache ||
        !listed->capabilities.tool_namespaces || Correcting(s_).MayApply() ||
        listed->capabilities.AdaptsRelayed(alias != nullptr) || dialect::HoldsForeignThinking(s_.request.abridged()));
-  return may_translate ? Translate(out) : Send(out);
+  // Google's batches and embeddings repeat the name of their model in the body.
+  const bool may_rewrite = s_.request.route().matching == routes::Matching::kGoogleMethod &&
+                           s_.request.route().action != routes::Action::kGenerate;
+  return may_translate || may_rewrite ? Translate(out) : Send(out);
 }
 
 void Dispatch::EndAttempt(Outbox& out) {
@@ -233,16 +240,26 @@ Ended Dispatch::Send(Outbox& out) {
   return translation == nullptr || translation->more().empty() ? Dial(out) : SendTexts(out);
 }
 
-// One request for each text. Their responses are joined, and treated like one.
+// The texts to embed take several calls. Their responses are joined, and treated like one.
 Ended Dispatch::SendTexts(Outbox& out) {
   if (!PassesGate()) {
     return GateClosed(out);
   }
+
+  // The vectors of different models cannot be mixed.
+  translation::Translation& texts = *s_.lane->attempt->translation;
+  const uint64_t target = s_.attempts.latest().target_id + s_.attempts.targets().current();
+  std::shared_ptr<dialect::EmbeddingParts>& parts = s_.request.embedded();
+  if (parts == nullptr || parts->target() != target || parts->size() != 1 + texts.more().size()) {
+    parts = std::make_shared<dialect::EmbeddingParts>(target, s_.request.route().dialect, texts.embedding_plan());
+  }
+
+  const auto render = [&s = s_](std::string_view body) { return Dispatch(s).upstream().WithBody(body); };
   const auto calls =
-      std::make_shared<TextCalls>(*s_.attempts.provider(), *s_.lane->attempt->translation,
-                                  [&s = s_](std::string_view body) { return Dispatch(s).upstream().WithBody(body); });
+      std::make_shared<TextCalls>(*s_.attempts.provider(), s_.attempts.timeouts().first_byte(), texts, parts, render);
   const auto then = [&s = s_, calls](int status, std::string_view /*body*/, Outbox& later) -> Ended {
-    const TextCalls::Joined joined = status == 0 ? TextCalls::Joined{AttemptFailure::kFirstByteTimeout} : calls->Join();
+    const TextCalls::Joined joined =
+        status == 0 ? TextCalls::Joined{AttemptFailure::kFirstByteTimeout} : calls->Join(s.request.model());
     Delivery delivery(s);
     if (joined.failure != AttemptFailure::kNone) {
       s.attempts.Disconnected();
@@ -254,7 +271,7 @@ Ended Dispatch::SendTexts(Outbox& out) {
     return ended ? ended : delivery.OnEnd(false, later);
   };
   Written();
-  return s_.Await(Phase::kCalls, {.timeout = s_.attempts.timeouts().first_byte(), .calls = calls}, then, out);
+  return s_.Await(Phase::kCalls, {.timeout = s_.total_deadline() - s_.context.now, .calls = calls}, then, out);
 }
 
 Ended Dispatch::Dial(Outbox& out) {
@@ -277,7 +294,8 @@ Ended Dispatch::OnReady(bool reused, Outbox& out) {
   Written();
   s_.ShrinkMemory();
   out.expect_no_body = s_.request.method() == http::Method::kHead;
-  if (s_.context.buffers->bytes_in_use() > s_.context.options.kept_bytes_max && !s_.races()) {
+  if (s_.context.buffers->bytes_in_use() > s_.context.options.kept_bytes_max && !s_.races() &&
+      (s_.request.upload() == nullptr || s_.request.is_upload_part())) {
     s_.request.Release(true);  // there is no room to keep it for a retry
   }
   (void)s_.Await(Phase::kAwaitHead, s_.attempts.timeouts().first_byte());

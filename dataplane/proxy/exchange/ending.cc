@@ -40,6 +40,15 @@ Progress ProgressOf(const State& s) {
   return last ? Progress::kLastEvent : progress;
 }
 
+// The calls of split embeddings are billed one by one, whatever response the client gets.
+void AddPaidCalls(const translation::Translation::Paid& paid, model::UsageRecord& record, settlement::Ending& ending) {
+  if (const int64_t tokens = paid.reported_tokens + paid.estimated_tokens; tokens > 0) {
+    record.tokens.input = tokens;
+    ending.executed = true;
+    ending.usage_reported = paid.estimated_tokens == 0;
+  }
+}
+
 // Writes what the attempt has seen into a record. `cancelled`: the client has left.
 settlement::Ending Summarize(State& s, bool cancelled, model::UsageRecord& record) {
   settlement::Ending ending{
@@ -52,6 +61,9 @@ settlement::Ending Summarize(State& s, bool cancelled, model::UsageRecord& recor
     s.lane->attempt->relay.Skip(s.lane->attempt->preview.accepted_bytes());
     ending.executed = ending.executed || (s.lane->phase == Phase::kPreview && s.lane->attempt->preview.accepted());
     s.lane->attempt->relay.Report(record, ending);
+    if (s.lane->attempt->translation != nullptr) [[unlikely]] {
+      AddPaidCalls(s.lane->attempt->translation->paid(), record, ending);
+    }
     if (s.lane->attempt->permit != nullptr && ending.usage_reported) [[unlikely]] {
       s.lane->attempt->permit->OnUsage(record.tokens);
     }

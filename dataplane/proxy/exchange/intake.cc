@@ -1,4 +1,5 @@
 // From the request's headers to its targets.
+#include "dataplane/http/headers/google_paths.h"
 #include "dataplane/http/headers/request_id.h"
 #include "dataplane/http/routes/cloud_modes.h"
 #include "dataplane/proxy/admission/body_memory.h"
@@ -6,6 +7,7 @@
 #include "dataplane/proxy/admission/tags.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/exchange/tools.h"
+#include "dataplane/proxy/exchange/uploads.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/client_credential.h"
 #include "shared/http/url.h"
@@ -30,7 +32,7 @@ Ended Intake::OnHead(const http::Head& head, Outbox& out) {
     return {};
   }
   s_.lane->phase = Phase::kReadBody;
-  const heads::Match match = heads::FindEndpoint(http::PathOf(head.target), *s_.context.arena);
+  const heads::Match match = heads::FindRoute(head, *s_.context.arena);
   s_.settlement.Begin();
   s_.record().term = s_.context.term;
   s_.request.Open(head, match.endpoint);
@@ -69,6 +71,12 @@ Rejected Intake::AdmitEarly(const http::Head& head, const heads::Match& match) {
   // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): CheckRoute rejects a request without a route
   if (route->handling == routes::Handling::kKeyPage) [[unlikely]] {
     return std::nullopt;
+  }
+  if (route == &routes::kGoogleUpload) [[unlikely]] {
+    if (IsUploadPart(head)) {
+      return AdmitPart(s_, head);
+    }
+    BeginUpload(s_, head);
   }
   admission::Caller caller;
   Rejected rejected = s_.admission.Authenticate(policy::ExtractCredential(head), s_.context.tools->sha256,
@@ -222,7 +230,10 @@ Rejected Intake::RouteByModel() {
                             .conversation = s_.request.conversation(),
                             .dialect = s_.request.dialect(),
                             .stream = s_.request.stream()};
-  Rejected rejected = s_.admission.RouteByModel(call, s_.attempts.Plan(s_.admission.catalog(), false), s_.record());
+  // A new object goes to the account that has the uploaded files, and whose objects are listed.
+  const bool by_account = call.route->objects == routes::Objects::kCreates;
+  routing::Route& route = s_.attempts.Plan(s_.admission.catalog(), by_account);
+  Rejected rejected = s_.admission.RouteByModel(call, route, s_.record());
   if (call.model.data() != s_.request.model().data()) [[unlikely]] {
     s_.request.RenameModel(call.model);
   }
@@ -244,7 +255,9 @@ Rejected Intake::RouteByPath() {
   s_.attempts.SetClientPath();
   Rejected rejected;
   if (by_account) {
-    rejected = s_.admission.RouteToAccounts(s_.request.dialect(), s_.request.HasObjectId(), route, s_.record());
+    const bool google = s_.request.route().relayed_by == routes::RelayedBy::kGoogle;
+    const model::Dialect dialect = google ? model::Dialect::kVertex : s_.request.dialect();
+    rejected = s_.admission.RouteToAccounts(dialect, s_.request.HasObjectId(), route, s_.record());
   } else {
     const size_t name_end = path.size() - s_.request.upstream_path().size();
     rejected = s_.admission.RouteToProvider(path.substr(3, name_end - 3), route, s_.record());

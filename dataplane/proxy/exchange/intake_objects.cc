@@ -41,7 +41,7 @@ Ended Intake::CheckObjects(Outbox& out) {
                            .path = by_model ? std::string_view() : s_.request.upstream_path(),
                            .headers = s_.request.headers(),
                            .body = s_.request.body(),
-                           .form = s_.request.form(),
+                           .form = s_.request.form() || s_.request.is_upload_part(),
                            .key = s_.admission.key(),
                            .abridged = s_.request.abridged()};
   if (!objects::MayConcernObjects(*registry, s_.admission.catalog(), s_.attempts.route(), call)) [[likely]] {

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "dataplane/proxy/exchange/stages.h"
+#include "dataplane/proxy/exchange/uploads.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -106,6 +107,9 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
     return result.rejection;
   }
   const bool replaces = result.verdict == steps::Verdict::kReplace;
+  if (Rejected rejected = replaces && s_.request.is_upload_part() ? KeepPartSize(s_, result.text) : std::nullopt) {
+    return rejected;
+  }
   if (replaces && s_.may_hand_over() && s_.workflows == nullptr) {
     s_.KeepRequest(&State::Workflows::body);
   }

@@ -246,8 +246,8 @@ void Forward::Break(const llm::ApiError& error, Outbox& out) {
       writer_.End(*deps_.context.arena, out.client.pieces_);
       return;
     }
-    written = writer_.Break(dialect::ErrorEventOf(dialect_), error, position_.inside_event(), *deps_.context.arena,
-                            out.client.pieces_);
+    written = writer_.Break(dialect::ErrorEventOf(dialect_, record_.endpoint), error, position_.inside_event(),
+                            *deps_.context.arena, out.client.pieces_);
   }
   record_.response_bytes += written;
   out.reset_client = written == 0 && writer_.framing() == answer::Framing::kUntilClose;

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "dataplane/http/headers/endpoints.h"
+#include "dataplane/http/headers/google_paths.h"
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
-#include "dataplane/http/headers/endpoints.h"
+#include "dataplane/proxy/exchange/uploads.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
 #include "shared/http/url.h"
@@ -15,7 +17,7 @@ namespace {
 
 heads::Match MatchOf(const http::Head& head, memory::Arena& arena) {
   const heads::EndpointInfo* const own = heads::MayHaveHandler(head) ? heads::FindHandlerRoute(head, arena) : nullptr;
-  return own != nullptr ? heads::Match{own, "", ""} : heads::FindEndpoint(http::PathOf(head.target), arena);
+  return own != nullptr ? heads::Match{own, "", ""} : heads::FindRoute(head, arena);
 }
 
 bool NeedsMissingProvider(const http::Head& head, const heads::Match& match, const model::Catalog& catalog,
@@ -80,10 +82,18 @@ std::optional<Caller> Judge(const http::Head& head, const exchange::Context& con
     known.mcp_path.remove_suffix(known.mcp_path.ends_with('/') ? 1 : 0);
   }
   exchange::Tools& tools = *context.tools;
-  policy::ClientSecret secret;
-  if (match.endpoint->handling == routes::Handling::kRealtime
-          ? admission.AuthenticateSocket(policy::ExtractSocketCredential(head), tools.sha256, tools.jwt, known, secret)
-          : admission.Authenticate(policy::ExtractCredential(head), tools.sha256, tools.jwt, known)) {
+  admission::Rejected rejected;
+  if (match.endpoint->handling == routes::Handling::kRealtime) {
+    policy::ClientSecret secret;
+    const std::string_view credential = policy::ExtractSocketCredential(head);
+    rejected = admission.AuthenticateSocket(credential, tools.sha256, tools.jwt, known, secret);
+  } else if (match.endpoint == &routes::kGoogleUpload && exchange::IsUploadPart(head)) {
+    objects::UploadTicket ticket;
+    rejected = exchange::AuthenticatePart(head, context, admission, known, ticket);
+  } else {
+    rejected = admission.Authenticate(policy::ExtractCredential(head), tools.sha256, tools.jwt, known);
+  }
+  if (rejected) {
     return std::nullopt;
   }
   if (known.by_claim || !admission.key().person_header.empty()) {

@@ -300,6 +300,10 @@ bool Serves(const model::Provider& provider, const routes::RouteInfo& endpoint) 
 }
 
 std::string_view WhoServes(const routes::RouteInfo& endpoint) {
+  if (endpoint.dialect == model::Dialect::kGemini) {
+    const bool both = endpoint.relayed_by == routes::RelayedBy::kGoogle;
+    return both ? "a gemini or vertex provider serves it" : "a gemini provider serves it";
+  }
   const bool openai = provider::FamilyOf(endpoint.dialect) == model::Dialect::kOpenAi ||
                       endpoint.relayed_by == routes::RelayedBy::kOpenAiAndCohere;
   return openai ? "an OpenAI-compatible or azure provider serves it" : "a provider of the same protocol serves it";

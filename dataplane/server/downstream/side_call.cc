@@ -130,7 +130,6 @@ void SideCall::OnUpstreamHead(const http::Head& head) {
 }
 
 void SideCall::OnUpstreamBody(std::string_view bytes) {
-  constexpr size_t kCopies = 3;  // in a string that grows, and as the receiver stores it
   if (body_.size() + bytes.size() > call_.answer_bytes_max) {
     status_ = 0;  // half an answer is none
     problem_ = steps::Calls::kTooLong;

@@ -20,6 +20,8 @@ namespace aurora::server {
 
 class SideCall final : private upstream::UpstreamUser, private loop::TimerEntry {
  public:
+  // A response is counted this often: in a string that grows, and as the receiver stores it.
+  static constexpr size_t kCopies = 3;
   using Done = std::function<void(int status, std::string_view body)>;
   static constexpr size_t kAnswerBytesMax = size_t{1} << 20;
 

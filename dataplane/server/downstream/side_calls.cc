@@ -31,6 +31,9 @@ void SideCalls::OnReply(size_t id, int status, std::string_view body) {
   const bool whole = status != 0;
   enough_ =
       !calls_.OnReply(id, {whole ? call->head() : nullptr, whole ? body : "", call->problem(), call->connected()});
+  if (const uint64_t freed = SideCall::kCopies * calls_.freed_bytes(); freed > 0) {
+    (void)lease_.Resize(lease_.bytes() - std::min<uint64_t>(lease_.bytes(), freed));
+  }
   loop_.loop.Retire(std::move(call));  // it is on the stack
   if (!filling_) {
     Fill();

@@ -27,7 +27,8 @@ std::shared_ptr<const objects::Job> JobOf(const v1::ObjectJob& job) {
 void ApplyStoredObject(std::string_view id, std::optional<std::string_view> resolved, objects::RegistryBuilder& to) {
   v1::StoredObjectSpec spec;
   if (resolved.has_value() && spec.ParseFromArray(resolved->data(), static_cast<int>(resolved->size()))) {
-    to.Put({spec.provider(), spec.id(), spec.owner(), spec.has_job() ? JobOf(spec.job()) : nullptr, spec.results_of()});
+    to.Put({spec.provider(), spec.id(), spec.owner(), spec.has_job() ? JobOf(spec.job()) : nullptr, spec.results_of(),
+            spec.named_by_path()});
   } else if (const size_t slash = id.find('/'); slash != std::string_view::npos) {
     to.Erase(id.substr(0, slash), id.substr(slash + 1));
   }

@@ -1,9 +1,10 @@
 // Embeddings of Titan and of Cohere's models on Amazon Bedrock.
 
+#include "dataplane/translate/ir/embeddings.h"
+
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/cohere/cohere.h"
-#include "dataplane/translate/ir/embeddings.h"
 
 namespace aurora::dialect {
 namespace {
@@ -14,24 +15,28 @@ bool TakesCohereBody(const Capabilities& capabilities) {
 }
 
 // Titan takes one text at a time.
-void WriteConverseTexts(const EmbeddingRequest& request, const EmbeddingCall& call, Losses& /*losses*/) {
-  AppendBedrockPath(call.model, call.operation);
-  call.operation += "/invoke";
-  if (TakesCohereBody(call.capabilities)) {
-    JsonWriter writer(call.body);
-    writer.Object();
-    WriteCohereInput(request, writer);
-    writer.EndObject();
-    return;
-  }
-  for (const std::string_view text : request.texts) {
-    JsonWriter writer(call.body.empty() ? call.body : call.more.emplace_back());
-    writer.Object().Text("inputText", text);
-    if (request.dimensions) {
-      writer.Raw("dimensions", request.dimensions.raw());
+EmbeddingLimits ConverseEmbeddingLimits(const EmbeddingTarget& target) {
+  return {.texts = TakesCohereBody(target.capabilities) ? kCohereTextsMax : 1};
+}
+
+void AppendConverseEmbeddingPath(const EmbeddingTarget& target, std::string& out) {
+  AppendBedrockPath(target.model, out);
+  out += "/invoke";
+}
+
+void WriteConverseTexts(const EmbeddingRequest& request, const EmbeddingTarget& target, JsonWriter& writer,
+                        Losses& losses) {
+  writer.Object();
+  if (TakesCohereBody(target.capabilities)) {
+    WriteCohereInput(request, writer, losses);
+  } else {
+    writer.Text("inputText", request.inputs.front().text);
+    WriteOption("dimensions", request.options().dimensions, writer);
+    if (!request.options().task.empty()) {
+      losses.Drop("taskType");
     }
-    writer.EndObject();
   }
+  writer.EndObject();
 }
 
 Embeddings ReadConverseVectors(Json document) {
@@ -49,9 +54,9 @@ Embeddings ReadConverseVectors(Json document) {
 
 }  // namespace
 
-constinit const EmbeddingProvider kConverseEmbeddingProvider{
-    .texts_max = [](const Capabilities& can) { return TakesCohereBody(can) ? kCohereTextsMax : kEmbeddingTextsMax; },
-    .write = WriteConverseTexts,
-    .read = ReadConverseVectors};
+constinit const EmbeddingProvider kConverseEmbeddingProvider{.limits = ConverseEmbeddingLimits,
+                                                             .append_path = AppendConverseEmbeddingPath,
+                                                             .write = WriteConverseTexts,
+                                                             .read = ReadConverseVectors};
 
 }  // namespace aurora::dialect

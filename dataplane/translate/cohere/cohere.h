@@ -30,7 +30,7 @@ extern const EmbeddingProvider kCohereEmbeddingProvider;
 
 inline constexpr size_t kCohereTextsMax = 96;
 // The members of a request for embeddings that Amazon passes on too.
-void WriteCohereInput(const EmbeddingRequest& request, JsonWriter& writer);
+void WriteCohereInput(const EmbeddingRequest& request, JsonWriter& writer, Losses& losses);
 
 void ReadCohereRequest(Json body, Request& request, memory::Arena& arena, Losses& losses);
 

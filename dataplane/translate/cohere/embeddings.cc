@@ -1,17 +1,17 @@
 // Cohere's /v2/embed.
 
+#include "dataplane/translate/ir/embeddings.h"
+
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/cohere/cohere.h"
-#include "dataplane/translate/ir/embeddings.h"
 
 namespace aurora::dialect {
 namespace {
 
-void WriteCohereTexts(const EmbeddingRequest& request, const EmbeddingCall& call, Losses& /*losses*/) {
-  call.operation = "/embed";
-  JsonWriter writer(call.body);
-  writer.Object().Text("model", call.escaped_model).Raw("embedding_types", R"(["float"])");
-  WriteCohereInput(request, writer);
+void WriteCohereTexts(const EmbeddingRequest& request, const EmbeddingTarget& target, JsonWriter& writer,
+                      Losses& losses) {
+  writer.Object().Text("model", target.escaped_model).Raw("embedding_types", R"(["float"])");
+  WriteCohereInput(request, writer, losses);
   writer.EndObject();
 }
 
@@ -27,19 +27,25 @@ Embeddings ReadCohereVectors(Json document) {
 }  // namespace
 
 // Cohere demands a purpose. Texts to be found are the most common one.
-void WriteCohereInput(const EmbeddingRequest& request, JsonWriter& writer) {
+void WriteCohereInput(const EmbeddingRequest& request, JsonWriter& writer, Losses& losses) {
+  const EmbeddingOptions& options = request.options();
+  const Purpose* const purpose = std::ranges::find(kPurposes, options.task, &Purpose::task);
+  const bool known = purpose != std::end(kPurposes);
+  if (!known && !options.task.empty()) {
+    losses.Drop("taskType");
+  }
+
   writer.Array("texts");
-  for (const std::string_view text : request.texts) {
-    writer.Text(text);
+  for (const EmbeddingInput& input : request.inputs) {
+    writer.Text(input.text);
   }
-  writer.EndArray().Text("input_type", request.purpose == nullptr ? kPurposes[0].word : request.purpose->word);
-  if (request.dimensions) {
-    writer.Raw("output_dimension", request.dimensions.raw());
-  }
+  writer.EndArray().Text("input_type", known ? purpose->word : kPurposes[0].word);
+  WriteOption("output_dimension", options.dimensions, writer);
 }
 
 constinit const EmbeddingProvider kCohereEmbeddingProvider{
-    .texts_max = [](const Capabilities&) { return kCohereTextsMax; },
+    .limits = [](const EmbeddingTarget&) { return EmbeddingLimits{.texts = kCohereTextsMax}; },
+    .append_path = [](const EmbeddingTarget&, std::string& out) { out += "/embed"; },
     .write = WriteCohereTexts,
     .read = ReadCohereVectors};
 

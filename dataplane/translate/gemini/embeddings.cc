@@ -1,122 +1,166 @@
 // Google's embedContent and batchEmbedContents, and Vertex AI's predict.
 
+#include "dataplane/translate/ir/embeddings.h"
+
 #include <algorithm>
-#include <span>
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/gemini/gemini.h"
-#include "dataplane/translate/ir/embeddings.h"
 
 namespace aurora::dialect {
 namespace {
 
-void ReadGeminiText(Json body, EmbeddingRequest& request, Losses& losses, memory::Arena& arena) {
+using EmbeddingFormat = Capabilities::EmbeddingFormat;
+
+// The Gemini API has the options beside the content. Vertex AI has them in `config`.
+EmbeddingInput ReadGeminiInput(Json one, Json config, memory::Arena& arena) {
+  const auto option = [one, config](std::string_view name) {
+    const Json value = GeminiMember(config, name);
+    return value ? value : GeminiMember(one, name);
+  };
+  const Json content = one["content"];
+  EmbeddingInput input{.text = content.text(),
+                       .title = RawOption(option("title")),
+                       .options = {.dimensions = RawOption(option("outputDimensionality")),
+                                   .task = option("taskType").text(),
+                                   .auto_truncate = RawOption(option("autoTruncate")),
+                                   .document_ocr = RawOption(option("documentOcr")),
+                                   .audio_track_extraction = RawOption(option("audioTrackExtraction"))}};
+
   std::string text;
-  for (const Json part : GeminiMember(body, "content")["parts"]) {
-    if (!part["text"]) {
-      losses.Refuse("content", "This model supports only text input.");
-    }
+  for (const Json part : content["parts"]) {
+    input.has_media = input.has_media || !part["text"];
     text += part["text"].text();
   }
-  request.texts.push_back(arena.Copy(text));
-  request.dimensions = GeminiMember(body, "outputDimensionality");
-  const Json task = GeminiMember(body, "taskType");
-  for (const Purpose& purpose : kPurposes) {
-    if (purpose.task == task.text()) {
-      request.purpose = &purpose;
-    }
+  if (content.is_object()) {
+    input.text = arena.Copy(text);
+    input.content = content.raw();
   }
-  if (task && request.purpose == nullptr) {
-    losses.Drop("taskType");
-  }
-  if (GeminiMember(body, "title")) {
-    losses.Drop("title");
-  }
+  return input;
 }
 
-void ReadGeminiTexts(Json body, EmbeddingPlan& plan, EmbeddingRequest& request, memory::Arena& arena, Losses& losses) {
+std::vector<EmbeddingInput> ReadGeminiTexts(Json body, EmbeddingPlan& plan, memory::Arena& arena, Losses& losses) {
   if (plan.single) {
-    ReadGeminiText(body, request, losses, arena);
+    return {ReadGeminiInput(body, GeminiMember(body, "embedContentConfig"), arena)};
+  }
+
+  // All instances share the parameters, so the time to search them is bounded.
+  constexpr size_t kParametersMax = 64;
+  const Json parameters = body["parameters"];
+  if (parameters.values() > kParametersMax) {
+    losses.Refuse("parameters", "There are too many parameters.");
+    return {};
+  }
+
+  std::vector<EmbeddingInput> inputs;
+  for (const Json one : body[plan.predicts ? "instances" : "requests"]) {
+    if (inputs.size() <= kEmbeddingTextsMax) {
+      const Json config = plan.predicts ? parameters : GeminiMember(one, "embedContentConfig");
+      inputs.push_back(ReadGeminiInput(one, config, arena));
+    }
+    if (GeminiMember(one, "mimeType")) {
+      losses.Drop("mimeType");
+    }
+  }
+  return inputs;
+}
+
+// On Vertex AI, Gemini's models take one text at a time, and the others 20 000 tokens.
+EmbeddingLimits GeminiEmbeddingLimits(const EmbeddingTarget& target) {
+  if (target.type != provider::Type::kVertex) {
+    return {.texts = kGeminiTextsMax, .media = true, .title = true};
+  }
+  const EmbeddingFormat format = target.capabilities.embedding_format;
+  const bool by_content = format == EmbeddingFormat::kEmbedContent;
+  return {.texts = format == EmbeddingFormat::kPredict ? 250U : 1U,
+          .bytes = 20'000,
+          .media = by_content,
+          .title = true,
+          .auto_truncate = true,
+          .extraction = by_content};
+}
+
+void AppendGeminiEmbeddingPath(const EmbeddingTarget& target, std::string& out) {
+  if (target.type != provider::Type::kVertex) {
+    AppendGeminiPath(target.model, out);
+    out += ":batchEmbedContents";
     return;
   }
-  for (const Json one : body["requests"]) {
-    ReadGeminiText(one, request, losses, arena);
-  }
+  out += "/publishers/google";
+  AppendGeminiPath(target.model, out);
+  out += target.capabilities.embedding_format == EmbeddingFormat::kEmbedContent ? ":embedContent" : ":predict";
 }
 
-void WriteInstances(const EmbeddingRequest& request, std::span<const std::string_view> texts, std::string& out) {
-  JsonWriter writer(out);
-  writer.Object().Array("instances");
-  for (const std::string_view text : texts) {
-    writer.Object().Text("content", text);
-    if (request.purpose != nullptr) {
-      writer.Text("task_type", request.purpose->task);
+void WriteInstances(const EmbeddingRequest& request, JsonWriter& writer) {
+  const EmbeddingOptions& options = request.options();
+  writer.Array("instances");
+  for (const EmbeddingInput& input : request.inputs) {
+    writer.Object().Text("content", input.text);
+    if (!options.task.empty()) {
+      writer.Text("task_type", options.task);
     }
+    WriteOption("title", input.title, writer);
     writer.EndObject();
   }
   writer.EndArray();
-  if (request.dimensions) {
-    writer.Object("parameters").Raw("outputDimensionality", request.dimensions.raw()).EndObject();
-  }
-  writer.EndObject();
-}
 
-void WriteEmbeddingOptions(const EmbeddingRequest& request, JsonWriter& writer) {
-  if (request.dimensions) {
-    writer.Raw("outputDimensionality", request.dimensions.raw());
-  }
-  if (request.purpose != nullptr) {
-    writer.Text("taskType", request.purpose->task);
-  }
-}
-
-void WriteVertexContent(const EmbeddingRequest& request, std::string_view text, std::string& out) {
-  JsonWriter writer(out);
-  writer.Object().Object("content").Array("parts").Object().Text("text", text).EndObject().EndArray().EndObject();
-  if (request.dimensions || request.purpose != nullptr) {
-    WriteEmbeddingOptions(request, writer.Object("embedContentConfig"));
+  if (!options.dimensions.empty() || !options.auto_truncate.empty()) {
+    writer.Object("parameters");
+    WriteOption("outputDimensionality", options.dimensions, writer);
+    WriteOption("autoTruncate", options.auto_truncate, writer);
     writer.EndObject();
   }
-  writer.EndObject();
 }
 
-// There, Gemini's models take one text at a time.
-void WriteVertexTexts(const EmbeddingRequest& request, const EmbeddingCall& call) {
-  using Form = Capabilities::EmbeddingFormat;
-  const Form form = call.capabilities.embedding_format;
-  call.operation += "/publishers/google";
-  AppendGeminiPath(call.model, call.operation);
-  call.operation += form == Form::kEmbedContent ? ":embedContent" : ":predict";
-  if (form == Form::kPredict) {
-    WriteInstances(request, request.texts, call.body);
-    return;
-  }
-  for (const std::string_view text : request.texts) {
-    std::string& body = call.body.empty() ? call.body : call.more.emplace_back();
-    form == Form::kEmbedContent ? WriteVertexContent(request, text, body) : WriteInstances(request, {&text, 1}, body);
+void WriteEmbeddedContent(const EmbeddingInput& input, JsonWriter& writer) {
+  if (input.content.empty()) {
+    writer.Object("content").Array("parts").Object().Text("text", input.text).EndObject().EndArray().EndObject();
+  } else {
+    writer.Raw("content", input.content);
   }
 }
 
-void WriteGeminiTexts(const EmbeddingRequest& request, const EmbeddingCall& call, Losses& /*losses*/) {
-  if (call.type == provider::Type::kVertex) {
-    WriteVertexTexts(request, call);
-    return;
+void WriteEmbeddingOptions(const EmbeddingInput& input, JsonWriter& writer) {
+  WriteOption("outputDimensionality", input.options.dimensions, writer);
+  if (!input.options.task.empty()) {
+    writer.Text("taskType", input.options.task);
   }
-  AppendGeminiPath(call.model, call.operation);
-  call.operation += ":batchEmbedContents";
-  JsonWriter writer(call.body);
-  writer.Object().Array("requests");
-  for (const std::string_view text : request.texts) {
-    writer.Object()
-        .Text("model", "models/" + std::string(call.escaped_model))
-        .Object("content")
-        .Array("parts")
-        .Object();
-    writer.Text("text", text).EndObject().EndArray().EndObject();
-    WriteEmbeddingOptions(request, writer);
+  WriteOption("title", input.title, writer);
+}
+
+void WriteVertexContent(const EmbeddingInput& input, JsonWriter& writer) {
+  WriteEmbeddedContent(input, writer);
+  if (input.options != EmbeddingOptions() || !input.title.empty()) {
+    WriteEmbeddingOptions(input, writer.Object("embedContentConfig"));
+    WriteOption("autoTruncate", input.options.auto_truncate, writer);
+    WriteOption("documentOcr", input.options.document_ocr, writer);
+    WriteOption("audioTrackExtraction", input.options.audio_track_extraction, writer);
     writer.EndObject();
   }
-  writer.EndArray().EndObject();
+}
+
+void WriteEmbeddingBatch(const EmbeddingRequest& request, std::string_view model, JsonWriter& writer) {
+  const std::string name = (model.starts_with("models/") ? "" : "models/") + std::string(model);
+  writer.Array("requests");
+  for (const EmbeddingInput& input : request.inputs) {
+    WriteEmbeddedContent(input, writer.Object().Text("model", name));
+    WriteEmbeddingOptions(input, writer);
+    writer.EndObject();
+  }
+  writer.EndArray();
+}
+
+void WriteGeminiTexts(const EmbeddingRequest& request, const EmbeddingTarget& target, JsonWriter& writer,
+                      Losses& /*losses*/) {
+  writer.Object();
+  if (target.type != provider::Type::kVertex) {
+    WriteEmbeddingBatch(request, target.escaped_model, writer);
+  } else if (target.capabilities.embedding_format == EmbeddingFormat::kEmbedContent) {
+    WriteVertexContent(request.inputs.front(), writer);
+  } else {
+    WriteInstances(request, writer);
+  }
+  writer.EndObject();
 }
 
 Embeddings ReadGeminiVectors(Json document) {
@@ -132,6 +176,7 @@ Embeddings ReadGeminiVectors(Json document) {
     const Json embedding = prediction["embeddings"];
     if (embedding["values"].is_array()) {
       out.values.push_back(embedding["values"].raw());
+      out.statistics.push_back(RawOption(embedding["statistics"]));
       out.tokens = std::min<int64_t>(out.tokens, INT32_MAX) +
                    std::clamp<int64_t>(embedding["statistics"]["token_count"].Int().value_or(0), 0, INT32_MAX);
     }
@@ -139,34 +184,46 @@ Embeddings ReadGeminiVectors(Json document) {
   return out;
 }
 
-void WriteGeminiVectors(const Embeddings& answer, const EmbeddingPlan& plan, std::string_view /*model*/,
-                        JsonWriter& writer) {
+void BeginGeminiVectors(const EmbeddingPlan& plan, JsonWriter& writer) {
   writer.Object();
   if (!plan.single) {
-    writer.Array("embeddings");
+    writer.Array(plan.predicts ? "predictions" : "embeddings");
   }
-  for (const std::string_view values : answer.values) {
+}
+
+void WriteGeminiVectors(const Embeddings& vectors, size_t /*first*/, const EmbeddingPlan& plan, JsonWriter& writer) {
+  for (size_t i = 0; i < vectors.values.size(); ++i) {
     if (plan.single) {
-      writer.Name("embedding");
+      writer.Object("embedding").Raw("values", vectors.values[i]).EndObject();
+      return;
     }
-    writer.Object().Raw("values", values).EndObject();
-    if (plan.single) {
-      break;
+    if (plan.predicts) {
+      writer.Object().Object("embeddings").Raw("values", vectors.values[i]);
+      WriteOption("statistics", i < vectors.statistics.size() ? vectors.statistics[i] : "", writer);
+      writer.EndObject().EndObject();
+    } else {
+      writer.Object().Raw("values", vectors.values[i]).EndObject();
     }
   }
+}
+
+void EndGeminiVectors(const EmbeddingPlan& plan, std::string_view /*model*/, JsonWriter& writer) {
   if (!plan.single) {
     writer.EndArray();
   }
-  writer.Object("usageMetadata").Number("promptTokenCount", answer.tokens).EndObject().EndObject();
+  writer.Object("usageMetadata").Number("promptTokenCount", plan.tokens).EndObject().EndObject();
 }
 
 }  // namespace
 
-constinit const EmbeddingClient kGeminiEmbeddingClient{
-    .list = "requests", .read = ReadGeminiTexts, .write = WriteGeminiVectors};
-constinit const EmbeddingProvider kGeminiEmbeddingProvider{
-    .texts_max = [](const Capabilities&) { return kEmbeddingTextsMax; },
-    .write = WriteGeminiTexts,
-    .read = ReadGeminiVectors};
+constinit const EmbeddingClient kGeminiEmbeddingClient{.list = "requests",
+                                                       .read = ReadGeminiTexts,
+                                                       .begin = BeginGeminiVectors,
+                                                       .write = WriteGeminiVectors,
+                                                       .end = EndGeminiVectors};
+constinit const EmbeddingProvider kGeminiEmbeddingProvider{.limits = GeminiEmbeddingLimits,
+                                                           .append_path = AppendGeminiEmbeddingPath,
+                                                           .write = WriteGeminiTexts,
+                                                           .read = ReadGeminiVectors};
 
 }  // namespace aurora::dialect

@@ -1,55 +1,58 @@
 // OpenAI's /v1/embeddings.
+#include "dataplane/translate/ir/embeddings.h"
+
 #include <bit>
 #include <charconv>
 
 #include "dataplane/base/json/json_writer.h"
-#include "dataplane/translate/ir/embeddings.h"
 #include "dataplane/translate/openai/chat.h"
 #include "shared/crypto/encoding.h"
 
 namespace aurora::dialect {
 namespace {
 
-void ReadEmbeddingInput(Json input, EmbeddingRequest& request, Losses& losses) {
-  if (input.is_string()) {
-    request.texts.push_back(input.text());
-    return;
-  }
-  for (const Json text : input) {
-    if (text.is_string()) {
-      request.texts.push_back(text.text());
-    } else {
-      losses.Refuse("input", "This model accepts text, not tokens.");
-    }
-  }
-}
-
-void ReadOpenAiTexts(Json body, EmbeddingPlan& plan, EmbeddingRequest& request, memory::Arena& /*arena*/,
-                     Losses& losses) {
-  ReadEmbeddingInput(body["input"], request, losses);
-  request.dimensions = body["dimensions"];
+std::vector<EmbeddingInput> ReadOpenAiTexts(Json body, EmbeddingPlan& plan, memory::Arena& /*arena*/, Losses& losses) {
   plan.base64 = body["encoding_format"].text() == "base64";
+  EmbeddingOptions options;
+  options.dimensions = RawOption(body["dimensions"]);
   for (const Purpose& purpose : kPurposes) {
     if (purpose.word == body["input_type"].text()) {
-      request.purpose = &purpose;
+      options.task = purpose.task;
     }
   }
+
+  std::vector<EmbeddingInput> inputs;
+  const Json input = body["input"];
+  if (input.is_string()) {
+    inputs.push_back({.text = input.text(), .options = options});
+  }
+  for (const Json text : input) {
+    if (!text.is_string()) {
+      losses.Refuse("input",
+                    "This model accepts text, not tokens. In LangChain, set check_embedding_ctx_length=False.");
+    } else if (inputs.size() <= kEmbeddingTextsMax) {
+      inputs.push_back({.text = text.text(), .options = options});
+    }
+  }
+  return inputs;
 }
 
-void WriteOpenAiTexts(const EmbeddingRequest& request, const EmbeddingCall& call, Losses& losses) {
-  if (request.purpose != nullptr) {
+// OpenAI takes 2048 texts, but compatible servers take fewer, and the response to so many is too large to translate.
+EmbeddingLimits OpenAiEmbeddingLimits(const EmbeddingTarget& /*target*/) {
+  return {.texts = 100, .bytes = 300'000};
+}
+
+void WriteOpenAiTexts(const EmbeddingRequest& request, const EmbeddingTarget& target, JsonWriter& writer,
+                      Losses& losses) {
+  if (!request.options().task.empty()) {
     losses.Drop("taskType");
   }
-  call.operation = "/embeddings";
-  JsonWriter writer(call.body);
-  writer.Object().Text("model", call.escaped_model).Array("input");
-  for (const std::string_view text : request.texts) {
-    writer.Text(text);
+  writer.Object().Text("model", target.escaped_model).Array("input");
+  for (const EmbeddingInput& input : request.inputs) {
+    writer.Text(input.text);
   }
   writer.EndArray().Text("encoding_format", "float");
-  if (request.dimensions) {
-    writer.Raw("dimensions", request.dimensions.raw());
-  }
+  WriteOption("dimensions", request.options().dimensions, writer);
   writer.EndObject();
 }
 
@@ -83,11 +86,13 @@ std::string PackFloats(std::string_view array) {
   return crypto::Base64Encode(bytes);
 }
 
-void WriteOpenAiVectors(const Embeddings& answer, const EmbeddingPlan& plan, std::string_view model,
-                        JsonWriter& writer) {
+void BeginOpenAiVectors(const EmbeddingPlan& /*plan*/, JsonWriter& writer) {
   writer.Object().Text("object", "list").Array("data");
-  int64_t index = 0;
-  for (const std::string_view values : answer.values) {
+}
+
+void WriteOpenAiVectors(const Embeddings& vectors, size_t first, const EmbeddingPlan& plan, JsonWriter& writer) {
+  auto index = static_cast<int64_t>(first);
+  for (const std::string_view values : vectors.values) {
     writer.Object().Text("object", "embedding").Number("index", index++).Name("embedding");
     if (plan.base64) {
       writer.Text(PackFloats(values));
@@ -96,16 +101,23 @@ void WriteOpenAiVectors(const Embeddings& answer, const EmbeddingPlan& plan, std
     }
     writer.EndObject();
   }
-  writer.EndArray().Text("model", model).Object("usage").Number("prompt_tokens", answer.tokens);
-  writer.Number("total_tokens", answer.tokens).EndObject().EndObject();
+}
+
+void EndOpenAiVectors(const EmbeddingPlan& plan, std::string_view model, JsonWriter& writer) {
+  writer.EndArray().Text("model", model).Object("usage").Number("prompt_tokens", plan.tokens);
+  writer.Number("total_tokens", plan.tokens).EndObject().EndObject();
 }
 
 }  // namespace
 
-constinit const EmbeddingClient kOpenAiEmbeddingClient{
-    .list = "input", .read = ReadOpenAiTexts, .write = WriteOpenAiVectors};
+constinit const EmbeddingClient kOpenAiEmbeddingClient{.list = "input",
+                                                       .read = ReadOpenAiTexts,
+                                                       .begin = BeginOpenAiVectors,
+                                                       .write = WriteOpenAiVectors,
+                                                       .end = EndOpenAiVectors};
 constinit const EmbeddingProvider kOpenAiEmbeddingProvider{
-    .texts_max = [](const Capabilities&) { return kEmbeddingTextsMax; },
+    .limits = OpenAiEmbeddingLimits,
+    .append_path = [](const EmbeddingTarget&, std::string& out) { out += "/embeddings"; },
     .write = WriteOpenAiTexts,
     .read = ReadOpenAiVectors};
 

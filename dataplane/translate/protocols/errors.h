@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "dataplane/base/types/endpoint.h"
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/translate/protocols/table.h"
 
@@ -18,6 +19,9 @@ inline void RenderError(Protocol client, const llm::ApiError& error, http::Buffe
 inline llm::ErrorRenderer ErrorEventOf(Protocol client) {
   return InfoOf(client).errors->write_own_event;
 }
+
+// The same for an endpoint whose events may differ from the others of its protocol.
+llm::ErrorRenderer ErrorEventOf(Protocol client, model::Endpoint endpoint);
 
 // Appends a provider's error that was translated.
 inline void WriteError(Protocol client, const Failure& failure, std::string& out) {

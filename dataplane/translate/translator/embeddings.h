@@ -3,7 +3,7 @@
 // Source: OpenAI's API description; https://ai.google.dev/api/embeddings; https://docs.cohere.com/v2/reference/embed;
 // the model parameters in the user guide of Amazon Bedrock.
 // Thread: pure; one loop.
-// Bounds: kEmbeddingTextsMax texts, as many as Gemini takes in one call; Cohere takes 96, and Titan takes one.
+// Bounds: kEmbeddingTextsMax texts. They are split into calls by the provider's EmbeddingLimits.
 // Errors: a request that cannot be carried over is refused with status 400, such as text that is already split into
 // tokens: they mean something only to OpenAI's models.
 #pragma once
@@ -23,12 +23,8 @@ namespace aurora::dialect {
 bool TranslateEmbeddings(Workspace& workspace, Protocol client, std::string_view body, const RequestFacts& facts,
                          EmbeddingPlan& plan, TranslatedRequest& out);
 
-inline constexpr Protocol kJoinedEmbeddings = Protocol::kConverse;
-
-// Makes one response, in the protocol kJoinedEmbeddings, of those to TranslatedRequest::body and `more`, with the sum
-// of their tokens. False: one of them cannot be read.
-bool JoinEmbeddings(Workspace& workspace, const std::vector<std::string>& answers, std::string& out,
-                    Protocol provider = kJoinedEmbeddings);
+// Reads a provider's response. The count of tokens is bounded, so that sums of it do not overflow.
+Embeddings ReadEmbeddings(Protocol provider, Json document);
 
 // Appends the client's body, and returns its status. `model` is the name that the client asked for.
 int TranslateEmbeddingsAnswer(Workspace& workspace, Protocol client, EmbeddingPlan& plan, std::string_view model,

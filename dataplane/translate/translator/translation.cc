@@ -8,6 +8,7 @@
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/translate/translator/correct.h"
 #include "dataplane/translate/translator/fit.h"
+#include "dataplane/translate/translator/google_requests.h"
 #include "shared/http/query.h"
 #include "shared/provider/types.h"
 
@@ -97,7 +98,19 @@ bool SearchesInResponses(const Task& task, const provider::Capabilities& capabil
          ProviderProtocol(task, capabilities, Protocol::kResponses) == Protocol::kResponses;
 }
 
+// A gemini provider whose base URL is that of Vertex AI takes that API's requests as they are.
+bool PointsToVertex(const model::Provider& provider) {
+  return provider.dialect == Protocol::kGemini && provider.base_path.ends_with("/publishers/google");
+}
+
+bool CreatesBatch(const Task& task) {
+  return task.route->endpoint == model::Endpoint::kBatches;
+}
+
 bool IsEmbedding(const Task& task) {
+  if (task.route->action == Action::kUntranslatable) {
+    return task.route->dialect == Protocol::kGemini && dialect::PredictsEmbeddings(task.body);
+  }
   return task.route->action == Action::kEmbed || task.route->action == Action::kEmbedOne;
 }
 
@@ -174,11 +187,13 @@ bool Needed(const Task& task) {
     }
   }
   if (IsEmbedding(task)) {
-    return task.provider->dialect != task.route->dialect;
+    const bool gemini_api = task.provider->dialect == Protocol::kGemini && !PointsToVertex(*task.provider);
+    return task.provider->dialect != task.route->dialect ||
+           (gemini_api && (IsOther(task) || dialect::NeedsRewriting(task.body, task.model != task.model_there)));
   }
   const Protocol client = task.route->dialect;
   if (task.route->action == Action::kNone) {
-    return false;
+    return CreatesBatch(task) && task.model != task.model_there;
   }
   if (task.provider->dialect == model::Dialect::kVertex || task.may_mix_protocols) {
     return true;
@@ -245,7 +260,12 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
 
 void Translation::Translate(const Task& task) {
   workspace_->Reset();
-  if (IsOther(task) || (embeddings_ && !dialect::HasEmbeddings(task.provider->dialect))) {
+  if (CreatesBatch(task)) {
+    served_ = dialect::RenameBatchModel(*workspace_, task.body, task.model, task.model_there, request_);
+    request_.operation += task.route->suffix;
+    return;
+  }
+  if (embeddings_ ? !dialect::HasEmbeddings(task.provider->dialect) : IsOther(task)) {
     request_.refusal = {400, "unsupported_operation",
                         "Provider '" + provider_name_ +
                             "' does not support this "
@@ -273,6 +293,7 @@ void Translation::Translate(const Task& task) {
                                     .web_search = task.alias != nullptr && task.alias->web_search};
   if (embeddings_) {
     plan_.single = task.route->action == Action::kEmbedOne;
+    plan_.predicts = IsOther(task);
     plan_.provider = dialect::EmbeddingProtocol(task.provider->dialect);
     served_ = dialect::TranslateEmbeddings(*workspace_, client_, task.body, facts, plan_, request_);
     return;

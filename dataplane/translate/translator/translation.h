@@ -111,12 +111,17 @@ class Translation final : public steps::ResponseFilter {
   std::string_view dropped() const { return request_.dropped; }
   // Task::files lists files that must be fetched first. Then the request is translated anew.
   bool waits() const { return served_ && request_.waits; }
-  // The bodies of further requests to the provider. Join makes one answer of all their answers; false: it cannot.
+  // An embeddings request may take further calls, whose bodies these are.
   const std::vector<std::string>& more() const { return request_.more; }
-  bool Join(const std::vector<std::string>& answers, std::string& out) {
-    return dialect::JoinEmbeddings(*workspace_, answers, out,
-                                   std::exchange(plan_.provider, dialect::kJoinedEmbeddings));
-  }
+  const dialect::EmbeddingPlan& embedding_plan() const { return plan_; }
+  // Their responses have been joined in the client's form, so the result is relayed.
+  void OnJoined() { embeddings_ = false; }
+  // This is what those calls have cost in this attempt. It is billed however the attempt ends.
+  struct Paid {
+    int64_t reported_tokens = 0;
+    int64_t estimated_tokens = 0;  // These calls still run, or have reported nothing.
+  };
+  Paid& paid() { return paid_; }
   // Of body() and more().
   size_t request_bytes() const { return dialect::BytesOf(request_); }
   void ReleaseBody() {
@@ -189,6 +194,7 @@ class Translation final : public steps::ResponseFilter {
   dialect::TranslatedRequest request_;
   std::optional<dialect::AnswerTranslator> answer_;
   dialect::EmbeddingPlan plan_;
+  Paid paid_;
   dialect::CountPlan count_;
   std::string model_;  // the name that the client used
   std::string provider_name_;

@@ -151,8 +151,11 @@ class Gateway:
         path = route.path.replace("{model}", model).replace("/p/*", "/p/openai/v1/unknown")
         listing = re.match(r"/v1(beta)?/models(/\*)?$|(/v1)?/key|/api/|/.well-known", path)
         path = re.sub(r"/\*$", f"/{model}" if listing else "/x", path).removesuffix("*")
-        if route.provider == "gemini":
+        if "/interactions" in path:
+            body = {"model": model, "input": text}
+        elif route.provider == "gemini":
             body = {"contents": [{"role": "user", "parts": [{"text": text}]}]}
+            body |= {} if "{model}" in route.path else {"model": f"models/{model}"}
         elif route.provider == "bedrock":
             body = {"messages": [{"role": "user", "content": [{"text": text}]}]}
         elif path.startswith("/v1/responses"):

@@ -1,51 +1,112 @@
 #include "dataplane/proxy/exchange/attempts/text_calls.h"
 
+#include <algorithm>
+#include <charconv>
 #include <utility>
 
 namespace aurora::exchange {
 
+// So many calls are small ones, whose time is mostly that of the network.
+size_t TextCalls::at_once() const {
+  constexpr size_t kManyCalls = 100;
+  return parts_->size() > kManyCalls ? 2 * kAtOnce : kAtOnce;
+}
+
 bool TextCalls::Next(steps::Call& call) {
-  constexpr size_t kResponseBytesMax = size_t{1} << 20;
-  if (next_ == responses_.size()) {
+  constexpr size_t kResponseBytesMin = size_t{1} << 20;
+  constexpr size_t kVectorBytesMax = size_t{128} << 10;
+  while (next_ < parts_->size() && parts_->has(next_)) {
+    ++next_;
+  }
+  if (failed_ || next_ == parts_->size()) {
     return false;
   }
-  requests_[next_] = render_(next_ == 0 ? texts_.body() : texts_.more()[next_ - 1]);
+
+  running_[next_] = render_(next_ == 0 ? texts_.body() : texts_.more()[next_ - 1]);
   call = {.server = &provider_,
-          .request = requests_[next_],
-          .answer_bytes_max = kResponseBytesMax,
+          .request = running_[next_],
+          .answer_bytes_max = kResponseBytesMin + kVectorBytesMax * parts_->at(next_).count,
           .id = next_,
-          .gated = true};
-  ++next_;
+          .gated = true,
+          .timeout = timeout_};
+  texts_.paid().estimated_tokens += parts_->at(next_++).estimated_tokens;
   return true;
 }
 
-bool TextCalls::OnReply(size_t id, const Reply& reply) {
-  std::string().swap(requests_[id]);
-  if (reply.head == nullptr) {
-    problem_ = reply.problem;
-    connected_ = reply.connected;
-    head_ = nullptr;
-    return false;
+void TextCalls::Fail(AttemptFailure failure, std::string_view problem) {
+  if (!std::exchange(failed_, true)) {
+    failure_ = failure;
+    problem_ = problem;
   }
-  failed_ = reply.head->status >= 300;
-  if (failed_ || head_ == nullptr) {
-    head_ = std::make_unique<http::KeptHead>(*reply.head);
-  }
-  responses_[failed_ ? 0 : id] = reply.body;
-  return !failed_;
 }
 
-TextCalls::Joined TextCalls::Join() {
-  if (head_ == nullptr) {
-    return {.failure = connected_ ? AttemptFailure::kReset : AttemptFailure::kConnect, .detail = problem_};
+void TextCalls::OnVectors(size_t id, const Reply& reply) {
+  const std::string_view header = reply.head->Value("x-amzn-bedrock-input-token-count");
+  uint32_t header_tokens = 0;
+  std::from_chars(header.data(), header.data() + header.size(), header_tokens);
+
+  const size_t before = parts_->bytes();
+  const dialect::EmbeddingParts::Added added = parts_->Add(id, reply.body, header_tokens);
+  freed_bytes_ = reply.body.size() - std::min(reply.body.size(), parts_->bytes() - before);
+
+  if (added.tokens > 0) {
+    texts_.paid().reported_tokens += added.tokens;
+    texts_.paid().estimated_tokens -= parts_->at(id).estimated_tokens;
   }
+  if (!added.complete) {
+    Fail(AttemptFailure::kBadResponse, "it did not return an embedding for each text");
+  }
+}
+
+bool TextCalls::OnReply(size_t id, const Reply& reply) {
+  running_.erase(id);
+  freed_bytes_ = 0;
+  const int status = reply.head == nullptr ? 0 : reply.head->status;
+  if (reply.head != nullptr && !failed_ && (head_ == nullptr || status >= 400)) {
+    head_ = std::make_unique<http::KeptHead>(*reply.head);
+  }
+  if (status / 100 == 2) {
+    OnVectors(id, reply);
+    return true;
+  }
+
+  // The provider bills a call that this node has stopped waiting for, so its estimate stays.
+  if (reply.connected && reply.problem == kTimedOut) {
+    Fail(AttemptFailure::kFirstByteTimeout, "");
+    return true;
+  }
+
+  texts_.paid().estimated_tokens -= parts_->at(id).estimated_tokens;
+  if (status >= 400) {
+    Fail(AttemptFailure::kNone, reply.body);
+  } else if (status != 0) {
+    Fail(AttemptFailure::kBadResponse, "it returned no embeddings");
+  } else {
+    Fail(reply.connected ? AttemptFailure::kReset : AttemptFailure::kConnect, reply.problem);
+  }
+  return true;
+}
+
+TextCalls::Joined TextCalls::Join(std::string_view model) {
+  if (failure_ != AttemptFailure::kNone || head_ == nullptr) {
+    return {.failure = failed_ ? failure_ : AttemptFailure::kConnect, .detail = problem_};
+  }
+
   Joined joined{.head = head_->head()};
-  if (joined.head.status / 100 == 3 || (!failed_ && !texts_.Join(responses_, joined.body))) {
-    return {.failure = AttemptFailure::kBadResponse, .detail = "it returned no embeddings"};
-  }
   if (failed_) {
-    joined.body = std::move(responses_.front());
+    joined.body = std::move(problem_);
+  } else {
+    // The other headers describe a single call.
+    const std::string_view id_header = provider::InfoOf(provider_.type).request_id_header;
+    joined.head.headers[0] = {"Content-Type", "application/json", http::HeaderId::kContentType};
+    joined.head.header_count = 1;
+    if (const http::Header* const id = head_->head().Find(id_header.empty() ? "x-request-id" : id_header)) {
+      joined.head.headers[joined.head.header_count++] = *id;
+    }
+    joined.body = parts_->Join(model);
+    texts_.OnJoined();
   }
+
   joined.head.body = http::Head::Body::kLength;
   joined.head.content_length = joined.body.size();
   return joined;

@@ -1,16 +1,17 @@
-// TextCalls: one request to the provider for each text of an embeddings request, for models that take one at a time.
-// Their responses are then treated as one. Thread: one loop. Pure. Bounds: 1 MiB for each response.
-// Errors: the first one ends the other calls.
+// TextCalls: the calls of one attempt at an embeddings request that is too large for a single one. Their responses are
+// then treated as one. Thread: one loop. Pure. Bounds: at_once() calls run at a time.
+// Errors: after the first one no call begins. Those that run are awaited, because the provider bills them.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "dataplane/filter/step.h"
 #include "dataplane/routing/retries/retry.h"
+#include "dataplane/translate/translator/embedding_parts.h"
 #include "dataplane/translate/translator/translation.h"
 #include "shared/http/kept_head.h"
 
@@ -28,24 +29,33 @@ class TextCalls final : public steps::Calls {
     std::string body = {};
   };
 
-  TextCalls(const model::Provider& provider, translation::Translation& texts, Render render)
-      : provider_(provider), texts_(texts), render_(std::move(render)), requests_(1 + texts.more().size()) {}
+  // `timeout` applies to each call. `parts` may have the vectors of an earlier attempt.
+  TextCalls(const model::Provider& provider, Duration timeout, translation::Translation& texts,
+            std::shared_ptr<dialect::EmbeddingParts> parts, Render render)
+      : provider_(provider), timeout_(timeout), texts_(texts), parts_(std::move(parts)), render_(std::move(render)) {}
 
+  size_t at_once() const override;
   bool Next(steps::Call& call) override;
   bool OnReply(size_t id, const Reply& reply) override;
-  // After the last reply.
-  Joined Join();
+  size_t freed_bytes() const override { return freed_bytes_; }
+  // Is called after the last reply. `model` is the name that the client has used.
+  Joined Join(std::string_view model);
 
  private:
+  void OnVectors(size_t id, const Reply& reply);
+  void Fail(AttemptFailure failure, std::string_view problem);
+
   const model::Provider& provider_;
+  const Duration timeout_;
   translation::Translation& texts_;
+  const std::shared_ptr<dialect::EmbeddingParts> parts_;
   const Render render_;
-  std::vector<std::string> requests_;               // those that run
-  std::vector<std::string> responses_ = requests_;  // in the order of the texts; with failed_, the error is first
-  std::unique_ptr<http::KeptHead> head_;  // of the first response or of the error; null: a call got no response
-  std::string problem_;                   // why it got none
+  std::map<size_t, std::string> running_;
+  std::unique_ptr<http::KeptHead> head_;  // It is that of the first error, or else of the first response.
+  std::string problem_;                   // It is the body of that error, or the detail of `failure_`.
+  AttemptFailure failure_ = AttemptFailure::kNone;
   size_t next_ = 0;
-  bool connected_ = false;
+  size_t freed_bytes_ = 0;
   bool failed_ = false;
 };
 

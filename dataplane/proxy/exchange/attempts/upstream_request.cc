@@ -3,6 +3,7 @@
 #include <array>
 
 #include "dataplane/http/headers/forwarded.h"
+#include "dataplane/http/headers/google_paths.h"
 #include "dataplane/http/headers/signature.h"
 #include "dataplane/http/headers/target.h"
 #include "dataplane/http/payload/json_members.h"
@@ -30,7 +31,11 @@ std::span<const std::string_view> UpstreamRequest::BodyPieces(bool asks_usage,
   const std::string_view body = request_.body();
   size_t from = 0;
   size_t count = 0;
-  for (const steps::Edit& edit : request_.EditsFor(to_.model, asks_usage)) {
+  std::string_view name = to_.model;
+  if (request_.route().endpoint == model::Endpoint::kCachedContents) [[unlikely]] {
+    name = heads::GoogleModelResource(to_.provider, name, *context_.arena);
+  }
+  for (const steps::Edit& edit : request_.EditsFor(name, asks_usage)) {
     if (!edit.text.empty()) {
       room[count++] = body.substr(from, edit.at.begin - from);
       room[count++] = edit.text;

@@ -10,6 +10,7 @@
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/proxy/exchange/request/body_edits.h"
 #include "dataplane/proxy/exchange/request/body_jobs.h"
+#include "dataplane/translate/translator/embedding_parts.h"
 #include "shared/http/encoder.h"
 #include "shared/http/url.h"
 
@@ -248,7 +249,10 @@ std::shared_ptr<const void> ClientRequest::Share() {
 }
 
 size_t ClientRequest::file_bytes() const {
-  return extras_ == nullptr ? 0 : dialect::BytesOf(extras_->files);
+  if (extras_ == nullptr) {
+    return 0;
+  }
+  return dialect::BytesOf(extras_->files) + (extras_->embedded == nullptr ? 0 : extras_->embedded->bytes());
 }
 
 ClientRequest::Extras& ClientRequest::extras() {

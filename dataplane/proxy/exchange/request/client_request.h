@@ -18,9 +18,19 @@
 #include "dataplane/translate/ir/files.h"
 #include "shared/http/message.h"
 
+namespace aurora::dialect {
+class EmbeddingParts;  // dataplane/translate/translator/embedding_parts.h
+}
+
 namespace aurora::exchange {
 
 using admission::CheckRoute;
+
+// A request of a resumable upload has one of these (dataplane/proxy/exchange/uploads.h).
+struct Upload {
+  std::string origin;  // The client that begins it reaches this gateway here.
+  std::string target;  // The provider takes this part here.
+};
 
 class ClientRequest : public ReceivedRequest {
  public:
@@ -38,6 +48,10 @@ class ClientRequest : public ReceivedRequest {
   std::string_view CredentialFor(const model::Provider& provider) const {
     return provider.client_credential && extras_ != nullptr ? extras_->credential : std::string_view();
   }
+  void KeepUpload(Upload upload) { extras().upload = std::make_unique<Upload>(std::move(upload)); }
+  // Null: the request belongs to no upload, or has been freed.
+  const Upload* upload() const { return extras_ == nullptr ? nullptr : extras_->upload.get(); }
+  bool is_upload_part() const { return upload() != nullptr && !upload()->target.empty(); }
   // The member or form field `user` of a body that has been scanned; "" if it is no string.
   std::string TakeUser();
   // Keeps what is needed of the headers. `own_trace`: each attempt sends a trace context of its own.
@@ -141,7 +155,9 @@ class ClientRequest : public ReceivedRequest {
   std::array<steps::Edit, 2> EditsFor(std::string_view upstream_model, bool asks_usage) const;
   // The files that the request names by URL.
   dialect::Files& files();
-  // Of those that have been fetched.
+  // The embeddings that attempts have received so far, if the request takes several calls.
+  std::shared_ptr<dialect::EmbeddingParts>& embedded() { return extras().embedded; }
+  // Returns the size of the fetched files and of those embeddings.
   size_t file_bytes() const;
   // All memory of the request, with its files.
   size_t held_bytes() const {
@@ -158,6 +174,8 @@ class ClientRequest : public ReceivedRequest {
     std::string abridged;
     std::string second_model;
     std::string credential;
+    std::unique_ptr<Upload> upload;
+    std::shared_ptr<dialect::EmbeddingParts> embedded;
     [[gnu::noinline]] ~Extras() {}  // inlined, it would lengthen the end of every request
   };
 

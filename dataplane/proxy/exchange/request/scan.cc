@@ -108,7 +108,11 @@ Rejected ClientRequest::ScanForm(model::UsageRecord& record) {
 }
 
 Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& record) {
-  const std::string_view name = path_names_model() ? all().substr(0, path_model_size_) : in_body;
+  std::string_view name = path_names_model() ? all().substr(0, path_model_size_) : in_body;
+  if (route_->relayed_by == routes::RelayedBy::kGoogle) [[unlikely]] {
+    name = model::WithoutGooglePath(name);
+    metering_ = name.empty() ? routes::Metering::kOpaque : metering_;  // An agent costs, although it has no price.
+  }
   model_in_body_ = name == in_body;
   if (route_->model_in == routes::ModelIn::kPath && !in_body.empty()) {
     extras().second_model = in_body.substr(0, kModelNameMax);
@@ -159,14 +163,14 @@ admission::NamedModels ClientRequest::FindModels(const model::Provider& provider
     models.readable = models.readable && scan.valid;
     SaveUser(scan.user);
     models.in_body = models.as_written = scan.valid ? arena.Copy(scan.model) : std::string_view();
-  } else if (!body().empty()) {
+  } else if (!body().empty() && !is_upload_part()) {
     llm::RequestScan scan;
     ScanJson(scan);
     if (scan.error == llm::ScanError::kNone) {
       TakeScan(scan);
       models.in_body = model::NameAt(*context_.snapshot->catalog, provider, models.as_written = arena.Copy(scan.model));
     }
-    models.readable = models.readable && json_;
+    models.readable = models.readable && (json_ || route_ == &routes::kGoogleUpload);
     context_.tools->json.Trim();
   }
   record.stream = stream_;
@@ -197,6 +201,8 @@ bool ClientRequest::HasObjectId() const {
 }
 
 bool ClientRequest::MayBelongToOtherAccount(int status) const {
+  // Google does not say whether an object of another project exists.
+  status = status == 403 && route_->dialect == model::Dialect::kGemini ? 404 : status;
   if (status != 404 && status != 400) {
     return false;
   }

@@ -127,7 +127,8 @@ bool ClientResponse::WriteAsEvent(bool error, bool generates, Approved body, Out
 }
 
 void ClientResponse::Break(const llm::ApiError& error, bool inside_event, Outbox& out) {
-  const llm::ErrorRenderer render = dialect::ErrorEventOf(bedrock_form_ ? model::Dialect::kConverse : dialect_);
+  const llm::ErrorRenderer render =
+      dialect::ErrorEventOf(bedrock_form_ ? model::Dialect::kConverse : dialect_, record_.endpoint);
   const size_t written =
       writer_.Break(render, error, inside_event && !bedrock_form_, *context_.arena, out.client.pieces_);
   record_.response_bytes += written;

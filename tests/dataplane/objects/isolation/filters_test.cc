@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "dataplane/objects/billing/usage.h"
+#include "dataplane/objects/isolation/upload_ticket.h"
 #include "dataplane/objects/registry/ledger.h"
 #include "tests/dataplane/proxy/exchange/harness.h"
 #include "tests/support/test.h"
@@ -86,6 +87,43 @@ struct Gateway : exchange::Harness, Ledger {
   std::vector<Bill> bills;
   std::shared_ptr<const steps::Question> question;
 };
+
+TEST_CASE("an upload ticket opens only with its cluster's key, before it expires, and for an upload") {
+  Gateway h;
+  h.Publish();
+  UploadTicket ticket{
+      .caller = {}, .provider = "gemini", .target = "/upload/v1beta/files?upload_id=1", .expires_ms = 9};
+  const std::string token = SealTicket(*h.context.snapshot, ticket);
+  CHECK(OpenTicket(*h.context.snapshot, token, 8).value_or(UploadTicket()).target == ticket.target);
+  CHECK_FALSE(OpenTicket(*h.context.snapshot, token, 9).has_value());
+
+  ticket.target = "/v1beta/models/m:generateContent?/upload";
+  CHECK_FALSE(OpenTicket(*h.context.snapshot, SealTicket(*h.context.snapshot, ticket), 8).has_value());
+  h.rows.SetKey("k", IdKey{std::string(64, 'o'), kSince});
+  h.Publish();
+  CHECK_FALSE(OpenTicket(*h.context.snapshot, token, 8).has_value());
+}
+
+TEST_CASE("the public URL replaces the host of an upload") {
+  Gateway h;
+  h.context.options.public_url = "https://ai.test/";
+  h.AddProvider("google", model::ProviderType::kGemini, model::Dialect::kGemini, "/proxy/v1beta", {"m"});
+  h.Call(Post("/upload/v1/files", "{}"), Reply(200, "", "x-goog-upload-url: https://g.test/upload?upload_id=1\r\n"));
+  CHECK(h.upstream.starts_with("POST /proxy/upload/v1beta/files "));
+  CHECK(Has(h.client, "x-goog-upload-url: https://ai.test/upload/v1beta/files?upload_id="));
+}
+
+TEST_CASE("an interaction is metered with its images, audio and searches") {
+  Gateway h;
+  h.AddProvider("google", model::ProviderType::kGemini, model::Dialect::kGemini, "", {"m"});
+  h.Call(Post("/v1beta/interactions", R"({"model":"m","input":"hi"})"),
+         Reply(200, R"({"usage":{"total_input_tokens":9,"total_output_tokens":8,)"
+                    R"("input_tokens_by_modality":[{"modality":"text","tokens":4},{"modality":"audio","tokens":5}],)"
+                    R"("output_tokens_by_modality":[{"tokens":7,"modality":"image"}],)"
+                    R"("grounding_tool_count":[{"type":"google_search","count":2}]}})"));
+  const model::TokenCounts& tokens = h.exchange->record().tokens;
+  CHECK((tokens.audio_input == 5 && tokens.image_output == 7 && tokens.units.web_searches == 2));
+}
 
 TEST_CASE("the client learns the id of a new object only once its owner is recorded") {
   Gateway h;

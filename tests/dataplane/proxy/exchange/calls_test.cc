@@ -211,6 +211,30 @@ TEST_CASE("the error for one text is the error for all, and another provider may
   CHECK(BodyOf(other.upstream) == R"({"model":"embed","input":["0","1","2"]})");
 }
 
+TEST_CASE("after an error no call for embeddings begins, and those that run are billed") {
+  Calling h;
+  h.Send(Post("/v1/embeddings", R"({"model":"amazon.titan-embed-text-v2:0","input":["0","1","2","3","4","5"]})"));
+  CHECK(h.calls->at_once() == 4);
+  h.Serve([](const steps::Call& call) {
+    return call.id == 3 ? Served{.status = 400} : Served{.body = R"({"embedding":[1],"inputTextTokenCount":2})"};
+  });
+  CHECK(h.client.starts_with("HTTP/1.1 400 "));
+  CHECK(h.requests.size() == 4);
+  CHECK(h.exchange->record().tokens.input == 6);
+}
+
+TEST_CASE("a client that leaves pays for the calls for embeddings that have begun") {
+  Calling h;
+  h.Send(Post("/v1/embeddings", R"({"model":"amazon.titan-embed-text-v2:0","input":["0","12345678","2"]})"));
+  steps::Call call;
+  REQUIRE((h.calls->Next(call) && h.calls->Next(call)));
+  http::Head head;
+  head.status = 200;
+  h.calls->OnReply(0, {.head = &head, .body = R"({"embedding":[1],"inputTextTokenCount":100})"});
+  h.ClientLeaves();
+  CHECK(h.exchange->record().tokens.input == 102);
+}
+
 TEST_CASE("a closed gate hands over an embeddings request before its first text is sent") {
   const ShutGate gate;
   Calling h;

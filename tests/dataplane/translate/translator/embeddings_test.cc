@@ -1,5 +1,6 @@
 #include "dataplane/translate/translator/embeddings.h"
 
+#include "dataplane/translate/translator/embedding_parts.h"
 #include "tests/support/test.h"
 
 namespace aurora::dialect {
@@ -98,22 +99,70 @@ TEST_CASE("an OpenAI client gets embeddings of Amazon's models, each in its make
   REQUIRE(TranslateEmbeddings(workspace, Protocol::kChat, R"({"input":["a","b","c"]})", facts, plan, sent));
   CHECK(sent.body == R"({"inputText":"a"})");
   CHECK(sent.more == std::vector<std::string>{R"({"inputText":"b"})", R"({"inputText":"c"})"});
-  out.clear();
-  CHECK(JoinEmbeddings(workspace,
-                       {R"({"embedding":[1],"inputTextTokenCount":3})", R"({"embedding":[2],"inputTextTokenCount":4})"},
-                       out));
-  CHECK(out == R"({"embeddings":[[1],[2]],"inputTextTokenCount":7})");
-  CHECK_FALSE(JoinEmbeddings(workspace, {R"({"embedding":[1]})", "{}"}, out));
-  const std::string huge = R"({"embedding":[1],"inputTextTokenCount":9223372036854775807})";
-  out.clear();
-  CHECK(JoinEmbeddings(workspace, {huge, huge}, out));
-  CHECK(out == R"({"embeddings":[[1],[1]],"inputTextTokenCount":4294967294})");
+  plan.tokens = 0;
+  EmbeddingParts parts(0, Protocol::kChat, plan);
+  const std::string huge = R"({"embedding":[ 1],"inputTextTokenCount":9223372036854775807})";
+  CHECK(parts.Add(2, R"({"embedding":[2]})", 7).tokens == 7);
+  CHECK_FALSE(parts.Add(1, "{}", 0).complete);
+  CHECK_FALSE(parts.Add(1, R"({"embeddings":[[1],[2]]})", 0).complete);
+  CHECK((parts.Add(1, huge, 0).complete && parts.Add(0, huge, 0).complete));
+  CHECK(parts.Join("x") == R"({"object":"list","data":[{"object":"embedding","index":0,"embedding":[1]},)"
+                           R"({"object":"embedding","index":1,"embedding":[1]},)"
+                           R"({"object":"embedding","index":2,"embedding":[2]}],"model":"x",)"
+                           R"("usage":{"prompt_tokens":4294967301,"total_tokens":4294967301}})");
   facts.model = "cohere.embed-multilingual-v3";
   REQUIRE(TranslateEmbeddings(workspace, Protocol::kChat, R"({"input":["a","b"]})", facts, plan, sent));
   CHECK(sent.body == R"({"texts":["a","b"],"input_type":"search_document"})");
   out.clear();
   TranslateEmbeddingsAnswer(workspace, Protocol::kChat, plan, "x", 200, R"({"embeddings":[[1],[2]]})", out);
   CHECK(out.find(R"("index":1,"embedding":[2]})") != std::string::npos);
+}
+
+TEST_CASE("texts are split by count, by size and where their options differ", "[dialect]") {
+  const auto counts_of = [](const std::string& requests) {
+    Workspace workspace;
+    TranslatedRequest sent;
+    EmbeddingPlan plan;
+    RequestFacts facts;
+    facts.type = provider::Type::kVertex;
+    facts.model = "text-embedding-005";
+    REQUIRE(TranslateEmbeddings(workspace, Protocol::kGemini, R"({"requests":[)" + requests.substr(1) + "]}", facts,
+                                plan, sent));
+    std::string counts;
+    for (const EmbeddingPlan::Part& part : plan.parts) {
+      counts += std::to_string(part.count) + " ";
+    }
+    return counts;
+  };
+  const auto texts = [](size_t count, size_t bytes, const std::string& options = "") {
+    std::string list;
+    for (size_t i = 0; i < count; ++i) {
+      list += ",{" + options + R"("content":{"parts":[{"text":")" + std::string(bytes, '7') + R"("}]}})";
+    }
+    return list;
+  };
+
+  CHECK(counts_of(texts(501, 1)) == "250 250 1 ");
+  CHECK(counts_of(texts(3, 9000) + texts(1, 50'000) + texts(2, 1)) == "2 1 1 2 ");
+  CHECK(counts_of(texts(2, 1) + texts(3, 1, R"("outputDimensionality":8,)")) == "2 3 ");
+}
+
+TEST_CASE("what a provider lacks of Vertex AI's options is listed, and media are rejected", "[dialect]") {
+  Workspace workspace;
+  TranslatedRequest sent;
+  EmbeddingPlan plan{.single = true, .provider = Protocol::kCohere};
+  REQUIRE(TranslateEmbeddings(workspace, Protocol::kGemini,
+                              R"({"content":{"parts":[{"text":"a"}]},"embedContentConfig":{"title":"t",)"
+                              R"("taskType":"RETRIEVAL_QUERY","outputDimensionality":256,"autoTruncate":false}})",
+                              {}, plan, sent));
+  CHECK(sent.body.ends_with(R"("texts":["a"],"input_type":"search_query","output_dimension":256})"));
+  CHECK(sent.dropped == "title, autoTruncate");
+
+  const std::string picture = R"("content":{"parts":[{"inlineData":{"data":"AA=="}}]})";
+  CHECK_FALSE(TranslateEmbeddings(workspace, Protocol::kGemini, "{" + picture + "}", {}, plan, sent));
+  plan.provider = Protocol::kGemini;
+  REQUIRE(TranslateEmbeddings(workspace, Protocol::kGemini, "{" + picture + "}", {}, plan, sent));
+  CHECK(sent.body.find(picture) != std::string::npos);
 }
 
 }  // namespace
