@@ -21,11 +21,17 @@ TEST_CASE("guardrails check the response of every route of stored objects, excep
     if (route.handling != routes::Handling::kAccount || route.path == "/v1/videos") {
       continue;
     }
-    const std::string path = std::string(route.path) + (route.path.ends_with('/') ? "x" : "/x");
+    std::string path(route.path);
+    if (route.matching == routes::Matching::kPrefix) {
+      path += path.ends_with('/') ? "x" : "/x";
+    }
     for (const std::string& full : {path, "/p/openai" + path}) {
       CAPTURE(full);
-      CHECK(Has(Downloaded(NoSecrets(), exchange::Get(full), R"({"data":[{"content":[{"text":"secret plan 7"}]}]})"),
-                "guardrail_violation"));
+      const std::string body =
+          Downloaded(NoSecrets(), exchange::Get(full), R"({"data":[{"content":[{"text":"secret plan 7"}]}]})");
+      const bool has_code = full != path || route.dialect != model::Dialect::kGemini;  // Google's errors have none.
+      CHECK(Has(body, has_code ? "guardrail_violation" : "' blocked"));
+      CHECK_FALSE(Has(body, "secret plan"));
     }
   }
   for (const char* path : {"/v1/responses/compact", "/v1/audio/transcriptions", "/p/openai/v1/audio/translations"}) {

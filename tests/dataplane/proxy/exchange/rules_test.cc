@@ -107,6 +107,9 @@ bool IsFree(const Example& example) {
   if (example.path.ends_with("/count-tokens") || example.path.ends_with("/count-tokens:rawPredict")) {
     return true;
   }
+  if (path == "/v1beta/files" || path == "/upload/v1beta/files" || path == "/download/v1beta/files/") {
+    return true;
+  }
   return path == "/v1/messages/count_tokens" || path == "/v1/responses/input_tokens" || path == "/v1/files" ||
          path == "/v1/uploads" || path == "/v1/conversations" || example.route->suffix == ":countTokens";
 }
