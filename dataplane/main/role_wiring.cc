@@ -100,8 +100,7 @@ void RoleWiring::WatchSync(bool awaits_peers) {
                               .leaf = page_.leaf(),
                               .outlasts_hubs = page_.outlasts_hubs()};
   const exchange::Admission admission = sync_gate_.Look(says, rolepage::BoottimeNs());
-  limits_.ExpectHub(sync_gate_.leaf());
-  limits_.SetServing(admission != exchange::Admission::kUnsynced);
+  limits_.SetRole(sync_gate_.leaf(), /*serving=*/admission != exchange::Admission::kUnsynced);
   if (admission != ops_.admission()) {
     admission == exchange::Admission::kOpen
         ? log::Info("requests are admitted")

@@ -47,13 +47,17 @@ class Ring {
     return static_cast<size_t>(tail_.load(std::memory_order_acquire) - head_.load(std::memory_order_relaxed));
   }
   // The i-th oldest value, which may be moved from. `i` must be less than an earlier result of Readable().
-  T& At(size_t i) const { return slots_[(head_.load(std::memory_order_relaxed) + i) % kCapacity]; }
+  T& At(size_t i) const {
+    return slots_[(head_.load(std::memory_order_relaxed) + i) % kCapacity];
+  }
   void Consume(size_t n) {
     AURORA_DCHECK(n <= Readable());
     head_.store(head_.load(std::memory_order_relaxed) + n, std::memory_order_release);
   }
 
-  uint64_t dropped() const { return dropped_.load(std::memory_order_relaxed); }
+  uint64_t dropped() const {
+    return dropped_.load(std::memory_order_relaxed);
+  }
 
  private:
   const std::unique_ptr<T[]> slots_;

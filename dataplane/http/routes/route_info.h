@@ -145,11 +145,11 @@ struct Rules {
 
 enum class Matching : uint8_t {
   kWhole,
-  kPrefix,        // the path and those below it
-  kAroundModel,   // `path` up to "{model}", a model's name, and `suffix`. The provider does not get the query.
+  kPrefix,         // the path and those below it
+  kAroundModel,    // `path` up to "{model}", a model's name, and `suffix`. The provider does not get the query.
   kBedrockClaude,  // the same, for Anthropic's Messages in the form of Bedrock's InvokeModel
   kVertexClaude,   // any path to a model of Anthropic on Vertex AI, and `suffix`
-  kGoogleMethod,  // any path that Google's SDKs build for a model, and `suffix`
+  kGoogleMethod,   // any path that Google's SDKs build for a model, and `suffix`
 };
 
 struct Pattern {

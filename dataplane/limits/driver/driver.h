@@ -86,9 +86,11 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void Alert(const model::CountedLimit& instance, int percent) override;
   std::vector<BudgetNews> TakeAlerts();
   // The role page says whether this node is a leaf. It does so before the first request; the socket may be later.
-  void ExpectHub(bool leaf) { expects_hub_ = leaf; }
-  // The node has the policy of its cluster, and admits requests.
-  void SetServing(bool serving) { serving_ = serving; }
+  // `serving`: the node has the policy of its cluster, and admits requests.
+  void SetRole(bool leaf, bool serving) {
+    expects_hub_ = leaf;
+    serving_ = serving;
+  }
 
   // Tells all nodes that are connected now. From any thread. A hint that is lost is not repeated.
   void TellNodes(const health::Hint& hint);
