@@ -96,7 +96,8 @@ def test_a_stream_that_begins_with_a_rate_limit_waits_as_for_a_429(gateway, api,
     error = LIMIT | ({"headers": {"retry-after": "1"}} if pause_in == "event" else {})
     failed = {"type": "response.failed", "response": {"status": "failed", "error": error}}
     limited = [json.dumps({"error": error})] if api == "chat" else [events[0], json.dumps(failed)]
-    gateway.script = [response_of(200, limited, "retry-after: 1\r\n" * (pause_in == "header")), response_of(200, events)]
+    header = "retry-after: 1\r\n" if pause_in == "header" else ""
+    gateway.script = [response_of(200, limited, header), response_of(200, events)]
 
     if api == "chat":
         response = chat(gateway, "one/m", stream=True)
