@@ -1,6 +1,8 @@
 #include "controlplane/changes/copies/keeper.h"
 
+#include <algorithm>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -12,7 +14,22 @@
 namespace aurora::admin {
 namespace {
 
-constexpr int kDeliveriesMax = 4;  // other questions need the room while a hub hangs
+constexpr int kDeliveriesMax = 4;             // other questions need the room while a hub hangs
+constexpr int64_t kAgingStepMs = 6 * 60'000;  // in each minute, so that a node that was off catches up
+
+// The history ages by a time of its own, which gains at most `step_ms` in a call. Otherwise a clock that is a month
+// ahead for a moment would erase it, and with it the record that a change has been reverted.
+absl::Status PruneHistory(store::Writer& writer, int64_t now_ms, int64_t step_ms) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t oldest_ms,
+                          writer.db().QueryInt64("SELECT coalesce(min(at_ms), 0) FROM change_record"));
+  AURORA_ASSIGN_OR_RETURN(const int64_t stored_ms,
+                          writer.db().QueryInt64("SELECT coalesce(max(value), 0) FROM meta WHERE key = 'history_ms'"));
+  const int64_t time_ms = std::min(now_ms, std::max(stored_ms, oldest_ms) + step_ms);
+  if (oldest_ms != 0 && step_ms > 0 && time_ms >= stored_ms + step_ms) {
+    AURORA_RETURN_IF_ERROR(writer.SetMeta("history_ms", std::to_string(time_ms)));
+  }
+  return changes::History(writer.db()).Prune(time_ms);
+}
 
 absl::Status AddRecords(store::Writer& writer, uint64_t wall_ms, const v1::ChangesResponse& fetched) {
   changes::History history(writer.db());
@@ -21,7 +38,8 @@ absl::Status AddRecords(store::Writer& writer, uint64_t wall_ms, const v1::Chang
     AURORA_RETURN_IF_ERROR(history.Add(record));
   }
   // Otherwise two hubs could hand each other a record that both have pruned.
-  return history.Head().value_or(0) == head ? absl::OkStatus() : history.Prune(static_cast<int64_t>(wall_ms));
+  const bool added = history.Head().value_or(0) != head;
+  return added ? PruneHistory(writer, static_cast<int64_t>(wall_ms), /*step_ms=*/0) : absl::OkStatus();
 }
 
 }  // namespace
@@ -38,7 +56,7 @@ void ChangeKeeper::Tick(int64_t now_ms) {
   }
   if (prune_.TakeTurn(now_ms)) {
     deps_.store->Background(
-        [now_ms](store::Writer& writer, uint64_t /*wall_ms*/) { return changes::History(writer.db()).Prune(now_ms); },
+        [now_ms](store::Writer& writer, uint64_t /*wall_ms*/) { return PruneHistory(writer, now_ms, kAgingStepMs); },
         {});
   }
 }

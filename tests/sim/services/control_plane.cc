@@ -65,6 +65,10 @@ class CountedReversion final : public admin::Reversion {
   absl::Status Run(const store::Transaction& tx, const v1::ChangeRecord& change,
                    const WhyStays& /*why_stays*/) override {
     world_.Note(node_, "reverts");
+    const auto is_reached = [this](const Node& hub) { return node_.Reaches(hub); };
+    if (std::exchange(world_.truth.revert_lost, false) && !std::ranges::all_of(world_.hubs(), is_reached)) {
+      ++world_.truth.reverts_max;
+    }
     world_.truth.reverted_ms.push_back(world_.scheduler.now());
 
     record_.set_id("feed" + std::to_string(world_.truth.reverted_ms.size()));

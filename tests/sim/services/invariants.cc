@@ -88,7 +88,7 @@ std::string CheckCopies(World& world) {
 std::string CheckAtRest(World& world) {
   const Truth& truth = world.truth;
   const size_t bad_changes = truth.broken_ms == INT64_MAX ? 0 : 1;
-  if (truth.reverted_ms.size() != bad_changes) {
+  if (truth.reverted_ms.size() < bad_changes || truth.reverted_ms.size() > bad_changes * truth.reverts_max) {
     return absl::StrCat("revert: it happened ", truth.reverted_ms.size(), " times");
   }
 

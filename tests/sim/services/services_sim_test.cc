@@ -19,6 +19,10 @@ TEST_CASE("the invariants of the services hold in random histories") {
   }
 }
 
+TEST_CASE("a clock that is ahead does not erase the record of a revert") {
+  CHECK(RunSeed(3303).violation == "");
+}
+
 TEST_CASE("a seed always gives the same history") {
   const Outcome first = RunSeed(11);
   CHECK(RunSeed(11).trace == first.trace);

@@ -277,6 +277,7 @@ void World::ReplaceDisk(Node& node, const Disk& next) {
   std::erase_if(truth.audit_entries, [&](const auto& entry) {
     return entry.second == node.uid && !elsewhere.audit_entries.contains(entry.first);
   });
+  truth.revert_lost = !node.leaf && !truth.reverted_ms.empty();
   node.disk = next;
 }
 

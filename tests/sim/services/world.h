@@ -83,6 +83,8 @@ struct Truth {
   int64_t excess_max = 0;         // By how much the manual lets the budget exceed the bill.
   int64_t broken_ms = INT64_MAX;  // When a watched change began to fail requests.
   std::vector<int64_t> reverted_ms;
+  bool revert_lost = false;  // A hub's disk was replaced after the revert.
+  size_t reverts_max = 1;    // The manual allows another one if the hub that still has its record is absent.
 };
 
 class World {
