@@ -10,6 +10,7 @@
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
 #include "dataplane/translate/ir/tool_list.h"
+#include "shared/base/short_text.h"
 
 namespace aurora::dialect {
 namespace {
@@ -40,21 +41,24 @@ class RequestReader : RequestReaderBase {
     size_t index = 0;
     std::vector<size_t> temporary;  // messages that the next one of the user clears
     for (const Json message : ListOf(messages, losses_)) {
-      const std::string_view role = message["role"].text();
+      const std::string_view name = message["role"].text();
+      const Role role = EqualShort(name, "user")     ? Role::kUser
+                        : EqualShort(name, "system") ? Role::kSystem
+                                                     : Role::kAssistant;
       if (request_.full()) {
         return;
       }
-      if (role != "user" && role != "assistant" && role != "system") {
+      if (role == Role::kAssistant && !EqualShort(name, "assistant")) {
         losses_.RefuseItem("messages", index, "This message has an unknown role.", "invalid_value");
         return;
       }
       index_ = index;
-      request_.Add(role == "user" ? Role::kUser : role == "system" ? Role::kSystem : Role::kAssistant, index++);
+      request_.Add(role, index++);
       Contents(message["content"]);
-      if (role == "system" && message["clear_at"].text() == "next_user_message") {
+      if (role == Role::kSystem && message["clear_at"].text() == "next_user_message") {
         temporary.push_back(request_.messages.size() - 1);
       }
-      for (; role == "user" && !temporary.empty(); temporary.pop_back()) {
+      for (; role == Role::kUser && !temporary.empty(); temporary.pop_back()) {
         Clear(request_.messages[temporary.back()]);
       }
     }
@@ -151,25 +155,25 @@ class RequestReader : RequestReaderBase {
       return;
     }
     const std::string_view type = block["type"].text();
-    if (type == "text") {
+    if (EqualShort(type, "text")) {
       Block& out = request_.Add(BlockKind::kText);
       out.text = block["text"].text();
       out.cache = CacheMarkOf(block);
-    } else if (type == "compaction") {  // a summary of earlier turns, which the client may have removed
+    } else if (EqualShort(type, "compaction")) {  // a summary of earlier turns, which the client may have removed
       Block& out = request_.Add(BlockKind::kText);
       out.text = block["content"].text();
       out.cache = CacheMarkOf(block);
-    } else if (type == "image" || type == "document") {
+    } else if (EqualShort(type, "image") || EqualShort(type, "document")) {
       Media(block, type == "image" ? BlockKind::kImage : BlockKind::kDocument);
-    } else if (type == "tool_use") {
+    } else if (EqualShort(type, "tool_use")) {
       Block& out = request_.Add(BlockKind::kToolCall);
       out.id = Plain(block["id"].text(), arena_);
       out.name = Plain(block["name"].text(), arena_);
       out.json = block["input"].is_object() ? block["input"].raw() : "{}";
       out.cache = CacheMarkOf(block);
-    } else if (type == "tool_result") {
+    } else if (EqualShort(type, "tool_result")) {
       Result(block);
-    } else if (type == "thinking") {
+    } else if (EqualShort(type, "thinking")) {
       ReadThinking(Plain(block["signature"].text(), arena_), block["thinking"].text(), {}, arena_, request_);
     } else if (type == "redacted_thinking") {
       ReadThinking(Plain(block["data"].text(), arena_), {}, {}, arena_, request_);
