@@ -260,7 +260,8 @@ constexpr CapabilityRule kProviderRules[] = {
     {.types = "bedrock|azure", .family = "claude", .set = "native_api=messages"},
     {.types = "azure", .family = "claude", .set = "top_k=true cache_marks=all cache_ttl=true json_mode=false"},
     {.types = "bedrock", .family = "gpt-", .set = "native_api=chat_and_responses"},
-    {.types = "bedrock", .family = "gpt-oss", .set = "native_api=chat"},
+    // That route ignores its response format, and puts its reasoning into the text (BerriAI/litellm#40775).
+    {.types = "bedrock", .family = "gpt-oss", .set = "native_api=none"},
 };
 
 }  // namespace

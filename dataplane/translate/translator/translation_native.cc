@@ -107,6 +107,11 @@ bool Translation::WrapForBedrock(const Task& task, const dialect::RequestFacts& 
     return false;
   }
 
+  // Nobody could fetch or bill the result, because /v1/responses/ID does not lead to Bedrock.
+  if (tree.root()["background"].is_true()) {
+    return false;
+  }
+
   // The translation for Converse knows how to reject a search, or to pass it to another target.
   if (clouds::OffersSearch(tree.root())) {
     if (facts.web_search || clouds::DependsOnSearch(tree.root())) {

@@ -66,7 +66,7 @@ def test_the_cloud_counts_tokens(clouds: NativeClouds, model: str) -> None:
         ("/v1/chat/completions", GPT, "chat"),
         ("/v1/responses", GPT, "responses"),
         ("/v1/messages", GPT, "responses"),
-        ("/v1/chat/completions", "bedrock/openai.gpt-oss-120b-1:0", "chat"),
+        ("/v1/chat/completions", "bedrock/openai.gpt-oss-120b-1:0", "converse"),
         ("/v1/responses", "bedrock/openai.gpt-oss-120b-1:0", "converse"),
         ("/v1/chat/completions", BEDROCK, "converse"),
         ("/v1/chat/completions", AZURE, "azure"),
@@ -200,3 +200,8 @@ def test_the_sdks_of_the_clouds_reach_any_target() -> None:
         assert amazon.count_tokens(modelId=BEDROCK, input={"invokeModel": {"body": body}})["inputTokens"] == 42
         with pytest.raises(amazon.exceptions.ResourceNotFoundException, match="There is no model"):
             amazon.invoke_model(modelId="unknown", body=body)
+
+
+def test_bedrock_gets_no_background_response_that_nobody_could_bill(clouds: NativeClouds) -> None:
+    response = clouds.post("/v1/responses", {"model": GPT, "input": "hello", "background": True})
+    assert (response.status, clouds.routes()) == (400, [])
