@@ -67,7 +67,9 @@ bool IsFormOrBinary(std::string_view text) {
 }  // namespace
 
 Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json body, Protocol& protocol) {
-  protocol = route.dialect;
+  // Editors send a body of Responses to Chat Completions, and the translation reads it as that.
+  const bool of_responses = route.endpoint == model::Endpoint::kChatCompletions && !body["messages"] && body["input"];
+  protocol = of_responses ? Protocol::kResponses : route.dialect;
   switch (route.request_text) {
     case RequestText::kConversation:
     case RequestText::kInteraction:

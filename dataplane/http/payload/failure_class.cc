@@ -87,6 +87,9 @@ constexpr std::string_view kSpendingCapMessages[] = {
     "Your prepayment credits are depleted",
 };
 
+// The request alone exceeds a quota.
+constexpr std::string_view kTooLargeMessage = "Request too large";
+
 // In lower case.
 constexpr std::string_view kContextPhrases[] = {
     "prompt is too long",                        // Anthropic
@@ -212,6 +215,9 @@ FailureClass ClassOfRejection(const ErrorParts& parts) {
 FailureClass ClassOfErrorInSuccess(const ErrorParts& parts) {
   const FailureClass stated = parts.status != 0 ? ClassOfStatus(parts.status)
                                                 : ClassOfNames(parts, kEventCodes).value_or(FailureClass::kServerError);
+  if (stated == FailureClass::kRateLimited && parts.message.starts_with(kTooLargeMessage)) {
+    return FailureClass::kOversized;
+  }
   // A rate limit may speak of too many tokens too.
   const FailureClass rejection = stated == FailureClass::kRateLimited ? stated : ClassOfRejection(parts);
   return rejection == FailureClass::kNone ? stated : rejection;
@@ -250,7 +256,7 @@ FailureClass ClassOf429(std::string_view object) {
       std::ranges::any_of(kSpendingCapMessages, begins) || std::ranges::any_of(kCredentialMessages, begins)) {
     return FailureClass::kCredential;
   }
-  return parts.message.starts_with("Request too large") ? FailureClass::kOversized : FailureClass::kNone;
+  return parts.message.starts_with(kTooLargeMessage) ? FailureClass::kOversized : FailureClass::kNone;
 }
 
 }  // namespace

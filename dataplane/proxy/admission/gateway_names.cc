@@ -16,7 +16,8 @@ bool IsGatewayName(const model::Catalog& catalog, const model::Provider& provide
   }
   const auto alias = catalog.aliases.find(name);
   if (alias == catalog.aliases.end()) {
-    return catalog.model_by_qualified_name.contains(name);
+    const bool has_prefix = provider.dialect == model::Dialect::kMessages && name.starts_with(provider.name + "/");
+    return has_prefix || catalog.model_by_qualified_name.contains(name);
   }
 
   // An alias often has the name of a real model, to give that one a fallback.

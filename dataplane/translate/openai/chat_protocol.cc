@@ -89,7 +89,7 @@ bool AddChatPrompt(PromptFor prompt_for, Json body, JsonEdits& edits) {
     return true;
   }
   if (const Json system = body["system"]; system && wanted.replace) {  // Some editors send it as in Messages.
-    edits.Replace(system.raw(), "[]");
+    edits.Replace(system.raw(), system.is_array() ? "[]" : "\"\"");
   }
   const std::string_view role = messages.own > 0 ? messages.all[messages.first_own]["role"].text() : "system";
   const auto insert = [&](std::string_view text, bool alone) {

@@ -173,13 +173,19 @@ void WritePlainMessages(Json messages, Json system, JsonWriter& writer) {
 // Inside a text, the quotes of these names would be escaped.
 bool MayHaveFlatTools(std::string_view body) {
   return scan::Contains(body, R"("input_schema")") || scan::Contains(body, R"("custom")") ||
-         !scan::Contains(body, R"("function":)") || scan::Contains(body, R"("function","name")");
+         !scan::Contains(body, R"("function":)") || scan::Contains(body, R"("function","name")") ||
+         scan::Contains(body, R"("tool_use_id")");
 }
 
 bool IsMixedRequest(Json body) {
   bool mixed = body["system"].is_array();
   for (const Json tool : body["tools"]) {
     mixed = mixed || IsFlatTool(tool);
+  }
+  for (const Json message : body["messages"]) {
+    for (const Json block : message["content"]) {
+      mixed = mixed || block["type"].text() == "tool_result";
+    }
   }
   return mixed && body["messages"].is_array();
 }

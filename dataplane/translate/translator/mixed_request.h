@@ -9,7 +9,7 @@
 
 namespace aurora::dialect {
 
-// A quick search of a body that has tools. False: all of them have the form of Chat Completions.
+// A quick search of a body that has tools. False: they and their results have the form of Chat Completions.
 bool MayHaveFlatTools(std::string_view body);
 
 bool IsMixedRequest(Json body);

@@ -107,6 +107,14 @@ def test_a_stream_that_begins_with_a_rate_limit_waits_as_for_a_429(gateway, api,
     assert gateway.arrivals[1] - gateway.arrivals[0] >= 0.99
 
 
+def test_a_stream_does_not_wait_for_a_limit_that_will_not_pass(gateway):
+    for cause in ({"message": "Request too large for m."}, {"code": "insufficient_quota"}):
+        gateway.script = [response_of(200, [json.dumps({"error": LIMIT | cause})])]
+        with pytest.raises(openai.APIError):
+            list(chat(gateway, "one/m", stream=True).parse())
+    assert len(gateway.arrivals) == 2
+
+
 def test_a_response_names_its_target_its_attempts_and_its_cost(gateway):
     targets = [{"model": "claude/claude-sonnet-4-5"}, {"model": "one/m", "order": 1}]
     admin(gateway.node, "PUT", "aliases/both?wait=all", {"targets": targets})
@@ -132,7 +140,7 @@ def test_a_batch_may_name_only_models_that_its_provider_knows(gateway):
 
     for alias in ("smart", "claude-opus-4-5"):
         admin(gateway.node, "PUT", f"aliases/{alias}?wait=all", {"targets": [{"model": "claude/claude-sonnet-4-5"}]})
-    for name in ("smart", "claude/claude-sonnet-4-5"):
+    for name in ("smart", "claude/claude-sonnet-4-5", "claude/unlisted"):
         with pytest.raises(anthropic.BadRequestError, match=f"{name}.*own name"):
             create(name)
     assert not gateway.arrivals

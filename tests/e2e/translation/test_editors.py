@@ -45,6 +45,7 @@ FORMS = {
         "tools": [{"type": "function", "function": {"name": "Read", "parameters": SCHEMA}}, PATCH],
     },
 }
+FORMS["blocks"] = FORMS["messages"] | {"system": "Be brief.", "tools": FORMS["flat tools"]["tools"][:1]}
 
 
 def post(rig, provider, body, key=""):
@@ -63,8 +64,18 @@ def test_cursors_forms_reach_every_provider_with_their_tools(rig, form, provider
     assert "Rome" in str(outcome_of("chat", 200, response.body).calls) and b"prompt_tokens" in response.body
 
     tools = json.dumps(rig.sent.get("tools") or rig.sent["toolConfig"])
-    assert '"Read"' in tools and ('"ApplyPatch"' in tools) == (form != "messages")
+    assert '"Read"' in tools and ('"ApplyPatch"' in tools) == (PATCH in FORMS[form]["tools"])
     assert all(text in json.dumps(rig.sent) for text in ("Be brief.", "Oslo", "the result"))
+
+
+def test_a_guardrail_replaces_the_system_prompt_of_each_form(rig):
+    guardrail = {"type": "system_prompt", "user_path": "/kind", "config": {"mode": "replace", "text": "Be kind."}}
+    admin(rig.node, "PUT", "guardrails/kind?wait=all", guardrail)
+    key = admin(rig.node, "POST", "auth-keys?wait=all", {"name": "kind", "user_path": "/kind"})["value"]
+    rig.reply = whole_of("chat", OK)
+    for body in FORMS.values():
+        assert post(rig, "chat", body, key).status == 200
+        assert "Be kind." in json.dumps(rig.sent) and "Be brief." not in json.dumps(rig.sent)
 
 
 def test_a_plain_request_that_only_resembles_them_is_relayed(rig):

@@ -70,7 +70,9 @@ std::optional<llm::FailureClass> ResponsePreview::Add(std::string_view bytes, bo
   }
   if (brief()) {
     const std::optional<llm::FailureClass> failure = reading_.detector.Read(body(), last);
-    return !failure || failure == llm::FailureClass::kRateLimited ? failure : llm::FailureClass::kNone;
+    const bool will_pass = failure == llm::FailureClass::kRateLimited &&
+                           body().find("insufficient_quota") == std::string_view::npos;  // The account has no credit.
+    return !failure || will_pass ? failure : llm::FailureClass::kNone;
   }
   return reading_.purpose.classifies ? reading_.detector.Read(body(), last) : llm::FailureClass::kNone;
 }
