@@ -260,6 +260,10 @@ Ended Dispatch::SendTexts(Outbox& out) {
   const auto then = [&s = s_, calls](int status, std::string_view /*body*/, Outbox& later) -> Ended {
     const TextCalls::Joined joined =
         status == 0 ? TextCalls::Joined{AttemptFailure::kFirstByteTimeout} : calls->Join(s.request.model());
+    if (calls->added_vectors()) {
+      Fallback(s.attempts).RenewRetries();
+    }
+
     Delivery delivery(s);
     if (joined.failure != AttemptFailure::kNone) {
       s.attempts.Disconnected();

@@ -161,6 +161,14 @@ def test_a_retry_repeats_no_paid_call(rig: Rig, status: int) -> None:
     rig.check_bill()
 
 
+@pytest.mark.parametrize("status", (500, 429))
+def test_attempts_that_add_vectors_use_up_no_retries(rig: Rig, status: int) -> None:
+    rig.provider.failures = dict.fromkeys(TEXTS[50::100], status)
+    assert rig.embed(TITAN) == [[number] for number in range(1000)]
+    assert (rig.provider.billed, rig.provider.failures) == (100_000, {})
+    rig.check_bill()
+
+
 @pytest.mark.parametrize("target", (GEMINI, *VERTEX))
 def test_googles_sdk_keeps_dimensions_task_and_title_in_both_modes(rig: Rig, target: str) -> None:
     config = {"output_dimensionality": 3, "task_type": "CODE_RETRIEVAL_QUERY", "title": "Notes"}

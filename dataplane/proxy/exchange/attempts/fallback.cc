@@ -3,6 +3,11 @@
 #include <string>
 
 namespace aurora::exchange {
+namespace {
+
+constexpr int kCountMax = 128;  // One target has at most 100 more attempts, which the count can still hold.
+
+}  // namespace
 
 void Fallback::Suspend(AttemptFailure failure) {
   if (RuleOf(failure).cause == FailureRule::kMismatch) {
@@ -40,8 +45,15 @@ void Fallback::RepeatOnOtherRoute(int status) {
   latest.location.reset();
 }
 
+void Fallback::RenewRetries() {
+  if (a_.log_ != nullptr && a_.count_ < kCountMax) {
+    a_.log_->uncharged = a_.count_ - 1;
+    a_.requeues_ = 0;
+    a_.stays_ = 0;
+  }
+}
+
 bool Fallback::Resume() {
-  constexpr int kCountMax = 128;  // One target has at most 100 more attempts, which the count can still hold.
   if (a_.log_ == nullptr || a_.log_->suspended.empty() || a_.context_.now >= a_.deadline_ || a_.count_ >= kCountMax) {
     return false;
   }

@@ -23,6 +23,9 @@ class Fallback {
   // The provider has rejected the call before execution, and gets it again in another form. That costs no retry.
   void RepeatOnOtherRoute(int status);
 
+  // The attempt has done a part of the work, which is paid and kept. If it fails, it counts as the first one.
+  void RenewRetries();
+
   // True in these three: another attempt follows, after Delay().
   // Returns to a suspended target.
   bool Resume();

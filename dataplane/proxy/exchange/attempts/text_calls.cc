@@ -53,6 +53,7 @@ void TextCalls::OnVectors(size_t id, const Reply& reply) {
     texts_.paid().reported_tokens += added.tokens;
     texts_.paid().estimated_tokens -= parts_->at(id).estimated_tokens;
   }
+  added_vectors_ = added_vectors_ || added.complete;
   if (!added.complete) {
     Fail(AttemptFailure::kBadResponse, "it did not return an embedding for each text");
   }

@@ -38,6 +38,7 @@ class TextCalls final : public steps::Calls {
   bool Next(steps::Call& call) override;
   bool OnReply(size_t id, const Reply& reply) override;
   size_t freed_bytes() const override { return freed_bytes_; }
+  bool added_vectors() const { return added_vectors_; }
   // Is called after the last reply. `model` is the name that the client has used.
   Joined Join(std::string_view model);
 
@@ -57,6 +58,7 @@ class TextCalls final : public steps::Calls {
   size_t next_ = 0;
   size_t freed_bytes_ = 0;
   bool failed_ = false;
+  bool added_vectors_ = false;
 };
 
 }  // namespace aurora::exchange
