@@ -251,6 +251,7 @@ bool HoldsError(std::string_view value) {
   if (!event.event.empty() && !EqualShort(event.event, facts.type)) {
     ReadType(event.event, event, facts);
     facts.type = facts.type.empty() ? event.event : facts.type;
+    facts.has_usage = facts.has_usage || (EqualShort(event.event, "chunk") && event.frame);  // Base64 may hide it.
   }
   facts.closes = facts.closes || facts.last;
   facts.quarters = facts.quarters == 0 ? 0 : std::max(facts.quarters, kQuartersPerToken);

@@ -13,7 +13,6 @@
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/translate/file_fetch/fetch.h"
-#include "dataplane/translate/translator/target_defaults.h"
 #include "shared/base/node_tag.h"
 #include "shared/http/url.h"
 
@@ -162,8 +161,7 @@ Ended Dispatch::Translate(Outbox& out) {
   translation::Task task = Task();
   NativeRoute(s_).Plan(task);
   const model::TargetDefaults* const defaults = s_.attempts.defaults();
-  const std::string added =
-      defaults == nullptr ? "" : ParameterDefaults(*defaults, *task.route, *task.provider, task.body);
+  const std::string added = defaults == nullptr ? "" : NativeRoute::PlanDefaults(*defaults, task);
   const std::string with_defaults = added.empty() ? "" : llm::MergeDefaults(task.body, added);
   if (!with_defaults.empty()) {
     task.body = s_.context.arena->Copy(with_defaults);

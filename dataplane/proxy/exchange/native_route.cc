@@ -11,8 +11,16 @@
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/routing/health/ids.h"
 #include "dataplane/translate/clouds/bedrock_request.h"
+#include "dataplane/translate/translator/target_defaults.h"
 
 namespace aurora::exchange {
+namespace {
+
+bool AsksToStore(const translation::Task& task) {
+  return task.route->response_store == routes::ResponseStore::kUsed && llm::FindMember(task.body, "store") != "false";
+}
+
+}  // namespace
 
 // A policy may differ by credential, model and operation, and streaming has a permission of its own.
 uint64_t NativeRoute::RouteId(std::string_view betas) const {
@@ -46,6 +54,8 @@ void NativeRoute::Plan(translation::Task& task) const {
     // Another target may serve what the common route cannot, unless it needs an object that is stored here.
     const bool has_fallback = s_.attempts.route().count > 1 && !s_.request.MayBelongToOtherAccount(404);
     task.native = has_fallback ? NativeUse::kNever : NativeUse::kLastResort;
+  } else if (bedrock && s_.context.tools->stores_responses && AsksToStore(task)) {
+    task.native = NativeUse::kLastResort;  // Only a translated response is stored here, for any target to continue.
   } else if (latest.known_betas || (!memory.empty() && memory.Has(BetasId(), caller, s_.context.now))) {
     task.native = NativeUse::kKnownBetas;
   } else {
@@ -58,6 +68,24 @@ void NativeRoute::Plan(translation::Task& task) const {
     task.guardrail_config =
         clouds::GuardrailConfigOf(s_.context.arena->Join({task.provider->constant_lines, s_.request.headers()}));
   }
+}
+
+std::string NativeRoute::PlanDefaults(const model::TargetDefaults& defaults, translation::Task& task) {
+  std::string added = ParameterDefaults(defaults, *task.route, *task.provider, task.body);
+  if (task.native < translation::NativeUse::kKnownBetas || llm::FindMember(added, "output_config.effort").empty()) {
+    return added;
+  }
+  const provider::Capabilities capabilities = translation::CapabilitiesOfModel(task);
+  const bool operator_decides = !llm::FindMember(defaults.extra_body, "thinking").empty();
+  if (operator_decides || translation::NativeProtocol(task, capabilities) != model::Dialect::kMessages) {
+    return added;
+  }
+
+  const std::optional<std::string> with_thinking = WithThinking(added, capabilities, task.body);
+  if (!with_thinking.has_value() && task.provider->type == model::ProviderType::kBedrock) {
+    task.native = translation::NativeUse::kLastResort;
+  }
+  return with_thinking.value_or(added);
 }
 
 http::Head NativeRoute::DecodeHead(Lane& lane, const http::Head& head) {
@@ -111,7 +139,10 @@ std::optional<Ended> NativeRoute::OnResponse(const http::Head& head, llm::Failur
   const bool may_repeat = !latest.common_route && s_.replayable() && !Correcting(s_).CanCorrect(head, in_body, body);
   const Refusal refusal =
       may_repeat ? clouds::RefusalOf(latest.provider->type, head.status, in_body, body) : Refusal::kNone;
-  if (refusal == Refusal::kNone) {
+  const bool must_stay_unchanged =
+      refusal == Refusal::kRequest && translation::CapabilitiesOfModel(Dispatch(s_).Task()).adapt_relayed ==
+                                          provider::Capabilities::Relayed::kUnchanged;
+  if (refusal == Refusal::kNone || must_stay_unchanged) {
     if (head.status < 300) {
       Remember();
     } else if (TakesNativeRoute(*s_.lane)) {

@@ -22,6 +22,7 @@ struct Tools {
   dialect::Workspace translation;
   clouds::RefusalMemory refusals;  // of the native routes that this loop has tried
   policy::JwtReader* jwt = nullptr;  // null: clients send API keys only
+  bool stores_responses = false;     // server.kept_responses_bytes is set
 };
 
 }  // namespace aurora::exchange

@@ -64,6 +64,7 @@ Worker::Worker(Options options)
                                                      options_.clustered ? ledger_.get() : nullptr);
     responses_->SetNext(&guards_);
     state_.context.steps = responses_.get();
+    state_.tools.stores_responses = true;
   }
   if (options_.failover.has_value()) {
     loop::FailoverOptions failover = *options_.failover;

@@ -93,7 +93,11 @@ class Corrector {
 
   void Change(const std::vector<ParameterChange>& changes) {
     for (const ParameterChange& change : changes) {
-      EditMember(change, request_.body);
+      if (!change.adds) {
+        EditMember(change, request_.body);
+      } else if (llm::FindMember(rules_.extra_body, change.path).empty()) {
+        AddFitted(change, request_.body);
+      }
       corrected_.push_back(change.path);
       if (change.listed) {
         losses_.Drop(change.path);

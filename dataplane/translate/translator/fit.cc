@@ -87,6 +87,7 @@ class Fitter {
     } else if (type == "adaptive") {
       value = Word("thinking.display") == "omitted" ? R"({"type":"adaptive","display":"omitted"})"
                                                     : R"({"type":"adaptive","display":"summarized"})";
+      KeepBudgetAsEffort();
     } else if (!type.empty()) {
       value = R"({"type":")" + std::string(type) + R"("})";
     }
@@ -104,6 +105,19 @@ class Fitter {
   std::string_view Word(std::string_view path) const {
     const std::string_view text = lookup_(path);
     return text.starts_with('"') ? text.substr(1, text.find('"', 1) - 1) : "";
+  }
+
+  // The model's default effort may cost much more than the budget allowed.
+  void KeepBudgetAsEffort() {
+    const int64_t budget = Number<int64_t>("thinking.budget_tokens").value_or(0);
+    if (budget <= 0 || !Word(kClaudeEffort).empty() || !llm::FindMember(extra_body_, kClaudeEffort).empty()) {
+      return;
+    }
+    const Effort known = EffortFor({.budget = budget}, can_);
+    const bool has_levels = can_.reasoning == Capabilities::Reasoning::kAdaptive && known >= Effort::kLow;
+    const Effort level = has_levels ? known : std::clamp(EffortAsked({.budget = budget}), Effort::kLow, Effort::kHigh);
+    changes_.push_back(
+        {.path = kClaudeEffort, .value = '"' + std::string(EffortWord(level)) + '"', .listed = false, .adds = true});
   }
 
   void RemoveNumber(std::string_view path, std::optional<double> accepted = std::nullopt) {
@@ -309,6 +323,17 @@ bool WriteFitted(Json member, std::span<const ParameterChange> changes, JsonWrit
   }
   writer.EndObject();
   return true;
+}
+
+void AddFitted(const ParameterChange& change, std::string& body) {
+  std::string added;
+  JsonWriter(added)
+      .Object()
+      .Object(FirstStep(change.path))
+      .Raw(LastStep(change.path), change.value)
+      .EndObject()
+      .EndObject();
+  body = llm::MergeDefaults(body, added);
 }
 
 }  // namespace aurora::dialect

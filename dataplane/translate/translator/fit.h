@@ -17,6 +17,7 @@ struct ParameterChange {
   std::string value = {};      // JSON; "": the member is removed
   std::string_view name = {};  // "": it keeps its name
   bool listed = true;          // in x-aurora-dropped
+  bool adds = false;           // The body lacks the member, which AddFitted writes.
 };
 
 // `extra_body`: the members that the target adds afterwards.
@@ -39,5 +40,8 @@ std::vector<ParameterChange> RenameLimit(std::string_view rejected, std::string_
 
 // Writes a member of the body with its changes. False: it has none, and nothing was written.
 bool WriteFitted(Json member, std::span<const ParameterChange> changes, JsonWriter& writer);
+
+// Applies a change that adds a member to an object of the body. That object may be missing too.
+void AddFitted(const ParameterChange& change, std::string& body);
 
 }  // namespace aurora::dialect

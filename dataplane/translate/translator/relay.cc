@@ -267,6 +267,9 @@ void CopyRequest(Json body, const CopyRules& rules, memory::Arena& arena, Losses
     writer.Raw("cache_control", kCacheMark);
   }
   writer.EndObject();
+  if (const auto added = std::ranges::find_if(changes, &ParameterChange::adds); added != changes.end()) {
+    AddFitted(*added, out);
+  }
   if (RewritesSystemRole(rules.protocol, capabilities)) {
     RewriteSystemRole(out, losses);
   }

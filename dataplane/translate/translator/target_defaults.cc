@@ -1,6 +1,7 @@
 #include "dataplane/translate/translator/target_defaults.h"
 
 #include <algorithm>
+#include <charconv>
 #include <initializer_list>
 
 #include "dataplane/http/payload/json_members.h"
@@ -63,6 +64,25 @@ void AddGeminiDefaults(const DefaultValues& values, DefaultsWriter& out) {
           {thinking + "thinking_budget", thinking + "thinkingLevel", thinking + "thinking_level"});
 }
 
+bool ConflictsWithThinking(const DefaultsWriter& request, std::string_view body) {
+  const std::string_view choice = llm::FindMember(body, "tool_choice.type");
+  const bool has_temperature = request.Sets("temperature") && llm::FindMember(body, "temperature") != "1";
+  return has_temperature || request.Sets("top_p") || request.Sets("top_k") || choice == R"("any")" ||
+         choice == R"("tool")";
+}
+
+// Claude's `thinking` with a budget that leaves room for the response; "": there is no such budget.
+std::string ThinkingWithin(std::string_view max_tokens, dialect::Effort effort,
+                           const provider::Capabilities& capabilities) {
+  int64_t limit = 0;
+  std::from_chars(max_tokens.begin(), max_tokens.end(), limit);
+  const int64_t asked = dialect::BudgetFor({.effort = effort}, capabilities);
+  const int64_t budget = asked < limit ? asked : limit / 2;
+  return budget < std::max(capabilities.reasoning_budget_min, 1)
+             ? ""
+             : R"({"type":"enabled","budget_tokens":)" + std::to_string(budget) + "}";
+}
+
 }  // namespace
 
 std::string ParameterDefaults(const model::TargetDefaults& defaults, const routes::RouteInfo& route,
@@ -111,6 +131,27 @@ std::string ParameterDefaults(const model::TargetDefaults& defaults, const route
       out.Add("thinking", values.Thinking("token_budget", 1), {"thinking"});
       break;
   }
+  return out.Take();
+}
+
+std::optional<std::string> WithThinking(const std::string& added, const provider::Capabilities& capabilities,
+                                        std::string_view body) {
+  DefaultsWriter out(body);
+  const std::string_view quoted =
+      llm::FindMember(out.Sets("output_config.effort") ? body : added, "output_config.effort");
+  if (!quoted.starts_with('"') || !capabilities.controls_reasoning()) {
+    return added;
+  }
+  if (ConflictsWithThinking(out, body)) {
+    return std::nullopt;
+  }
+  if (capabilities.reasoning == provider::Capabilities::Reasoning::kAdaptive) {
+    return llm::MergeDefaults(added, R"({"thinking":{"type":"adaptive"}})");
+  }
+
+  const std::string_view max_tokens = llm::FindMember(out.Sets("max_tokens") ? body : added, "max_tokens");
+  out.Add("max_tokens", std::string(max_tokens), {"max_tokens"});
+  out.Add("thinking", ThinkingWithin(max_tokens, dialect::EffortOf(quoted.substr(1, quoted.size() - 2)), capabilities));
   return out.Take();
 }
 

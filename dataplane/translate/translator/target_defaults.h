@@ -3,6 +3,7 @@
 // Thread: pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,5 +15,10 @@ namespace aurora::exchange {
 // A JSON object for llm::MergeDefaults. "": there is nothing to add to `body`.
 std::string ParameterDefaults(const model::TargetDefaults& defaults, const routes::RouteInfo& route,
                               const model::Provider& provider, std::string_view body);
+
+// ParameterDefaults for a Messages request on a cloud's native route, where the effort also turns thinking on, as it
+// does in a translation. Empty: Claude would reject thinking beside the other parameters of `body`.
+std::optional<std::string> WithThinking(const std::string& added, const provider::Capabilities& capabilities,
+                                        std::string_view body);
 
 }  // namespace aurora::exchange

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "dataplane/http/payload/failure_class.h"
+#include "dataplane/http/payload/json_members.h"
 #include "dataplane/translate/clouds/bedrock_request.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/translator/translation.h"
@@ -42,6 +43,13 @@ std::string InvokePath(const dialect::RequestFacts& facts, bool counts) {
   path = "/model/";
   dialect::AppendPathSegment(facts.model, path);
   return path + (facts.stream ? "/invoke-with-response-stream" : "/invoke");
+}
+
+// A list in the body would hide that of extra_body.
+std::string WithBetasOfTarget(std::string_view betas, std::string_view extra_body) {
+  std::string all(llm::FindMember(extra_body, "anthropic_beta"));
+  std::erase_if(all, [](char c) { return c == '[' || c == ']' || c == '"' || c <= ' '; });
+  return all.append(",").append(betas);
 }
 
 }  // namespace
@@ -122,8 +130,11 @@ bool Translation::WrapForBedrock(const Task& task, const dialect::RequestFacts& 
   }
 
   if (native == Protocol::kMessages) {
+    const std::string_view betas = request_.betas.has_value() ? *request_.betas : facts.betas;
+    const std::string united =
+        task.extra_body.empty() || betas.empty() ? "" : WithBetasOfTarget(betas, task.extra_body);
     const clouds::InvokeOptions options{.capabilities = *facts.capabilities,
-                                        .betas = request_.betas.has_value() ? *request_.betas : facts.betas,
+                                        .betas = united.empty() ? betas : united,
                                         .version = task.api_version,
                                         .only_known_betas = task.native == NativeUse::kKnownBetas,
                                         .counts = counts_};

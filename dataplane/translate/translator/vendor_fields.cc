@@ -16,8 +16,8 @@ struct CopiedField {
   std::string_view other_spelling;
 };
 
-constexpr CopiedField kCopiedFields[] = {{Protocol::kConverse, "guardrailConfig", "guardrailConfig"},
-                                         {Protocol::kGemini, "safetySettings", "safety_settings"}};
+constexpr CopiedField kGuardrailField = {Protocol::kConverse, "guardrailConfig", "guardrailConfig"};
+constexpr CopiedField kSafetyField = {Protocol::kGemini, "safetySettings", "safety_settings"};
 
 bool OperatorSets(const VendorTarget& target, std::initializer_list<std::string_view> paths) {
   return std::ranges::any_of(
@@ -44,6 +44,17 @@ bool ReplacesOperatorsFilter(const VendorTarget& target, const WebSearch& search
          (has_filter && OperatorSets(target, {"search_domain_filter"}));
 }
 
+void CopyField(const CopiedField& field, Json value, const VendorTarget& target, Losses& losses, std::string& members) {
+  if (value.empty()) {
+    return;
+  }
+  if (field.protocol == target.protocol && !OperatorSets(target, {field.name, field.other_spelling})) {
+    members.append(",\"").append(field.name).append("\":").append(value.raw());
+  } else {
+    losses.Drop(value.name());
+  }
+}
+
 }  // namespace
 
 std::string TakeVendorFields(Json body, const VendorTarget& target, Request& request, Losses& losses) {
@@ -56,6 +67,9 @@ std::string TakeVendorFields(Json body, const VendorTarget& target, Request& req
     }
   }
   std::string members;
+  if (request.client == Protocol::kMessages || request.client == Protocol::kResponses) {
+    CopyField(kGuardrailField, body[kGuardrailField.name], target, losses, members);
+  }
   if (request.client != Protocol::kChat) {
     return members;
   }
@@ -65,17 +79,9 @@ std::string TakeVendorFields(Json body, const VendorTarget& target, Request& req
   if (request.search.google && OperatorSets(target, {"tools"})) {
     losses.Drop(std::exchange(request.search, {}).name);
   }
-  for (const CopiedField& field : kCopiedFields) {
-    const Json value = body[field.name] ? body[field.name] : body[field.other_spelling];
-    if (value.empty()) {
-      continue;
-    }
-    if (field.protocol == target.protocol && !OperatorSets(target, {field.name, field.other_spelling})) {
-      members.append(",\"").append(field.name).append("\":").append(value.raw());
-    } else {
-      losses.Drop(value.name());
-    }
-  }
+  const Json safety = body[kSafetyField.name];
+  CopyField(kGuardrailField, body[kGuardrailField.name], target, losses, members);
+  CopyField(kSafetyField, safety ? safety : body[kSafetyField.other_spelling], target, losses, members);
   return members;
 }
 

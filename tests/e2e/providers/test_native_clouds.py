@@ -163,6 +163,73 @@ def test_a_clouds_name_finds_an_alias_or_that_cloud(clouds: NativeClouds) -> Non
     assert clouds.routes() == ["azure", "azure", "invoke", "vertex"]
 
 
+def test_the_effort_of_a_target_turns_thinking_on(clouds: NativeClouds) -> None:
+    clouds.alias("budget", {"model": BEDROCK, "reasoning_effort": "high"})
+    clouds.alias("adaptive", {"model": "bedrock/us.anthropic.claude-sonnet-4-6", "reasoning_effort": "high"})
+    clouds.post("/v1/messages", ask("budget", max_tokens=30_000))
+    clouds.post("/v1/messages", ask("budget"))
+    clouds.post("/v1/messages", ask("adaptive"))
+    clouds.post("/v1/messages", ask("budget", max_tokens=30_000, temperature=0))
+
+    budget = {"type": "enabled", "budget_tokens": 4096}
+    assert clouds.calls.pop().body["additionalModelRequestFields"]["thinking"] == budget
+    sent = [(call.body.get("thinking"), call.body.get("output_config")) for call in clouds.calls]
+    assert sent == [(budget, None), (None, None), ({"type": "adaptive"}, {"effort": "high"})]
+
+
+@pytest.mark.parametrize("model", ["bedrock/us.anthropic.claude-opus-5-5", "anthropic/claude-opus-5-5"])
+def test_a_rejected_budget_becomes_an_effort(clouds: NativeClouds, model: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    errors = {"enabled": '"thinking.type.enabled" is not supported for this model.', "adaptive": ""}
+    monkeypatch.setattr("support.native_clouds.problem_of", lambda call: errors[call.body["thinking"]["type"]])
+    body = ask(model, max_tokens=30_000, thinking={"type": "enabled", "budget_tokens": 1024})
+    for more, effort in (({}, "low"), ({"output_config": {}}, "low"), ({"output_config": {"effort": "high"}}, "high")):
+        assert clouds.post("/v1/messages", body | more).status == 200
+        assert clouds.calls[-1].body["output_config"] == {"effort": effort}
+
+
+def test_a_stream_of_invoke_model_is_billed_on_passthrough(clouds: NativeClouds) -> None:
+    body = {"anthropic_version": "bedrock-2023-05-31", "max_tokens": 50, "messages": ask("")["messages"]}
+    for operation in ("invoke", "invoke-with-response-stream"):
+        response = clouds.post(f"/p/bedrock/model/{PROFILE}/{operation}", body, {"accept": "application/json"})
+        assert response.status == 200, response.body
+    assert [int(row["cost_nano_usd"]) for row in clouds.rows(2)] == [848_100] * 2
+
+
+def add_bedrock(clouds: NativeClouds, name: str, **more: Any) -> None:
+    spec = {"type": "bedrock", "base_url": f"{clouds.url}/bedrock", "region": "us-east-1", **more}
+    admin(clouds.node, "PUT", f"providers/{name}?wait=all", spec | {"credentials": [{"id": "a", "api_key": "a-key"}]})
+
+
+@pytest.mark.parametrize("path", ["/v1/messages", "/v1/responses", "/v1/chat/completions"])
+def test_a_clients_guardrail_holds_unless_the_operator_has_one(clouds: NativeClouds, path: str) -> None:
+    add_bedrock(clouds, "fixed", headers=[{"name": f"X-Amzn-Bedrock-{name}", "value": "9"} for name in GUARDRAIL])
+    body = ({"input": "hello"} if path == "/v1/responses" else ask("")) | {"guardrailConfig": GUARDRAIL}
+    responses = [clouds.post(path, body | {"model": model}) for model in (BEDROCK, f"fixed/{PROFILE}")]
+    assert [call.body["guardrailConfig"] for call in clouds.calls] == [GUARDRAIL, dict.fromkeys(GUARDRAIL, "9")]
+    assert [response.headers.get("x-aurora-dropped") for response in responses] == [None, "guardrailConfig"]
+
+
+def test_a_response_that_the_gateway_stores_continues_on_another_model() -> None:
+    with native_clouds(settings='[server]\nkept_responses_bytes = "1MiB"\n') as clouds:
+        first = clouds.post("/v1/responses", {"model": GPT, "input": "hello"}).json()["id"]
+        clouds.post("/v1/responses", {"model": BEDROCK, "input": "more", "previous_response_id": first})
+        clouds.post("/v1/responses", {"model": GPT, "input": "hello", "store": False})
+        assert clouds.routes() == ["converse", "converse", "responses"] and len(clouds.calls[1].body["messages"]) == 3
+
+
+def test_the_betas_of_target_and_client_are_united(clouds: NativeClouds) -> None:
+    betas = ["context-1m-2025-08-07", "effort-2025-11-24"]
+    clouds.alias("long", {"model": BEDROCK, "extra_body": {"anthropic_beta": betas[:1]}})
+    clouds.post("/v1/messages", ask("long"), {"anthropic-beta": betas[1]})
+    assert [call.betas for call in clouds.calls] == [betas]
+
+
+def test_a_request_that_must_stay_unchanged_is_not_repaired(clouds: NativeClouds) -> None:
+    add_bedrock(clouds, "verbatim", capability_overrides=["adapt_relayed=false"])
+    body = ask("verbatim/us.anthropic.claude-sonnet-5-5", thinking={"type": "disabled"})
+    assert clouds.post("/v1/messages", body).status == 400 and clouds.routes() == ["invoke"]
+
+
 def check_anthropic_client(client: Any) -> None:
     for model in (BEDROCK, AZURE, f"vertex/{CLAUDE}", f"anthropic/{CLAUDE}", "openai/gpt-4o"):
         assert client.messages.create(**ask(model)).content[0].text == "hello"

@@ -203,8 +203,11 @@ class NativeClouds(polyglot.Polyglot):  # type: ignore[misc]
 
 
 @contextmanager
-def native_clouds(respond: Callable[[polyglot.Asked], polyglot.Said] = polyglot.answer_to) -> Iterator[NativeClouds]:
+def native_clouds(
+    respond: Callable[[polyglot.Asked], polyglot.Said] = polyglot.answer_to, settings: str = ""
+) -> Iterator[NativeClouds]:
     clouds = NativeClouds(respond)
+    clouds.node.toml += settings
     try:
         clouds.node.start()
         clouds.begin()

@@ -4,6 +4,7 @@
 
 #include "dataplane/http/payload/error_text.h"
 #include "dataplane/proxy/exchange/response/response_relay.h"
+#include "dataplane/translate/clouds/chunk_usage.h"
 
 namespace aurora::exchange {
 
@@ -68,7 +69,13 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
   streamed_ += static_cast<uint32_t>(facts.quarters);
   if (facts.has_usage) {
     const int64_t before = tokens_.output;
-    meter_.ReadWhole(event.data, tokens_);
+    if (event.frame && event.event == "chunk") [[unlikely]] {
+      const uint32_t quarters = clouds::MeterChunk(event.data, meter_, tokens_);
+      unreported_ += quarters;
+      streamed_ += quarters;
+    } else {
+      meter_.ReadWhole(event.data, tokens_);
+    }
     unreported_ = tokens_.output == before ? unreported_ : 0;
     if (hides_usage_ && llm::IsUsageOnlyChunk(event.data)) {
       return {};
