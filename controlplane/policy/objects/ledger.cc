@@ -85,8 +85,13 @@ void ObjectLedger::Handle(const v1::LedgerRequest& request, Done done) {
 void ObjectLedger::Record(const v1::LedgerRequest& request, Done done) {
   Writes writes;
   for (const v1::StoredObjectSpec& object : request.record()) {
-    writes.push_back(ObjectWrite(object, [spec = object.SerializeAsString()](const store::EditContext& c) -> Edited {
-      return c.current.resolved.has_value() ? std::nullopt : std::optional(WriteOf(spec));
+    writes.push_back(ObjectWrite(object, [object](const store::EditContext& c) -> Edited {
+      // The name of a file that has expired at Google belongs to whoever uploads the next one.
+      v1::StoredObjectSpec old;
+      const bool is_free =
+          !c.current.resolved.has_value() || (object.named_by_path() && old.ParseFromString(*c.current.resolved) &&
+                                              old.named_by_path() && old.owner() != object.owner());
+      return is_free ? std::optional(WriteOf(object.SerializeAsString())) : std::nullopt;
     }));
   }
   Write(std::move(writes), std::move(done));

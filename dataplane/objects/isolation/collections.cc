@@ -119,7 +119,7 @@ Location Locate(std::string_view path) {
   size_t next = 0;
   for (; next < segments.size(); ++next) {
     // Google's clients choose the names of their files, which may be any word.
-    if (location.in("files") && std::ranges::count(segments, "v1beta") > 0) {
+    if (location.in("files")) {
       break;
     }
     if (const Collection* const collection = CollectionAt(segments, next); collection != nullptr) {

@@ -2,12 +2,31 @@
 
 #include <memory>
 
+#include "absl/time/time.h"
 #include "dataplane/objects/registry/object_json.h"
 
 namespace aurora::objects {
 
 using dialect::Json;
 using steps::Verdict;
+
+namespace {
+
+// Whether this request has created a file with the name of one that has expired. Google repeats the last response of a
+// finished upload on request, which does not show that the name was free.
+bool ReusesName(const Scope& scope, Json file) {
+  const ObjectPtr known = scope.registry().Find(scope.provider().name, IdOf(file));
+  if (known == nullptr || !known->named_by_path || known->provider != scope.provider().name) {
+    return false;
+  }
+
+  constexpr absl::Duration kClockError = absl::Minutes(1);
+  absl::Time created;
+  return absl::ParseTime(absl::RFC3339_full, std::string(file["createTime"].text()), &created, nullptr) &&
+         created + kClockError >= absl::FromUnixMicros(scope.record.started_unix_us);
+}
+
+}  // namespace
 
 uint8_t RecordFilter::sees() const {
   const bool whole = task_.creates || task_.deletes || task_.reads || task_.background || task_.runs_code;
@@ -33,6 +52,9 @@ void RecordFilter::AddCreated(Json root) {
   }
   if (task_.location.in("threads")) {
     Add(IdIn(root["thread_id"]), owner);  // a run has created its thread
+  }
+  if (ReusesName(scope_, root["file"])) {
+    found_.emplace_back(Object{scope_.provider().name, std::string(IdOf(root["file"])), owner}).named_by_path = true;
   }
   AddFilesOf(root, owner);
 }

@@ -23,10 +23,21 @@ bool IsIdCharacter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
 }
 
+// A proxy in front of Google may put its own host into the URI of a file.
+bool IsGoogleUri(std::string_view path) {
+  if (!http::StartsWithIgnoreCase(path, "http")) {
+    return false;
+  }
+  const std::string_view host = path.substr(path.find(':') + 1);
+  return http::StartsWithIgnoreCase(host, "//generativelanguage.googleapis.com") ||
+         path.find("/v1beta/files/") != std::string_view::npos;
+}
+
 // Returns the id in "files/ID", or in the URI of such a file. "": the path is neither.
-std::string GoogleFileIn(std::string_view path) {
+// `may_be_text`: a longer path, such as "files/report/q1.txt", is then the client's own.
+std::string GoogleFileIn(std::string_view path, bool may_be_text) {
   constexpr std::string_view kFiles = "files/";
-  const bool is_uri = http::StartsWithIgnoreCase(path, "http") && path.find("/v1") != std::string_view::npos;
+  const bool is_uri = IsGoogleUri(path);
   if (!is_uri && !path.starts_with(kFiles)) {
     return {};
   }
@@ -35,7 +46,8 @@ std::string GoogleFileIn(std::string_view path) {
   path = http::PercentDecode(path, decoded) ? decoded : path;
   const size_t at = path.find(kFiles);
   path.remove_prefix(at == std::string_view::npos ? path.size() : at + kFiles.size());
-  return std::string(path.substr(0, path.find_first_of("/: ")));
+  const std::string_view id = path.substr(0, path.find_first_of("/: "));
+  return may_be_text && !is_uri && id != path ? std::string() : std::string(id);
 }
 
 // Unlike the path of a local file, an id has no extension.
@@ -88,7 +100,7 @@ std::optional<std::string> References::Note(std::string_view text, Place place, 
 
   // Google names an object by a path or a URL that ends in its id.
   const std::string_view path = text.substr(0, text.find_first_of("?#"));
-  const std::string file = GoogleFileIn(path);
+  const std::string file = GoogleFileIn(path, place == Place::kAny);
   std::string_view id = file.empty() ? path.substr(path.rfind('/') + 1) : file;
   const bool may_be_word = place == Place::kAny && file.empty();
   if (may_be_word && id.size() < kDistinctIdBytes) {
@@ -101,8 +113,12 @@ std::optional<std::string> References::Note(std::string_view text, Place place, 
     found = registry_.Find(id);
   }
   // Otherwise a file with the name "assistant" would stop the conversations of all other teams.
-  if (std::ranges::any_of(found, [may_be_word](const ObjectPtr& one) { return !may_be_word || !one->named_by_path; })) {
+  const bool by_uri = !file.empty() && IsGoogleUri(path);
+  if (std::ranges::any_of(found, [by_uri](const ObjectPtr& one) { return by_uri || !one->named_by_path; })) {
     recorded_.emplace(id);
+  } else if (!found.empty() && !may_be_word) {
+    bool& is_reference = google_files_[std::string(id)];
+    is_reference = is_reference || (place != Place::kAny && !allowed_.contains(id));
   } else if (place != Place::kAny && !id.starts_with(dialect::kOwnResponse) && !id.empty() && id != "auto" &&
              !allowed_.contains(id)) {
     (place == Place::kItem ? unowned_item_ : unowned_) = id;
@@ -234,6 +250,16 @@ std::string_view References::Forbidden(const model::Provider& provider) const {
       return id;
     }
   }
+
+  const bool at_google = provider.dialect == model::Dialect::kGemini || provider.dialect == model::Dialect::kVertex;
+  for (const auto& [id, is_reference] : google_files_) {
+    const bool foreign = at_google && !policy::PathCovers(user_path_, registry_.Find(provider.name, id)->owner);
+    const bool unowned = !at_google && is_reference;
+    if (foreign || (unowned && provider.deny_unowned_objects)) {
+      return id;
+    }
+  }
+
   if (!provider.deny_unowned_objects) {
     return {};
   }

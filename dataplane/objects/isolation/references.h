@@ -68,6 +68,9 @@ class References {
   StringMap<Sealed> sealed_;
   StringSet allowed_;
   StringSet recorded_;  // ids that the registry has
+  // Ids that it has only as names of Google's files, which clients choose. They mean nothing to other providers.
+  // True: it stands where an id is expected.
+  StringMap<bool> google_files_;
   StringSet containers_;
   std::string foreign_;       // a sealed id of another owner
   std::string unowned_;       // an id without an owner

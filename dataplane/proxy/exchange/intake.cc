@@ -5,6 +5,7 @@
 #include "dataplane/proxy/admission/body_memory.h"
 #include "dataplane/proxy/admission/gateway_names.h"
 #include "dataplane/proxy/admission/tags.h"
+#include "dataplane/proxy/exchange/request/agent.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/proxy/exchange/uploads.h"
@@ -225,7 +226,8 @@ Rejected Intake::RouteByModel() {
   if (Rejected rejected = NamePerson()) {  // the health of a target depends on the caller
     return rejected;
   }
-  admission::ModelCall call{.model = s_.request.model(),
+  const bool by_agent = !AgentOf(s_.request.route(), s_.request.body()).empty();
+  admission::ModelCall call{.model = by_agent ? std::string_view() : s_.request.model(),
                             .route = &s_.request.route(),
                             .conversation = s_.request.conversation(),
                             .dialect = s_.request.dialect(),
@@ -234,7 +236,7 @@ Rejected Intake::RouteByModel() {
   const bool by_account = call.route->objects == routes::Objects::kCreates;
   routing::Route& route = s_.attempts.Plan(s_.admission.catalog(), by_account);
   Rejected rejected = s_.admission.RouteByModel(call, route, s_.record());
-  if (call.model.data() != s_.request.model().data()) [[unlikely]] {
+  if (call.model.data() != s_.request.model().data() && !by_agent) [[unlikely]] {
     s_.request.RenameModel(call.model);
   }
   if (s_.attempts.route().by_latency && !rejected) [[unlikely]] {

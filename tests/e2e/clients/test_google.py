@@ -151,6 +151,21 @@ def test_an_agent_escapes_neither_model_rules_nor_a_spent_budget(rig: Rig) -> No
     assert status(agent="deep-research") == 429
 
 
+def test_an_agent_is_priced_by_its_name(rig: Rig) -> None:
+    team = Team(rig)
+    rig.put("model-pricing/researcher", input_per_mtok=1, output_per_mtok=2)
+    body, headers = {"agent": "researcher", "input": "hi"}, {"x-goog-api-key": team.key}
+    for prefix in ("", "/p/gemini"):
+        assert request(rig.node.proxy, "POST", f"{prefix}/v1beta/interactions", body, headers).status == 200
+        assert rig.google.calls[-1].json() == body
+    assert text_of(list(team.sdk.interactions.create(**body, background=True, stream=True))) == "hi"
+
+    team.billed(*[("interactions", 100, 50)] * 2, ("passthrough", 100, 50))
+    rows = usage_rows(rig.node, team.path)
+    assert [(row["model"], int(row["cost_nano_usd"])) for row in rows] == [("researcher", 200_000)] * 3
+    assert request(rig.node.proxy, "POST", "/v1beta/interactions", body | {"model": MODEL}, headers).status == 400
+
+
 def test_a_broken_interaction_ends_with_an_error_and_none_is_translated(rig: Rig) -> None:
     team = Team(rig)
     last = list(team.sdk.interactions.create(model=MODEL, input="break off", stream=True))[-1]
@@ -278,6 +293,40 @@ def test_a_file_named_like_a_word_is_private_and_disturbs_no_other_team(rig: Rig
     assert other.models.generate_content(model=MODEL, contents=name).text == "ok"
     uses = lambda: other.files.get(name=name), lambda: other.models.generate_content(model=MODEL, contents=[file])
     rejected(rig, "no stored object", *uses)
+    deleted = request(rig.node.proxy, "DELETE", f"/p/gemini/v1/files/{name}", None, {"x-goog-api-key": Team(rig).key})
+    assert b"no stored object" in deleted.body
+
+
+def test_the_name_of_a_file_does_not_stop_the_texts_of_other_teams(rig: Rig) -> None:
+    uri, headers = Team(rig).upload(name="report").uri, {"authorization": f"Bearer {Team(rig).key}"}
+
+    def is_sent(model: str, text: str) -> bool:
+        before, body = len(rig.google.calls), {"model": model, "messages": [{"role": "user", "content": text}]}
+        request(rig.node.proxy, "POST", "/v1/chat/completions", body, headers)
+        return len(rig.google.calls) > before
+
+    for text in ("files/report/q1.txt", "https://crm.test/v1/profiles/report", "https://crm.test/v1/files/report"):
+        assert is_sent("gpt", text) and is_sent(MODEL, text)
+    assert is_sent("gpt", "files/report")
+    assert not is_sent(MODEL, "files/report") and not is_sent(MODEL, uri)
+
+
+@pytest.mark.parametrize("repeated", (False, True))
+def test_a_new_file_with_an_expired_name_has_a_new_owner(
+    rig: Rig, monkeypatch: pytest.MonkeyPatch, repeated: bool
+) -> None:
+    old, new = Team(rig), Team(rig)
+    name = f"files/weekly{next(numbers)}"
+    headers = START | {"x-goog-api-key": new.key}
+    begun = request(rig.node.proxy, "POST", "/upload/v1beta/files", {"file": {"name": name}}, headers)
+    old.upload(name=name)
+    if repeated:  # The response is that of an upload which ended long ago.
+        monkeypatch.setattr("support.strict.google.NOW", "2020-01-01T00:00:00Z")
+    assert send_part(rig, begun.headers["x-goog-upload-url"]).status == 200
+
+    owner, other = (old, new) if repeated else (new, old)
+    assert owner.sdk.files.get(name=name).name == name
+    rejected(rig, "no stored object", lambda: other.sdk.files.download(file=name))
 
 
 def test_batches_are_billed_once_by_their_results(rig: Rig) -> None:

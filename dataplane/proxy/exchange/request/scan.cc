@@ -14,6 +14,7 @@
 #include "dataplane/http/routes/request_rules.h"
 #include "dataplane/objects/isolation/item_references.h"
 #include "dataplane/objects/isolation/references.h"
+#include "dataplane/proxy/exchange/request/agent.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/translate/translator/mixed_request.h"
@@ -111,7 +112,14 @@ Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& 
   std::string_view name = path_names_model() ? all().substr(0, path_model_size_) : in_body;
   if (route_->relayed_by == routes::RelayedBy::kGoogle) [[unlikely]] {
     name = model::WithoutGooglePath(name);
-    metering_ = name.empty() ? routes::Metering::kOpaque : metering_;  // An agent costs, although it has no price.
+    const std::string_view agent = AgentOf(*route_, body());
+    if (route_->endpoint == model::Endpoint::kInteractions && name.empty() == agent.empty()) {
+      return admission::ClientError(400, "missing_model", "The body must name either a model or an agent.", "model");
+    }
+    if (!agent.empty()) {
+      name = in_body = agent;
+      metering_ = routes::Metering::kOpaque;  // An agent costs, even if it has no price.
+    }
   }
   model_in_body_ = name == in_body;
   if (route_->model_in == routes::ModelIn::kPath && !in_body.empty()) {
@@ -174,7 +182,7 @@ admission::NamedModels ClientRequest::FindModels(const model::Provider& provider
     context_.tools->json.Trim();
   }
   record.stream = stream_;
-  record.model = models.first();
+  record.model = models.first().empty() ? AgentOf(*rules_, body()) : models.first();
   hides_model_ = !models.readable;
   if (!models.as_written.empty() && models.as_written != models.first()) {
     extras().second_model = models.as_written.substr(0, kModelNameMax);
