@@ -68,7 +68,7 @@ def test_adapt_relayed_false_relays_the_error(rig: Rig) -> None:
 
 
 def test_a_fallback_gets_the_request_without_the_corrections_of_another_target(rig: Rig) -> None:
-    alias = rig.alias("openai/listed", "ollama/listed")
+    alias = rig.alias("retried/listed", "ollama/listed")
     rig.vendors.errors = [NO_TEMPERATURE, "Your credit balance is too low to access the API."]
     response = rig.send(rig.key()[1], "chat", alias, {"temperature": 0.2})
     assert response.status == 200 and sent(rig, "temperature") == [0.2, None, 0.2]

@@ -31,6 +31,7 @@ PROVIDERS: dict[str, tuple[str, str, list[str]]] = {
     "vertex": ("vertex", "/v1/projects/p/locations/global", []),
     "bedrock": ("bedrock", "", []),
     "ollama": ("ollama", "/v1", []),
+    "retried": ("openai", "/v1", []),  # Only this one has retries, which a fallback needs.
     "verbatim": ("openai", "/v1", ["adapt_relayed=false"]),
 }
 
@@ -117,7 +118,8 @@ def running(input_tokens: int = 0) -> Iterator[Rig]:
         "".join(
             f'[providers.{name}]\ntype = "{kind}"\nbase_url = "http://{vendors.host}:{vendors.port}/{name}{base}"\n'
             'region = "eu-west-1"\napi_key = "k"\n'
-            f"capability_overrides = {json.dumps(overrides)}\n[providers.{name}.resilience]\nmax_retries = 0\n"
+            f"capability_overrides = {json.dumps(overrides)}\n[providers.{name}.resilience]\n"
+            f"max_retries = {int(name == 'retried')}\n"
             for name, (kind, base, overrides) in PROVIDERS.items()
         )
     )
