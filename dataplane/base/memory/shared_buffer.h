@@ -76,7 +76,7 @@ inline SharedBytes ShareOrCopy(std::string_view bytes, SharedBuffer* buffer) {
   const std::less_equal<> at_most;
   if (!all.empty() && at_most(all.data(), bytes.data()) &&
       at_most(bytes.data() + bytes.size(), all.data() + all.size())) {
-    return {bytes, buffer->Share()};
+    return {bytes, buffer->Share()};  // NOLINT(clang-analyzer-core.CallAndMessage): `all` is empty without it
   }
   const auto copy = std::make_shared<const std::string>(bytes);
   return {*copy, copy};

@@ -195,6 +195,11 @@ bool RewritesSystemRole(Protocol protocol, const Capabilities& capabilities) {
   return protocol == Protocol::kMessages && !capabilities.system_role && capabilities.AdaptsRelayed(/*by_alias=*/true);
 }
 
+// A provider that rejects the option reports usage without it, so nothing is lost.
+bool TakesStreamOptions(provider::Type type) {
+  return provider::InfoOf(type).takes_stream_options || type == provider::Type::kBedrock;
+}
+
 void AskForUsage(Json options, JsonWriter& writer) {
   writer.Object("stream_options");
   for (const Json option : options.is_object() ? options : Json()) {
@@ -233,10 +238,7 @@ void CopyRequest(Json body, const CopyRules& rules, memory::Arena& arena, Losses
   const RequestFormat& format = InfoOf(rules.protocol).request;
   const bool adapts =
       rules.protocol == Protocol::kChat && capabilities.adapt_relayed == Capabilities::Relayed::kAdapted;
-  // A provider that rejects the option reports usage without it, so nothing is lost.
-  const bool takes_options =
-      provider::InfoOf(rules.target.type).takes_stream_options || rules.target.type == provider::Type::kBedrock;
-  const bool omits_options = rules.asks_usage || (adapts && !takes_options);
+  const bool omits_options = rules.asks_usage || (adapts && !TakesStreamOptions(rules.target.type));
   JsonWriter writer(out);
   const Files none;
   Copier messages(rules.files, arena, writer);

@@ -45,7 +45,8 @@ TEST_CASE("events survive the frames of InvokeModel however the bytes are divide
   }
   InvokeStreamDecoder compressed;
   compressed.ExpectCompressed();
-  CHECK(Decoded(testing::Gzip(frames), 7, std::move(compressed)) == kEvents);
+  const std::string inflated = Decoded(testing::Gzip(frames), 7, std::move(compressed));
+  CHECK(inflated == kEvents);
   CHECK(Decoded(kEvents) == kEvents);
 }
 
