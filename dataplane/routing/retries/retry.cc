@@ -53,6 +53,10 @@ bool MayHaveRun(AttemptFailure failure, Duration since_write) {
 
 namespace {
 
+bool RecoversSoon(const RetryState& state) {
+  return state.pause > Duration() ? state.pause <= kPauseMax : !state.breaker_open;
+}
+
 int AttemptsAllowed(AttemptFailure failure, const RetryState& state, bool must_wait) {
   // Rejected credentials cost the provider nothing, and any number of them may stand before one that works.
   const bool unlimited =
@@ -95,8 +99,7 @@ RetryAction DecideRetry(AttemptFailure failure, const RetryState& state) {
   if (may_wait) {
     return RetryAction::kQueue;
   }
-  const bool soon = state.pause > Duration() ? state.pause <= kPauseMax : !state.breaker_open;
-  return same_target && soon ? RetryAction::kSameTarget : RetryAction::kGiveUp;
+  return same_target && RecoversSoon(state) ? RetryAction::kSameTarget : RetryAction::kGiveUp;
 }
 
 }  // namespace aurora::exchange
