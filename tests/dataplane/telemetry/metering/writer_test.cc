@@ -211,7 +211,8 @@ TEST_CASE("rows that a file has from before there were batches count for ids and
   ring.Push(Record(1));
   Writer writer(options, {&ring});
   CHECK(Eventually([&] { return writer.counters().written == 1; }));
-  CHECK(Query(path, "SELECT max(id) FROM usage") == old_id + 1);
+  // After ids that are an hour ahead, a run skips five to ten minutes of them.
+  CHECK(Query(path, "SELECT (max(id) - " + std::to_string(old_id + 1) + ") / 300000000 FROM usage") == 1);
   CHECK(Eventually([&] { return Rows(path) == 1; }));
 }
 

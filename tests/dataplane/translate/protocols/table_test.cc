@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "dataplane/http/payload/completion.h"
+#include "dataplane/http/routes/cloud_modes.h"
 #include "dataplane/http/routes/route_info.h"
 #include "dataplane/translate/protocols/errors.h"
 #include "tests/support/test.h"
@@ -42,7 +43,9 @@ TEST_CASE("a protocol has what its routes need") {
       CHECK((route.action != routes::Action::kCountTokens || info->counter != nullptr));
       CHECK((!embeds || (info->embedding_client != nullptr && info->embedding_provider != nullptr)));
       CHECK((route.handling != routes::Handling::kModels || info->model_list != nullptr));
-      CHECK((route.streaming != routes::Streaming::kAlways || info->request.stream_flag == StreamFlag::kInPath));
+      // The request of a cloud mode gets the flag of its path written into its body.
+      const bool knows_stream = info->request.stream_flag == StreamFlag::kInPath || routes::IsCloudMode(route);
+      CHECK((route.streaming != routes::Streaming::kAlways || knows_stream));
       CHECK((route.keep_alive == routes::KeepAlive::kNone || info->response.stream_type == kServerSentEvents));
     }
   }
