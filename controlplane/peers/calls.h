@@ -21,6 +21,7 @@ class ClaimUsage;
 class ClaimsFrame;
 class CountsConfirmation;
 class EnforcingLeaves;
+class EnrollmentSync;
 class FailuresRequest;
 class FailuresResponse;
 class HandoverRequest;
@@ -98,6 +99,12 @@ constexpr Call<Bytes, Bytes> kSignIn{"SignIn", Duration::Seconds(20), "0.3.0"};
 
 // A hub that responds later counts as absent, and then two hubs may send the same event.
 constexpr Call<v1::WebhookQueue, v1::WebhookQueue> kSyncWebhooks{"SyncWebhooks", Duration::Seconds(5), "0.3.0"};
+
+// The cluster's own CA, and the invitations that the called hub has issued.
+constexpr Call<v1::EnrollmentSync, v1::EnrollmentSync> kSyncEnrollment{"SyncEnrollment", Duration::Seconds(2), "0.5.0"};
+constexpr Call<Empty, v1::ListInvitationsResponse> kListInvitations{"ListInvitations", Duration::Seconds(2), "0.5.0"};
+constexpr Call<v1::RevokeInvitationRequest, v1::RevokeInvitationResponse> kRevokeInvitation{
+    "RevokeInvitation", Duration::Seconds(4), "0.5.0"};
 
 // Membership and replication, which controlplane/cluster/node serves.
 constexpr Call<Empty, v1::ListNodesResponse> kNodes{"Nodes", Duration::Seconds(2), "0.3.0"};

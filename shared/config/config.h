@@ -84,6 +84,8 @@ struct Cluster {
   Duration join_sync_timeout = Duration::Seconds(5);
   TlsFiles tls;
   HostPort peer_listen;  // default: sync_bind_addr:7950
+  uint16_t invitation_port = 7951;
+  Duration certificate_lifetime = Duration::Seconds(90LL * 86400);
 
   // Returns true if these settings let a node serve in place of a missing leader.
   bool AllowsStandIn() const {

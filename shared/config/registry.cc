@@ -174,6 +174,10 @@ constexpr Setting kSettings[] = {
      "CA (PEM) of the node certificates; use a dedicated CA"},
     {"cluster.peer_listen", Address(), "", ADDRESS(cluster.peer_listen),
      "Listener for requests forwarded by other nodes; unset: `cluster.sync_bind_addr`, port 7950"},
+    {"cluster.invitation_port", Int(1, 65535), "7951", INT(cluster.invitation_port),
+     "TCP port at which new nodes redeem this node's invitations; open only until the last one has expired"},
+    {"cluster.certificate_lifetime", Time(10 * kS, 3650 * kDay), "90d", TIME(cluster.certificate_lifetime),
+     "Lifetime of the certificates that this node signs with the cluster's own CA; they are renewed after a third"},
 
     {"quota.policy", Enum("fair_share|fail_closed|fail_open"), "fair_share", INT(quota.policy),
      "How much of a limit partitioned nodes may use: their share, nothing unless they are the majority, or all of it"},

@@ -107,6 +107,9 @@ class ClusterCalls {
   void Handle(const Caller& c, const v1::CreateJoinTokenRequest& r, Reply<v1::CreateJoinTokenResponse> reply);
   void Handle(const Caller& c, const v1::ListJoinTokensRequest& r, Reply<v1::ListJoinTokensResponse> reply);
   void Handle(const Caller& c, const v1::RevokeJoinTokenRequest& r, Reply<v1::RevokeJoinTokenResponse> reply);
+  void Handle(const Caller& c, const v1::CreateInvitationRequest& r, Reply<v1::CreateInvitationResponse> reply);
+  void Handle(const Caller& c, const v1::ListInvitationsRequest& r, Reply<v1::ListInvitationsResponse> reply);
+  void Handle(const Caller& c, const v1::RevokeInvitationRequest& r, Reply<v1::RevokeInvitationResponse> reply);
   void Handle(const Caller& c, const v1::GetFailoverStatusRequest& r, Reply<v1::GetFailoverStatusResponse> reply);
   void Handle(const Caller& c, const v1::TransferLeadershipRequest& r, Reply<v1::TransferLeadershipResponse> reply);
   void Handle(const Caller& c, const v1::DrainNodeRequest& r, Reply<v1::DrainNodeResponse> reply);

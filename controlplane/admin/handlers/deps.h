@@ -54,6 +54,7 @@ struct NodeFacts {
 class BudgetReconciler;
 class ChangeKeeper;
 class ClusterApi;
+class EnrollmentApi;
 class FailureWatch;
 class ReferenceFinder;
 class Rehearsal;
@@ -66,6 +67,7 @@ struct Deps {
   std::function<NodeFacts()> facts;
   std::function<int64_t()> unix_ms;
   ClusterApi* cluster = nullptr;  // null: clustering is off
+  EnrollmentApi* enrollment = nullptr;  // null: clustering is off
   // Sends a test event to the webhook of this name. May be empty.
   std::function<void(const std::string& name, Reply<v1::TestWebhookResponse> reply)> test_webhook;
   std::string traffic_path;       // opened read-only; the file may not exist yet

@@ -1,9 +1,19 @@
 #include "controlplane/admin/handlers/audit/audited.h"
+#include "controlplane/admin/handlers/enrollment_api.h"
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/admin/handlers/with_cluster.h"
 #include "shared/base/status.h"
 
 namespace aurora::admin {
+namespace {
+
+absl::Status NoClusterToJoin() {
+  return FailedPrecondition(
+      "clustering is off on this node: stop it, and start it with `aurora run --cluster` (for the systemd units: "
+      "`sudo aurora run --cluster --service`); it keeps its policy");
+}
+
+}  // namespace
 
 void ClusterCalls::Handle(const Caller&, const v1::GetClusterStatusRequest&,
                           Reply<v1::GetClusterStatusResponse> reply) {
@@ -16,6 +26,9 @@ void ClusterCalls::Handle(const Caller&, const v1::ListNodesRequest&, Reply<v1::
 
 void ClusterCalls::Handle(const Caller& c, const v1::RemoveNodeRequest& r, Reply<v1::RemoveNodeResponse> reply) {
   reply = Audited(deps_, c, {"remove", "Node", r.node_id(), ""}, std::move(reply));
+  if (deps_.enrollment != nullptr) {
+    reply = deps_.enrollment->EndingRenewals(r.node_id(), std::move(reply));
+  }
   WithCluster(deps_.cluster, std::move(reply), [&](ClusterApi& cluster, auto to) {
     if (r.node_id().empty()) {
       to(InvalidArgument("node_id: is empty; `nodes list` shows them"));
@@ -67,6 +80,39 @@ void ClusterCalls::Handle(const Caller& c, const v1::RevokeJoinTokenRequest& r,
   reply = Audited(deps_, c, {"revoke", "JoinToken", r.id(), ""}, std::move(reply));
   WithCluster(deps_.cluster, std::move(reply),
               [&](ClusterApi& cluster, auto to) { cluster.RevokeToken(c.actor, r.id(), std::move(to)); });
+}
+
+void ClusterCalls::Handle(const Caller& c, const v1::CreateInvitationRequest& r,
+                          Reply<v1::CreateInvitationResponse> reply) {
+  if (deps_.enrollment == nullptr) {
+    reply(NoClusterToJoin());
+    return;
+  }
+
+  // Instructions for a manual setup create nothing, so they get no audit entry.
+  const auto audited = Audited(deps_, c, {"create", "Invitation", "", ""}, reply,
+                               [](const v1::CreateInvitationResponse& created) { return created.invitation().id(); });
+  deps_.enrollment->Invite(c.actor, r, [reply, audited](absl::StatusOr<v1::CreateInvitationResponse> response) {
+    const auto& respond = response.ok() && response->has_invitation() ? audited : reply;
+    respond(std::move(response));
+  });
+}
+
+void ClusterCalls::Handle(const Caller&, const v1::ListInvitationsRequest&, Reply<v1::ListInvitationsResponse> reply) {
+  if (deps_.enrollment == nullptr) {
+    reply(v1::ListInvitationsResponse());
+    return;
+  }
+  deps_.enrollment->List(std::move(reply));
+}
+
+void ClusterCalls::Handle(const Caller& c, const v1::RevokeInvitationRequest& r,
+                          Reply<v1::RevokeInvitationResponse> reply) {
+  if (deps_.enrollment == nullptr) {
+    reply(NoClusterToJoin());
+    return;
+  }
+  deps_.enrollment->Revoke(r, Audited(deps_, c, {"revoke", "Invitation", r.id(), ""}, std::move(reply)));
 }
 
 }  // namespace aurora::admin

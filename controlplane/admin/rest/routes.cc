@@ -250,8 +250,9 @@ void RemoveNode(Call call) {
   Show(call, request);
 }
 
-void RevokeJoinToken(Call call) {
-  v1::RevokeJoinTokenRequest request;
+template <class Request>
+void RevokeById(Call call) {
+  Request request;
   request.set_id(call.id);
   Show(call, request);
 }
@@ -362,17 +363,17 @@ constexpr std::array kRoutes = {
           ShowOrOff<v1::GetClusterStatusRequest, v1::GetClusterStatusResponse>, {"GetClusterStatus", kResponseOrOff}},
     Route{Method::kGet, "cluster/nodes", kPage, Query<v1::ListNodesRequest>, {"ListNodes"}},
     Route{Method::kDelete, "cluster/nodes/:node_id", "", RemoveNode, {"RemoveNode"}},
-    Route{Method::kPost, "cluster/nodes/:node_id/drain", "", AskNode<v1::DrainNodeRequest>,
-          {"DrainNode"}},
-    Route{Method::kPost, "cluster/nodes/:node_id/undrain", "",
-          AskNode<v1::UndrainNodeRequest>, {"UndrainNode"}},
+    Route{Method::kPost, "cluster/nodes/:node_id/drain", "", AskNode<v1::DrainNodeRequest>, {"DrainNode"}},
+    Route{Method::kPost, "cluster/nodes/:node_id/undrain", "", AskNode<v1::UndrainNodeRequest>, {"UndrainNode"}},
     Route{Method::kPost, "cluster/nodes/:node_id/cordon", "", CordonNode, {"CordonNode"}},
     Route{Method::kPost, "cluster/nodes/:node_id/uncordon", "", AskNode<v1::UncordonNodeRequest>, {"UncordonNode"}},
-    Route{Method::kGet, "cluster/join-tokens", kPage, Query<v1::ListJoinTokensRequest>,
-          {"ListJoinTokens"}},
-    Route{Method::kPost, "cluster/join-tokens", "", Ask<v1::CreateJoinTokenRequest>,
-          {"CreateJoinToken"}},
-    Route{Method::kDelete, "cluster/join-tokens/:id", "", RevokeJoinToken, {"RevokeJoinToken"}},
+    Route{Method::kGet, "cluster/join-tokens", kPage, Query<v1::ListJoinTokensRequest>, {"ListJoinTokens"}},
+    Route{Method::kPost, "cluster/join-tokens", "", Ask<v1::CreateJoinTokenRequest>, {"CreateJoinToken"}},
+    Route{Method::kDelete, "cluster/join-tokens/:id", "", RevokeById<v1::RevokeJoinTokenRequest>, {"RevokeJoinToken"}},
+    Route{Method::kGet, "cluster/invitations", kPage, Query<v1::ListInvitationsRequest>, {"ListInvitations"}},
+    Route{Method::kPost, "cluster/invitations", "", Ask<v1::CreateInvitationRequest>, {"CreateInvitation"}},
+    Route{
+        Method::kDelete, "cluster/invitations/:id", "", RevokeById<v1::RevokeInvitationRequest>, {"RevokeInvitation"}},
     Route{Method::kGet, "failover/status", "",
           ShowOrOff<v1::GetFailoverStatusRequest, v1::GetFailoverStatusResponse>,
           {"GetFailoverStatus", kResponseOrOff}},

@@ -67,6 +67,9 @@ constexpr std::array kCalls = {
     CallRule{"CreateJoinToken", kAccess},  // whoever has one can be a node, and a node writes policy
     CallRule{"ListJoinTokens", kRead},
     CallRule{"RevokeJoinToken", kAccess},
+    CallRule{"CreateInvitation", kAccess},  // Its holder receives the master key and the encryption key.
+    CallRule{"ListInvitations", kRead},
+    CallRule{"RevokeInvitation", kAccess},
     CallRule{"GetFailoverStatus", kRead},
     CallRule{"TransferLeadership", kOperate},
     CallRule{"DrainNode", kOperate},
