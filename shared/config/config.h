@@ -153,6 +153,7 @@ struct Admin {
   OnProxyPort on_proxy_port = OnProxyPort::kAuto;
   Oidc oidc;
   bool allow_private_networks = true;  // allow provider base URLs on private addresses
+  bool create_first_key = false;
 
   // True if the data plane forwards /admin/* when it listens on `server_listen` (auto: only on loopback).
   bool ForwardOn(const HostPort& server_listen) const;
@@ -220,6 +221,8 @@ struct Cache {
   CacheScope scope = CacheScope::kKey;
 };
 
+struct FilePolicy;
+
 struct Config {
   Cluster cluster;
   Quota quota;
@@ -236,6 +239,7 @@ struct Config {
   std::vector<std::string> warnings;      // one line each, such as a variable that is probably misspelt
   // By key: the secrets that were read from files. The fields above keep the values of the start.
   std::map<std::string, std::shared_ptr<SecretFile>, std::less<>> secret_files;
+  std::shared_ptr<const FilePolicy> policy;  // null: the settings file has no `policy`
   bool in_kubernetes = false;
 };
 
@@ -244,7 +248,7 @@ enum class Process { kDataPlane, kControlPlane };
 using Environment = std::map<std::string, std::string>;
 
 struct LoadOptions {
-  // From --config or AURORA_CONFIG; the file must exist. Empty: /etc/aurora/aurora.toml if it exists.
+  // From --config or AURORA_CONFIG; the file must exist. Empty: /etc/aurora/aurora.toml or .yaml if it exists.
   std::string config_path;
   Environment environment;
   // The process whose listeners, credentials and files are checked. Everything else is checked for both.
@@ -254,7 +258,7 @@ struct LoadOptions {
 
 absl::StatusOr<Config> Load(const LoadOptions& options);
 
-// The same for TOML text in memory (tests, fuzzing); `origin` names it in messages.
+// The same for TOML or YAML text in memory (tests, fuzzing); `origin` names it in messages.
 absl::StatusOr<Config> LoadText(std::string_view toml, std::string_view origin,
                                 const LoadOptions& options);
 
