@@ -15,6 +15,7 @@
 #include "tools/aurora-ctl/connect.h"
 #include "tools/aurora-ctl/contexts.h"
 #include "tools/aurora-ctl/flags.h"
+#include "tools/aurora-ctl/help.h"
 #include "tools/aurora-ctl/mistakes.h"
 #include "tools/aurora-ctl/kinds.h"
 #include "tools/aurora-ctl/plans/review.h"
@@ -26,13 +27,6 @@
 #endif
 namespace aurora::ctl {
 namespace {
-
-constexpr const char* kFooter =
-    "Exit codes: 0 ok, 1 error, 2 usage, 3 unreachable, 4 unauthenticated or forbidden, 5 not "
-    "found,\n"
-    "            6 conflict, 7 cluster unhealthy, 8 partial, 9 diff, 10 over --max-affected.\n"
-    "Without --addr or --context: AURORA_CTL_ADDR, else AURORA_CTL_CONTEXT or the context in use, else the\n"
-    "socket of this machine's gateway or your own one, else 127.0.0.1:7948.";
 
 using Action = std::function<int(Session&)>;
 
@@ -87,7 +81,7 @@ class Builder {
     Keys();
     AddAccess(app_, action_);
     CLI::App* providers = Entity(schema::kProvider);
-    Leaf(providers, "status", "Show provider health in the cluster, and circuits on this node", ProvidersStatus);
+    Leaf(providers, "status", "Show the health of providers, and the cause of each problem", ProvidersStatus);
     WithName(Leaf(providers, "test", "Test each of a provider's keys by listing its models",
                   [this](Session& s) { return ProvidersTest(s, f_.id); }));
     AddWaitFlags(Leaf(providers, "reseal", "Re-encrypt stored credentials with the current encryption key",
@@ -426,7 +420,7 @@ class Builder {
 int Run(const std::vector<std::string>& arguments,
         const std::map<std::string, std::string>& environment, std::istream& in, std::ostream& out,
         std::ostream& err) {
-  CLI::App app("aurora-ctl: manage Aurora nodes. Start with: providers set, keys create, usage summary", "aurora-ctl");
+  CLI::App app("aurora-ctl: manage Aurora nodes", "aurora-ctl");
   Globals globals;
   Flags flags;
   Action action;
@@ -466,6 +460,7 @@ int Run(const std::vector<std::string>& arguments,
     local = true;
     out << Reference(app);
   });
+  ArrangeHelp(app);
   std::vector<const char*> argv = {"aurora-ctl"};
   for (const std::string& argument : arguments) {
     argv.push_back(argument.c_str());

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/str_format.h"
 #include "shared/policyfile/yaml.h"
 #include "tools/aurora-ctl/csv.h"
 
@@ -129,7 +131,53 @@ std::string CellOf(Format format, const Json* value) {
   return value == nullptr ? "-" : Shown(*value);
 }
 
+constexpr int kNanoDecimals = 9;
+
+std::string DollarsWith(double usd, int decimals) {
+  std::string digits = absl::StrFormat("%.*f", decimals, std::abs(usd));
+  const size_t point = digits.find('.');
+  if (point == std::string::npos) {
+    return digits;  // It is not finite.
+  }
+
+  digits.resize(std::max(digits.find_last_not_of('0'), point + 2) + 1);
+  for (size_t end = point; end > 3; end -= 3) {
+    digits.insert(end - 3, ",");
+  }
+  return (usd < 0 ? "-$" : "$") + digits;
+}
+
+// `member` holds dollars.
+std::string AmountCell(Format format, std::string_view member, const Json* value) {
+  if (format == Format::kCsv || value == nullptr || !value->is_number()) {
+    return CellOf(format, value);
+  }
+  constexpr std::array kConfigured = {"limit_usd", "amount_usd", "max_usd", "_per_mtok"};
+  const bool configured = std::ranges::any_of(kConfigured, [member](auto end) { return member.ends_with(end); });
+  return configured ? ExactDollars(value->get<double>()) : Dollars(value->get<double>());
+}
+
+std::string CellOf(Format format, const Column& column, const Json& row) {
+  const bool in_dollars = column.member.ends_with("_per_mtok") ||
+                          (column.title.find("USD") != std::string_view::npos && !column.title.ends_with("NANO-USD"));
+  const Json* const value = Find(row, column.member);
+  return in_dollars ? AmountCell(format, column.member, value) : CellOf(format, value);
+}
+
 }  // namespace
+
+std::string Dollars(double usd) {
+  const double size = std::abs(usd);
+  if (size > 0 && size < 1) {
+    return DollarsWith(usd, std::clamp(1 - static_cast<int>(std::floor(std::log10(size))), 4, kNanoDecimals));
+  }
+  return DollarsWith(usd, 2);
+}
+
+std::string ExactDollars(double usd) {
+  // A double has 15 reliable digits, and more would show the error of its binary fraction.
+  return DollarsWith(usd, std::abs(usd) < 1e6 ? kNanoDecimals : 2);
+}
 
 std::string Shown(const Json& value) {
   std::string out;
@@ -171,7 +219,7 @@ void Print(std::ostream& out, Format format, const Json& body, const Json& rows,
     auto& line = lines.emplace_back();
     for (const Column& column : columns) {
       if (!column.wide || all) {
-        line.push_back(CellOf(format, Find(row, column.member)));
+        line.push_back(CellOf(format, column, row));
       }
     }
   }
@@ -196,7 +244,8 @@ void PrintEntity(std::ostream& out, Format format, const Json& body) {
   }
   std::vector<std::vector<std::string>> lines;
   for (const auto& [key, value] : body.items()) {
-    lines.push_back({key, CellOf(format, &value)});
+    const bool in_dollars = key.ends_with("_usd") && !key.ends_with("nano_usd") && !key.ends_with("micro_usd");
+    lines.push_back({key, in_dollars ? AmountCell(format, key, &value) : CellOf(format, &value)});
   }
   PrintLines(out, format, lines);
 }

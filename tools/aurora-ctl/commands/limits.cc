@@ -19,9 +19,12 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-std::string Amount(const v1::LimitState& limit, int64_t value) {
+std::string Amount(Format format, const v1::LimitState& limit, int64_t value) {
   if (limit.unit() != "micro_usd") {
     return std::to_string(value);
+  }
+  if (format != Format::kCsv) {
+    return (limit.max() < 1'000'000 ? ExactDollars : Dollars)(static_cast<double>(value) / 1e6);
   }
   char text[32];
   const bool small = limit.max() < 1'000'000;  // of a budget below a dollar, cents do not say what is left
@@ -30,11 +33,11 @@ std::string Amount(const v1::LimitState& limit, int64_t value) {
 }
 
 // What is left never falls below 0, so spending beyond the limit is no difference.
-void AddBilled(BudgetBills& bills, const v1::LimitState& budget, Json& row) {
+void AddBilled(Format format, BudgetBills& bills, const v1::LimitState& budget, Json& row) {
   if (const std::optional<int64_t> billed = bills.Of(budget); billed.has_value()) {
     const int64_t spent = budget.max() - budget.left() - budget.set_aside();
-    row["billed"] = Amount(budget, *billed);
-    row["difference"] = Amount(budget, spent - std::min(*billed, budget.max()));
+    row["billed"] = Amount(format, budget, *billed);
+    row["difference"] = Amount(format, budget, spent - std::min(*billed, budget.max()));
   }
 }
 
@@ -78,17 +81,17 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
     rows.push_back({{"whose", limit.auth_key_id().empty() ? limit.user_path() : "key " + name},
                     {"unit", limit.unit() == "micro_usd" ? "USD" : limit.unit()},
                     {"window", limit.window()},
-                    {"max", Amount(limit, limit.max())},
-                    {"left", Amount(limit, limit.left())},
-                    {"set_aside", Amount(limit, limit.set_aside())}});
+                    {"max", Amount(session.format, limit, limit.max())},
+                    {"left", Amount(session.format, limit, limit.left())},
+                    {"set_aside", Amount(session.format, limit, limit.set_aside())}});
     if (limit.credit() > 0) {
-      rows.back()["credit"] = Amount(limit, limit.credit());
+      rows.back()["credit"] = Amount(session.format, limit, limit.credit());
     }
     if (!limit.model_budget().empty()) {
       rows.back()["model_budget"] = limit.model_budget();
     }
     if (limit.unit() == "micro_usd" && session.format != Format::kJson && session.format != Format::kYaml) {
-      AddBilled(bills, limit, rows.back());
+      AddBilled(session.format, bills, limit, rows.back());
     }
   }
   Json body = protojson::ToJson(response);

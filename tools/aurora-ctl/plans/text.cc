@@ -40,8 +40,8 @@ void PrintPlannedTraffic(std::ostream& out, const v1::PlanTraffic& traffic) {
     PlanLine(out, "    keys: ", CallersText(effect));
   }
   if (traffic.repriced() > 0) {
-    PlanLine(out, "  Their cost goes from about ", traffic.cost_before_usd(), " to ", traffic.cost_after_usd(),
-             " USD.");
+    PlanLine(out, "  Their cost goes from about ", Dollars(traffic.cost_before_usd()), " to ",
+             Dollars(traffic.cost_after_usd()), ".");
   }
 }
 

@@ -88,7 +88,7 @@ Json Unpriced(Format format) {
 void MarkEstimate(Format format, Json& row) {
   if (format != Format::kCsv && row.value("estimated", int64_t{0}) > 0 && row["cost_usd"].is_number()) {
     const bool all = row["estimated"] == row["requests"];
-    row["cost_usd"] = Cell(row["cost_usd"]) + (all ? " (estimated)" : " (partly estimated)");
+    row["cost_usd"] = Dollars(row["cost_usd"].get<double>()) + (all ? " (estimated)" : " (partly estimated)");
   }
 }
 
@@ -239,6 +239,15 @@ void WarnOfProvider(Session& session, const std::string& name) {
               << (near.empty() ? "" : ", did you mean " + near + "?") << "\n";
 }
 
+// People read a table of times from the oldest to the newest. Programs keep getting the node's order.
+void SortByTime(const Session& session, const std::string& group_by, Json& groups) {
+  const std::set<std::string> names = absl::StrSplit(group_by, ',');
+  const bool by_time = names.count("minute") + names.count("hour") + names.count("day") + names.count("month") > 0;
+  if (by_time && session.list.sort.empty() && (session.format == Format::kTable || session.format == Format::kWide)) {
+    SortRows("group", groups);
+  }
+}
+
 Json GroupRows(Json& body, bool with_total) {
   Json rows = body["groups"];
   if (body["total"].is_object() && with_total) {
@@ -259,9 +268,9 @@ Json ShownRequest(Format format, Json entry) {
     entry["cost_usd"] = entry["cost_nano_usd"].get<double>() / 1e9;
   }
   if (entry["cost_source"] == "estimate" && format != Format::kCsv) {
-    entry["cost_usd"] = Cell(entry["cost_usd"]) + " (estimated)";
-  } else if (entry.value("partly_priced", false) && format != Format::kCsv) {
-    entry["cost_usd"] = entry["cost_usd"].dump() + " (partly priced)";
+    entry["cost_usd"] = Dollars(entry["cost_usd"].get<double>()) + " (estimated)";
+  } else if (entry.value("partly_priced", false) && format != Format::kCsv && entry["cost_usd"].is_number()) {
+    entry["cost_usd"] = Dollars(entry["cost_usd"].get<double>()) + " (partly priced)";
   }
   entry["findings"] = FindingsLine(entry["findings"]);
   return entry;
@@ -279,6 +288,7 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
   if (const grpc::Status status = ReadReport(session, order, request, &response, &body); !status.ok()) {
     return session.Fail(status);
   }
+  SortByTime(session, group_by, body["groups"]);
   Json rows = GroupRows(body, !flags.no_total);
   if (response.total().requests() == 0) {
     WarnOfProvider(session, flags.provider);
