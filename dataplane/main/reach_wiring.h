@@ -39,6 +39,7 @@ class ReachWiring {
   void Tick(const PolicyWiring& policy);
   // Returns true for up to a second after the start, until the loops know which providers this node lacks.
   bool AwaitsPeers() const;
+  const reach::Monitor& monitor() const { return monitor_; }
 
  private:
   // What the loops have reported since the last Step.

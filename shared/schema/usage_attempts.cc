@@ -77,4 +77,14 @@ void ReadAttempts(const UsageRow& row, std::vector<UsageAttempt>* attempts) {
   }
 }
 
+Rescue RescueOf(const UsageRow& row) {
+  const bool known = row.rescue > 0 && row.rescue <= static_cast<int64_t>(Rescue::kNode);
+  return known && row.outcome == "success" ? static_cast<Rescue>(row.rescue) : Rescue::kNone;
+}
+
+std::string_view NameOf(Rescue rescue) {
+  constexpr auto kNames = std::to_array<std::string_view>({"", "retry", "fallback", "node"});
+  return kNames[static_cast<size_t>(rescue)];
+}
+
 }  // namespace aurora::schema

@@ -26,4 +26,11 @@ struct UsageAttempt {
 // All recorded attempts in order, including the last one. The texts point into the row.
 void ReadAttempts(const UsageRow& row, std::vector<UsageAttempt>* attempts);
 
+// The values of UsageRow::rescue, as in model::Rescue.
+enum class Rescue : uint8_t { kNone, kRetry, kFallback, kNode };
+
+// Returns kNone unless the request has succeeded.
+Rescue RescueOf(const UsageRow& row);
+std::string_view NameOf(Rescue rescue);
+
 }  // namespace aurora::schema

@@ -177,7 +177,7 @@ struct UsageBatchEncoder::Writer {
   void End(const UsageRow& row) { Number(Less(Less(row.id, row.latency_us), row.started_at_us)); }
   static bool Rare(const UsageRow& row) {
     return !row.requested_model.empty() || !row.error_code.empty() || !row.decided_by.empty() ||
-           !row.skipped_targets.empty() || !row.tags.empty() ||
+           !row.skipped_targets.empty() || !row.tags.empty() || row.rescue != 0 ||
            !row.credential_id.empty() || row.prompt_cache_savings_nano_usd != 0 || !row.findings.empty() ||
            (row.image_input_tokens | row.image_output_tokens | row.web_searches | row.images | row.speech_characters |
             row.audio_seconds | row.partly_priced | row.queue_ms | row.cached_audio_input_tokens) != 0 ||

@@ -68,6 +68,7 @@ struct UsageRow {
   std::string_view decided_by;
   std::string_view skipped_targets;  // a line for each: its name, a tab and the reason
   std::string_view tags;             // shared/base/tags.h
+  int64_t rescue = 0;                // usage_attempts.h; it has no column
 };
 
 // A cost_source beyond those of CostSource: the response cache gave the answer, so there was no cost.
@@ -133,6 +134,7 @@ constexpr void ForEachField(Row& row, Visitor& visit) {
     visit.Text(row.decided_by);
     visit.Text(row.skipped_targets);
     visit.Text(row.tags);
+    visit.Number(row.rescue);
   }
 }
 

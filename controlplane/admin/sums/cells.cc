@@ -13,7 +13,7 @@ namespace {
 constexpr uint64_t kCellsVersion = 1;
 constexpr uint32_t kNotSeen = UINT32_MAX;
 constexpr uint64_t kTagsBit = uint64_t{1} << 20;
-static_assert(uint64_t{1} << kNumbers < kTagsBit);
+static_assert(uint64_t{2} << kPlaceOfTags == kTagsBit);
 
 void PutVarint(uint64_t n, std::string& out) {
   for (; n >= 0x80; n >>= 7) {
@@ -87,6 +87,7 @@ class CellReader {
     const int64_t last_start_s = time_s + static_cast<int64_t>(Varint(kTimeMaxS));
     if (sums != nullptr) {
       sums->last_start_s = std::max(sums->last_start_s, last_start_s);
+      sums->numbers[kPlaceOfTags] = 0;
     }
     for (uint64_t n = Varint(Latencies::kBuckets); n > 0; --n) {
       const uint64_t bucket = Varint(Latencies::kBuckets - 1);
@@ -111,18 +112,18 @@ class CellReader {
 };
 
 void PutSums(int64_t time_s, bool failed, uint32_t tags, const Sums& sums, std::string& out) {
-  uint64_t mask = (failed ? 1 : 0) | (tags != 0 ? kTagsBit : 0);
+  std::array<int64_t, kNumbers> numbers = sums.numbers;
+  numbers[kPlaceOfTags] = tags;
+
+  uint64_t mask = failed ? 1 : 0;
   for (size_t i = 0; i < kNumbers; ++i) {
-    mask |= sums.numbers[i] != 0 ? uint64_t{2} << i : 0;
+    mask |= numbers[i] != 0 ? uint64_t{2} << i : 0;
   }
   PutVarint(mask, out);
-  for (const int64_t number : sums.numbers) {
+  for (const int64_t number : numbers) {
     if (number != 0) {
       PutVarint(static_cast<uint64_t>(number), out);
     }
-  }
-  if (tags != 0) {
-    PutVarint(tags, out);
   }
   PutVarint(static_cast<uint64_t>(std::clamp<int64_t>(sums.last_start_s - time_s, 0, kTimeMaxS)), out);
   PutVarint(sums.latencies.entries().size(), out);

@@ -48,6 +48,10 @@ enum Number : uint8_t {
   kPromptCacheLossNanoUsd,
   kEstimated,
   kEstimatedCostNanoUsd,
+  kRescuedByRetry,
+  kRescuedByFallback,
+  kPlaceOfTags,  // This number is always 0, because the encoding has the tags in its place.
+  kRescuedByNode,
   kNumbers
 };
 

@@ -28,10 +28,14 @@ constexpr std::array kGroupFields = {AURORA_GROUP_FIELD(kRequests, requests),
                                      AURORA_GROUP_FIELD(kProviderErrors, provider_errors),
                                      AURORA_GROUP_FIELD(kFailedAttempts, failed_attempts),
                                      AURORA_GROUP_FIELD(kUnpriced, unpriced),
+                                     AURORA_GROUP_FIELD(kRescuedByRetry, rescued_by_retry),
+                                     AURORA_GROUP_FIELD(kRescuedByFallback, rescued_by_fallback),
+                                     AURORA_GROUP_FIELD(kRescuedByNode, rescued_by_node),
                                      AURORA_GROUP_FIELD(kEstimated, estimated),
                                      AURORA_GROUP_FIELD(kEstimatedCostNanoUsd, estimated_cost_nano_usd)};
 #undef AURORA_GROUP_FIELD
-static_assert(kGroupFields.size() == sums::kNumbers - 2, "the gain and the loss of prompt caching share one field");
+// The gain and the loss of prompt caching share one field, and kPlaceOfTags has none.
+static_assert(kGroupFields.size() == sums::kNumbers - 3);
 
 }  // namespace
 

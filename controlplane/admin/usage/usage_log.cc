@@ -7,6 +7,16 @@
 #include "shared/schema/traffic_db.h"
 
 namespace aurora::traffic {
+namespace {
+
+void CountRescue(const schema::UsageRow& row, sums::Sums& sums) {
+  const schema::Rescue rescue = schema::RescueOf(row);
+  sums.numbers[sums::kRescuedByRetry] = rescue == schema::Rescue::kRetry ? 1 : 0;
+  sums.numbers[sums::kRescuedByFallback] = rescue == schema::Rescue::kFallback ? 1 : 0;
+  sums.numbers[sums::kRescuedByNode] = rescue == schema::Rescue::kNode ? 1 : 0;
+}
+
+}  // namespace
 
 absl::StatusOr<UsageLog> UsageLog::Open(const std::string& path, std::optional<Duration> time_limit) {
   UsageLog log;
@@ -102,6 +112,7 @@ void RowAdder::Add(const schema::UsageRow& row) {
       n[sums::kEstimated] = 1;
       n[sums::kEstimatedCostNanoUsd] = n[sums::kCostNanoUsd];
     }
+    CountRescue(row, sums);
     sums.SetPromptCacheSavings(row.prompt_cache_savings_nano_usd);
     sums.last_start_s = cell.time_s;
     if (!cell.failed) {

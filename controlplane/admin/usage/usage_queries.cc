@@ -72,6 +72,7 @@ void FillDecision(const schema::UsageRow& row, v1::UsageEntry* e) {
   e->set_requested_model(std::string(row.requested_model));
   e->set_error_code(std::string(row.error_code));
   e->set_decided_by(std::string(row.decided_by));
+  e->set_rescued_by(std::string(schema::NameOf(schema::RescueOf(row))));
   for (const absl::string_view line : absl::StrSplit(Absl(row.skipped_targets), '\n', absl::SkipEmpty())) {
     const std::pair<std::string, std::string> fields = absl::StrSplit(line, '\t');
     v1::SkippedTarget* const out = e->add_skipped_targets();

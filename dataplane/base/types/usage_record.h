@@ -123,6 +123,9 @@ enum class QueueCause : uint8_t {
 inline constexpr std::array<std::string_view, 8> kQueueCauseNames = {
     "", "requests", "tokens", "input_tokens", "output_tokens", "learned_rate", "concurrency", "cooldown"};
 
+// How a request has avoided a failure. The numbers are stored in traffic.db (shared/schema/usage_attempts.h).
+enum class Rescue : uint8_t { kNone, kRetry, kFallback, kNode };
+
 struct UsageRecord {
   FixedString<64> request_id;
   FixedString<64> upstream_request_id;  // the provider's
@@ -152,6 +155,7 @@ struct UsageRecord {
   Guarded guarded = Guarded::kNot;
   Limited limited = Limited::kNot;
   Cached cached = Cached::kNot;
+  Rescue rescue = Rescue::kNone;  // It counts only if the request succeeds.
   uint16_t status = 0;
   uint16_t attempts = 0;
   InternedText<TextTable::kGuardrails> guardrail;                 // with kSkipped and kBlocked

@@ -157,7 +157,8 @@ bool EndAttempt(State& s, const Ending& ending, Outbox& out) {
   if (may_retry) {  // else the span of the attempt ends with the trace, as that of a response
     s.tracer.EndAttempt(ending.failure, s.request.age());
   }
-  return s.attempts.OnFailure(ending.failure, may_retry && s.request.held() && !s.races());
+  return s.attempts.OnFailure(ending.failure, may_retry && s.request.held() && !s.races(),
+                              ending.rejection.error.message);
 }
 
 }  // namespace

@@ -146,6 +146,10 @@ void Exchange::AllowDetour() {
   state_->may_detour = true;
 }
 
+void Exchange::NoteDetoured() {
+  state_->record().rescue = model::Rescue::kNode;
+}
+
 void Exchange::DetoursChanged(Outbox& out) {
   if (state_->may_detour) {
     Detour(Enter(*state_, out)).OnNewTable(out);

@@ -51,6 +51,8 @@ class Exchange {
   void WriteRefused(Outbox& out);
   // Before RequestHead: the driver has saved the headers, so it can act on Outbox::detour.
   void AllowDetour();
+  // Before RequestHead: the node that the client has called could not use the provider.
+  void NoteDetoured();
   // Context::detours has a new table.
   void DetoursChanged(Outbox& out);
   // After Outbox::hand_over: the body before any filter, whether it was decompressed, the hash of the caller's key, and

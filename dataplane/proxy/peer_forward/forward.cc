@@ -66,6 +66,7 @@ void Forward::Begin(Arrival arrival, bool greeted, Outbox& out) {
     return;
   }
   if (arrival == Arrival::kDetour) {
+    record_.rescue = model::Rescue::kNode;
     TryNow(out);
   } else if (arrival == Arrival::kForward) {
     Dial(*deps_.serving.peer, deps_.serving.peer_id, out);
@@ -213,7 +214,7 @@ void Forward::UpstreamReady(bool, Outbox& out) {
     deps_.context.detours->observer().Forwarded();
   }
   if (head_text_.empty()) {
-    head_.AppendForPeer(head_text_, record_.request_id.view());
+    head_.AppendForPeer(head_text_, record_.request_id.view(), record_.rescue == model::Rescue::kNode);
   }
   out.expect_no_body = head_.method() == http::Method::kHead;
   out.upstream.Add(head_text_);

@@ -87,8 +87,11 @@ void SavedHead::AppendTail(std::string& out, std::string_view request_id) const 
   out += "\r\n";
 }
 
-void SavedHead::AppendForPeer(std::string& out, std::string_view request_id) const {
+void SavedHead::AppendForPeer(std::string& out, std::string_view request_id, bool detoured) const {
   out += text_;
+  if (detoured) {
+    http::AppendHeader(out, kDetourHeader, "1");
+  }
   AppendTail(out, request_id);
 }
 

@@ -11,6 +11,9 @@
 
 namespace aurora::forward {
 
+// This header only makes the peer count the request as rescued. Like all of Aurora's, it reaches no provider.
+inline constexpr std::string_view kDetourHeader = "x-aurora-detour";
+
 class SavedHead {
  public:
   void Save(const http::Head& head);
@@ -18,7 +21,7 @@ class SavedHead {
   void SetBody(uint64_t size, bool inflated);
 
   // Appends the head for another node, with its final blank line.
-  void AppendForPeer(std::string& out, std::string_view request_id) const;
+  void AppendForPeer(std::string& out, std::string_view request_id, bool detoured = false) const;
   // Appends the head for our own decoder, with the client's version and Connection header.
   void AppendAsReceived(std::string& out, std::string_view request_id) const;
 

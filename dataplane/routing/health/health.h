@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/routing/health/causes.h"
 #include "dataplane/routing/health/credential_watch.h"
 #include "dataplane/routing/health/latencies.h"
 #include "dataplane/routing/health/outliers.h"
@@ -120,6 +121,8 @@ class Health {
   }
 
   CredentialWatch& credentials() { return credentials_; }
+  Causes& causes() { return causes_; }
+  const Causes& causes() const { return causes_; }
   Latencies& latencies() { return latencies_; }
   const Latencies& latencies() const { return latencies_; }
 
@@ -174,6 +177,7 @@ class Health {
   std::vector<Instant> no_responses_until_;  // indexed by slot
   int64_t retry_milli_tokens_ = 10'000;
   Instant refilled_;
+  Causes causes_;
 };
 
 // Parses Retry-After: seconds, with or without a fraction, or an HTTP date. Returns the wait, between 0 and 1 h, or

@@ -58,6 +58,8 @@ class Monitor {
 
   Outbox Step(Instant now);
 
+  const ByName<Reachability>& probed() const { return view_.probed; }
+
  private:
   void Expire(Instant now);
   void WeighEvidence();

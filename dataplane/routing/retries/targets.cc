@@ -1,7 +1,6 @@
 #include "dataplane/routing/retries/targets.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "dataplane/base/types/unlisted.h"
 #include "dataplane/routing/health/affinity.h"
@@ -82,6 +81,7 @@ Choice Targets::Pick(Loop loop, std::string_view asked) {
       current_ = i;
       return {i, static_cast<int8_t>(index)};
     }
+    route_.avoids_failing = route_.avoids_failing || IsLeft(i, role);
   }
   return PickLeastBad(loop);
 }
@@ -103,6 +103,7 @@ Choice Targets::PickLeastBad(Loop loop) {
       chosen = {static_cast<uint8_t>(i), static_cast<int8_t>(index), ready > loop.now};
     }
   }
+  route_.avoids_failing = chosen.target != current_;
   current_ = chosen.target;
   (void)health.TryTarget(At(current_), loop.now);  // its result counts whatever the breaker says
   return chosen;
@@ -229,9 +230,12 @@ std::string_view Targets::WhyPassedOver(Loop loop, uint32_t index) const {
   if (ViewAt(loop, index).breaker_open()) {
     return "its circuit breaker is open";
   }
-  const size_t credentials = ProviderAt(index).credentials.size();
-  if (credentials > 0 && static_cast<size_t>(std::popcount(CoolingAt(loop, index))) >= credentials) {
-    return "its credentials are in cooldown";
+  const model::Provider& provider = ProviderAt(index);
+  if (!provider.credentials.empty() && !loop.health->HasCredential(provider, 0, loop.now)) {
+    return "its credentials were rejected, and are in cooldown";
+  }
+  if (!provider.credentials.empty() && !loop.health->HasCredential(provider, CoolingAt(loop, index), loop.now)) {
+    return "its credentials are in cooldown after a rate limit";
   }
   if ((spent_ >> index & 1) != 0) {
     return "it cannot take this request";

@@ -265,6 +265,7 @@ void MoveFailingLast(const model::Catalog& catalog, const Question& question, he
     for (uint32_t at = i; at > 0 && ranks[at - 1] > ranks[at]; --at) {
       std::swap(ranks[at - 1], ranks[at]);
       std::swap(out.candidates[at - 1], out.candidates[at]);
+      out.avoids_failing = out.avoids_failing || at == 1;
     }
   }
 }
@@ -314,6 +315,7 @@ void Resolve(const model::Catalog& catalog, const Question& question, health::He
   out.error = RouteError::kNone;
   out.blocking_provider = kNoModel;
   out.by_latency = false;
+  out.avoids_failing = false;
   out.alias = nullptr;
   out.requester = question.requester;
   Resolver resolver(catalog, question, health, out);

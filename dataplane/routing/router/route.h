@@ -41,6 +41,7 @@ struct Route {
   // with kUnsupported: a provider that has the model but does not serve the endpoint
   uint32_t blocking_provider = kNoModel;
   bool by_latency = false;  // report to Health::latencies what is asked and when its answer begins
+  bool avoids_failing = false;  // The preferred target was passed over, because it fails or is in cooldown.
   const model::Alias* alias = nullptr;  // null: the name is none
   health::Requester requester = {};
 

@@ -209,6 +209,9 @@ void ClientConnection::Open(const http::Head& head) {
     if (detours_left_ > 0) {
       exchange_->AllowDetour();
     }
+    if (from_peer_ && head.Find(forward::kDetourHeader) != nullptr) [[unlikely]] {
+      exchange_->NoteDetoured();
+    }
     return;
   }
   websocket_ = heads::WantsWebSocket(head);

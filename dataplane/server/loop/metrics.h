@@ -75,7 +75,7 @@ struct ProviderMetrics {
   metrics::Counter connections_opened;
   metrics::Counter connections_reused;
   metrics::Gauge circuit_state;  // 0 closed, 1 half-open, 2 open
-  metrics::Gauge resting;        // bit i: the i-th credential is paused after a 429
+  metrics::Gauge resting;        // bit i: the i-th credential is in cooldown
 };
 
 // Requests that moved from one provider to another. Created when the loop first sees the pair.

@@ -47,6 +47,48 @@ void ReportRejected(const model::Credential& credential, int status, health::Hea
   }
 }
 
+std::optional<health::Cause> HealthCauseOf(AttemptFailure failure, int status) {
+  switch (failure) {
+    case AttemptFailure::kConnect:
+    case AttemptFailure::kConnectTimeout:
+      return health::Cause::kConnectError;
+    case AttemptFailure::kReset:
+      return health::Cause::kConnectionLost;
+    case AttemptFailure::kFirstByteTimeout:
+      return health::Cause::kTimeout;
+    case AttemptFailure::kRateLimited:
+      return health::Cause::kRateLimited;
+    case AttemptFailure::kServerError:
+      return health::Cause::kServerError;
+    case AttemptFailure::kBadResponse:
+      return health::Cause::kInvalidResponse;
+    case AttemptFailure::kCredentialRejected:
+      // A 429 rejects a credential only if its body reports an exhausted balance or spending cap.
+      return status == 402 || status == 429 ? health::Cause::kNoCredit : health::Cause::kCredentialRejected;
+    case AttemptFailure::kModelFailed:
+      return health::Cause::kModelFailed;
+    case AttemptFailure::kNone:
+      return status == 403 ? std::optional(health::Cause::kForbidden) : std::nullopt;
+    default:  // The request did not suit the target, which says nothing about its health.
+      return std::nullopt;
+  }
+}
+
+[[gnu::cold]] void RememberCause(const Attempts& attempts, AttemptFailure failure, std::string_view message,
+                                 const Context& context) {
+  const int status = attempts.latest().status;
+  const std::optional<health::Cause> cause = HealthCauseOf(failure, status);
+  if (!cause.has_value() || attempts.provider() == nullptr) {
+    return;
+  }
+  context.health->causes().Failed(*attempts.provider(), attempts.credential(),
+                                  {.cause = *cause,
+                                   .status = status,
+                                   .at = context.now,
+                                   .model = attempts.model() == nullptr ? "" : attempts.model()->id,
+                                   .detail = std::string(message)});
+}
+
 }  // namespace
 
 void Attempts::StartAt(Choice choice, bool stream) {
@@ -146,6 +188,9 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
       ReportRejected(*credential(), head.status, health, context_.now);
     } else if ((head.status >= 400 || health.credentials().troubled()) && in_body != llm::FailureClass::kOversized) {
       health.credentials().Answered(credential()->slot, head.status, context_.now);
+      if (head.status < 300) {
+        health.causes().Accepted(*credential());
+      }
     }
     if (latest_->failure == AttemptFailure::kNone && latest_->choice.in_cooldown) {
       health.WakeCredential(credential()->slot, latest_->target_id);
@@ -154,6 +199,7 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
   if (head.status / 100 == 2 && latest_->failure == AttemptFailure::kNone) [[likely]] {
     health.Responding(health_target());
   } else {
+    RememberCause(*this, latest_->failure, "", context_);
     ReportHealth(latest_->failure);
   }
   if (head.status < 400 && latest_->failure == AttemptFailure::kNone) {
@@ -201,9 +247,10 @@ bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failur
   return failure == AttemptFailure::kNone ? should == "true" : !may_run;
 }
 
-bool Attempts::OnFailure(AttemptFailure failure, bool replayable) {
+bool Attempts::OnFailure(AttemptFailure failure, bool replayable, std::string_view message) {
   latest_->connection = Connection::kNone;
   latest_->failure = failure;
+  RememberCause(*this, failure, message, context_);
   ReportHealth(failure);
   return failure != AttemptFailure::kNone && (Retry(failure, replayable) || Fallback(*this).Leave(replayable));
 }
@@ -218,6 +265,7 @@ const detours::Path* Attempts::PathAround(AttemptFailure failure) const {
 
 void Attempts::OnEnded(AttemptFailure failure, bool complete) {
   if (!SparesBreaker(failure)) [[unlikely]] {
+    RememberCause(*this, failure, "", context_);
     ReportHealth(failure);
     if (latest_->failure == AttemptFailure::kNone) {
       ReportOutlier(health::Failure::kLostTurn, failure);

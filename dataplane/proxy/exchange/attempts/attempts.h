@@ -101,7 +101,8 @@ class Attempts {
   // A final response that is no redirect has arrived. `in_body`: the failure that the start of its body shows.
   bool OnResponse(const http::Head& head, llm::FailureClass in_body, bool replayable, bool maybe_other_account);
   // The attempt has ended without a response that can be relayed. kNone: it is nobody's fault, and is not repeated.
-  bool OnFailure(AttemptFailure failure, bool replayable);
+  // `message` is the error that the client would get, which the provider's status repeats.
+  bool OnFailure(AttemptFailure failure, bool replayable, std::string_view message = {});
   // Before OnFailure. Returns a path if no connection could be made, and another node may do better.
   // Requires Context::detours.
   const detours::Path* PathAround(AttemptFailure failure) const;

@@ -85,9 +85,15 @@ uint32_t Attempts::Summarize(model::UsageRecord& record) const {
     record.credential_id = "";
   }
   uint32_t tried = count_ > 0 ? target_bit() : 0U;
-  if (failures_ == 0) [[likely]] {
+  if (failures_ == 0 && !route().avoids_failing) [[likely]] {
     return tried;
   }
+
+  if (count_ > 0 && record.rescue == model::Rescue::kNone) {
+    const bool is_preferred = targets_.current() == 0 && !route().avoids_failing;
+    record.rescue = is_preferred ? model::Rescue::kRetry : model::Rescue::kFallback;
+  }
+
   // A row of the request log names only the last target, so nothing else would show that a fallback was needed.
   const std::string_view error = record.error.view();
   std::string earlier;
