@@ -323,7 +323,15 @@ std::vector<std::string> JoinAuth::JoinWarnings() const {
                        " can join this cluster: unset it once the new nodes have joined");
   }
   for (const streams::PeerState* peer : node_.links->Peers()) {
-    if (peer->up && !HelloOf(*peer->hello, peer->introduction).proven) {
+    // A node that has joined with a token knows its peers by that token, although they are not among its users.
+    if (!peer->up || peer->introduction.proven) {
+      continue;
+    }
+
+    if (!peer->introduction.session.empty()) {
+      warnings.push_back(peer->node_id + " shares no secret with " + node_.settings.node_id + ": set the same " +
+                         std::string(kSecretSettings) + " on both");
+    } else {
       warnings.push_back(peer->node_id + " has not authenticated to this cluster (it runs version " +
                          peer->hello->version() + "): upgrade it; it is rejected after seven days offline");
     }
