@@ -254,6 +254,7 @@ struct LoadOptions {
   // The process whose listeners, credentials and files are checked. Everything else is checked for both.
   Process process = Process::kDataPlane;
   bool ipv6_only = false;  // other machines can reach this one only over IPv6
+  bool own_settings_only = false;  // ignores those that `aurora run --cluster` or `--join` has stored
 };
 
 absl::StatusOr<Config> Load(const LoadOptions& options);

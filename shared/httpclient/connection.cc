@@ -14,6 +14,7 @@
 
 #include "shared/base/status.h"
 #include "shared/http/decoder.h"
+#include "shared/tls/pinning.h"
 #include "shared/tls/session.h"
 #include "shared/uv/address.h"
 
@@ -146,6 +147,10 @@ class Connection::Channel {
     AURORA_ASSIGN_OR_RETURN(auto context, tls::ClientContext::Create({.ca_file = server.ca_file,
                                                                       .certificate_file = server.certificate_file,
                                                                       .key_file = server.key_file}));
+    if (!server.pinned_key.empty()) {
+      pinned_key_ = server.pinned_key;
+      tls::TrustOnlyKey(*context, &pinned_key_);
+    }
     AURORA_ASSIGN_OR_RETURN(tls_, tls::Session::Client(context, server.host));
     while (tls_->Advance() == tls::Session::State::kHandshaking) {
       AURORA_RETURN_IF_ERROR(Flush());
@@ -223,6 +228,7 @@ class Connection::Channel {
 
   Socket socket_;
   Clock::time_point deadline_;
+  std::string pinned_key_;
   std::unique_ptr<tls::Session> tls_;
 };
 

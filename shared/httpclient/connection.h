@@ -34,6 +34,7 @@ struct Server {
   std::string ca_file = {};           // PEM; "" = the system's CAs
   std::string certificate_file = {};  // for servers that ask for one; "" = none
   std::string key_file = {};
+  std::string pinned_key = {};  // if set, it replaces the check of CA and name (shared/tls/pinning.h)
 };
 
 struct Answer {

@@ -81,6 +81,10 @@ class Cluster : public admin::ClusterApi {
   virtual std::string SyncProblem() const = 0;
   // The ids of the connected nodes whose data plane is up, and which have an encryption key that this node lacks.
   virtual std::vector<std::string> NodesWithOtherKeys() const = 0;
+  // Returns "" until the node has bootstrapped or joined a cluster.
+  virtual std::string ClusterId() const = 0;
+  // Returns the gossip keys that are in effect, the primary one first.
+  virtual std::vector<crypto::Secret> GossipKeyring() const = 0;
   virtual std::shared_ptr<metrics::Source> metrics() = 0;
   // The store's feed moved. Any thread.
   virtual void OnHead(uint64_t head, uint64_t urgent) = 0;

@@ -45,6 +45,8 @@ class ClusterImpl final : public Cluster {
   bool AwaitsLeaves() override { return role_.AwaitsStoppingLeaves(); }
   std::vector<std::string> NodesWithOtherKeys() const override;
   std::string SyncProblem() const override { return node_.sync->Problem(); }
+  std::string ClusterId() const override { return node_.roster->cluster_id(); }
+  std::vector<crypto::Secret> GossipKeyring() const override { return node_.ring.Keys(); }
   std::shared_ptr<metrics::Source> metrics() override { return metrics_; }
   void OnHead(uint64_t head, uint64_t urgent) override { node_.sync->OnHead(head, urgent); }
   void Report(replication::RowRef row, Duration timeout, std::function<void(v1::Propagation)> done) override {

@@ -82,8 +82,18 @@ absl::Status CheckStillUnused(const std::string& state_dir) {
   return used ? FailedPrecondition("it has accepted a write or served a request meanwhile") : absl::OkStatus();
 }
 
+// The mark goes too, so that the node does not interrupt its service for the same switch again.
+absl::Status CancelSwitch(const std::string& state_dir, const absl::Status& why) {
+  log::Warn("this node stays in its cluster", {{"why", why}});
+  RemoveUnusedMark(state_dir);
+  const std::string path = rolepage::SwitchFilePath(state_dir);
+  return ::unlink(path.c_str()) == 0 ? absl::OkStatus() : FileError(path);
+}
+
+}  // namespace
+
 // A database moves before its journal. Without the journal it would look like an earlier state of itself.
-absl::Status MoveFiles(const std::string& state_dir, const std::string& folder) {
+absl::Status MoveClusterFiles(const std::string& state_dir, const std::string& folder) {
   for (const char* file : kFilesOfCluster) {
     for (const char* suffix : {"", "-wal", "-shm"}) {
       const std::string name = std::string("/") + file + suffix;
@@ -102,16 +112,6 @@ absl::Status MoveFiles(const std::string& state_dir, const std::string& folder) 
   AURORA_RETURN_IF_ERROR(SyncPath(folder));
   return SyncPath(state_dir);
 }
-
-// The mark goes too, so that the node does not interrupt its service for the same switch again.
-absl::Status CancelSwitch(const std::string& state_dir, const absl::Status& why) {
-  log::Warn("this node stays in its cluster", {{"why", why}});
-  RemoveUnusedMark(state_dir);
-  const std::string path = rolepage::SwitchFilePath(state_dir);
-  return ::unlink(path.c_str()) == 0 ? absl::OkStatus() : FileError(path);
-}
-
-}  // namespace
 
 absl::Status BeginSwitch(const std::string& state_dir, const ClusterSwitch& wanted) {
   const std::string path = rolepage::SwitchFilePath(state_dir);
@@ -150,7 +150,7 @@ absl::Status CompleteSwitch(const std::string& state_dir, Duration patience) {
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
     return CancelSwitch(state_dir, FileError(folder));
   }
-  AURORA_RETURN_IF_ERROR(MoveFiles(state_dir, folder));
+  AURORA_RETURN_IF_ERROR(MoveClusterFiles(state_dir, folder));
   return RenameFile(path, JoiningPath(state_dir));
 }
 

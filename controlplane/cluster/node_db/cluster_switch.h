@@ -27,6 +27,9 @@ absl::Status CompleteSwitch(const std::string& state_dir, Duration patience);
 std::optional<ClusterSwitch> CompletedSwitch(const std::string& state_dir);
 void EndSwitch(const std::string& state_dir);
 
+// Moves the databases into an existing folder. Neither process may run.
+absl::Status MoveClusterFiles(const std::string& state_dir, const std::string& folder);
+
 std::string FormerStateDir(const std::string& state_dir, const ClusterSwitch& done);
 
 }  // namespace aurora::identity
