@@ -32,10 +32,36 @@ class Collected {
   std::vector<Part> loops_;  // guarded by mutex_
 };
 
+// Returns the error of each provider that has been probed, or "" if it was reached.
+reach::ByName<std::string> ProbeErrorsOf(const reach::Monitor& monitor) {
+  reach::ByName<std::string> errors;
+  if (monitor.view().peers.empty()) {
+    return errors;  // A node without peers has stopped probing, so its results are outdated.
+  }
+  for (const auto& [provider, reachability] : monitor.view().probed) {
+    const reach::Reachability::State& state = reachability.state();
+    if (state.lost) {
+      errors[provider] = std::string(reach::NameOf(state.cause)) + (state.detail.empty() ? "" : ": ") + state.detail;
+    } else if (state.reached && !state.loopback) {
+      errors[provider] = "";
+    }
+  }
+  return errors;
+}
+
+void AddProbeErrors(const reach::ByName<std::string>& errors, std::vector<explain::ProviderSeen>& providers) {
+  for (explain::ProviderSeen& provider : providers) {
+    if (const auto found = errors.find(provider.name); found != errors.end()) {
+      provider.probe_error = found->second;
+    }
+  }
+}
+
 }  // namespace
 
-ExplainWiring::ExplainWiring(const Workers& workers, const PublishedSnapshots& snapshots, ControlCalls& calls)
-    : workers_(workers), snapshots_(snapshots) {
+ExplainWiring::ExplainWiring(const Workers& workers, const PublishedSnapshots& snapshots, const reach::Monitor& reach,
+                             ControlCalls& calls)
+    : workers_(workers), snapshots_(snapshots), reach_(reach) {
   calls.Add(DataPlaneCall::kListExchanges, std::bind_front(&ExplainWiring::ServeExchanges, this));
   for (const auto call :
        {DataPlaneCall::kListLimits, DataPlaneCall::kListAllLimits, DataPlaneCall::kListLimitsOfPaths}) {
@@ -85,9 +111,14 @@ void ExplainWiring::ServeExplain(const DataPlaneCall& call, const channel::Reply
 void ExplainWiring::ServeProviders(const DataPlaneCall& call, const channel::Reply& reply) const {
   const auto collected = std::make_shared<Collected<std::vector<explain::ProviderSeen>>>(reply);
   for (const auto& worker : workers_.all()) {
-    worker->Post([loop = worker.get(), models = call.list_providers().with_models(), collected] {
+    worker->Post([loop = worker.get(), wanted = call.list_providers(), probes = ProbeErrorsOf(reach_), collected] {
       loop->state().Refresh();
-      collected->Add(explain::SeenOf(loop->state().context, models));
+      std::vector<explain::ProviderSeen> seen = explain::SeenOf(loop->state().context, wanted.with_models());
+      if (wanted.with_causes()) {
+        explain::AddCauses(loop->state().context, seen);
+        AddProbeErrors(probes, seen);
+      }
+      collected->Add(std::move(seen));
     });
   }
 }

@@ -7,12 +7,14 @@
 #include "dataplane/main/control_calls.h"
 #include "dataplane/main/published_snapshots.h"
 #include "dataplane/main/workers.h"
+#include "dataplane/routing/reach/monitor.h"
 
 namespace aurora::server {
 
 class ExplainWiring {
  public:
-  ExplainWiring(const Workers& workers, const PublishedSnapshots& snapshots, ControlCalls& calls);
+  ExplainWiring(const Workers& workers, const PublishedSnapshots& snapshots, const reach::Monitor& reach,
+                ControlCalls& calls);
 
  private:
   void ServeExchanges(const DataPlaneCall& call, const channel::Reply& reply) const;
@@ -23,6 +25,7 @@ class ExplainWiring {
 
   const Workers& workers_;
   const PublishedSnapshots& snapshots_;
+  const reach::Monitor& reach_;
 };
 
 }  // namespace aurora::server

@@ -170,6 +170,9 @@ void PolicyWiring::PolicyState(const snapshot::ReaderState& state) {
          : log::Warn("the policy file cannot be read; the last loaded policy stays in effect",
                      {{"state", snapshot::ToString(state.file)}, {"detail", state.detail}});
   }
+  if (!same && state.file == snapshot::FileState::kMissing) {
+    log::Info("a control plane with the same state directory creates the policy file; `aurora run` starts both");
+  }
   logged_ = state;
   NoteUnusableProviders(state);
   metrics_.SetPolicyOk(read);

@@ -273,7 +273,7 @@ absl::Status Process::OpenOps() {
   AddBackupCalls(limits_->driver(), *calls_);
   AddBudgetCalls(*limits_, snapshots_, *calls_);
   metering_->AddCalls(*calls_);
-  explain_.emplace(workers_, snapshots_, *calls_);
+  explain_.emplace(workers_, snapshots_, reach_->monitor(), *calls_);
   plans_.emplace(config_, loop_, snapshots_, *calls_);
   httpd::Server::Options options;
   options.host = config_.metrics.dataplane_listen.host;

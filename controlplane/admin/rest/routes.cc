@@ -307,10 +307,10 @@ AURORA_ENTITY(ModelOverride, ModelOverrides, model_override, kSelector)
 
 void ProviderStatus(Call call) {
   v1::GetProviderStatusRequest request;
-  const auto models = call.query.find("models");
-  request.set_models(models != call.query.end() && models->second == "true");
-  const auto cluster = call.query.find("cluster");
-  request.set_cluster(cluster != call.query.end() && cluster->second == "true");
+  const auto is_set = [&call](const char* name) { return call.query.contains(name) && call.query.at(name) == "true"; };
+  request.set_models(is_set("models"));
+  request.set_cluster(is_set("cluster"));
+  request.set_by_node(is_set("by_node"));
   Show(call, request);
 }
 
@@ -403,7 +403,7 @@ constexpr std::array kRoutes = {
     Route{Method::kDelete, "auth-keys/:id", kWrite, kDeleteKey, {"DeleteAuthKey"}},
 
     Route{Method::kGet, "providers", kPage, Entity<v1::Provider>::kList, {"ListProviders"}},
-    Route{Method::kGet, "providers/status", "models cluster", ProviderStatus, {"GetProviderStatus"}},
+    Route{Method::kGet, "providers/status", "models cluster by_node", ProviderStatus, {"GetProviderStatus"}},
     Route{Method::kPost, "providers/:name/test", "", TestProvider, {"TestProvider"}},
     Route{Method::kPost, "providers/:name/reseal", kWrite, ResealProvider, {"PutProvider", kWritten, kReseal}},
     Route{Method::kDelete, "people/*name/sessions", kWrite, kSignOutPerson, {"SignOutPerson"}},

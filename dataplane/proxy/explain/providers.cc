@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/base/types/unlisted.h"
 
 namespace aurora::explain {
 namespace {
@@ -25,6 +26,27 @@ ProviderSeen Seen(const model::Provider& provider, const health::Health& health,
   return out;
 }
 
+std::optional<FailureSeen> SeenAt(Instant now, const health::Incident* incident) {
+  return incident == nullptr ? std::nullopt : std::optional(FailureSeen{*incident, (now - incident->at).millis()});
+}
+
+void KeepLatest(const std::optional<FailureSeen>& other, std::optional<FailureSeen>& into) {
+  if (other.has_value() && (!into.has_value() || other->age_ms < into->age_ms)) {
+    into = other;
+  }
+}
+
+void WriteFailure(std::string_view name, const std::optional<FailureSeen>& failure, dialect::JsonWriter& writer) {
+  if (!failure.has_value()) {
+    return;
+  }
+  memory::Arena arena;
+  const health::Incident& incident = failure->incident;
+  writer.Object(name).Text("cause", health::NameOf(incident.cause)).Number("status", incident.status);
+  writer.Text("model", dialect::Escape(incident.model, arena)).Text("detail", dialect::Escape(incident.detail, arena));
+  writer.Number("age_ms", failure->age_ms).EndObject();
+}
+
 // The loops see different requests, so each knows a part.
 void Merge(const ProviderSeen& other, ProviderSeen& into) {
   const auto rank = [](BreakerState state) {
@@ -34,7 +56,9 @@ void Merge(const ProviderSeen& other, ProviderSeen& into) {
   into.failing.insert(other.failing.begin(), other.failing.end());
   for (size_t i = 0; i < std::min(into.keys.size(), other.keys.size()); ++i) {
     into.keys[i].rests_ms = std::max(into.keys[i].rests_ms, other.keys[i].rests_ms);
+    KeepLatest(other.keys[i].failure, into.keys[i].failure);
   }
+  KeepLatest(other.last_failure, into.last_failure);
   into.answers_after_ms = into.answers_after_ms == 0    ? other.answers_after_ms
                           : other.answers_after_ms == 0 ? into.answers_after_ms
                                                         : (into.answers_after_ms + other.answers_after_ms) / 2;
@@ -43,13 +67,19 @@ void Merge(const ProviderSeen& other, ProviderSeen& into) {
 void Write(const ProviderSeen& provider, dialect::JsonWriter& writer) {
   memory::Arena arena;
   writer.Object().Text("name", dialect::Escape(provider.name, arena)).Text("circuit", CircuitName(provider.circuit));
+  WriteFailure("last_failure", provider.last_failure, writer);
+  if (provider.probe_error.has_value()) {
+    writer.Object("probe").Text("error", dialect::Escape(*provider.probe_error, arena)).EndObject();
+  }
   writer.Number("answers_after_ms", provider.answers_after_ms).Array("failing_models");
   for (const std::string& model : provider.failing) {
     writer.Text(dialect::Escape(model, arena));
   }
   writer.EndArray().Array("keys");
   for (const KeySeen& key : provider.keys) {
-    writer.Object().Text("id", dialect::Escape(key.id, arena)).Number("rests_ms", key.rests_ms).EndObject();
+    writer.Object().Text("id", dialect::Escape(key.id, arena)).Number("rests_ms", key.rests_ms);
+    WriteFailure("failure", key.failure, writer);
+    writer.EndObject();
   }
   writer.EndArray().Array("models");
   for (const std::string& model : provider.models) {
@@ -94,6 +124,32 @@ std::vector<ProviderSeen> SeenOf(const exchange::Context& loop, bool models) {
   return out;
 }
 
+void AddCauses(const exchange::Context& loop, std::vector<ProviderSeen>& providers) {
+  if (providers.empty()) {
+    return;
+  }
+  const model::Catalog& catalog = *loop.snapshot->catalog;
+  std::vector<int64_t> served(providers.size());
+  for (const model::Model& model : catalog.models) {
+    served[model.provider_index] += model.enabled && !model::IsPlaceholder(model) ? 1 : 0;
+  }
+
+  const health::Causes& causes = loop.health->causes();
+  for (size_t i = 0; i < providers.size(); ++i) {
+    const model::Provider& provider = catalog.providers[i];
+    providers[i].served_models = served[i];
+    providers[i].last_failure = SeenAt(loop.now, causes.Of(provider, loop.now));
+    for (size_t k = 0; k < provider.credentials.size(); ++k) {
+      KeySeen& key = providers[i].keys[k];
+      key.failure = SeenAt(loop.now, causes.Of(provider.credentials[k], loop.now));
+      // A rate limit ends with its cooldown, while a rejected key stays rejected.
+      if (key.failure.has_value() && key.failure->incident.cause == health::Cause::kRateLimited && key.rests_ms == 0) {
+        key.failure.reset();
+      }
+    }
+  }
+}
+
 std::string JsonOf(const std::vector<TriedKey>& keys) {
   std::string out;
   memory::Arena arena;
@@ -121,10 +177,16 @@ std::string JsonOf(const std::vector<std::vector<ProviderSeen>>& loops) {
   std::string out;
   dialect::JsonWriter writer(out);
   writer.Object().Array("providers");
+  int64_t served_models = 0;
   for (const ProviderSeen& provider : all) {
     Write(provider, writer);
+    served_models += provider.served_models.value_or(0);
   }
-  writer.EndArray().EndObject();
+  writer.EndArray();
+  if (!all.empty() && all.front().served_models.has_value()) {
+    writer.Number("served_models", served_models);
+  }
+  writer.EndObject();
   return out;
 }
 

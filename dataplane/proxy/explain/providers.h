@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -16,9 +17,15 @@ namespace aurora::explain {
 
 inline constexpr size_t kModelNamesMax = 1000;
 
+struct FailureSeen {
+  health::Incident incident;
+  int64_t age_ms = 0;
+};
+
 struct KeySeen {
   std::string id;
-  int64_t rests_ms = 0;  // after a 429; 0 = it is in use
+  int64_t rests_ms = 0;  // what is left of its cooldown; 0 = it is in use
+  std::optional<FailureSeen> failure = {};
 };
 
 struct ProviderSeen {
@@ -28,9 +35,15 @@ struct ProviderSeen {
   std::vector<KeySeen> keys;
   int64_t answers_after_ms = 0;     // on average over its models; 0 = none has answered yet
   std::vector<std::string> models;  // if they were asked for
+  // These stay empty for a control plane of 0.4.0, which rejects fields that it does not know.
+  std::optional<FailureSeen> last_failure;
+  std::optional<std::string> probe_error;  // "": the latest probe has succeeded
+  std::optional<int64_t> served_models;
 };
 
 std::vector<ProviderSeen> SeenOf(const exchange::Context& loop, bool models);
+// Adds the failures and the number of models to the result of SeenOf for the same loop.
+void AddCauses(const exchange::Context& loop, std::vector<ProviderSeen>& providers);
 
 // An aurora.v1.GetProviderStatusResponse in JSON. `loops`: what each loop sees of the same providers. Of a circuit and
 // of a resting key the worst counts.

@@ -18,10 +18,14 @@ namespace {
 using routing::Candidate;
 
 std::string CooldownNote(const model::Provider& provider, uint64_t target, const health::Health& health, Instant now) {
-  const int cooling = std::popcount(health.Cooling(provider, target, now));
-  return cooling == 0 ? ""
-                      : "; " + std::to_string(cooling) + " of its " + std::to_string(provider.credentials.size()) +
-                            " credentials are in cooldown";
+  const uint32_t cooling = health.Cooling(provider, target, now);
+  if (cooling == 0) {
+    return "";
+  }
+  const bool any_rejected = std::ranges::any_of(
+      provider.credentials, [&](const model::Credential& one) { return !health.CredentialReady(one.slot, now); });
+  return "; " + std::to_string(std::popcount(cooling)) + " of its " + std::to_string(provider.credentials.size()) +
+         " credentials are in cooldown after " + (any_rejected ? "a rejection" : "a rate limit");
 }
 
 // What the alias's strategy has compared.

@@ -5,7 +5,7 @@
 namespace aurora::health {
 
 void CredentialWatch::Count(model::Slot credential, int status, bool refused, Instant now) {
-  const bool limited = status == 429;
+  const bool limited = status == 429 && !refused;  // An account without credit gets 429 too.
   auto at = std::find_if(entries_.begin(), entries_.end(),
                          [credential](const Entry& entry) { return entry.report.slot == credential; });
   if (refused || limited) {

@@ -58,7 +58,7 @@ class Monitor {
 
   Outbox Step(Instant now);
 
-  const ByName<Reachability>& probed() const { return view_.probed; }
+  const View& view() const { return view_; }
 
  private:
   void Expire(Instant now);

@@ -91,7 +91,8 @@ void ProviderWatch::CredentialAnswered(const model::Provider& provider, std::str
   const std::string subject = own + " of provider " + provider.name;
   const std::lock_guard lock(mu_);
   if (report.refused > 0 && refused_.Add(subject, "", now, report.refused).has_value()) {
-    tell_(NewsOf(kRefused, subject, ": the provider returns " + std::to_string(report.status)));
+    const char* const why = report.status == 402 || report.status == 429 ? ", because its account has no credit" : "";
+    tell_(NewsOf(kRefused, subject, ": the provider returns " + std::to_string(report.status) + why));
   }
   if (report.limited > 0 && limited_.Add(subject, "", now, report.limited).has_value()) {
     tell_(NewsOf(kLimited, subject, ": the provider returns 429"));

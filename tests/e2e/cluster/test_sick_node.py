@@ -3,6 +3,8 @@
 soak_sick_node.py has the other rules, and tools/bench --nodes every kind of fault under load.
 """
 
+import json
+
 from support.node import until
 from support.sick_nodes.rig import Rig
 from support.sick_nodes.rows import remove_variables, reset
@@ -24,6 +26,8 @@ def test_a_node_that_loses_its_provider_goes_through_a_peer_until_it_is_repaired
         assert rig.caller(rig.sick) != "n2"
         assert rig.sick.is_ready()
         until(lambda: rig.forwarded() == 2, "each request was forwarded once")
+        until(lambda: json.loads(rig.first.ctl("usage", "summary").stdout)["total"]["rescued_by_node"] == 2, "rescued")
+        assert rig.first.provider("openai")["problems"][0].startswith("It cannot be reached from n2 (connect")
 
         rig.repair()
         until(lambda: rig.caller(rig.sick) == "n2", "the node calls the provider itself", 30)

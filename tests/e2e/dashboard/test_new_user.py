@@ -67,12 +67,12 @@ def test_the_job_in_the_command_line_alone(trio: Cluster) -> None:
 
     def spend() -> dict[str, float]:
         rows = table(shell.run("usage summary --group-by model --key ads"))
-        return {row["GROUP"]: float(row["COST-USD"]) for row in rows}
+        return {row["GROUP"]: float(row["COST-USD"].removeprefix("$")) for row in rows}
 
     until(lambda: len(spend()) == 4, "three models and their total are there")
     costs = spend()
     assert costs["gpt-4o"] > costs["gpt-4o-mini"] > 0 == costs["demo-fail-500"], costs
-    assert [row["MAX"] for row in table(shell.run("usage limits --key ads"))] == ["50.00"]
+    assert [row["MAX"] for row in table(shell.run("usage limits --key ads"))] == ["$50.00"]
     [failed] = table(shell.run("requests list --errors --key ads"))
     assert failed["ERROR"] == "server_error: The demo provider fails on purpose."
     assert "provider acme was called" in shell.run(f"requests get {failed['REQUEST']}")

@@ -25,6 +25,17 @@ TEST_CASE("a table aligns by characters, shows null as a dash and hides wide col
   CHECK(wide.str() == "N     L    X\né     a,b  5\nlong  -    -\n");
 }
 
+TEST_CASE("a cost is rounded as people write it, but never to zero, and a configured amount is exact") {
+  CHECK(Dollars(0) == "$0.00");
+  CHECK(Dollars(0.5) == "$0.50");
+  CHECK(Dollars(0.129104) == "$0.1291");
+  CHECK(Dollars(0.0000234) == "$0.000023");
+  CHECK(Dollars(1e-9) == "$0.000000001");
+  CHECK(Dollars(999.999) == "$1,000.00");
+  CHECK(Dollars(-1234567.891) == "-$1,234,567.89");
+  CHECK(ExactDollars(3.125) == "$3.125");
+}
+
 TEST_CASE("an object in a table is told by what it says, and stays JSON in a file for programs") {
   const Json rows = Json::parse(
       R"([{"t":[{"model":"a/b","weight":0,"only_in_regions":[]},{"model":"c/d","order":1}],"r":{"rpm":0}}])");

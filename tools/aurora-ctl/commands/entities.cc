@@ -330,7 +330,21 @@ int ProvidersStatus(Session& session) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
-  Print(session.out, session.format, body, body["providers"], kColumns);
+  Json rows = body["providers"];
+  for (Json& row : rows) {
+    for (Json& key : row["keys"]) {
+      key.erase("failure");  // The lines below the table describe it.
+    }
+  }
+  Print(session.out, session.format, body, rows, kColumns);
+  if (session.format == Format::kTable || session.format == Format::kWide) {
+    session.out.flush();
+    for (const v1::ProviderStatus& provider : response.providers()) {
+      for (const std::string& problem : provider.problems()) {
+        session.err << Cell(provider.name() + ": " + problem) << "\n";
+      }
+    }
+  }
   return kOk;
 }
 

@@ -11,6 +11,17 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+// Most models come from the lists of providers, so the number of stored ones alone looks like an empty gateway.
+std::string ModelsCell(Session& session, const v1::GetNodeStatusResponse& node) {
+  std::string stored = std::to_string(node.models()) + " stored";
+  v1::GetProviderStatusResponse seen;
+  if (node.data_plane() != "up" || !session.Call(v1::GetProviderStatusRequest(), &seen).ok() ||
+      !seen.has_served_models()) {
+    return stored;
+  }
+  return std::to_string(seen.served_models()) + " served" + (node.models() == 0 ? "" : ", " + stored);
+}
+
 int StatusOnce(Session& session) {
   v1::GetNodeStatusResponse response;
   if (const grpc::Status status =
@@ -48,6 +59,9 @@ int StatusOnce(Session& session) {
   if (session.format != Format::kJson && session.format != Format::kYaml) {
     body["warnings"] = response.warnings_size();  // a line each says more than a cell with all of them
     body["alarms"] = response.alarms_size();
+  }
+  if (session.format == Format::kTable || session.format == Format::kWide) {
+    body["models"] = ModelsCell(session, response);
   }
   PrintEntity(session.out, session.format, body);
   session.out.flush();

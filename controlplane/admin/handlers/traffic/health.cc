@@ -10,6 +10,7 @@
 #include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/services/services.h"
 #include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/admin/usage/provider_problems.h"
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/peers/calls.h"
 #include "controlplane/service/on_worker.h"
@@ -55,6 +56,7 @@ const char* HealthOf(Attempts attempts, bool any_open) {
 
 void AddCircuits(const std::string& node_id, const v1::GetProviderStatusResponse& seen,
                  v1::GetProviderStatusResponse* all) {
+  *all->add_by_node() = traffic::TrafficOfNode(node_id, seen);
   std::map<std::string_view, const v1::ProviderStatus*> by_name;
   for (const v1::ProviderStatus& provider : seen.providers()) {
     by_name[provider.name()] = &provider;
@@ -64,7 +66,8 @@ void AddCircuits(const std::string& node_id, const v1::GetProviderStatusResponse
     if (found == by_name.end()) {
       continue;
     }
-    if (found->second->circuit() == "open") {
+    traffic::MergeFailures(*found->second, &provider);
+    if (traffic::IsUnreachable(*found->second)) {
       provider.add_unreachable_from(node_id);
     }
     std::set<std::string> failing(provider.failing_models().begin(), provider.failing_models().end());
@@ -80,12 +83,28 @@ void Judge(const std::string& self, const PeerAnswers& answers, ClusterHealth* h
       AddCircuits(node_id, seen, &health->status);
     }
   }
+
+  std::set<std::string> usable_somewhere;
+  for (const v1::NodeTraffic& node : health->status.by_node()) {
+    for (const v1::NodeTraffic::Link& link : node.providers()) {
+      if (link.state() != "unreachable") {
+        usable_somewhere.insert(link.provider());
+      }
+    }
+  }
+
   for (v1::ProviderStatus& provider : *health->status.mutable_providers()) {
     const Attempts attempts = AttemptsOf(health->attempts, provider.name(), nullptr);
     const bool any_open = !provider.unreachable_from().empty() || !provider.failing_models().empty();
     provider.set_attempts(attempts.all);
     provider.set_failed_attempts(attempts.failed);
     provider.set_health(provider.enabled() ? HealthOf(attempts, any_open) : "disabled");
+
+    const bool unreachable = !provider.unreachable_from().empty() && !usable_somewhere.contains(provider.name());
+    if (provider.health() == "failing" && attempts.all == 0 && !unreachable && provider.failing_models().empty()) {
+      provider.set_health("degraded");  // Only some nodes have lost it.
+    }
+    traffic::ExplainProblems(unreachable, &provider);
   }
 }
 
@@ -152,7 +171,10 @@ void TrafficCalls::FindHealth(bool models, Reply<ClusterHealth> reply) {
 }
 
 void TrafficCalls::HandleForCluster(const v1::GetProviderStatusRequest& r, Reply<v1::GetProviderStatusResponse> reply) {
-  FindHealth(r.models(), [reply = std::move(reply)](absl::StatusOr<ClusterHealth> health) mutable {
+  FindHealth(r.models(), [r, reply = std::move(reply)](absl::StatusOr<ClusterHealth> health) mutable {
+    if (health.ok() && !r.by_node()) {
+      health->status.clear_by_node();
+    }
     health.ok() ? reply(std::move(health->status)) : reply(health.status());
   });
 }

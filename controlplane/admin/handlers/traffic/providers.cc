@@ -3,6 +3,8 @@
 
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/admin/usage/provider_problems.h"
+#include "controlplane/admin/usage/recent_traffic.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "controlplane/service/on_worker.h"
 #include "shared/protojson/protojson.h"
@@ -42,10 +44,14 @@ absl::Status ListProviders(const config::Config& config, store::Reader& reader, 
 void FillSeen(const config::Config& config, bool models, Status* out) {
   v1::DataPlaneCall call;
   call.mutable_list_providers()->set_with_models(models);
+  call.mutable_list_providers()->set_with_causes(true);
   const auto json = traffic::CallDataPlane(config, call);
   Status seen;
   if (!json.ok() || !protojson::FromJsonText(*json, &seen).ok()) {
     return;
+  }
+  if (seen.has_served_models() || seen.providers().empty()) {
+    out->set_served_models(seen.served_models());
   }
   for (v1::ProviderStatus& provider : *out->mutable_providers()) {
     for (v1::ProviderStatus& one : *seen.mutable_providers()) {
@@ -53,6 +59,14 @@ void FillSeen(const config::Config& config, bool models, Status* out) {
         provider.MergeFrom(one);
       }
     }
+  }
+}
+
+void FillTrafficAndProblems(const std::string& path, int64_t unix_ms, Status* out) {
+  // Without a readable log the rates stay unset, and the rest is true all the same.
+  traffic::FillRecentTraffic(path, unix_ms * 1000, out).IgnoreError();
+  for (v1::ProviderStatus& provider : *out->mutable_providers()) {
+    traffic::ExplainProblems(traffic::IsUnreachable(provider), &provider);
   }
 }
 
@@ -72,10 +86,11 @@ void TrafficCalls::Handle(const Caller&, const v1::GetProviderStatusRequest& r, 
           return;
         }
         OnWorker<Status>(worker_, reply,
-                         [path = deps_.traffic_path, &config = *deps_.config, models,
+                         [path = deps_.traffic_path, &config = *deps_.config, &unix_ms = deps_.unix_ms, models,
                           out = *std::move(stored)]() mutable -> absl::StatusOr<Status> {
                            AURORA_RETURN_IF_ERROR(traffic::FillDiscovered(path, &out));
                            FillSeen(config, models, &out);
+                           FillTrafficAndProblems(path, unix_ms(), &out);
                            return std::move(out);
                          });
       },
