@@ -1,11 +1,15 @@
 #include "dataplane/limits/calendar/shared_clock.h"
 
+#include <algorithm>
 #include <cstdlib>
+
+#include "dataplane/limits/ledger/calendar.h"
 
 namespace aurora::calendar {
 namespace {
 
 constexpr Duration kVoteLasts = Duration::Seconds(600);
+constexpr Duration kJustHeard = Duration::Seconds(5);
 
 bool IsDate(int64_t unix_s) {
   return unix_s > 0 && unix_s < (int64_t{1} << 37);
@@ -68,6 +72,15 @@ quota::Moment SharedClock::Correct(const quota::Moment& own) {
 
 Reading SharedClock::Read(const quota::Moment& own) const {
   return {own.unix_seconds, agreed_offset_.has_value() ? own.unix_seconds - OffsetOf(own) + *agreed_offset_ : 0};
+}
+
+bool SharedClock::HearsOtherPeriod(quota::Window window, const quota::Moment& now) const {
+  return std::ranges::any_of(votes_, [&](const auto& hub) {
+    const Vote& vote = hub.second;
+    const int64_t its_time_s = now.unix_seconds - OffsetOf(now) + vote.agreed_offset.value_or(vote.offset);
+    const bool other_period = quota::PeriodAt(window, its_time_s) != quota::PeriodAt(window, now.unix_seconds);
+    return other_period && now.at - vote.heard <= kJustHeard;
+  });
 }
 
 }  // namespace aurora::calendar

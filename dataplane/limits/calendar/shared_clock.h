@@ -32,6 +32,9 @@ class SharedClock {
   // `own` has this node's wall clock.
   quota::Moment Correct(const quota::Moment& own);
   Reading Read(const quota::Moment& own) const;
+  // Returns true if a hub that has just been heard counts in another period. Its frames then lack its counts of the
+  // present one. `now` is a result of Correct.
+  bool HearsOtherPeriod(quota::Window window, const quota::Moment& now) const;
 
  private:
   struct Vote {

@@ -257,6 +257,10 @@ absl::Status BudgetCorrector::Correct(const v1::BudgetUsage& usage, const std::v
   if (!hears_all() || !AwaitHubs(deadline) || !hears_all() || !driver_.ready() || driver_.hub() != nullptr) {
     return Unavailable("the counts of other hubs have not arrived");
   }
+  // All budgets of one report have the same period.
+  if (driver_.clock().HearsOtherPeriod(quota::WindowOf(budgets.front().limit.id))) {
+    return Unavailable("the clock of another hub is in another period; check NTP");
+  }
   bool current = true;
   for (const BudgetStatement& budget : budgets) {
     const int64_t before = BalanceOf(driver_, budget.limit).spent();

@@ -113,6 +113,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // True on one of the nodes that reach each other: it tells operators what all of them see.
   bool speaks() const { return speaks_.load(std::memory_order_relaxed); }
   quota::Counts counts() const;
+  LedgerClock& clock() { return clock_; }
   // From any thread. As remote::Server::HoldsRequests.
   bool HoldsLeafRequests(Instant taken_before) const;
   LeafState leaf_state() const { return IsClient() ? hub_link_.state() : LeafState(); }
@@ -157,7 +158,6 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
 
   // provider_news.cc
   void SendHint(const health::Hint& hint, bool to_hubs);
-  void OnHint(quota::NodeId from, const health::Hint& hint);
   void OnProviderFrame(quota::NodeId from, std::string_view frame);
   void ReportPeers(const v1::LimitsMembers& members);
 

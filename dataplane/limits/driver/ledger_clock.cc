@@ -49,6 +49,11 @@ void LedgerClock::Hear(quota::NodeId hub, const std::string& frame) {
   }
 }
 
+bool LedgerClock::HearsOtherPeriod(quota::Window window) {
+  const std::lock_guard lock(mu_);
+  return time_ != nullptr && time_->clock().HearsOtherPeriod(window, Now());
+}
+
 absl::Status LedgerClock::ForgetEndedPeriods(TotalsFile& file) {
   std::unique_lock lock(mu_);
   const int64_t now_s = Now().unix_seconds;

@@ -33,16 +33,6 @@ void Driver::SendHint(const health::Hint& hint, bool to_hubs) {
   }
 }
 
-void Driver::OnHint(quota::NodeId from, const health::Hint& hint) {
-  const bool from_leaf = !known_.contains(from);
-  if (!leaf_ && (from_leaf ? hints_from_leaves_ : hints_from_hubs_).Pass(hint, uv::Loop::Now())) {
-    SendHint(hint, from_leaf);
-  }
-  if (options_.on_hint) {
-    options_.on_hint(hint);
-  }
-}
-
 void Driver::SendReport(quota::NodeId to, std::string report) {
   (void)mailbox_.Post([this, to, frame = WrapReport(std::move(report))]() mutable {
     if (control_ != nullptr) {
@@ -53,7 +43,13 @@ void Driver::SendReport(quota::NodeId to, std::string report) {
 
 void Driver::OnProviderFrame(quota::NodeId from, std::string_view frame) {
   if (const std::optional<health::Hint> hint = DecodeHint(frame)) {
-    OnHint(from, *hint);
+    const bool from_leaf = !known_.contains(from);
+    if (!leaf_ && (from_leaf ? hints_from_leaves_ : hints_from_hubs_).Pass(*hint, uv::Loop::Now())) {
+      SendHint(*hint, from_leaf);
+    }
+    if (options_.on_hint) {
+      options_.on_hint(*hint);
+    }
   } else if (const std::optional<SessionRows> rows = DecodeSessions(frame)) {
     sessions_.Receive(from, *rows);
   } else if (const std::optional<std::string> report = UnwrapReport(frame); report && options_.on_report) {

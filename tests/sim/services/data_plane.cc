@@ -260,7 +260,8 @@ bool DataPlane::AwaitHubs(uint32_t hubs) {
   for (int waited = 0; waited < 3000 && !keeper_.IsConfirmed(frame); waited += 10) {
     world_.scheduler.Sleep(10);
   }
-  return *node_.alive && heard_all && hears_all() && keeper_.IsConfirmed(frame);
+  const bool confirmed = *node_.alive && heard_all && hears_all() && keeper_.IsConfirmed(frame);
+  return confirmed && !time_.clock().HearsOtherPeriod(quota::Window::kMonth, Now());
 }
 
 // These are the steps of limits::BudgetCorrector for a budget that covers all requests.

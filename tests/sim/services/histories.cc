@@ -119,6 +119,25 @@ std::string StartWithClockAhead(World& world) {
   return ExpectSpent(world.nodes[2], 10);
 }
 
+// Neither hub can tell whose clock is right, so one of them confirms frames without its counts of this month.
+std::string TwoHubsStartInDifferentMonths(World& world) {
+  Node& ahead = world.nodes[0];
+  world.SetCutOff(world.nodes[2], /*cut_off=*/true);
+  world.scheduler.Run(6000);
+  world.CreateBudget(ahead);
+  world.scheduler.Run(40);
+  world.Kill(world.nodes[1]);
+  world.Serve(ahead, 6);
+  world.scheduler.Run(2000);
+
+  world.SetClock(ahead, 35);
+  world.Kill(ahead);
+  world.Start(ahead);
+  world.Start(world.nodes[1]);
+  world.scheduler.Run(15'000);
+  return HealAndCheck(world);
+}
+
 std::string AllClocksCorrected(World& world) {
   ClockAhead(world);
   for (const int64_t days : {35, 0}) {
@@ -245,6 +264,7 @@ std::vector<std::pair<std::string, std::string>> RunScenarios() {
       {"a disk is lost just after a repricing", run(LostRepricing)},
       {"a clock jumps 35 days ahead", run(ClockAhead)},
       {"a hub starts with its clock 35 days ahead", run(StartWithClockAhead)},
+      {"two hubs start in different months", run(TwoHubsStartInDifferentMonths)},
       {"all clocks jump ahead and are corrected", run(AllClocksCorrected)},
       {"the first hub is cut off after a bad change", run(RevertWithoutFirstHub)},
   };
