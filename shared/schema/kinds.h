@@ -35,6 +35,7 @@ inline constexpr std::string_view kAdminToken = "AdminToken";
 inline constexpr std::string_view kStoredObject = "StoredObject";
 inline constexpr std::string_view kObjectKey = "ObjectKey";
 inline constexpr std::string_view kPlaceholderKey = "PlaceholderKey";
+inline constexpr std::string_view kPersonalKeys = "PersonalKeys";
 inline constexpr std::string_view kSignOut = "SignOut";
 
 struct KindNames {
@@ -128,6 +129,7 @@ inline constexpr std::array kKindTable = {
     NotInFiles(kStoredObject),
     NotInFiles(kObjectKey),
     NotInFiles(kPlaceholderKey),
+    NotInFiles(kPersonalKeys),
     NotInFiles(kSignOut),
 };
 

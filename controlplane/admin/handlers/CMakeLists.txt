@@ -3,7 +3,7 @@ aurora_module(admin_handlers PCH messages
        access/method_table.cc access/serve.cc access/sign_out.cc access/token_book.cc
        audit/log.cc audit/pages.cc audit/teach.cc audit/verify.cc
        backup/cluster_nodes.cc backup/key_check.cc backup/responder.cc backup/scheduler.cc
-       budgets/credits.cc
+       access/personal_keys.cc budgets/credits.cc
        changes/calls.cc changes/recorder.cc changes/repricer.cc
        changes/undo.cc changes/view.cc
        handlers.cc handlers_backup.cc

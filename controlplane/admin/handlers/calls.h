@@ -38,6 +38,7 @@ class AccessCalls {
   void Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r, Reply<v1::DeactivateAuthKeyResponse> reply);
   void Handle(const Caller& c, const v1::RotateAuthKeyRequest& r, Reply<v1::RotateAuthKeyResponse> reply);
   void Handle(const Caller& c, const v1::DeleteAuthKeyRequest& r, Reply<v1::DeleteAuthKeyResponse> reply);
+  void Handle(const Caller& c, const v1::RecordPersonalKeyRequest& r, Reply<v1::RecordPersonalKeyResponse> reply);
   void Handle(const Caller& c, const v1::SignOutPersonRequest& r, Reply<v1::SignOutPersonResponse> reply);
 
  private:

@@ -14,6 +14,7 @@
   X(DeleteEntity) X(ListGuardrailTypes) X(Apply) X(GetSyncStatus) X(ListSyncConflicts) X(CreateBackup) \
   X(ListBackups) X(VerifyBackup) X(RestoreBackup) X(DeleteBackup) X(DownloadBackup) X(VerifySync) \
   X(GetFailoverStatus) X(TransferLeadership) X(DrainNode) X(UndrainNode) X(AddVoters) X(RemoveVoters) \
+  X(RecordPersonalKey) \
   X(TestWebhook) X(ListMcpTools) X(SignOutPerson) X(ListChanges) X(UndoChange) X(PlanChange) \
   X(UnsafeRecover) X(ListAdminTokens) X(GetAdminToken) X(CreateAdminToken) X(RotateAdminToken) X(RevokeAdminToken) \
   X(ListKeyUsage) X(ListTeams) X(ListFindings) X(ListServedModels) \

@@ -13,6 +13,7 @@
 #include "controlplane/policy/kinds/placeholder_key.h"
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/kinds/secrets.h"
+#include "controlplane/policy/kinds/personal_keys.h"
 #include "controlplane/policy/kinds/sign_out.h"
 #include "controlplane/policy/kinds/spending.h"
 #include "controlplane/policy/kinds/stored_object.h"
@@ -195,6 +196,7 @@ constexpr std::array kAllKinds = {
     Own(schema::kStoredObject, ResolveStoredObject),
     Own(schema::kObjectKey, ResolveObjectKey),
     Own(schema::kPlaceholderKey, ResolvePlaceholderKey),
+    Own(schema::kPersonalKeys, ResolvePersonalKeys),
     Own(schema::kSignOut, ResolveSignOut),
     KindOf<GuardrailRules>(ResolveGuardrail),
     KindOf<BudgetRules>(NewestWith<BudgetRules>),

@@ -19,6 +19,7 @@ constexpr std::array kCalls = {
     CallRule{"DeactivateAuthKey", kWrite, true},
     CallRule{"RotateAuthKey", kWrite, true},
     CallRule{"DeleteAuthKey", kWrite, true},
+    CallRule{"RecordPersonalKey", kWrite},
     CallRule{"SignOutPerson", kWrite},
 
     CallRule{"ListProviders", kRead},

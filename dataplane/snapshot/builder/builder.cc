@@ -55,6 +55,7 @@ constexpr std::array kKindParts = {
     KindPart{schema::kMcpServer, Part::kCatalog},     KindPart{schema::kWebhook, Part::kCatalog},
     KindPart{schema::kCapacity, Part::kCatalog},      KindPart{schema::kAdminToken, Part::kNone},
     KindPart{schema::kStoredObject, Part::kObjects},  KindPart{schema::kObjectKey, Part::kObjectKeys},
+    KindPart{schema::kPersonalKeys, Part::kNone},
     KindPart{schema::kSignOut, Part::kSignOuts},     KindPart{schema::kPlaceholderKey, Part::kGuards},
 };
 static_assert(schema::HasRowPerKind(kKindParts, &KindPart::kind, schema::AnyKind),
