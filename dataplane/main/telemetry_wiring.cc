@@ -161,7 +161,8 @@ absl::Status ExportWiring::Start(const config::Config& config, std::string_view 
   records::Exporter::Options options;
   options.backlog = {.state_dir = config.storage.state_dir,
                      .node_id = config.cluster.node_id,
-                     .content = settings.HasContentIn(config::ExportedContent::kRecords)};
+                     .content = settings.HasContentIn(config::ExportedContent::kRecords),
+                     .keys_of_tokens = people::KeysOfTokens(config.server.jwt)};
   options.resource = ResourceFrom(config, version);
   options.interval = std::min(options.interval, settings.batch_delay);
   options.timeout = settings.timeout;

@@ -30,6 +30,8 @@ inline constexpr std::string_view kRateLimit = "RateLimit";
 inline constexpr std::string_view kMcpServer = "McpServer";
 inline constexpr std::string_view kWebhook = "Webhook";
 inline constexpr std::string_view kCapacity = "Capacity";
+inline constexpr std::string_view kTeam = "Team";
+inline constexpr std::string_view kPersonBlock = "PersonBlock";
 inline constexpr std::string_view kApplySet = "ApplySet";
 inline constexpr std::string_view kAdminToken = "AdminToken";
 inline constexpr std::string_view kStoredObject = "StoredObject";
@@ -124,6 +126,9 @@ inline constexpr std::array kKindTable = {
              {"scope", "@", "name"}, TeamAccess::kByScope, References::kScope},
     KindInfo{{kSessionCap, "session-caps", "session_caps", "session-caps"}, KindCalls::kShared, 86,
              {"scope", "", ""}, TeamAccess::kByScope, References::kScope},
+    KindInfo{{kTeam, "teams", "teams", "teams"}, KindCalls::kShared, 55,
+             {"path", "", ""}, TeamAccess::kByScope, References::kNames},
+    NotInFiles(kPersonBlock),
     NotInFiles(kApplySet),
     NotInFiles(kAdminToken),
     NotInFiles(kStoredObject),

@@ -71,6 +71,13 @@ struct UsageRow {
   int64_t rescue = 0;                // usage_attempts.h; it has no column
 };
 
+// Whether the request has used something for which there was no price, so that its cost is unknown and not 0.
+inline bool IsUnpriced(const UsageRow& row) {
+  const bool used_tokens = row.input_tokens > 0 || row.output_tokens > 0;
+  const bool used_units = row.images > 0 || row.speech_characters > 0 || row.audio_seconds > 0;
+  return row.cost_source == 0 && (used_tokens || used_units);
+}
+
 // A cost_source beyond those of CostSource: the response cache gave the answer, so there was no cost.
 inline constexpr int64_t kCostOfCacheHit = 4;
 inline constexpr int64_t kCostOfEstimate = 6;

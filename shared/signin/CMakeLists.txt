@@ -1,1 +1,1 @@
-aurora_module(signin SOURCES messages.cc person.cc record.cc tokens.cc DEPS aurora::base aurora::crypto)
+aurora_module(signin SOURCES messages.cc person.cc record.cc sign_out.cc tokens.cc DEPS aurora::base aurora::crypto)

@@ -53,6 +53,20 @@ std::string PersonSegment(std::string_view name) {
   return ShortenSegment(std::move(segment), kPersonBytesMax);
 }
 
+std::string PersonPath(std::string_view key_path, std::string_view segment) {
+  constexpr size_t kPathMax = 128;  // nodes of every release must give a person the same path
+  std::string path = std::string(key_path == "/" ? "" : key_path) + "/";
+  if (segment.empty() || path.size() + std::min(segment.size(), kHashMarkSize) > kPathMax) {
+    return "";
+  }
+  path += ShortenSegment(std::string(segment), kPathMax - path.size());
+  return path;
+}
+
+std::string SegmentOfPath(std::string_view path) {
+  return Utf8ToLower(path.substr(path.rfind('/') + 1));
+}
+
 uint64_t StableHash(std::string_view text) {
   const crypto::Digest digest = crypto::Sha256Of(text);
   uint64_t hash = 0;

@@ -17,6 +17,11 @@ inline constexpr size_t kHashMarkSize = 17;  // "~" and hex digits
 std::string PersonSegment(std::string_view name);
 // Requires: `bytes_max` is at least kHashMarkSize, or the segment fits.
 std::string ShortenSegment(std::string segment, size_t bytes_max);
+// The user path of a person below that of a key: "/team" and "ann" give "/team/ann". "": `segment` is empty, or the
+// path would not fit a usage row.
+std::string PersonPath(std::string_view key_path, std::string_view segment);
+// The last segment of a user path in lower case, as a person of that name has it.
+std::string SegmentOfPath(std::string_view path);
 // The first 8 bytes of the text's SHA-256. It is the same on every node.
 uint64_t StableHash(std::string_view text);
 

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -18,6 +20,9 @@ struct Session {
   // sign-in, so every later sign-out ends them whatever the clocks say.
   int64_t since_ms = 0;
 
+  // For a person whom a key or an application names. A block applies to them, and a sign-out does not.
+  static Session WithoutSignIn(uint64_t person) { return {person, 0, INT64_MAX}; }
+
   static void Fields(auto& self, auto& field) { field(self.person, self.id, self.since_ms); }
 };
 
@@ -30,8 +35,17 @@ struct SignOut {
   }
 };
 
+// The id of a PersonBlock is the person's segment, followed by the path to which the block is limited.
+inline std::string_view PersonOfBlock(std::string_view id) {
+  return id.substr(0, id.find('/'));
+}
+
 struct SignOuts {
   absl::flat_hash_map<uint64_t, std::shared_ptr<const SignOut>> by_person;
+  absl::flat_hash_map<uint64_t, std::vector<std::string>> blocks;  // by person: the ids of their active PersonBlocks
+
+  // Whether the person may not use a key with this user path.
+  bool Blocks(uint64_t person, std::string_view key_path) const;
 
   bool Ends(const Session& session) const {
     const auto found = by_person.find(session.person);

@@ -10,8 +10,8 @@ int VerifyPinnedKey(X509_STORE_CTX* check, void* wanted) {
   unsigned char* encoded = nullptr;
   const int size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(X509_STORE_CTX_get0_cert(check)), &encoded);
   std::string digest(SHA256_DIGEST_LENGTH, '\0');
-  const bool hashed =
-      size > 0 && SHA256(encoded, static_cast<size_t>(size), reinterpret_cast<unsigned char*>(digest.data())) != nullptr;
+  const bool hashed = size > 0 && SHA256(encoded, static_cast<size_t>(size),
+                                         reinterpret_cast<unsigned char*>(digest.data())) != nullptr;
   OPENSSL_free(encoded);
 
   if (hashed && digest == *static_cast<const std::string*>(wanted)) {

@@ -31,6 +31,8 @@ class AccessCalls {
   void Handle(const Caller& c, const v1::RotateAdminTokenRequest& r, Reply<v1::RotateAdminTokenResponse> reply);
   void Handle(const Caller& c, const v1::RevokeAdminTokenRequest& r, Reply<v1::RevokeAdminTokenResponse> reply);
   void Handle(const Caller& c, const v1::WhoAmIRequest& r, Reply<v1::WhoAmIResponse> reply);
+  void Handle(const Caller& c, const v1::BlockPersonRequest& r, Reply<v1::BlockPersonResponse> reply);
+  void Handle(const Caller& c, const v1::UnblockPersonRequest& r, const Reply<v1::UnblockPersonResponse>& reply);
   void Handle(const Caller& c, const v1::ListAuthKeysRequest& r, Reply<v1::ListAuthKeysResponse> reply);
   void Handle(const Caller& c, const v1::GetAuthKeyRequest& r, Reply<v1::GetAuthKeyResponse> reply);
   void Handle(const Caller& c, const v1::CreateAuthKeyRequest& r, Reply<v1::CreateAuthKeyResponse> reply);
@@ -204,6 +206,8 @@ class TrafficCalls {
   void Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v1::ListKeyUsageResponse> reply);
   void Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::ListTeamsResponse> reply);
   void Handle(const Caller& c, const v1::ListFindingsRequest& r, Reply<v1::ListFindingsResponse> reply);
+  void Handle(const Caller& c, const v1::ListPeopleRequest& r, Reply<v1::ListPeopleResponse> reply);
+  void Handle(const Caller& c, const v1::GetPersonRequest& r, Reply<v1::GetPersonResponse> reply);
 
   // What this node knows itself; Handle asks all nodes.
   void Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply);

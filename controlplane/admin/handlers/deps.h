@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -17,6 +18,10 @@
 #include "controlplane/policy/store/store.h"
 #include "shared/base/time.h"
 #include "shared/config/config.h"
+
+namespace aurora::people {
+class DirectoryReader;
+}
 
 namespace aurora::traffic {
 class Worker;
@@ -59,6 +64,7 @@ class FailureWatch;
 class ReferenceFinder;
 class Rehearsal;
 class Services;
+class UsageKeeper;
 
 struct Deps {
   store::Store* store = nullptr;
@@ -66,7 +72,7 @@ struct Deps {
   Enforcement enforcement;
   std::function<NodeFacts()> facts;
   std::function<int64_t()> unix_ms;
-  ClusterApi* cluster = nullptr;  // null: clustering is off
+  ClusterApi* cluster = nullptr;        // null: clustering is off
   EnrollmentApi* enrollment = nullptr;  // null: clustering is off
   // Sends a test event to the webhook of this name. May be empty.
   std::function<void(const std::string& name, Reply<v1::TestWebhookResponse> reply)> test_webhook;
@@ -75,10 +81,12 @@ struct Deps {
   std::string totals_path;        // usage_totals.db; "" = what nodes of version 0.2 have served is not kept
   std::string audit_copies_path;  // audit_copies.db; "" = the audit logs of other nodes are not kept
   std::string policy_path;  // aurora.db, opened read-only beside the store; "" = nobody is warned of missing names
-  ReferenceFinder* references = nullptr;  // set by Handlers
-  BudgetReconciler* budgets = nullptr;    // set by Handlers
-  ChangeKeeper* changes = nullptr;        // set by Handlers
-  FailureWatch* failures = nullptr;       // set by Handlers
+  ReferenceFinder* references = nullptr;                         // set by Handlers
+  BudgetReconciler* budgets = nullptr;                           // set by Handlers
+  ChangeKeeper* changes = nullptr;                               // set by Handlers
+  FailureWatch* failures = nullptr;                              // set by Handlers
+  UsageKeeper* usage = nullptr;                                  // set by Handlers
+  std::shared_ptr<people::DirectoryReader> directory = nullptr;  // set by Handlers; for the store's thread
   backup::BackupThread* backups = nullptr;
   std::string backup_dir;
   Rehearsal* rehearsal = nullptr;  // not null: writes are only planned, and must have no other effect either

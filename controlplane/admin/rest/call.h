@@ -73,6 +73,7 @@ std::span<const Route> ImportRoutes();
 std::span<const Route> TokenRoutes();
 std::span<const Route> AuditRoutes();
 std::span<const Route> ChangeRoutes();
+std::span<const Route> PeopleRoutes();
 std::span<const Route> DependentRoutes();
 
 inline constexpr std::string_view kPlanPrefix = "/admin/api/v1/plan/";

@@ -88,6 +88,8 @@ struct Filter {
   std::string alias;
   bool only_failed = false;
   std::string tag = {};
+  std::string person = {};                  // the last segment of the path, in lower case
+  std::vector<std::string> namesakes = {};  // paths that end in it and are not the person's
 
   bool Matches(const Cell& cell) const;
 };

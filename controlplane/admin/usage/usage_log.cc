@@ -107,7 +107,7 @@ void RowAdder::Add(const schema::UsageRow& row) {
     n[sums::kErrors] = cell.failed ? 1 : 0;
     n[sums::kRejected] = row.outcome == "rejected" || (row.outcome == "rate_limited" && row.attempts == 0) ? 1 : 0;
     n[sums::kProviderErrors] = n[sums::kFailedAttempts] = provider_failed ? 1 : 0;
-    n[sums::kUnpriced] = row.cost_source == 0 && (row.input_tokens > 0 || row.output_tokens > 0) ? 1 : 0;
+    n[sums::kUnpriced] = schema::IsUnpriced(row) ? 1 : 0;
     if (row.cost_source == schema::kCostOfEstimate) {
       n[sums::kEstimated] = 1;
       n[sums::kEstimatedCostNanoUsd] = n[sums::kCostNanoUsd];

@@ -105,6 +105,10 @@ v1::ChangedRow DescribeRow(std::string_view kind, std::string_view id, const Row
     row.set_permanent("admin tokens and sign-outs are never undone");
     return row;
   }
+  if (kind == schema::kPersonBlock) {
+    row.set_permanent("use aurora-ctl people block or unblock instead");
+    return row;
+  }
   *row.mutable_version() = AddedDot(before.row.version, after.row.version);
   row.set_before_digest(SettingsDigest(kind, before));
   row.set_after_digest(SettingsDigest(kind, after));

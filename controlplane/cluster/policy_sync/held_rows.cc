@@ -46,7 +46,7 @@ v1::Revocation RevocationOf(const replication::RowRef& ref, const replication::R
   }
   if (ref.kind == schema::kAuthKey) {
     AddExpiries<v1::AuthKeySpec>(row, revocation);
-  } else {
+  } else if (ref.kind == schema::kAdminToken) {
     AddExpiries<v1::AdminTokenSpec>(row, revocation);
   }
   return revocation;
@@ -55,7 +55,8 @@ v1::Revocation RevocationOf(const replication::RowRef& ref, const replication::R
 }  // namespace
 
 bool HeldRows::CanRevoke(std::string_view kind) {
-  return kind == schema::kAuthKey || kind == schema::kAdminToken || kind == schema::kSignOut;
+  return kind == schema::kAuthKey || kind == schema::kAdminToken || kind == schema::kSignOut ||
+         kind == schema::kPersonBlock;
 }
 
 bool HeldRows::Add(const replication::WireRow& wire) {

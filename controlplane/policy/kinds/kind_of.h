@@ -50,7 +50,9 @@ constexpr Kind KindOf(ResolveFunction resolve) {
       return Rules::Loosens(static_cast<const Spec&>(before), static_cast<const Spec&>(after));
     };
   }
-  if constexpr (kInfo.team == schema::TeamAccess::kByScope || kInfo.references == schema::References::kScope) {
+  if constexpr (requires(const Spec& spec) { Rules::Scope(spec); }) {
+    kind.scope = [](const Message& entity) { return Rules::Scope(static_cast<const Spec&>(entity)); };
+  } else if constexpr (kInfo.team == schema::TeamAccess::kByScope || kInfo.references == schema::References::kScope) {
     kind.scope = [](const Message& entity) { return std::string(static_cast<const Spec&>(entity).scope()); };
   }
   kind.resolve = resolve;

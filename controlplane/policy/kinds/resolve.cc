@@ -17,6 +17,7 @@
 #include "controlplane/policy/kinds/sign_out.h"
 #include "controlplane/policy/kinds/spending.h"
 #include "controlplane/policy/kinds/stored_object.h"
+#include "controlplane/policy/kinds/team.h"
 #include "controlplane/policy/kinds/webhook.h"
 #include "shared/base/status.h"
 #include "shared/fields/stored_form.h"
@@ -193,12 +194,14 @@ constexpr std::array kAllKinds = {
     Own(schema::kModelOverride, Newest<v1::ModelOverrideSpec>),
     Own(schema::kWorkflowScope, Newest<v1::WorkflowScopeSpec>),
     Own(schema::kApplySet, Newest<v1::ApplySetSpec>),
+    Own(schema::kPersonBlock, ResolvePersonBlock),
     Own(schema::kStoredObject, ResolveStoredObject),
     Own(schema::kObjectKey, ResolveObjectKey),
     Own(schema::kPlaceholderKey, ResolvePlaceholderKey),
     Own(schema::kPersonalKeys, ResolvePersonalKeys),
     Own(schema::kSignOut, ResolveSignOut),
     KindOf<GuardrailRules>(ResolveGuardrail),
+    KindOf<TeamRules>(NewestWith<TeamRules>),
     KindOf<BudgetRules>(NewestWith<BudgetRules>),
     KindOf<ModelBudgetRules>(NewestWith<ModelBudgetRules>),
     KindOf<CreditRules>(NewestWith<CreditRules>),

@@ -85,6 +85,11 @@ absl::Status CheckPersonSource(const v1::AuthKeySpec& spec) {
     return Bad("user_path", Quote(spec.user_path()) + " cannot have people below it; a key with person_header or " +
                                 "person_from_body needs a path such as /team, of at most 110 bytes");
   }
+  const bool could_be_team = spec.user_path().size() < 2 && spec.owner().find('@') == std::string::npos;
+  if (!spec.owner().empty() && (could_be_team || spec.user_path().size() > kPathMax)) {
+    return Bad("owner", Quote(spec.owner()) + " needs a team; give the key a user path such as /team, of at most 110 " +
+                            "bytes. Only an e-mail address needs none");
+  }
   return absl::OkStatus();
 }
 

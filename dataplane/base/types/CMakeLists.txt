@@ -1,2 +1,2 @@
-aurora_module(base_types SOURCES capacity.cc charge.cc decider.cc findings.cc interned_text.cc person.cc request_tags.cc
+aurora_module(base_types SOURCES capacity.cc charge.cc decider.cc findings.cc interned_text.cc request_tags.cc
               DEPS aurora::signin aurora::aws aurora::base aurora::crypto aurora::metrics aurora::provider)

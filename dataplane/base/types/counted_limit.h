@@ -35,6 +35,7 @@ struct CountedLimit {
   uint8_t alert_percent = 0;                // of a budget: operators are told when so much is spent; 0 = never
   bool reject_unpriced = false;             // of a budget: it admits no request whose price is unknown
   bool instance = false;                    // of a default; it has a place only while a request pins it
+  bool people_only = false;                 // of a default: it does not apply to SharedLimits::teams
   std::shared_ptr<const std::string> path;  // whose users share it; null: it is one API key's own
   std::shared_ptr<const BudgetTerms> terms = nullptr;
 
@@ -76,6 +77,7 @@ struct SharedLimits {
   StringMap<std::string> spellings;
   StringMap<std::vector<Credit>> credits;  // of the current periods, by user path, for the instances of defaults
   StringMap<SessionCap> session_caps;      // by key id or user path
+  StringSet teams;                         // the paths of the declared ones
   bool reject_unpriced = false;            // at least one budget does
   bool model_budgets = false;              // there is at least one
 };

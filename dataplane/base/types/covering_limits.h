@@ -27,6 +27,10 @@ inline std::string_view PathOfOwnLimits(const SharedLimits& shared, std::string_
   return spelled == shared.spellings.end() || shared.by_path.contains(path) ? path : spelled->second;
 }
 
+inline bool SkipsTeam(const SharedLimits& shared, const CountedLimit& fallback, std::string_view path) {
+  return fallback.people_only && shared.teams.contains(path);
+}
+
 // Calls `visit(limit, child)` for the limits of `path` and of the paths above it. `child` is empty unless the limit is
 // a default, of which that path has an instance. `final`: no person will be appended to the path.
 template <class Visit>
@@ -35,8 +39,8 @@ void ForEachCovering(const SharedLimits& shared, std::string_view path, bool fin
     const auto found = shared.defaults.empty() ? shared.defaults.end() : shared.defaults.find(parent);
     return found == shared.defaults.end() ? std::span<const CountedLimit>() : std::span(*found->second);
   };
-  if (final) {
-    for (const CountedLimit& limit : defaults_below(path)) {
+  for (const CountedLimit& limit : defaults_below(path)) {
+    if (final && !SkipsTeam(shared, limit, path)) {
       visit(limit, std::string_view());
     }
   }
@@ -49,7 +53,8 @@ void ForEachCovering(const SharedLimits& shared, std::string_view path, bool fin
       }
     }
     for (const CountedLimit& limit : defaults_below(ParentPath(path))) {
-      if (own == shared.by_path.end() || !ReplacesDefault(own->second, limit)) {
+      const bool replaced = own != shared.by_path.end() && ReplacesDefault(own->second, limit);
+      if (!replaced && !SkipsTeam(shared, limit, path)) {
         visit(limit, path);
       }
     }

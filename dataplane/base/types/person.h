@@ -13,11 +13,9 @@
 namespace aurora::model {
 
 using signin::kPersonBytesMax;
+using signin::PersonPath;
 using signin::PersonSegment;
 
 inline constexpr size_t kPersonNameBytesMax = size_t{16} * 1024;  // a request with a longer name is rejected
-
-// "": `segment` is empty, or the path would not fit a usage row.
-std::string PersonPath(std::string_view key_path, std::string_view segment);
 
 }  // namespace aurora::model

@@ -132,6 +132,8 @@ struct AuthKey {
   std::string name;
   std::string user_path;
   std::string person_header;  // in lower case; "": no header names the person of a request
+  std::string owner;          // the segment that its requests add to user_path; "": none, or the path ends in it
+  uint64_t owner_hash = 0;    // as signin::Session::person; 0: it has no owner, or is shared
   NameSet allowed_providers;
   NameSet allowed_models;
   std::vector<std::string> denied_models;  // sorted; a denial takes precedence over allowed_models
@@ -144,6 +146,8 @@ struct AuthKey {
   bool person_from_body = false;
   Priority priority = Priority::kNormal;
   int64_t expires_at_ms = 0;  // Unix ms; 0 = never
+
+  bool MayHavePerson() const { return person_from_body || !person_header.empty() || owner_hash != 0; }
 };
 
 using SecretHash = std::array<uint8_t, 32>;

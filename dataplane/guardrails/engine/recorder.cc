@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dataplane/guardrails/content/events.h"
+#include "dataplane/guardrails/content/excerpt.h"
 #include "dataplane/http/payload/frame.h"
 
 namespace aurora::guard {
@@ -47,7 +48,10 @@ class Recorder::OfResponse final : public steps::ResponseFilter {
 // Media and files are no text.
 void Recorder::SetRequest(std::string_view body) {
   if (body.starts_with('{')) {
-    request_ = body.substr(0, keeper_.bytes_max + kRedactionMargin);
+    request_ = body.size() > keeper_.bytes_max ? ExcerptOfRequest(body, keeper_.bytes_max) : "";
+    if (request_.empty()) {
+      request_ = body.substr(0, keeper_.bytes_max + kRedactionMargin);
+    }
     if (keeper_.transcribe) {
       transcript_ = TranscribeRequest(body, keeper_.bytes_max);
     }

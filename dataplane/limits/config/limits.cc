@@ -170,6 +170,9 @@ std::shared_ptr<model::SharedLimits> Limits::ReadShared() {
       all.insert(all.end(), limits.begin(), limits.end());
     }
   }
+  for (const auto& [path, bytes] : rows_[schema::kTeam]) {
+    shared->teams.insert(path);
+  }
   IndexChildren(*shared);
   return shared->by_key.empty() && shared->by_path.empty() && shared->session_caps.empty() ? nullptr : shared;
 }

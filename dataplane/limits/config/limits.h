@@ -49,7 +49,7 @@ class Limits {
   void Gone(const model::CountedLimits& limits);
   // `change`: 1 for a key that is added, -1 for one that is removed.
   void CountApiKey(const std::string& user_path, int change);
-  // `kind`: Budget, ModelBudget, Credit, SessionCap or RateLimit.
+  // `kind`: Budget, ModelBudget, Credit, SessionCap, RateLimit or Team.
   void ApplyShared(std::string_view kind, std::string_view id, std::optional<std::string_view> spec);
   // True: other credits may apply now, so a new snapshot is needed.
   bool SetTime(int64_t unix_s);

@@ -86,7 +86,9 @@ std::string RecordedPath(const StringMap<int64_t>& keys_on_path, const std::stri
 absl::Status AddBudget(const std::string& bytes, model::SharedLimits& shared) {
   if (v1::BudgetSpec spec; ParseEnabled(bytes, spec)) {
     AURORA_ASSIGN_OR_RETURN(const model::LimitWindow window, WindowOfBudget(spec));
-    AddBudgetOf(spec, window, spec.scope(), shared).reject_unpriced = spec.reject_unpriced();
+    model::CountedLimit& budget = AddBudgetOf(spec, window, spec.scope(), shared);
+    budget.reject_unpriced = spec.reject_unpriced();
+    budget.people_only = spec.people_only();
     shared.reject_unpriced = shared.reject_unpriced || spec.reject_unpriced();
   }
   return absl::OkStatus();

@@ -19,14 +19,6 @@ namespace {
 constexpr std::string_view kChallenge = "WWW-Authenticate: Bearer\r\nx-should-retry: false\r\n";
 constexpr std::string_view kRenewToken = "WWW-Authenticate: Bearer\r\n";
 
-Rejected CheckSignOut(const model::Snapshot& snapshot, const signin::Session& session) {
-  if (snapshot.sign_outs == nullptr || !snapshot.sign_outs->Ends(session)) {
-    return std::nullopt;
-  }
-  constexpr policy::AuthError kError = policy::AuthError::kSignedOut;
-  return Rejection{{401, policy::CodeOf(kError), policy::MessageOf(kError), ""}, model::Outcome::kRejected, kChallenge};
-}
-
 model::Limited LimitedBy(const charges::Refusal& refusal) {
   if (refusal.unconfirmed) {
     return model::Limited::kUnconfirmed;
@@ -58,6 +50,20 @@ Rejected CheckKey(const model::Snapshot* snapshot, const model::SecretHash& hash
     return std::nullopt;
   }
   return Rejection{{401, policy::CodeOf(error), policy::MessageOf(error), ""}, model::Outcome::kRejected, kChallenge};
+}
+
+Rejected CheckPerson(const model::Snapshot& snapshot, const signin::Session& session, std::string_view key_path) {
+  if (snapshot.sign_outs == nullptr || session.person == 0) {
+    return std::nullopt;
+  }
+  if (snapshot.sign_outs->Blocks(session.person, key_path)) {
+    return Forbidden("person_blocked", "An administrator has blocked this person. Ask them to lift the block.");
+  }
+  if (!snapshot.sign_outs->Ends(session)) {
+    return std::nullopt;
+  }
+  constexpr policy::AuthError kError = policy::AuthError::kSignedOut;
+  return Rejection{{401, policy::CodeOf(kError), policy::MessageOf(kError), ""}, model::Outcome::kRejected, kChallenge};
 }
 
 inline Rejected Admission::CheckReadiness() const {
@@ -136,7 +142,7 @@ Rejected Admission::AuthenticateIssued(const policy::ClientSecret* secret, Calle
   if (Rejected rejected = CheckKey(snapshot_.get(), secret->key, environment_.unix_us)) {
     return rejected;
   }
-  if (Rejected rejected = CheckSignOut(*snapshot_, secret->sign_in)) {
+  if (Rejected rejected = CheckPerson(*snapshot_, secret->sign_in, snapshot_->FindKey(secret->key)->key->user_path)) {
     return rejected;
   }
 
@@ -158,7 +164,7 @@ Rejected Admission::CheckCredential() const {
     return rejected;
   }
   if (environment_.unix_us / 1000 < token_ends_ms_) {
-    return CheckSignOut(*environment_.snapshot, sign_in_);
+    return CheckPerson(*environment_.snapshot, sign_in_, key().user_path);
   }
   return Rejection{{401, policy::CodeOf(policy::AuthError::kTokenRefused), "The token has expired.", ""},
                    model::Outcome::kRejected,
@@ -353,7 +359,7 @@ bool Admission::StillAllowed(const model::AuthKey& latest_key, const model::Cata
 }
 
 Rejected Admission::Recheck(const model::Snapshot& latest, const policy::Target* target) const {
-  if (const Rejected rejected = CheckSignOut(latest, sign_in_)) {
+  if (const Rejected rejected = CheckPerson(latest, sign_in_, key().user_path)) {
     return Rejection{rejected->error, model::Outcome::kCancelled, rejected->headers};
   }
   const uint8_t shard = key_hash()[0];

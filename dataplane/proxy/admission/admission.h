@@ -75,6 +75,8 @@ struct Demand {
 
 // Checks a key that was valid earlier against a snapshot, which may be null.
 Rejected CheckKey(const model::Snapshot* snapshot, const model::SecretHash& hash, int64_t unix_us);
+// Checks that the session has not ended, and that its person is not blocked from a key of this path.
+Rejected CheckPerson(const model::Snapshot& snapshot, const signin::Session& session, std::string_view key_path);
 
 // What happens to a target without a price. Once a workflow has begun, the targets must keep their positions.
 enum class Unpriced : uint8_t { kRemove, kReject };

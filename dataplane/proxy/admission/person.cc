@@ -13,7 +13,13 @@ Rejected Admission::IdentifyPerson(const Caller& caller, std::string_view in_hea
   if (caller.by_claim) {
     person_ = Person::kUnclaimed;
     SetPerson(caller.user, record);
-    return std::nullopt;
+    return CheckPerson(*snapshot_, sign_in_, key().user_path);
+  }
+  // The tokens that map to a key are other people's, whoever owns it.
+  if (key().owner_hash != 0 && caller.token == nullptr) {
+    sign_in_ = signin::Session::WithoutSignIn(key().owner_hash);
+    SetPerson(key().owner, record);
+    return CheckPerson(*snapshot_, sign_in_, key().user_path);
   }
   if (Rejected rejected = NamePerson(in_header, record)) {
     return rejected;
@@ -49,8 +55,14 @@ Rejected Admission::NamePerson(std::string_view name, model::UsageRecord& record
   if (name.size() > model::kPersonNameBytesMax) {
     return ClientError(400, "invalid_person", "The name of the person is longer than 16384 bytes.");
   }
-  SetPerson(model::PersonSegment(name), record);
-  return std::nullopt;
+  const std::string segment = model::PersonSegment(name);
+  if (segment.empty()) {
+    return std::nullopt;
+  }
+  sign_in_ = signin::Session::WithoutSignIn(signin::StableHash(segment));
+  SetPerson(segment, record);
+  // A block may have arrived while the body was being read.
+  return CheckPerson(environment_.snapshot == nullptr ? *snapshot_ : *environment_.snapshot, sign_in_, key().user_path);
 }
 
 void Admission::SetPerson(std::string_view segment, model::UsageRecord& record) {

@@ -87,7 +87,7 @@ Rejected Intake::AdmitEarly(const http::Head& head, const heads::Match& match) {
     return rejected;
   }
   admission::AddClientTags(head.all(), s_.record().tags);
-  if (caller.by_claim || caller.key->person_from_body || !caller.key->person_header.empty()) [[unlikely]] {
+  if (caller.by_claim || caller.key->MayHavePerson()) [[unlikely]] {
     Rejected unnamed = s_.admission.IdentifyPerson(caller, head.all(), s_.record());
     s_.request.KeepPerson(caller.key->person_header, s_.admission.awaits_person());
     if (unnamed) {

@@ -361,7 +361,15 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
     dialect::AppendUnescaped(person, tree.root()["user"].text());
   }
   Judged judged;
-  judged.person = model::PersonPath(key->user_path, model::PersonSegment(person));
+  const std::string segment = person.empty() ? key->owner : model::PersonSegment(person);
+  judged.person = model::PersonPath(key->user_path, segment);
+  const auto session = signin::Session::WithoutSignIn(signin::StableHash(segment));
+  if (const admission::Rejected blocked = admission::CheckPerson(*loop.snapshot, session, key->user_path)) {
+    out.result = "rejected: the person is blocked";
+    out.status = blocked->error.status;
+    out.code = blocked->error.code;
+    return out;
+  }
   if (asked.path == "/mcp" || asked.path.starts_with("/mcp/")) {
     ExplainToolCall(loop, context, *key, asked, judged, out);
     return out;

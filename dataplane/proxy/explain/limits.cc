@@ -28,7 +28,7 @@ State StateOf(const exchange::Context& loop, const model::CountedLimit& limit, s
 
 std::vector<State> OfKey(const exchange::Context& loop, const model::AuthKey& key, std::string_view person) {
   std::vector<State> out;
-  const std::string path = model::PersonPath(key.user_path, model::PersonSegment(person));
+  const std::string path = model::PersonPath(key.user_path, person.empty() ? key.owner : model::PersonSegment(person));
   if (charges::Hold* const hold = loop.charges->Begin(*loop.snapshot, key, true, {path}); hold != nullptr) {
     for (const model::CountedLimit* limit : hold->limits) {
       out.push_back(StateOf(loop, *limit, limit->path == nullptr ? std::string_view(key.id) : ""));

@@ -96,7 +96,7 @@ std::optional<Caller> Judge(const http::Head& head, const exchange::Context& con
   if (rejected) {
     return std::nullopt;
   }
-  if (known.by_claim || !admission.key().person_header.empty()) {
+  if (known.by_claim || admission.key().MayHavePerson()) {
     model::UsageRecord unused;
     (void)admission.IdentifyPerson(known, head.all(), unused);  // the node that serves the request reports an error
   }

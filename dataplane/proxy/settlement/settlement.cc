@@ -5,6 +5,7 @@
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/charge.h"
+#include "dataplane/base/types/person.h"
 #include "shared/base/check.h"
 
 namespace aurora::settlement {
@@ -28,6 +29,9 @@ void Settlement::Attribute(const admission::Caller& caller, bool authenticated) 
       return;
     }
     environment_.next_refusal_row = environment_.now + kBetweenRejectedRows;
+    if (!caller.key->owner.empty()) {
+      record_.user_path = model::PersonPath(caller.key->user_path, caller.key->owner);
+    }
   }
   record_.metered = true;
 }

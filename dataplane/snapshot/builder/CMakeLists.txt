@@ -5,5 +5,5 @@ aurora_module(snapshot_builder
   DEPS aurora::snapshot_cloud_auth aurora::httpclient aurora::base_types aurora::limits_config aurora::config
        aurora::crypto aurora::guardrails_engine aurora::guardrails_config aurora::routing_mcp aurora::objects_registry
        aurora::guardrails_remote_cache
-  PRIVATE_DEPS aurora::catalog aurora::schema aurora::sqlite aurora::proto aurora::http aurora::uv
+  PRIVATE_DEPS aurora::people aurora::catalog aurora::schema aurora::sqlite aurora::proto aurora::http aurora::uv
        aurora::fields aurora::openid aurora::json Threads::Threads)

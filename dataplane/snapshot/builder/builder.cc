@@ -33,6 +33,7 @@ enum class Part : uint8_t {
   kObjects,
   kObjectKeys,
   kSignOuts,
+  kBlocks,
   kCatalog,  // the row is kept in rows_, where BuildCatalog reads it
   kGuards,   // the same, and the guardrails are compiled again
   kNone,     // only the control plane uses the kind
@@ -52,6 +53,7 @@ constexpr std::array kKindParts = {
     KindPart{schema::kModelBudget, Part::kLimits},    KindPart{schema::kCredit, Part::kLimits},
     KindPart{schema::kSessionCap, Part::kLimits},     KindPart{schema::kCatalog, Part::kModelFacts},
     KindPart{schema::kRateLimit, Part::kLimits},      KindPart{schema::kApplySet, Part::kNone},
+    KindPart{schema::kTeam, Part::kLimits},           KindPart{schema::kPersonBlock, Part::kBlocks},
     KindPart{schema::kMcpServer, Part::kCatalog},     KindPart{schema::kWebhook, Part::kCatalog},
     KindPart{schema::kCapacity, Part::kCatalog},      KindPart{schema::kAdminToken, Part::kNone},
     KindPart{schema::kStoredObject, Part::kObjects},  KindPart{schema::kObjectKey, Part::kObjectKeys},
@@ -97,6 +99,9 @@ void Builder::Apply(std::string_view kind, std::string_view id,
       return;
     case Part::kSignOuts:
       sign_outs_.Apply(id, resolved);
+      return;
+    case Part::kBlocks:
+      sign_outs_.ApplyBlock(id, resolved);
       return;
     case Part::kGuards:
       guards_stale_ = true;

@@ -19,6 +19,8 @@
 #include "shared/metrics/lasting.h"
 #include "shared/provider/identity.h"
 #include "shared/schema/kinds.h"
+#include "shared/people/owner.h"
+#include "shared/signin/person.h"
 
 namespace aurora::snapshot {
 namespace {
@@ -220,6 +222,10 @@ absl::StatusOr<KeyAndSecrets> ConvertAuthKey(std::string_view id, std::string_vi
   key->provider_admin = spec.provider_admin();
   key->person_header = spec.person_header();
   key->person_from_body = spec.person_from_body();
+  if (const people::Owner owner = people::OwnerOf(spec); !owner.name.empty()) {
+    key->owner = owner.path == spec.user_path() ? "" : owner.name;
+    key->owner_hash = signin::StableHash(owner.name);
+  }
   key->priority = spec.priority() == aurora::v1::KEY_PRIORITY_HIGH  ? model::Priority::kHigh
                   : spec.priority() == aurora::v1::KEY_PRIORITY_LOW ? model::Priority::kLow
                                                                     : model::Priority::kNormal;

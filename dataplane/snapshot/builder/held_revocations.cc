@@ -69,7 +69,8 @@ std::string UniteSignOuts(const v1::Revocation& revocation, std::optional<std::s
 std::vector<HeldRevocations::RowName> HeldRevocations::Update(const v1::HoldRevocations& call) {
   std::vector<RowName> changed;
   for (const v1::Revocation& revocation : call.revocations()) {
-    if (revocation.kind() != schema::kAuthKey && revocation.kind() != schema::kSignOut) {
+    const std::string& kind = revocation.kind();
+    if (kind != schema::kAuthKey && kind != schema::kSignOut && kind != schema::kPersonBlock) {
       continue;
     }
     const RowName& name = changed.emplace_back(revocation.kind(), revocation.id());
@@ -97,6 +98,10 @@ void HeldRevocations::Apply(std::string_view kind, std::string_view id, std::opt
   const auto held = held_.empty() ? held_.end() : held_.find(RowName(kind, id));
   if (held == held_.end()) {
     builder.Apply(kind, id, stored);
+  } else if (kind == schema::kPersonBlock) {
+    v1::PersonBlockSpec block;
+    block.set_active(true);
+    held->second.disabled() ? builder.Apply(kind, id, block.SerializeAsString()) : builder.Apply(kind, id, stored);
   } else if (kind == schema::kSignOut) {
     builder.Apply(kind, id, UniteSignOuts(held->second, stored));
   } else {

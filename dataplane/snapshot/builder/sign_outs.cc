@@ -21,8 +21,17 @@ void SignOutBuilder::Apply(std::string_view person, std::optional<std::string_vi
   built_ = nullptr;
 }
 
+void SignOutBuilder::ApplyBlock(std::string_view id, std::optional<std::string_view> resolved) {
+  std::vector<std::string>& active = rows_.blocks[signin::StableHash(signin::PersonOfBlock(id))];
+  std::erase(active, id);
+  if (v1::PersonBlockSpec spec; spec.ParseFromString(std::string(resolved.value_or(""))) && spec.active()) {
+    active.emplace_back(id);
+  }
+  built_ = nullptr;
+}
+
 std::shared_ptr<const signin::SignOuts> SignOutBuilder::Build() {
-  if (built_ == nullptr && !rows_.by_person.empty()) {
+  if (built_ == nullptr && (!rows_.by_person.empty() || !rows_.blocks.empty())) {
     built_ = std::make_shared<const signin::SignOuts>(rows_);
   }
   return built_;

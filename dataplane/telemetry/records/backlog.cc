@@ -4,6 +4,7 @@
 
 #include "dataplane/telemetry/records/format.h"
 #include "shared/base/status.h"
+#include "shared/people/directory.h"
 #include "shared/schema/aurora_db.h"
 
 namespace aurora::records {
@@ -49,23 +50,30 @@ constexpr std::string_view kStartContent =
     "INSERT OR IGNORE INTO export_cursor (stream, position) SELECT 'content', coalesce(max(id), 0) FROM request_text";
 constexpr std::string_view kStopContent = "DELETE FROM export_cursor WHERE stream = 'content'";
 
+struct Sender {
+  std::string_view node_id;
+  const people::Directory* names = nullptr;
+};
+
 void Append(otlp::LogRecord record, Page& page) {
   page.bytes += record.body.size();
   page.records.push_back(std::move(record));
 }
 
-void AppendBatch(const sqlite::Statement& batch, std::string_view /*node_id*/, Page& page) {
+void AppendBatch(const sqlite::Statement& batch, const Sender& sender, Page& page) {
   std::vector<schema::UsageRow> rows;
   if (!schema::DecodeUsageBatch(batch.Blob(3), &rows).ok()) {
     page.damaged += batch.Int64(4);
     return;
   }
   for (const schema::UsageRow& row : rows) {
-    Append(RecordOf(row, batch.Int64(1)), page);
+    const std::string person = sender.names->PersonAt(row.user_path);
+    const CallerNames names{sender.names->KeyName(row.auth_key_id), sender.names->TeamOf(row.user_path), person};
+    Append(RecordOf(row, batch.Int64(1), names), page);
   }
 }
 
-void AppendAuditEntry(const sqlite::Statement& s, std::string_view node_id, Page& page) {
+void AppendAuditEntry(const sqlite::Statement& s, const Sender& sender, Page& page) {
   const AuditRow row{.seq = s.Int64(0),
                      .at_ms = s.Int64(2) / 1000,
                      .hash = s.Blob(3),
@@ -77,16 +85,16 @@ void AppendAuditEntry(const sqlite::Statement& s, std::string_view node_id, Page
                      .address = s.Text(9),
                      .before = s.Text(10),
                      .after = s.Text(11)};
-  Append(RecordOf(row, node_id), page);
+  Append(RecordOf(row, sender.node_id), page);
 }
 
-void AppendText(const sqlite::Statement& s, std::string_view node_id, Page& page) {
-  Append(RecordOf(TextRow{s.Int64(2), s.Text(3), s.Text(4), s.Text(5), s.Text(6)}, node_id), page);
+void AppendText(const sqlite::Statement& s, const Sender& sender, Page& page) {
+  Append(RecordOf(TextRow{s.Int64(2), s.Text(3), s.Text(4), s.Text(5), s.Text(6)}, sender.node_id), page);
 }
 
 struct StreamInfo {
   std::string_view select;  // its first columns are the id, the mark, and the Unix time in us since which the row waits
-  void (*append)(const sqlite::Statement& row, std::string_view node_id, Page& page);
+  void (*append)(const sqlite::Statement& row, const Sender& sender, Page& page);
   std::string_view acknowledge;  // takes an id and a mark
   bool has_cursor;               // acknowledging a row covers all rows before it
 };
@@ -153,15 +161,31 @@ absl::StatusOr<int64_t> Backlog::AuditPosition(sqlite::Database& policy) {
   return 0;
 }
 
+absl::StatusOr<sqlite::Database*> Backlog::OpenPolicy() {
+  if (!policy_.has_value() || !policy_->CheckInPlace().ok()) {
+    AURORA_ASSIGN_OR_RETURN(policy_, schema::OpenAuroraForRead(options_.state_dir + "/aurora.db"));
+  }
+  return &*policy_;
+}
+
+// While aurora.db cannot be read, usage is still exported, with the names that were read last.
+const people::Directory& Backlog::ReadNames() {
+  if (const absl::StatusOr<sqlite::Database*> policy = OpenPolicy(); policy.ok()) {
+    names_ = directory_.Read(**policy).value_or(names_);
+  }
+  if (names_ == nullptr) {
+    names_ = std::make_shared<people::Directory>();
+  }
+  return *names_;
+}
+
 absl::StatusOr<sqlite::Statement> Backlog::Select(Stream stream) {
   if (stream != Stream::kAudit) {
     return traffic_.Prepare(InfoOf(stream).select);
   }
-  if (!policy_.has_value() || !policy_->CheckInPlace().ok()) {
-    AURORA_ASSIGN_OR_RETURN(policy_, schema::OpenAuroraForRead(options_.state_dir + "/aurora.db"));
-  }
-  AURORA_ASSIGN_OR_RETURN(const int64_t position, AuditPosition(*policy_));
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement select, policy_->Prepare(InfoOf(stream).select));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Database* const policy, OpenPolicy());
+  AURORA_ASSIGN_OR_RETURN(const int64_t position, AuditPosition(*policy));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement select, policy->Prepare(InfoOf(stream).select));
   select.Bind(1, position);
   return select;
 }
@@ -171,6 +195,7 @@ absl::StatusOr<Page> Backlog::Read(Stream stream) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement select, Select(stream));
   Page page;
   page.stream = stream;
+  Sender sender{options_.node_id};
   while (!page.full()) {
     AURORA_ASSIGN_OR_RETURN(const bool more, select.Step());
     if (!more) {
@@ -178,8 +203,9 @@ absl::StatusOr<Page> Backlog::Read(Stream stream) {
     }
     if (page.rows.empty()) {
       page.oldest_us = select.Int64(2);
+      sender.names = &ReadNames();
     }
-    InfoOf(stream).append(select, options_.node_id, page);
+    InfoOf(stream).append(select, sender, page);
     page.rows.push_back({select.Int64(0), std::string(select.Text(1))});
   }
   return page;

@@ -15,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "dataplane/telemetry/otlp/encode.h"
+#include "shared/people/directory_reader.h"
 #include "shared/sqlite/database.h"
 
 namespace aurora::records {
@@ -47,7 +48,8 @@ class Backlog {
   struct Options {
     std::string state_dir;
     std::string node_id;
-    bool content = false;  // export the prompts that are logged from now on
+    bool content = false;                          // export the prompts that are logged from now on
+    std::vector<std::string> keys_of_tokens = {};  // people::KeysOfTokens
   };
   static absl::StatusOr<Backlog> Open(const Options& options);
 
@@ -61,12 +63,16 @@ class Backlog {
  private:
   Backlog(Options options, sqlite::Database traffic) : options_(std::move(options)), traffic_(std::move(traffic)) {}
 
+  absl::StatusOr<sqlite::Database*> OpenPolicy();
+  const people::Directory& ReadNames();
   absl::StatusOr<sqlite::Statement> Select(Stream stream);
   absl::StatusOr<int64_t> AuditPosition(sqlite::Database& policy);
 
   Options options_;
   sqlite::Database traffic_;
   std::optional<sqlite::Database> policy_;
+  people::DirectoryReader directory_{options_.keys_of_tokens};
+  people::SharedDirectory names_;
 };
 
 }  // namespace aurora::records

@@ -147,11 +147,12 @@ void WriteFindings(std::string_view findings, RecordWriter& out) {
 
 }  // namespace
 
-otlp::LogRecord RecordOf(const UsageRow& row, int64_t revision) {
+otlp::LogRecord RecordOf(const UsageRow& row, int64_t revision, const CallerNames& names) {
   RecordWriter out("usage", IdOf(row.id, {row.node_id, row.request_id}), row.started_at_us, row.node_id, revision);
   for (const auto& [name, member] : kUsageTexts) {
     out.Text(name, row.*member);
   }
+  out.Text("auth_key_name", names.auth_key_name).Text("team", names.team).Text("person", names.person);
   for (const auto& [name, member] : kUsageNumbers) {
     out.json().Number(name, row.*member);
   }
@@ -159,7 +160,7 @@ otlp::LogRecord RecordOf(const UsageRow& row, int64_t revision) {
   out.Text("service_tier", NameAt(model::kServiceTierNames, row.service_tier));
   out.json().Bool("stream", row.stream != 0).Bool("cache_hit", row.cost_source == schema::kCostOfCacheHit);
   out.json().Bool("tokens_unread", row.tokens_unread != 0).Bool("partly_priced", row.partly_priced != 0);
-  out.json().Array("tags");
+  out.json().Bool("unpriced", schema::IsUnpriced(row)).Array("tags");
   for (std::string_view tags = row.tags; !tags.empty();) {
     out.Text(TakeTag(tags));
   }

@@ -25,7 +25,12 @@ struct TextRow {
   std::string_view request_id, auth_key_id, request, response;
 };
 
-otlp::LogRecord RecordOf(const schema::UsageRow& row, int64_t revision);
+// What the key and the path of a request are called when its record is sent.
+struct CallerNames {
+  std::string_view auth_key_name, team, person;
+};
+
+otlp::LogRecord RecordOf(const schema::UsageRow& row, int64_t revision, const CallerNames& names = {});
 otlp::LogRecord RecordOf(const AuditRow& row, std::string_view node_id);
 otlp::LogRecord RecordOf(const TextRow& row, std::string_view node_id);
 // A small record that says that the collector has rejected this one.

@@ -33,7 +33,6 @@ int KeysUpdate(Session& session, const std::string& id, const KeyFlags& flags,
                const WriteFlags& write);
 int KeysRotate(Session& session, const std::string& id, const std::string& overlap,
                const WriteFlags& write);
-int PeopleSignOut(Session& session, const std::string& name, const WriteFlags& write);
 int KeysDeactivate(Session& session, const std::string& id, const WriteFlags& write);
 int KeysDelete(Session& session, const std::string& id, const WriteFlags& write);
 
@@ -205,6 +204,7 @@ struct TrafficFlags {
   std::string period;
   std::string alias;
   std::string tag;
+  std::string person;
   std::string session;
   std::string status;
   std::string search;

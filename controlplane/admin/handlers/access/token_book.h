@@ -43,6 +43,9 @@ class TokenBook {
   absl::StatusOr<std::optional<Caller>> Find(std::string_view secret) const;
   // Who signed in with the token of this row; absent: it was revoked or has expired.
   std::optional<Caller> FindById(std::string_view id) const;
+  // Unauthenticated if the person whom the OpenID provider has signed in at this Unix time is blocked, or has been
+  // since. Other callers are nobody's.
+  absl::Status CheckPerson(const Caller& caller, int64_t signed_in_s = INT64_MAX) const;
 
  private:
   struct Secret {
@@ -52,6 +55,7 @@ class TokenBook {
   struct Book {
     std::map<std::string, Caller, std::less<>> callers;  // by the row's id
     std::map<crypto::Digest, Secret> secrets;
+    std::map<std::string, int64_t> blocked_s;  // by person: their sessions up to this Unix time have ended
   };
 
   void LoadIfStale();
@@ -67,6 +71,7 @@ class TokenBook {
   mutable std::mutex mutex_;
   std::shared_ptr<const Book> book_ = std::make_shared<const Book>();  // guarded by mutex_
   std::set<std::string, std::less<>> held_tokens_;                     // guarded by mutex_
+  std::set<std::string> held_people_;                                  // guarded by mutex_
   std::map<crypto::Digest, int64_t> held_secrets_;                     // when each ends; guarded by mutex_
 };
 

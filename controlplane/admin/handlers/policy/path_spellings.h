@@ -24,6 +24,8 @@ class PathSpellings {
   // A sentence if `path`, or a path above it, differs from a known one only in case; otherwise "". One stray key must
   // not cause a warning for every other key, so keys with the most used spelling get none.
   std::string Conflict(std::string_view path, bool of_key) const;
+  // A sentence if `path`, or a path above it, is one typing error from a path that is better known; otherwise "".
+  std::string NearMiss(std::string_view path, bool of_key) const;
   // A sentence if a limit on `path` would move a person from the default that has counted them; otherwise "".
   std::string MovesPerson(std::string_view path) const;
 
@@ -31,6 +33,8 @@ class PathSpellings {
   using Uses = std::pair<int64_t, int64_t>;  // by rules, by keys; a rule outweighs any number of keys
 
   void Count(const std::vector<std::string>& paths, bool of_key, int64_t change);
+  Uses UsesOf(const std::string& spelling) const;
+  std::string MeantBy(const std::string& path, bool of_key) const;
 
   std::map<std::pair<std::string, std::string>, std::vector<std::string>> rows_;  // by kind and id
   std::map<std::string, std::map<std::string, Uses, std::less<>>> spellings_;     // by path in lower case

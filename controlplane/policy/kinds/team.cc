@@ -1,0 +1,39 @@
+#include "controlplane/policy/kinds/team.h"
+
+#include "controlplane/policy/kinds/declared.h"
+#include "controlplane/policy/kinds/field.h"
+#include "shared/base/status.h"
+
+namespace aurora::kinds {
+
+absl::Status TeamRules::Validate(const Spec& spec) {
+  AURORA_RETURN_IF_ERROR(CheckDeclared(spec));
+  if (spec.path() == "/" || spec.path().find('*') != std::string::npos) {
+    return Bad("path", Quote(spec.path()) + " is not a team; allowed is a path such as /sales");
+  }
+
+  constexpr std::string_view kIsZero = "is 0; allowed is more. To remove a budget, use aurora-ctl budgets delete";
+  if (spec.has_budget_usd() && spec.budget_usd() == 0) {
+    return Bad("budget_usd", kIsZero);
+  }
+  if (spec.has_person_budget_usd() && spec.person_budget_usd() == 0) {
+    return Bad("person_budget_usd", kIsZero);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TeamRules::Complete(std::string_view name, int64_t /*now_s*/, Spec* spec) {
+  spec->set_path(AskedUserPath(spec->path()));
+  return TakeName("path", AskedUserPath(name), spec->mutable_path());
+}
+
+absl::StatusOr<std::optional<std::string>> ResolvePersonBlock(const replication::Row& row) {
+  v1::PersonBlockSpec block;
+  if (row.Newest() == nullptr || !block.ParseFromString(row.Newest()->spec)) {
+    return InvalidArgument("spec: a block does not parse");
+  }
+  block.set_active(row.facts.Disabled());
+  return block.SerializeAsString();
+}
+
+}  // namespace aurora::kinds
