@@ -145,6 +145,10 @@ absl::StatusOr<std::optional<Document>> DocumentOf(const std::string& kind, cons
   if (kind == schema::kAuthKey && Member(entity, "priority") == "normal") {  // earlier versions reject the field
     document.spec.erase("priority");
   }
+  if (kind == schema::kTeam) {  // its budgets are documents of their own
+    document.spec.erase("budget_usd");
+    document.spec.erase("person_budget_usd");
+  }
   if (kind == schema::kWorkflow) {  // its scope says these
     for (const char* name : {"id", "provider", "model", "user_path"}) {
       document.spec.erase(name);

@@ -11,6 +11,7 @@
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/commands/catalog.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/commands/people.h"
 #include "tools/aurora-ctl/completion.h"
 #include "tools/aurora-ctl/connect.h"
 #include "tools/aurora-ctl/contexts.h"
@@ -202,11 +203,9 @@ class Builder {
     AddWriteFlags(WithId(Leaf(keys, "delete", "Delete a key",
                               [this](Session& s) { return KeysDelete(s, f_.id, f_.write); })),
                   f_.write);
-    CLI::App* sign_out = Leaf(Group("people", "Manage the people who sign in"), "sign-out",
-                              "End a person's sessions and running streams on all nodes",
-                              [this](Session& s) { return PeopleSignOut(s, f_.id, f_.write); });
-    sign_out->add_option("name", f_.id, "The person, such as ann@example.com, or their user path")->required();
-    AddWaitFlags(sign_out, f_.write);
+    AddTeamFlag(*create, f_.key.values);
+    AddTeamFlag(*update, f_.key.values);
+    AddPeople(*Group("people", "List people, and block or sign out one"), f_.list, action_);
   }
 
   CLI::App* Entity(std::string_view name) {

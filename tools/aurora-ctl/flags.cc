@@ -86,6 +86,7 @@ void AddTrafficFlags(CLI::App* command, TrafficFlags& flags) {
   AddPeriodFlag(command, flags.period);
   command->add_option("--key", flags.key, "Id or name of an API key");
   command->add_option("--user-path", flags.user_path, "Only this user path and everything below it");
+  command->add_option("--person", flags.person, "Only requests of this person, with any key");
   command->add_option("--provider", flags.provider);
   command->add_option("--model", flags.model);
   command->add_option("--alias", flags.alias, "Only requests for this alias");

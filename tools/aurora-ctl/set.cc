@@ -13,6 +13,7 @@
 #include "shared/policyfile/form.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
+#include "tools/aurora-ctl/commands/people.h"
 #include "tools/aurora-ctl/field_flags.h"
 #include "tools/aurora-ctl/flags.h"
 #include "tools/aurora-ctl/kinds.h"
@@ -116,7 +117,7 @@ absl::StatusOr<std::string> DocumentName(Session& session, const std::string& ki
     AURORA_ASSIGN_OR_RETURN(const std::string scope, ScopeOf(session, kind, typed.name));
     return kind == schema::kBudget ? scope + "@" + typed.ValueOf("--period", "month") : scope;
   }
-  return typed.name;
+  return kind == schema::kTeam ? PathOfTeam(typed.name) : typed.name;
 }
 
 int SetEntity(Session& session, const std::string& kind, const Typed& typed) {
@@ -157,6 +158,9 @@ void AddSet(CLI::App& group, const std::string& kind, std::function<int(Session&
   }
   const auto typed = std::make_shared<Typed>();
   CLI::App* set = group.add_subcommand("set", "Create an entry, or change the given fields");
+  if (kind == schema::kTeam) {
+    set->alias("create");
+  }
   set->add_option(std::string(command.argument), typed->name, std::string(command.argument_help))->required();
   if (const ExtraFlag& flag = command.extra; !flag.flag.empty()) {
     CLI::Option* option = set->add_option_function<std::string>(

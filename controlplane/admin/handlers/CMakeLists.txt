@@ -3,7 +3,8 @@ aurora_module(admin_handlers PCH messages
        access/method_table.cc access/serve.cc access/sign_out.cc access/token_book.cc
        audit/log.cc audit/pages.cc audit/teach.cc audit/verify.cc
        backup/cluster_nodes.cc backup/key_check.cc backup/responder.cc backup/scheduler.cc
-       access/personal_keys.cc budgets/credits.cc
+       access/personal_keys.cc budgets/credits.cc budgets/forecast.cc budgets/team_budgets.cc
+       people/block.cc people/block_effects.cc people/lists.cc people/names.cc people/named_usage.cc people/roster.cc
        changes/calls.cc changes/recorder.cc changes/repricer.cc
        changes/undo.cc changes/view.cc
        handlers.cc handlers_backup.cc
@@ -11,7 +12,7 @@ aurora_module(admin_handlers PCH messages
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc
        policy/apply_set.cc policy/older_nodes.cc policy/path_spellings.cc policy/plan.cc policy/precondition.cc
        policy/capacity_patterns.cc policy/known_policy.cc policy/model_spelling.cc policy/placeholder_key.cc
-       policy/reference_finder.cc policy/references.cc policy/secret_texts.cc
+       policy/reference_finder.cc policy/references.cc policy/secret_texts.cc policy/typing_error.cc
        handlers_webhooks.cc backup/other_nodes.cc policy/declared_secret.cc policy/unreadable_secrets.cc
        plans/calls.cc plans/entities.cc plans/rehearsal.cc plans/spending.cc
        listing.cc traffic/budgets.cc traffic/health.cc traffic/keys_and_limits.cc traffic/reports.cc
@@ -21,4 +22,4 @@ aurora_module(admin_handlers PCH messages
        aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage aurora::admin_services
   PRIVATE_DEPS aurora::json aurora::admin_backup aurora::aws aurora::catalog aurora::log aurora::protojson aurora::schema aurora::sqlite
        aurora::signin aurora::changes_alarm aurora::changes_history aurora::changes_undo aurora::admin_recent
-       aurora::policyfile)
+       aurora::people aurora::policyfile)

@@ -14,6 +14,7 @@
 #include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/policy/kinds/field.h"
+#include "shared/people/directory_reader.h"
 #include "shared/schema/event_text.h"
 #include "shared/schema/kinds.h"
 
@@ -127,6 +128,8 @@ Handlers::Handlers(Deps deps)
   deps_.budgets = &services_->budgets();
   deps_.changes = &services_->changes();
   deps_.failures = &services_->failures();
+  deps_.usage = &services_->usage();
+  deps_.directory = std::make_shared<people::DirectoryReader>(people::KeysOfTokens(deps_.config->server.jwt));
   repricer_ = std::make_unique<Repricer>(*this);
   changes_.emplace(deps_, *repricer_);
   access_.emplace(deps_);

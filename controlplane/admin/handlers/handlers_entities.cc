@@ -2,11 +2,13 @@
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/budgets/credits.h"
 #include "controlplane/admin/budgets/reconciler.h"
+#include "controlplane/admin/handlers/budgets/team_budgets.h"
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/placeholder_key.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/admin/handlers/policy/secret_texts.h"
+#include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/rbac/team_paths.h"
 #include "shared/fields/stored_form.h"
@@ -144,7 +146,15 @@ absl::StatusOr<std::string> JsonOf(store::Reader& reader, const Kind& kind, cons
     return VersionJson(reader, entry);
   }
   AURORA_ASSIGN_OR_RETURN(const Entity entity, DecodeEntity(kind, *entry.resolved));
+  if (kind.name == schema::kTeam) {
+    ShowTeamBudgets(reader, static_cast<v1::TeamSpec&>(*entity));
+  }
   return EntityJson(*entity);
+}
+
+// The team /sales may be called sales, as in the URL teams/sales.
+std::string RowNameOf(const Kind& kind, const std::string& name) {
+  return kind.name == schema::kTeam ? kinds::AskedUserPath(name) : name;
 }
 
 absl::StatusOr<store::Entry> FindEntity(store::Reader& reader, const Kind& kind, const std::string& name,
@@ -319,7 +329,7 @@ void PolicyCalls::Handle(const Caller& c, const v1::GetEntityRequest& r, Reply<v
   }
   ReplyFromStore<v1::GetEntityResponse>(
       *deps_.store, std::move(reply),
-      [kind = *kind, name = r.name(), now_s = deps_.unix_ms() / 1000, c](
+      [kind = *kind, name = RowNameOf(**kind, r.name()), now_s = deps_.unix_ms() / 1000, c](
           store::Reader& reader, v1::GetEntityResponse* out) -> absl::Status {
         AURORA_ASSIGN_OR_RETURN(const store::Entry entry, FindEntity(reader, *kind, name, now_s));
         if (!team::MayRead(c, reader, entry)) {
@@ -355,6 +365,10 @@ void PolicyCalls::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v
   }
   if (state->kind->writes == Writes::kVersions) {
     PutVersion(deps_, c, r, std::move(state), std::move(reply));
+    return;
+  }
+  if (state->kind->name == schema::kTeam) {
+    PutTeamWithBudgets(*this, c, r, reply);
     return;
   }
   const bool is_budget = state->kind->name == schema::kBudget || state->kind->name == schema::kModelBudget;
@@ -400,7 +414,7 @@ void PolicyCalls::Handle(const Caller& c, const v1::DeleteEntityRequest& r, Repl
   }
   auto id = std::make_shared<std::string>();
   deps_.store->Read(
-      [kind = *kind, name = r.name(), id](store::Reader& reader) -> absl::Status {
+      [kind = *kind, name = RowNameOf(**kind, r.name()), id](store::Reader& reader) -> absl::Status {
         AURORA_ASSIGN_OR_RETURN(*id, IdToDelete(reader, *kind, name));
         return absl::OkStatus();
       },

@@ -31,6 +31,7 @@ absl::Status TokenCheck::Check(std::string_view authorization, Caller* caller) c
     found = Caller{"token"};
   } else if (identify_ != nullptr && token.starts_with("ey")) {  // a JSON web token begins with {" in base64
     AURORA_ASSIGN_OR_RETURN(found, identify_(token));
+    AURORA_RETURN_IF_ERROR(book_ == nullptr ? absl::OkStatus() : book_->CheckPerson(*found));
   } else if (book_ != nullptr) {
     AURORA_ASSIGN_OR_RETURN(found, book_->Find(token));
   }

@@ -53,13 +53,13 @@ void CatalogModel(Call call) {
 }
 
 constexpr const char* kFilter =
-    "since until period auth_key_id user_path provider model alias session tag errors node_id";
+    "since until period auth_key_id user_path provider model alias session tag errors node_id person";
 
 constexpr std::array kLogRoutes = {
     Route{Method::kGet,
           "usage/summary",
           "group_by since until period auth_key_id user_path provider model alias session tag errors node_id "
-          "with_attempts top page_size page_token search sort",
+          "person with_attempts top page_size page_token search sort",
           Query<v1::GetUsageSummaryRequest>,
           {"GetUsageSummary"}},
     Route{Method::kGet, "usage/daily", kFilter, UsageDaily, {"GetUsageSummary"}},
@@ -68,7 +68,7 @@ constexpr std::array kLogRoutes = {
     Route{Method::kGet,
           "usage/log",
           "page_size page_token since until period auth_key_id user_path provider model alias session tag errors "
-          "node_id request_id status search guardrail rule effect time_limit_ms",
+          "person node_id request_id status search guardrail rule effect time_limit_ms",
           Query<v1::ListUsageRequest>,
           {"ListUsage"}},
     Route{Method::kGet,

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "controlplane/admin/handlers/access/token_book.h"
 #include "controlplane/admin/rest/sign_in.h"
 #include "shared/log/log.h"
 #include "shared/openid/flow.h"
@@ -121,24 +122,29 @@ void RestSessions::Callback(const httpd::Request& request, int64_t now,
     return;
   }
   const bool secure = Secure(request);
-  issuer_->Finish(
-      *attempt, request.query,
-      [sealer = sealer_, secure, now, peer = request.peer, send = std::move(send)](oidc::Issuer::Finished finished) {
-        absl::StatusOr<Caller> caller = std::move(finished.caller);
-        if (!caller.ok()) {
-          log::Warn("sign-in at the OpenID provider failed", {{"peer", peer}, {"error", caller.status()}});
-          send(Say(caller.status()));
-          return;
-        }
-        log::Info("dashboard sign-in", {{"peer", peer}, {"name", caller->actor}});
-        Session session = SessionSealer::Begin(now);
-        session.who = *std::move(caller);
-        httpd::Response response = GoTo(kPages);
-        response.headers.emplace_back("Set-Cookie",
-                                      SessionCookie(secure, sealer.Seal(session), session.expires() - now));
-        response.headers.emplace_back("Set-Cookie", AttemptCookie("", 0, secure));
-        send(std::move(response));
-      });
+  issuer_->Finish(*attempt, request.query,
+                  [book = token_->book(), sealer = sealer_, secure, now, peer = request.peer,
+                   send = std::move(send)](oidc::Issuer::Finished finished) {
+                    absl::StatusOr<Caller> caller = std::move(finished.caller);
+                    if (!caller.ok()) {
+                      log::Warn("sign-in at the OpenID provider failed", {{"peer", peer}, {"error", caller.status()}});
+                      send(Say(caller.status()));
+                      return;
+                    }
+                    if (const absl::Status allowed = book == nullptr ? absl::OkStatus() : book->CheckPerson(*caller);
+                        !allowed.ok()) {
+                      send(Say(allowed));
+                      return;
+                    }
+                    log::Info("dashboard sign-in", {{"peer", peer}, {"name", caller->actor}});
+                    Session session = SessionSealer::Begin(now);
+                    session.who = *std::move(caller);
+                    httpd::Response response = GoTo(kPages);
+                    response.headers.emplace_back("Set-Cookie",
+                                                  SessionCookie(secure, sealer.Seal(session), session.expires() - now));
+                    response.headers.emplace_back("Set-Cookie", AttemptCookie("", 0, secure));
+                    send(std::move(response));
+                  });
 }
 
 }  // namespace aurora::admin::rest

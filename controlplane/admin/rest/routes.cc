@@ -413,7 +413,8 @@ constexpr std::array kRoutes = {
     Route{Method::kGet, "exchanges", "", Plain<v1::ListExchangesRequest>,
           {"ListExchanges"}},
     Route{Method::kPost, "explain", "", Ask<v1::ExplainRequest>, {"Explain"}},
-    Route{Method::kGet, "limits", "auth_key person page_size page_token search sort", ListLimits, {"ListLimits"}},
+    Route{Method::kGet, "limits", "auth_key person people page_size page_token search sort", ListLimits,
+          {"ListLimits"}},
     Route{Method::kPost, "usage/reprice", "", Ask<v1::RepriceUsageRequest>,
           {"RepriceUsage"}},
     Route{Method::kGet, "providers/:name", "", Entity<v1::Provider>::kGet, {"GetProvider", kEntity}},
@@ -488,7 +489,7 @@ absl::Status ReadQuery(const Call& call, google::protobuf::Message* request) {
 std::vector<std::span<const Route>> Tables(const EntityRoutes& kinds) {
   return {Routes(),       LogRoutes(),   BackupRoutes(), SyncRoutes(),      ApplyRoutes(), ExportRoutes(),
           ImportRoutes(), TokenRoutes(), AuditRoutes(),  GossipKeyRoutes(), DependentRoutes(),
-          ChangeRoutes(), PlanRoutes(), kinds.routes()};
+          ChangeRoutes(), PeopleRoutes(), PlanRoutes(), kinds.routes()};
 }
 
 std::span<const Route> Routes() {

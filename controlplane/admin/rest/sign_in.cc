@@ -53,6 +53,8 @@ absl::StatusOr<Session> RestSessions::SessionOf(const httpd::Request& request, i
       return Unauthenticated("the session has ended, because its admin token was revoked or has expired");
     }
     session.who = *now_who;
+  } else if (token_->book() != nullptr) {
+    AURORA_RETURN_IF_ERROR(token_->book()->CheckPerson(session.who, session.started));
   }
   return session;
 }

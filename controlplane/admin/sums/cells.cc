@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "shared/base/civil.h"
+#include "shared/base/lower_case.h"
 #include "shared/base/status.h"
 #include "shared/base/tags.h"
 
@@ -152,6 +153,14 @@ bool IsModel(std::string_view name, std::string_view provider, std::string_view 
           name[provider.size()] == '/' && name.ends_with(model));
 }
 
+bool IsPathOfPerson(std::string_view path, const Filter& filter) {
+  const std::string_view name = path.substr(path.rfind('/') + 1);
+  const bool may_have_capitals =
+      std::ranges::any_of(name, [](unsigned char c) { return (c >= 'A' && c <= 'Z') || c > 127; });
+  const bool same = name == filter.person || (may_have_capitals && Utf8ToLower(name) == filter.person);
+  return same && std::ranges::count(filter.namesakes, path) == 0;
+}
+
 absl::Status Malformed() {
   return DataLoss("usage totals are malformed");
 }
@@ -207,7 +216,8 @@ bool Filter::Matches(const Cell& cell) const {
   return (cell.failed || !only_failed) && (key.empty() || key == cell.names[kKey]) &&
          IsAtOrBelow(cell.names[kPath], path) && (provider.empty() || provider == cell.names[kProvider]) &&
          IsModel(model, cell.names[kProvider], cell.names[kModel]) && (alias.empty() || alias == cell.names[kAlias]) &&
-         (tag.empty() || HasTag(cell.names[kTags], tag));
+         (tag.empty() || HasTag(cell.names[kTags], tag)) &&
+         (person.empty() || IsPathOfPerson(cell.names[kPath], *this));
 }
 
 size_t Cells::KeyHash::operator()(const Key& key) const {

@@ -56,7 +56,9 @@ absl::StatusOr<Grouping> Grouping::Parse(std::string_view group_by, std::string_
                                                {"alias", kAlias},
                                                {"endpoint", kEndpoint},
                                                {"session", kEndpoint},
-                                               {"tag", kTags}});
+                                               {"tag", kTags},
+                                               {kPerson, kPath},
+                                               {kNearestTeam, kPath}});
   Grouping out;
   out.top_size_ = top_path.size();
   for (size_t begin = 0; !group_by.empty() && begin <= group_by.size();) {
@@ -101,6 +103,18 @@ Selection Grouping::selection() const {
     }
   }
   return out;
+}
+
+std::string Grouping::ForOtherNodes() const {
+  std::string group_by;
+  bool has_path = false;
+  for (const Dimension& dimension : dimensions_) {
+    const bool is_path = dimension.name == kPerson || dimension.name == kNearestTeam || dimension.name == "user_path";
+    if (!is_path || !std::exchange(has_path, true)) {
+      group_by.append(group_by.empty() ? "" : ",").append(is_path ? "user_path" : dimension.name);
+    }
+  }
+  return group_by;
 }
 
 Groups Grouping::Apply(const Cells& cells, size_t groups_max) const {

@@ -17,6 +17,9 @@ namespace aurora::sums {
 using Groups = std::map<std::vector<std::string>, Sums>;  // by one value for each dimension
 
 inline constexpr std::string_view kOtherValues = "(other)";
+// The values of these dimensions are whole paths, which the node that was asked then replaces by their names.
+inline constexpr std::string_view kPerson = "person";
+inline constexpr std::string_view kNearestTeam = "nearest_team";
 
 // "2026-11", "2026-11-05", or an RFC 3339 time for hours and minutes.
 std::string TimeLabel(TimeUnit unit, int64_t unix_s);
@@ -28,6 +31,8 @@ class Grouping {
 
   // The least that cells must keep apart.
   Selection selection() const;
+  // A `group_by` with the same selection that older nodes accept too.
+  std::string ForOtherNodes() const;
   // Tags multiply the cells, so this stops once it has more than `groups_max`.
   Groups Apply(const Cells& cells, size_t groups_max = SIZE_MAX) const;
   size_t size() const { return dimensions_.size(); }

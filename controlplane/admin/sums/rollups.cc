@@ -14,8 +14,8 @@ Selection SelectionOf(Rollup rollup) {
 }
 
 Rollup CoarsestRollup(const Selection& selection, const Filter& filter) {
-  const bool below_teams =
-      (selection.names[kPath] && selection.path_depth != 1) || PathPrefix(filter.path, 1) != filter.path;
+  const bool below_teams = (selection.names[kPath] && selection.path_depth != 1) ||
+                           PathPrefix(filter.path, 1) != filter.path || !filter.person.empty();
   if (selection.names[kKey] || !filter.key.empty() || selection.names[kTags] || !filter.tag.empty() || below_teams) {
     return Rollup::kNone;
   }

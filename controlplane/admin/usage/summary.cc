@@ -27,7 +27,7 @@ constexpr int64_t kTimeMaxUs = sums::kTimeMaxS * kSecondUs;
 bool IsOlderQuery(const v1::GetUsageSummaryRequest& request) {
   constexpr auto kGroupings =
       std::to_array<std::string_view>({"", "model", "provider", "auth_key", "user_path", "hour", "day"});
-  return request.filter().alias().empty() && request.filter().tag().empty() &&
+  return request.filter().alias().empty() && request.filter().tag().empty() && request.filter().person().empty() &&
          std::find(kGroupings.begin(), kGroupings.end(), request.group_by()) != kGroupings.end();
 }
 
@@ -136,8 +136,9 @@ int64_t MicrosOf(const google::protobuf::Timestamp& time) {
 }
 
 sums::Filter FilterOf(const v1::UsageFilter& filter) {
-  return {filter.auth_key_id(), filter.user_path(), filter.provider(), filter.model(),
-          filter.alias(),       filter.errors(),    filter.tag()};
+  return {filter.auth_key_id(), filter.user_path(), filter.provider(),
+          filter.model(),       filter.alias(),     filter.errors(),
+          filter.tag(),         filter.person(),    {filter.namesakes().begin(), filter.namesakes().end()}};
 }
 
 absl::Status SetRange(int64_t now_ms, int64_t hours_since_ms, v1::GetUsageSummaryRequest* request) {
@@ -201,6 +202,7 @@ absl::StatusOr<std::string> AnswerSummary(const std::string& traffic_path, const
   response.mutable_gaps()->set_first_id(first_id == 0 ? 0 : std::max(first_id, summed.floor_id + 1));
   response.mutable_gaps()->set_whole_log(summed.stale);
   response.mutable_gaps()->set_knows_tags(true);
+  response.mutable_gaps()->set_knows_people(true);
   return response.SerializeAsString();
 }
 
@@ -235,7 +237,9 @@ absl::StatusOr<std::unique_ptr<Summary>> Summary::Begin(const v1::GetUsageSummar
   if (!sources.sums_path.empty() && !grouping.needs_log() && since < until) {
     AURORA_RETURN_IF_ERROR(summary->ReadHeaders(sources, gaps));
   }
-  summary->question_ = request.SerializeAsString() + asked.SerializeAsString();
+  v1::GetUsageSummaryRequest sent = request;
+  sent.set_group_by(grouping.ForOtherNodes());
+  summary->question_ = sent.SerializeAsString() + asked.SerializeAsString();
   return summary;
 }
 
@@ -303,7 +307,8 @@ absl::Status Summary::Accept(const std::string& node_id, const std::string& resp
     responded_[node_id] = {0, true, true};
     return absl::OkStatus();
   }
-  if (!filter_.tag.empty() && !parsed.gaps().knows_tags()) {
+  if ((!filter_.tag.empty() && !parsed.gaps().knows_tags()) ||
+      (!filter_.person.empty() && !parsed.gaps().knows_people())) {
     return InvalidArgument("");
   }
   const int64_t first_id = parsed.gaps().first_id() > 0 ? parsed.gaps().first_id() : INT64_MAX;

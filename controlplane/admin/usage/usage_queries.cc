@@ -240,8 +240,13 @@ absl::Status CheckStatusPattern(const std::string& pattern) {
 
 void KeepMatches(const v1::ListUsageRequest& r, v1::ListUsageResponse* page) {
   const RequestSearch search(r);
+  sums::Filter of_person;
+  of_person.person = r.filter().person();
+  of_person.namesakes = FilterOf(r.filter()).namesakes;
   const auto misses = [&](const v1::UsageEntry& e) {
-    return !search.Matches(e.request_id(), e.status(), e.auth_key_id(), e.user_path()) ||
+    sums::Cell cell;
+    cell.names[sums::kPath] = e.user_path();
+    return !of_person.Matches(cell) || !search.Matches(e.request_id(), e.status(), e.auth_key_id(), e.user_path()) ||
            (!FindingFilter::Of(r).empty() && e.findings().empty()) ||
            (!r.filter().session().empty() && e.session() != r.filter().session()) ||
            (!r.filter().tag().empty() && e.tags().empty()) ||

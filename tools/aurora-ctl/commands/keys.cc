@@ -26,7 +26,8 @@ const std::vector<Column> kKeyColumns = {{"ID", "id"},
                                          {"TPM", "rate_limits.tokens_per_minute", true},
                                          {"CREATED", "created_at", true},
                                          {"PRIORITY", "priority", true},
-                                         {"TAGS", "tags", true}};
+                                         {"TAGS", "tags", true},
+                                         {"OWNER", "owner"}};
 
 // Fills in the key from the flags, and returns the fields that they name. A nested message such as the limits is one
 // field, so its other members are taken from `current`.

@@ -41,6 +41,20 @@ void AddBilled(Format format, BudgetBills& bills, const v1::LimitState& budget, 
   }
 }
 
+// The amounts of a default are only those of requests that name no person, so its people are listed.
+void AddOutlook(Format format, const v1::LimitState& limit, Json& row) {
+  constexpr int kNamedMax = 3;
+  if (limit.has_forecast()) {
+    row["forecast"] = Amount(format, limit, limit.forecast());
+  }
+  std::string people =
+      std::to_string(limit.people_over_budget()) + " over, " + std::to_string(limit.people_near_limit()) + " near:";
+  for (int i = 0; i < std::min(limit.people_size(), kNamedMax); ++i) {
+    const std::string& path = limit.people(i).user_path();
+    row["people"] = people.append(" ").append(path.substr(path.rfind('/') + 1));
+  }
+}
+
 std::set<std::string> NodesWithMissingUsage(Session& session, const v1::ListLimitsResponse& response,
                                             BudgetBills& bills) {
   if (!policyfile::HasBudget(response)) {
@@ -63,6 +77,7 @@ std::set<std::string> NodesWithMissingUsage(Session& session, const v1::ListLimi
 int UsageLimits(Session& session, const std::string& key, const std::string& person) {
   v1::ListLimitsRequest request;
   request.set_person(person);
+  request.set_people(key.empty());
   if (!key.empty()) {
     const absl::StatusOr<std::string> id = KeyReference(session, key);
     if (!id.ok()) {
@@ -84,6 +99,7 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
                     {"max", Amount(session.format, limit, limit.max())},
                     {"left", Amount(session.format, limit, limit.left())},
                     {"set_aside", Amount(session.format, limit, limit.set_aside())}});
+    AddOutlook(session.format, limit, rows.back());
     if (limit.credit() > 0) {
       rows.back()["credit"] = Amount(session.format, limit, limit.credit());
     }
@@ -109,7 +125,9 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
          {"BILLED", "billed"},
          {"DIFFERENCE", "difference"},
          {"CREDIT", "credit"},
-         {"MODEL-BUDGET", "model_budget"}});
+         {"MODEL-BUDGET", "model_budget"},
+         {"FORECAST", "forecast"},
+         {"PEOPLE", "people"}});
   for (const std::string& node : missing) {
     session.err << "aurora-ctl: " << policyfile::ProvisionalWarning(node) << "\n";
   }

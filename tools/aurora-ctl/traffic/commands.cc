@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_join.h"
 #include "tools/aurora-ctl/flags.h"
+#include "tools/aurora-ctl/traffic/monthly.h"
 
 namespace aurora::ctl {
 namespace {
@@ -49,6 +50,7 @@ void AddFindings(CLI::App& guardrails, ListFlags& list, std::function<int(Sessio
     action = [flags, group_by](Session& s) { return GuardrailFindings(s, *flags, *group_by); };
   });
   AddTrafficFlags(command, *flags);
+  command->remove_option(command->get_option("--person"));
   AddFindingFlags(command, *flags);
   command->add_option("--group-by", *group_by, "Default: team, the paths directly below --user-path")
       ->transform(CLI::IsMember({"team", "user_path", "rule"}, CLI::ignore_case));
@@ -62,16 +64,18 @@ void AddReports(CLI::App& usage, CLI::App& requests, ListFlags& list, std::funct
     command->callback([&action, run = std::move(run)] { action = run; });
     return command;
   };
-  CLI::App* const summary = leaf(usage, "summary", "Show requests, tokens and cost by team, model, key or time",
+  CLI::App* const summary = leaf(usage, "summary", "Show requests, tokens and cost by team, person, model, key or time",
                                  [f](Session& s) { return UsageSummary(s, f->traffic, GroupBy(f->group_by)); });
   AddTrafficFlags(summary, f->traffic);
   summary->add_option("--group-by", f->group_by, "Up to four, separated by commas")
       ->delimiter(',')
       ->allow_extra_args(false)
-      ->transform(CLI::IsMember({"model", "provider", "key", "auth_key", "user_path", "hour", "day", "month", "minute",
-                                 "team", "subteam", "path_tree", "alias", "endpoint", "session", "tag"},
-                                CLI::ignore_case));
+      ->transform(
+          CLI::IsMember({"model", "provider", "key", "auth_key", "user_path", "hour", "day", "month", "minute", "team",
+                         "subteam", "path_tree", "alias", "endpoint", "session", "tag", "person", "nearest_team"},
+                        CLI::ignore_case));
   AddListFlags(summary, list);
+  AddMonthlyExport(usage, action);
 
   CLI::App* const keys = leaf(usage, "keys", "Show this month's spend, the budget and the last use of each key",
                               [f](Session& s) { return UsageKeys(s, f->traffic.user_path, f->state); });

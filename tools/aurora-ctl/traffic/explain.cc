@@ -43,7 +43,8 @@ int Explain(Session& session, const ExplainedRequest& asked) {
     return kOk;
   }
   Json head = body;
-  for (const char* const part : {"targets", "limits", "served", "findings", "request_text", "answer_text"}) {
+  for (const char* const part :
+       {"targets", "limits", "served", "findings", "request_text", "answer_text", "has_texts"}) {
     head.erase(part);
   }
   if (response.has_served()) {  // the log does not keep these, so they would be wrongly empty

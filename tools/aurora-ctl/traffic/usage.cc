@@ -20,6 +20,7 @@
 #include "tools/aurora-ctl/times.h"
 #include "tools/aurora-ctl/traffic/findings.h"
 #include "tools/aurora-ctl/traffic/log_pages.h"
+#include "tools/aurora-ctl/traffic/report.h"
 
 namespace aurora::ctl {
 namespace {
@@ -77,20 +78,9 @@ const std::vector<Column> kRequestColumns = {{"STARTED", "started_at"},
                                              {"CACHE-WRITE", "cache_creation_input_tokens", true},
                                              {"SAVED-NANO-USD", "prompt_cache_savings_nano_usd", true},
                                              {"FINDINGS", "findings", true},
-                                             {"TAGS", "tags", true}};
-
-// A cost that nobody knows must not look like 0. A spreadsheet gets an empty cell, so that the column can be summed.
-Json Unpriced(Format format) {
-  return format == Format::kCsv ? Json() : Json("unpriced");
-}
-
-// A table marks a total that includes estimated prices. A spreadsheet keeps the number, and has a column for that.
-void MarkEstimate(Format format, Json& row) {
-  if (format != Format::kCsv && row.value("estimated", int64_t{0}) > 0 && row["cost_usd"].is_number()) {
-    const bool all = row["estimated"] == row["requests"];
-    row["cost_usd"] = Dollars(row["cost_usd"].get<double>()) + (all ? " (estimated)" : " (partly estimated)");
-  }
-}
+                                             {"TAGS", "tags", true},
+                                             {"TEAM", "team", true},
+                                             {"PERSON", "person", true}};
 
 // `head`: false if rows were printed before, because CSV has one line of names.
 void PrintRequests(Session& session, const Json& entries, bool head) {
@@ -99,26 +89,6 @@ void PrintRequests(Session& session, const Json& entries, bool head) {
     rows.push_back(ShownRequest(session.format, entry));
   }
   Print(session.out, session.format, Json{{"entries", entries}}, rows, kRequestColumns, head);
-}
-
-std::string PeriodOf(const std::string& flag) {
-  return flag.empty() || absl::ascii_isdigit(static_cast<unsigned char>(flag.front()))
-             ? flag
-             : absl::StrReplaceAll(absl::AsciiStrToLower(flag), {{"-", "_"}, {" ", "_"}});
-}
-
-// Adds the cost and the budget of a key or team in dollars.
-Json WithDollars(Format format, Json rows) {
-  for (Json& row : rows) {
-    const bool unpriced = row["unpriced"] != 0 && row["cost_nano_usd"] == 0;
-    row["cost_usd"] = unpriced ? Unpriced(format) : Json(row["cost_nano_usd"].get<double>() / 1e9);
-    MarkEstimate(format, row);
-    if (Json& budget = row["budget"]; budget.is_object()) {
-      budget["max_usd"] = budget["max"].get<double>() / 1e6;
-      budget["left_usd"] = budget["left"].get<double>() / 1e6;
-    }
-  }
-  return rows;
 }
 
 // Tables show the hit rate as a percentage. Savings are unknown where the cost is.
@@ -153,6 +123,7 @@ absl::Status Fill(Session& session, const TrafficFlags& flags, Request* request)
   filter->set_model(flags.model);
   filter->set_alias(flags.alias);
   filter->set_tag(flags.tag);
+  filter->set_person(flags.person);
   filter->set_session(flags.session);
   filter->set_errors(flags.errors);
   request->set_period(PeriodOf(flags.period));
@@ -167,59 +138,6 @@ absl::Status Fill(Session& session, const TrafficFlags& flags, Request* request)
   }
   request->set_node_id(flags.node);
   return absl::OkStatus();
-}
-
-// As the node sorts: texts in any case, and rows without the field last.
-void SortRows(const std::string& sort, Json& rows) {
-  const bool descending = sort.starts_with('-');
-  const Json::json_pointer field("/" + absl::StrReplaceAll(sort.substr(descending ? 1 : 0), {{".", "/"}}));
-  std::vector<std::pair<Json, size_t>> keys;
-  for (const Json& row : rows) {
-    Json key = row.contains(field) && row[field] != "" ? row[field] : Json();
-    key = key.is_string() ? Json(Utf8ToLower(key.get<std::string>())) : key.is_array() ? Json(key.size()) : key;
-    keys.emplace_back(std::move(key), keys.size());
-  }
-  std::stable_sort(keys.begin(), keys.end(), [descending](const auto& a, const auto& b) {
-    return a.first.is_null() != b.first.is_null() ? b.first.is_null()
-           : descending                           ? b.first < a.first
-                                                  : a.first < b.first;
-  });
-  Json sorted = Json::array();
-  for (const auto& [key, index] : keys) {
-    sorted.push_back(std::move(rows[index]));
-  }
-  rows = std::move(sorted);
-}
-
-struct ReportOrder {
-  const char* rows;        // the field of the response
-  const char* by_default;  // the node's order
-  const char* stable;      // an order that traffic does not change
-};
-
-// Traffic reorders the rows between two pages, which would list some twice and omit others. So a report of several
-// pages is read in a stable order, and sorted here.
-grpc::Status ReadReport(Session& session, const ReportOrder& order, const google::protobuf::Message& request,
-                        google::protobuf::Message* response, Json* body) {
-  constexpr int kPageMax = 1000;
-  const ListFlags asked = session.list;
-  const bool one_page = asked.limit > 0 && asked.limit <= kPageMax;
-  session.list.limit = one_page ? asked.limit : kPageMax;
-  grpc::Status status = session.List(request, response);
-  *body = protojson::ToJson(*response);
-  if (status.ok() && !one_page && !body->value("next_page_token", "").empty()) {
-    session.list = {asked.search, order.stable, 0};
-    response->Clear();
-    status = session.List(request, response);
-    *body = protojson::ToJson(*response);
-    Json& rows = (*body)[order.rows];
-    SortRows(asked.sort.empty() ? order.by_default : asked.sort, rows);
-    if (asked.limit > 0 && std::cmp_greater(rows.size(), asked.limit)) {
-      rows.erase(rows.begin() + asked.limit, rows.end());
-    }
-  }
-  session.list = asked;
-  return status;
 }
 
 // Nothing was found: that may be because the provider is misspelt.
@@ -294,10 +212,7 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
     WarnOfProvider(session, flags.provider);
   }
   for (Json& row : rows) {
-    if (row["unpriced"] != 0 && row["cost_nano_usd"] == 0) {
-      row["cost_usd"] = Unpriced(session.format);
-    }
-    MarkEstimate(session.format, row);
+    ShowCost(session.format, row);
   }
   ShowPromptCache(session.format, rows);
   std::vector<Column> columns = kGroupColumns;
@@ -345,7 +260,8 @@ int UsageKeys(Session& session, const std::string& user_path, const std::string&
          {"BUDGET-OF", "budget.user_path", true},
          {"UNPRICED", "unpriced", true},
          {"ID", "id", true},
-         {"ESTIMATED", "estimated", true}});
+         {"ESTIMATED", "estimated", true},
+         {"OWNER", "owner"}});
   WarnOfMissing(session, response.nodes());
   return kOk;
 }
@@ -381,7 +297,8 @@ int UsageTeams(Session& session, const TrafficFlags& flags, bool recursive) {
          {"UNPRICED", "unpriced", true},
          {"PROMPT-CACHE", "prompt_cache_hit_rate"},
          {"SAVED-USD", "prompt_cache_savings_usd"},
-         {"ESTIMATED", "estimated", true}});
+         {"ESTIMATED", "estimated", true},
+         {"FORECAST-USD", "budget.forecast_usd"}});
   WarnOfMissing(session, response.nodes());
   return kOk;
 }

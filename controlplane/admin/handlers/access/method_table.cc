@@ -17,7 +17,8 @@ template <class Request>
 constexpr bool kArrangesItself =
     std::is_same_v<Request, v1::GetUsageSummaryRequest> || std::is_same_v<Request, v1::ListLimitsRequest> ||
     std::is_same_v<Request, v1::ListKeyUsageRequest> || std::is_same_v<Request, v1::ListTeamsRequest> ||
-    std::is_same_v<Request, v1::ListServedModelsRequest> || std::is_same_v<Request, v1::ListFindingsRequest>;
+    std::is_same_v<Request, v1::ListServedModelsRequest> || std::is_same_v<Request, v1::ListFindingsRequest> ||
+    std::is_same_v<Request, v1::ListPeopleRequest>;
 
 template <class Request, class Response>
 class TypedMethod {

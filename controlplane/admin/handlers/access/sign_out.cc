@@ -1,39 +1,19 @@
 // Ends the sessions of a person. Source: docs/operations/sign-in.md#sign-a-person-out.
-#include "controlplane/policy/kinds/sign_out.h"
+#include "controlplane/admin/handlers/access/sign_out.h"
 
 #include <utility>
 
 #include "absl/strings/str_join.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/people/block_effects.h"
+#include "controlplane/admin/handlers/people/names.h"
 #include "controlplane/policy/kinds/field.h"
-#include "shared/base/lower_case.h"
-#include "shared/base/utf8.h"
+#include "controlplane/policy/kinds/sign_out.h"
 #include "shared/schema/kinds.h"
-#include "shared/signin/person.h"
 
 namespace aurora::admin {
 namespace {
-
-// The last segment of a path is already encoded, but a budget may spell it in another case.
-absl::StatusOr<std::string> SegmentToSignOut(std::string_view name) {
-  AURORA_RETURN_IF_ERROR(kinds::CheckText("name", name, 1024));
-  std::string segment;
-  if (name.starts_with('/')) {
-    for (std::string_view rest = name.substr(name.rfind('/') + 1); !rest.empty();) {
-      const size_t length = std::max<size_t>(Utf8SequenceLength(rest), 1);
-      AppendLowerCase(rest.substr(0, length), segment);
-      rest.remove_prefix(length);
-    }
-  } else {
-    segment = signin::PersonSegment(name);
-  }
-  if (segment.empty() || segment.size() > signin::kPersonBytesMax || name.ends_with('*')) {
-    return kinds::Bad("name",
-                      kinds::Quote(name) + " is not a person, want a name such as ann@example.com, or her user path");
-  }
-  return segment;
-}
 
 std::vector<std::string> SignOutWarnings(const Deps& deps) {
   std::vector<std::string> warnings;
@@ -47,14 +27,22 @@ std::vector<std::string> SignOutWarnings(const Deps& deps) {
   return warnings;
 }
 
+Reply<v1::SignOutPersonResponse> WarningOfOtherWaysIn(const Deps& deps, Reply<v1::SignOutPersonResponse> reply) {
+  return [&deps, reply = std::move(reply)](absl::StatusOr<v1::SignOutPersonResponse> response) {
+    WithDirectory(
+        deps, [reply, out = std::move(response)](const absl::StatusOr<people::SharedDirectory>& read) mutable {
+          if (out.ok() && read.ok() && HasOtherWaysIn(**read, out->person())) {
+            out->add_warnings(
+                "API keys and shared applications still serve this person; `aurora-ctl people block` ends that");
+          }
+          reply(std::move(out));
+        });
+  };
+}
+
 }  // namespace
 
-void AccessCalls::Handle(const Caller& c, const v1::SignOutPersonRequest& r, Reply<v1::SignOutPersonResponse> reply) {
-  const absl::StatusOr<std::string> person = SegmentToSignOut(r.name());
-  if (!person.ok() || (r.has_only_session() && r.only_session().id() == 0)) {
-    reply(person.ok() ? kinds::Bad("only_session.id", "is required") : person.status());
-    return;
-  }
+store::WriteRequest SignOutWrite(const Caller& caller, const std::string& person, const v1::SignOutPersonRequest& r) {
   store::Edit edit = [r](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     v1::SignOutSpec before;
     if (!before.ParseFromString(ctx.current.resolved.value_or(""))) {
@@ -68,16 +56,27 @@ void AccessCalls::Handle(const Caller& c, const v1::SignOutPersonRequest& r, Rep
     write.facts.revoked = {std::string(32, '\0')};  // a row with any fact travels in the lane of revocations
     return write.spec == ctx.current.resolved.value_or("") ? std::nullopt : std::optional(std::move(write));
   };
+  return {std::string(schema::kSignOut), person, std::move(edit),
+          AuditOf(caller, r.has_only_session() ? "end_session" : "sign_out")};
+}
+
+void AccessCalls::Handle(const Caller& c, const v1::SignOutPersonRequest& r, Reply<v1::SignOutPersonResponse> reply) {
+  const absl::StatusOr<std::string> person = PersonCalled("name", r.name());
+  if (!person.ok() || (r.has_only_session() && r.only_session().id() == 0)) {
+    reply(person.ok() ? kinds::Bad("only_session.id", "is required") : person.status());
+    return;
+  }
   const auto fill = [warnings = SignOutWarnings(deps_)](const store::WriteResult& result,
                                                         v1::SignOutPersonResponse* response) {
     response->set_person(result.entry.id);
     response->mutable_warnings()->Assign(warnings.begin(), warnings.end());
     return absl::OkStatus();
   };
-  store::WriteRequest request{std::string(schema::kSignOut), *person, std::move(edit),
-                              AuditOf(c, r.has_only_session() ? "end_session" : "sign_out")};
-  ReplyToWrite<v1::SignOutPersonResponse>(deps_, c, std::move(request), r.options(), v1::WAIT_FOR_ALL, std::move(reply),
-                                          fill);
+  if (!c.actor.starts_with("person:")) {  // People who sign themselves out need no advice.
+    reply = WarningIfUnknown(deps_, c, WarningOfOtherWaysIn(deps_, std::move(reply)));
+  }
+  ReplyToWrite<v1::SignOutPersonResponse>(deps_, c, SignOutWrite(c, *person, r), r.options(), v1::WAIT_FOR_ALL,
+                                          std::move(reply), fill);
 }
 
 }  // namespace aurora::admin

@@ -102,6 +102,9 @@ absl::Status CheckOwnLimits(const Caller& caller, const store::EditContext& ctx,
   if (path.empty() || std::ranges::count(access::TeamPaths(caller.user_path), path) == 0) {
     return absl::OkStatus();
   }
+  if (before.kind == schema::kTeam && !before.resolved.has_value()) {  // It would leave its parent's budget per person.
+    return PermissionDenied("path: a team can declare the teams below " + path + ", not itself; ask an administrator");
+  }
   std::optional<std::string> looser;
   if (before.kind == schema::kCredit) {  // a new one loosens, and deleting one tightens
     looser = write.deleted                 ? std::nullopt

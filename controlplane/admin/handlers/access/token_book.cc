@@ -7,6 +7,7 @@
 #include "aurora/v1/revocations.pb.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "shared/schema/kinds.h"
+#include "shared/signin/person.h"
 
 namespace aurora::admin {
 namespace {
@@ -17,15 +18,32 @@ crypto::Digest TokenDigestOf(const std::string& sha256) {
   return digest;
 }
 
+// The id of a block that applies everywhere is the person's name.
+absl::Status ReadBlockTimes(store::Reader& reader, std::map<std::string, int64_t>& blocked_s) {
+  for (bool more = true; more;) {
+    const std::string after = blocked_s.empty() ? "" : blocked_s.rbegin()->first;
+    AURORA_ASSIGN_OR_RETURN(const auto entries, reader.List(schema::kPersonBlock, after, store::kListMax));
+    for (const store::Entry& entry : entries) {
+      AURORA_ASSIGN_OR_RETURN(const auto block, DecodeStored<v1::PersonBlockSpec>(entry.resolved.value_or("")));
+      blocked_s[entry.id] = block.active() ? INT64_MAX : block.blocked_at().seconds();
+    }
+    more = entries.size() == store::kListMax;
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void TokenBook::Follow(store::StoreOptions* options) {
   // Every write and merge of a row computes its value in force.
-  store::Resolve& resolve = options->resolve[std::string(schema::kAdminToken)];
-  resolve = [this, next = std::move(resolve)](std::string_view kind, std::string_view id, const replication::Row& row) {
-    stale_ = true;
-    return next(kind, id, row);
-  };
+  for (const std::string_view followed : {schema::kAdminToken, schema::kPersonBlock}) {
+    store::Resolve& resolve = options->resolve[std::string(followed)];
+    resolve = [this, next = std::move(resolve)](std::string_view kind, std::string_view id,
+                                                const replication::Row& row) {
+      stale_ = true;
+      return next(kind, id, row);
+    };
+  }
   options->on_head = [this, next = std::move(options->on_head)](uint64_t head, uint64_t urgent) {
     if (next) {
       next(head, urgent);
@@ -48,10 +66,15 @@ void TokenBook::Begin(store::Store* store) {
 }
 
 void TokenBook::Hold(const v1::Revocation& revocation) {
+  const std::lock_guard lock(mutex_);
+  // A block can be lifted, so it is held only until the store works again.
+  if (revocation.kind() == schema::kPersonBlock && revocation.disabled() && !revocation.released()) {
+    held_people_.insert(revocation.id());
+    stale_ = true;
+  }
   if (revocation.kind() != schema::kAdminToken) {
     return;
   }
-  const std::lock_guard lock(mutex_);
   if (revocation.ended()) {
     held_tokens_.insert(revocation.id());
   }
@@ -110,7 +133,9 @@ absl::Status TokenBook::Load(store::Reader& reader) {
     }
     after = entries.back().id;
   }
+  AURORA_RETURN_IF_ERROR(ReadBlockTimes(reader, fresh->blocked_s));
   const std::lock_guard lock(mutex_);
+  held_people_.clear();
   book_ = std::move(fresh);
   return absl::OkStatus();
 }
@@ -145,6 +170,19 @@ std::optional<Caller> TokenBook::FindById(std::string_view id) const {
   const std::shared_ptr<const Book> now = book();
   const auto found = now->callers.find(id);
   return found == now->callers.end() || Ended(found->second.expires_ms) ? std::nullopt : std::optional(found->second);
+}
+
+absl::Status TokenBook::CheckPerson(const Caller& caller, int64_t signed_in_s) const {
+  constexpr std::string_view kSignedIn = "oidc ";
+  if (!caller.token_id.empty() || !caller.actor.starts_with(kSignedIn)) {
+    return absl::OkStatus();
+  }
+  const std::string person = signin::PersonSegment(caller.actor.substr(kSignedIn.size()));
+  const std::lock_guard lock(mutex_);
+  const auto blocked = book_->blocked_s.find(person);
+  const bool ended =
+      held_people_.contains(person) || (blocked != book_->blocked_s.end() && signed_in_s <= blocked->second);
+  return ended ? Unauthenticated("an administrator has blocked this person") : absl::OkStatus();
 }
 
 }  // namespace aurora::admin

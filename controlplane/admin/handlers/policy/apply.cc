@@ -2,10 +2,12 @@
 // it says exactly what an apply would do.
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "controlplane/admin/budgets/reconciler.h"
+#include "controlplane/admin/handlers/budgets/team_budgets.h"
 #include "controlplane/admin/handlers/policy/apply_set.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/policy/kinds/field.h"
@@ -22,6 +24,7 @@ struct Job {
   Caller caller;
   int64_t now_ms = 0;
   std::vector<Plan> plans;
+  std::vector<int> documents;  // of each plan; the budgets of teams follow the documents themselves
   v1::ApplyResponse response;
   std::vector<ApplySet::Row> rows;
   std::optional<store::Entry> last;  // the row whose enforcement the answer reports
@@ -106,7 +109,7 @@ absl::Status UpdateSet(const Deps& deps, const store::Transaction& tx, Job& job)
 
 absl::Status WriteAll(const Deps& deps, const store::Transaction& tx, Job& job) {
   for (size_t i = 0; i < job.plans.size(); ++i) {
-    AURORA_RETURN_IF_ERROR(AtDocument(static_cast<int>(i), WriteDocument(deps, tx, job.plans[i], job)));
+    AURORA_RETURN_IF_ERROR(AtDocument(job.documents[i], WriteDocument(deps, tx, job.plans[i], job)));
   }
   if (!job.request.owner().empty()) {
     AURORA_RETURN_IF_ERROR(UpdateSet(deps, tx, job));
@@ -142,6 +145,26 @@ absl::Status AddPrecondition(const Deps& deps, Job& job) {
   return absl::OkStatus();
 }
 
+absl::Status AddBudgetsOfTeams(const Deps& deps, Job& job) {
+  std::set<std::string> written;
+  for (const Plan& plan : job.plans) {
+    written.insert(plan.kind == schema::kBudget ? plan.id : "");
+  }
+  for (int i = 0; i < job.request.documents_size(); ++i) {
+    auto budgets = SplitOffBudgets({deps, job.caller, "", "", job.now_ms}, job.plans[static_cast<size_t>(i)]);
+    AURORA_RETURN_IF_ERROR(AtDocument(i, budgets.status()));
+    for (Plan& budget : *budgets) {
+      if (written.contains(budget.id)) {
+        const char* const field = budget.id.ends_with("/*@month") ? "person_budget_usd" : "budget_usd";
+        return AtDocument(i, kinds::Bad(field, "is also set by the Budget " + budget.id + "; remove one of them"));
+      }
+      job.plans.push_back(std::move(budget));
+      job.documents.push_back(i);
+    }
+  }
+  return absl::OkStatus();
+}
+
 // The rows as they would be, with their warnings.
 void Finish(const Deps& deps, const std::shared_ptr<Job>& job, const Reply<v1::ApplyResponse>& reply) {
   if (job->request.dry_run() || !job->last.has_value()) {
@@ -169,16 +192,19 @@ void PolicyCalls::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::A
     status = AtDocument(i, plan.status());
     if (plan.ok()) {
       job->plans.push_back(*std::move(plan));
+      job->documents.push_back(i);
     }
   }
-  if (status.ok() && !c.if_match.empty()) {
+  const bool is_put_of_team = job->plans.size() == 1 && job->plans.front().kind == schema::kTeam;
+  if (status.ok() && (!c.if_match.empty() || (is_put_of_team && !c.if_none_match.empty()))) {
     status = AddPrecondition(deps_, *job);
   }
+  status = status.ok() ? AddBudgetsOfTeams(deps_, *job) : status;
   if (!status.ok()) {
     reply(std::move(status));
     return;
   }
-  if (!r.dry_run()) {
+  if (!r.dry_run() && deps_.rehearsal == nullptr) {
     reply = deps_.budgets->AfterApply(std::move(reply));
   }
   TransactWrites(

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "controlplane/admin/handlers/policy/typing_error.h"
+#include "controlplane/policy/kinds/field.h"
 #include "shared/http/message.h"
 
 namespace aurora::admin {
@@ -59,6 +61,21 @@ std::string Respelled(const KnownPolicy& policy, std::string_view pattern, bool 
   }
   const std::string found = NameSearch{.prefix = prefix, .any_case = true}.Anywhere(policy, pattern, aliases);
   return prefix && !found.empty() ? found + "*" : found;
+}
+
+std::string WhyMistyped(const KnownPolicy& policy, std::string_view name) {
+  if (!NameSearch{.prefix = false, .any_case = false}.Anywhere(policy, name, /*aliases=*/true).empty()) {
+    return "";
+  }
+  std::vector<std::string> known(policy.aliases.begin(), policy.aliases.end());
+  for (const auto& [provider, listed] : policy.providers) {
+    const std::string start = name.starts_with(provider + "/") ? provider + "/" : "";
+    for (const std::string& model : listed.models) {
+      known.push_back(start + model);
+    }
+  }
+  const auto meant = std::ranges::find_if(known, [name](const auto& other) { return IsTypingError(name, other); });
+  return meant == known.end() ? "" : kinds::Quote(name) + " is no known model; did you mean " + *meant + "?";
 }
 
 }  // namespace aurora::admin

@@ -12,5 +12,7 @@ namespace aurora::admin {
 // The spelling in which `pattern` (shared/base/model_pattern.h) matches a known model, or with `aliases` an alias.
 // "": it matches as it is, or in no spelling.
 std::string Respelled(const KnownPolicy& policy, std::string_view pattern, bool aliases);
+// A sentence if no alias or model has this name, and one is a typing error away; otherwise "".
+std::string WhyMistyped(const KnownPolicy& policy, std::string_view name);
 
 }  // namespace aurora::admin

@@ -3,6 +3,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "aurora/v1/policy.pb.h"
+#include "controlplane/admin/handlers/policy/typing_error.h"
 #include "controlplane/policy/kinds/resolve.h"
 #include "shared/base/lower_case.h"
 #include "shared/schema/kinds.h"
@@ -50,8 +51,8 @@ std::vector<std::string> PathAndAncestors(std::string_view path) {
 }  // namespace
 
 std::vector<std::string_view> PathSpellings::Kinds() {
-  return {schema::kAuthKey,       schema::kBudget,        schema::kRateLimit,   schema::kGuardrail,
-          schema::kModelOverride, schema::kWorkflowScope, schema::kModelBudget, schema::kSessionCap};
+  return {schema::kAuthKey,       schema::kBudget,      schema::kRateLimit,  schema::kGuardrail, schema::kModelOverride,
+          schema::kWorkflowScope, schema::kModelBudget, schema::kSessionCap, schema::kTeam};
 }
 
 void PathSpellings::Count(const std::vector<std::string>& paths, bool of_key, int64_t change) {
@@ -103,15 +104,58 @@ std::string PathSpellings::Conflict(std::string_view path, bool of_key) const {
   return "";
 }
 
+PathSpellings::Uses PathSpellings::UsesOf(const std::string& spelling) const {
+  const auto group = spellings_.find(absl::AsciiStrToLower(spelling));
+  return group != spellings_.end() && group->second.contains(spelling) ? group->second.at(spelling) : Uses();
+}
+
+bool PathSpellings::IsTeam(const std::string& path) const {
+  return rows_.contains({std::string(schema::kTeam), path});
+}
+
+// A key is suspect on a path without rules, and a rule on a path without keys.
+std::string PathSpellings::MeantBy(const std::string& path, bool of_key) const {
+  constexpr int kSiblingsMax = 1000;  // The status checks every key, and a path may have very many below it.
+  const auto [own_rules, own_keys] = UsesOf(path);
+  if ((of_key ? own_rules : own_keys) > 0 || path.find('@') != std::string::npos) {
+    return "";
+  }
+
+  const std::string lower = absl::AsciiStrToLower(path);
+  const std::string parent = lower.substr(0, lower.rfind('/') + 1);
+  auto at = spellings_.lower_bound(parent);
+  for (int i = 0; i < kSiblingsMax && at != spellings_.end() && at->first.starts_with(parent); ++i) {
+    if (const size_t slash = at->first.find('/', parent.size()); slash != std::string::npos) {
+      at = spellings_.lower_bound(at->first.substr(0, slash) + static_cast<char>('/' + 1));
+      continue;
+    }
+    const auto& [other, uses] = *at->second.begin();
+    const bool better_known =
+        of_key ? uses.first > 0 || (own_keys <= 1 && uses.second > 1) : uses != Uses(1, 0) || IsTeam(other);
+    if (IsTypingError(std::string_view(lower).substr(parent.size()),
+                      std::string_view(at->first).substr(parent.size())) &&
+        better_known) {
+      return other;
+    }
+    ++at;
+  }
+  return "";
+}
+
+std::string PathSpellings::NearMiss(std::string_view path, bool of_key) const {
+  for (const std::string& own : PathAndAncestors(path)) {
+    if (const std::string meant = MeantBy(own, of_key); !meant.empty()) {
+      return absl::StrCat(own, " is a separate path with separate limits; did you mean ", meant, "?");
+    }
+  }
+  return "";
+}
+
 std::string PathSpellings::MovesPerson(std::string_view path) const {
-  const auto uses_of = [this](const std::string& spelling) {
-    const auto group = spellings_.find(absl::AsciiStrToLower(spelling));
-    return group != spellings_.end() && group->second.contains(spelling) ? group->second.at(spelling) : Uses();
-  };
   const std::string parent(path.substr(0, path.rfind('/') + 1));
   const std::string person = parent + Utf8ToLower(path.substr(parent.size()));
-  const bool has_default = uses_of(parent + "*").first > 0;
-  const bool has_keys = uses_of(std::string(path)).second > 0;
+  const bool has_default = UsesOf(parent + "*").first > 0;
+  const bool has_keys = UsesOf(std::string(path)).second > 0;
   return person == path || !has_default || has_keys
              ? ""
              : absl::StrCat("people are recorded in lower case, so the limit of ", std::string(path),

@@ -26,6 +26,7 @@ class PathSpellings {
   std::string Conflict(std::string_view path, bool of_key) const;
   // A sentence if `path`, or a path above it, is one typing error from a path that is better known; otherwise "".
   std::string NearMiss(std::string_view path, bool of_key) const;
+  bool IsTeam(const std::string& path) const;
   // A sentence if a limit on `path` would move a person from the default that has counted them; otherwise "".
   std::string MovesPerson(std::string_view path) const;
 

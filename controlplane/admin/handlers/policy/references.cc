@@ -271,7 +271,9 @@ class Collector {
       const std::string why = WhyNoProvider(policy_, entry.substr(0, slash));
       Add(field, prefix && ListsMissing(policy_) && !why.ends_with('?') ? "" : why, ", so this matches nothing");
     } else {
-      Add(field, WhyNoModel(policy_, entry, Want::kThere), ", so this matches nothing");
+      const std::string why = WhyNoModel(policy_, entry, Want::kThere);
+      const std::string mistyped = why.ends_with('?') ? "" : WhyMistyped(policy_, entry);
+      Add(field, mistyped.empty() ? why : mistyped, ", so this matches nothing");
     }
   }
 
@@ -288,7 +290,8 @@ class Collector {
 
   void UserPath(std::string_view field, std::string_view path, bool of_key) {
     if (policy_.paths != nullptr) {
-      Add(field, policy_.paths->Conflict(path, of_key));
+      const std::string conflict = policy_.paths->Conflict(path, of_key);
+      Add(field, conflict.empty() ? policy_.paths->NearMiss(path, of_key) : conflict);
     }
   }
 
@@ -298,6 +301,8 @@ class Collector {
       Add("scope", policy_.paths->MovesPerson(path));
     }
   }
+
+  void Team(const v1::TeamSpec& spec) { UserPath("path", spec.path(), false); }
 
   void Key(const v1::AuthKeyResolved& key) {
     const v1::AuthKeySpec& spec = key.spec();
@@ -421,6 +426,7 @@ constexpr std::array kNameChecks = {
               CheckAs<v1::ModelOverrideSpec, &Collector::Selector<v1::ModelOverrideSpec>>},
     NameCheck{schema::kGuardrail, AlwaysMayWarn, CheckAs<v1::GuardrailSpec, &Collector::Guardrail>},
     NameCheck{schema::kWorkflow, AlwaysMayWarn, CheckAs<v1::WorkflowSpec, &Collector::Workflow>},
+    NameCheck{schema::kTeam, AlwaysMayWarn, CheckAs<v1::TeamSpec, &Collector::Team>},
     NameCheck{schema::kAuthKey, KeyMayWarn, CheckAs<v1::AuthKeyResolved, &Collector::Key>},
     NameCheck{schema::kPricing, AlwaysMayWarn, CheckAs<v1::PricingSpec, &Collector::Selector<v1::PricingSpec>>},
 };
@@ -476,7 +482,9 @@ std::vector<std::string> WarningsOf(const KnownPolicy& policy, std::string_view 
   if (kind == schema::kModelBudget) {
     CheckAs<v1::ModelBudgetSpec, &Collector::BudgetModels>(collect, value);
   }
-  if (policy.idle.contains(scope)) {
+  // A declared team is meant, even before its first key.
+  const bool of_team = policy.paths != nullptr && policy.paths->IsTeam(name.substr(0, name.rfind("/*")));
+  if (policy.idle.contains(scope) && !of_team) {
     collect.Add("scope",
                 scope.starts_with("key:") ? "no API key " + kinds::Quote(name) + " is here"
                                           : "no API key has the user path " + name + " or one below it",

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "controlplane/admin/handlers/budgets/forecast.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/handlers/traffic/person_filter.h"
 #include "controlplane/policy/rbac/rights.h"
@@ -29,7 +30,8 @@ std::string_view ParentOf(std::string_view path) {
   return slash == 0 || slash == std::string_view::npos ? "/" : path.substr(0, slash);
 }
 
-Budgets::Budgets(Caller caller, const config::Config& config) : caller_(std::move(caller)), config_(config) {
+Budgets::Budgets(Caller caller, const config::Config& config, int64_t now_s)
+    : caller_(std::move(caller)), config_(config), now_s_(now_s) {
   Add(AskForAllLimits(config_));
 }
 
@@ -43,13 +45,17 @@ void Budgets::Add(absl::StatusOr<v1::ListLimitsResponse> limits) {
   }
   for (v1::LimitState& limit : *limits->mutable_limits()) {
     const bool of_key = !limit.auth_key_id().empty();
-    if (limit.unit() != "micro_usd" || !limit.model_budget().empty()) {  // rows show the spend on all models
+    if (limit.unit() != "micro_usd") {
       continue;
     }
     if (limit.user_path().ends_with("/*")) {
       defaults_.insert(limit.user_path());
     }
-    if (of_key || MaySee(limit.user_path())) {
+    SetForecast(now_s_, limit);
+    if (!of_key && MaySee(limit.user_path())) {
+      all_of_paths_.emplace(limit.user_path(), limit);
+    }
+    if (limit.model_budget().empty() && (of_key || MaySee(limit.user_path()))) {  // rows show the spend on all models
       v1::LimitState& kept = of_key ? by_key_[limit.auth_key_id()] : by_path_[limit.user_path()];
       if (kept.unit().empty() || limit.used() > kept.used()) {
         kept = std::move(limit);
@@ -80,6 +86,14 @@ void Budgets::Respell(const std::function<bool(const std::string& path, const st
 
 const v1::LimitState* Budgets::OfPath(std::string_view path) const {
   return FindBudget(by_path_, path);
+}
+
+std::vector<const v1::LimitState*> Budgets::AllOfPath(std::string_view path) const {
+  std::vector<const v1::LimitState*> all;
+  for (auto [at, end] = all_of_paths_.equal_range(path); at != end; ++at) {
+    all.push_back(&at->second);
+  }
+  return all;
 }
 
 const v1::LimitState* Budgets::OfKey(std::string_view id, std::string_view path) const {

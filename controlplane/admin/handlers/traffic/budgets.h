@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "controlplane/admin/handlers/handlers.h"
 
@@ -22,7 +23,7 @@ class Budgets {
   using ByName = std::map<std::string, v1::LimitState, std::less<>>;  // the most used one of each
 
   // Reads the budgets that are stored.
-  Budgets(Caller caller, const config::Config& config);
+  Budgets(Caller caller, const config::Config& config, int64_t now_s);
 
   // Adds the instances of defaults ("/team/*") that these paths and those above them have. No node has a list of them.
   void ReadInstances(std::span<const std::string_view> paths);
@@ -32,6 +33,8 @@ class Budgets {
   const ByName& by_path() const { return by_path_; }
   // Null: there is none.
   const v1::LimitState* OfPath(std::string_view path) const;
+  // Those of all periods, and model budgets too.
+  std::vector<const v1::LimitState*> AllOfPath(std::string_view path) const;
   // The most used one of those that cover the requests of a key on a path.
   const v1::LimitState* OfKey(std::string_view id, std::string_view path) const;
 
@@ -41,6 +44,8 @@ class Budgets {
 
   const Caller caller_;
   const config::Config& config_;
+  const int64_t now_s_;
+  std::multimap<std::string, v1::LimitState, std::less<>> all_of_paths_;
   ByName by_path_;
   ByName by_key_;
   std::set<std::string, std::less<>> defaults_;  // their paths

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/people/named_usage.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/handlers/traffic/person_filter.h"
 #include "controlplane/admin/services/services.h"
@@ -110,6 +111,7 @@ absl::Status WithUnsearchedNodes(const absl::Status& error, const std::string& s
 void TrafficCalls::Handle(const Caller& c, const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
   const auto is_empty = [](const v1::ListUsageResponse& out) { return out.entries().empty(); };
   reply = PersonFallback(*this, *deps_.store, services_.usage()).Wrap(c, r, is_empty, std::move(reply));
+  reply = NamingCallers(deps_, std::move(reply));
   const auto page = PageOf(r.page_size(), r.page_token());
   const auto request = std::make_shared<v1::ListUsageRequest>(r);
   if (const absl::Status status = page.ok() ? CompleteLogRequest(deps_.unix_ms(), request.get()) : page.status();
@@ -117,14 +119,16 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListUsageRequest& r, Reply<
     reply(status);
     return;
   }
+  const auto list = [this, request, size = page->size, reply] {
+    WithPersonFilter(deps_, *request, reply,
+                     [=, this](const auto& complete) { ListEverywhere(complete, size, reply); });
+  };
   if (r.search().empty()) {
-    ListEverywhere(*request, page->size, std::move(reply));
+    list();
     return;
   }
   deps_.store->Read([request](store::Reader& reader) { return FindSearchedKeys(reader, request.get()); },
-                    [this, request, size = page->size, reply](const absl::Status& status) {
-                      status.ok() ? ListEverywhere(*request, size, reply) : reply(status);
-                    });
+                    [list, reply](const absl::Status& status) { status.ok() ? list() : reply(status); });
 }
 
 void TrafficCalls::ListEverywhere(const v1::ListUsageRequest& r, size_t page_size, Reply<v1::ListUsageResponse> reply) {

@@ -31,6 +31,7 @@ v1::KeyUsage KeyUsageOf(const std::string& id, const v1::AuthKeyResolved& key, i
   out.set_name(key.spec().name());
   out.set_description(key.spec().description());
   out.set_user_path(key.spec().user_path());
+  out.set_owner(key.spec().owner());
   out.set_redacted_value(RedactedOf(key.spec()));
   out.set_state(StateOfKey(key, now_ms));
   *out.mutable_created_at() = key.spec().created_at();

@@ -6,13 +6,17 @@
 
 #include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/access/team.h"
+#include "controlplane/admin/handlers/budgets/forecast.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
+#include "controlplane/admin/handlers/people/names.h"
+#include "controlplane/admin/handlers/people/roster.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "controlplane/service/on_worker.h"
+#include "shared/base/calendar_period.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 
@@ -38,14 +42,17 @@ bool NameKey(const Caller& caller, store::Reader& reader, bool of_all, v1::Limit
   return team::MayRead(caller, reader, *entry) && !(of_all && key.ok() && key->has_deactivated_at());
 }
 
-absl::Status Finish(const Caller& caller, store::Reader& reader, bool of_all, Limits* limits) {
+absl::Status Finish(const Caller& caller, store::Reader& reader, bool of_all, int64_t now_s, Limits* limits) {
   const int before = limits->limits_size();
   auto* const all = limits->mutable_limits();
   all->erase(std::remove_if(all->begin(), all->end(),
                             [&](v1::LimitState& limit) { return !NameKey(caller, reader, of_all, &limit); }),
              all->end());
   limits->set_total(limits->total() - (before - limits->limits_size()));
-  std::for_each(all->begin(), all->end(), [](v1::LimitState& limit) { SetUsed(&limit); });
+  for (v1::LimitState& limit : *all) {
+    SetUsed(&limit);
+    SetForecast(now_s, limit);
+  }
   return absl::OkStatus();
 }
 
@@ -62,6 +69,31 @@ absl::StatusOr<Limits> AskForLimits(const config::Config& config, const std::str
   return out;
 }
 
+// No node has a list of the instances of a default, so the usage report says who has one. Without the report, the
+// limits are still true.
+Reply<Limits> AddingPeople(const SpendingSources& from, const Caller& caller, Reply<Limits> reply) {
+  const int64_t now_s = from.deps.unix_ms() / 1000;
+  v1::GetUsageSummaryRequest recent;
+  recent.set_group_by("user_path");
+  recent.mutable_filter()->set_user_path(PathsOf(caller));
+  recent.mutable_since()->set_seconds(
+      std::min(CalendarPeriodAt("month", now_s).since_s, CalendarPeriodAt("week", now_s).since_s));
+
+  return [=, reply = std::move(reply)](const absl::StatusOr<Limits>& limits) {
+    const auto is_default = [](const v1::LimitState& limit) { return limit.user_path().ends_with("/*"); };
+    if (!limits.ok() || std::none_of(limits->limits().begin(), limits->limits().end(), is_default)) {
+      reply(limits);
+      return;
+    }
+    const auto add = [out = *limits](Spending& spending, Budgets& budgets) mutable -> absl::StatusOr<Limits> {
+      AddPeopleToDefaults(spending, budgets, out);
+      return out;
+    };
+    FromSpending<Limits>(from, caller, recent, add,
+                         [=](const absl::StatusOr<Limits>& added) { reply(added.ok() ? added : limits); });
+  };
+}
+
 }  // namespace
 
 void TrafficCalls::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Limits> reply) {
@@ -74,9 +106,12 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply
     reply(valid.ok() ? InvalidArgument("auth_key: is required with person") : valid);
     return;
   }
+  if (r.people()) {
+    reply = AddingPeople({deps_, *deps_.usage, worker_, /*reuse=*/true, std::nullopt}, c, std::move(reply));
+  }
   const bool arranged = !r.search().empty() || !r.sort().empty() || r.page_size() != 0 || !r.page_token().empty();
   Reply<Limits> named = [store = deps_.store, c, of_all = r.auth_key().empty(), arranged, query = QueryOf(r),
-                         reply](absl::StatusOr<Limits> answer) {
+                         now_s = deps_.unix_ms() / 1000, reply](absl::StatusOr<Limits> answer) {
     if (!answer.ok()) {
       reply(answer.status());
       return;
@@ -84,7 +119,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply
     auto limits = std::make_shared<Limits>(*std::move(answer));
     store->Read(
         [=](store::Reader& reader) {
-          AURORA_RETURN_IF_ERROR(Finish(c, reader, of_all, limits.get()));
+          AURORA_RETURN_IF_ERROR(Finish(c, reader, of_all, now_s, limits.get()));
           return arranged ? Arrange(query, limits.get()) : absl::OkStatus();
         },
         [limits, reply](const absl::Status& status) { status.ok() ? reply(std::move(*limits)) : reply(status); });

@@ -1,6 +1,5 @@
 // Reports from the usage sums: the summary, and the lists of keys and teams with their spend.
 #include <algorithm>
-#include <atomic>
 #include <map>
 #include <memory>
 #include <utility>
@@ -9,9 +8,11 @@
 #include "absl/strings/str_join.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
+#include "controlplane/admin/handlers/people/named_usage.h"
 #include "controlplane/admin/handlers/traffic/budgets.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/handlers/traffic/person_filter.h"
+#include "controlplane/admin/handlers/traffic/spending.h"
 #include "controlplane/admin/services/services.h"
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/admin/usage/usage_group.h"
@@ -19,6 +20,7 @@
 #include "controlplane/policy/rbac/rights.h"
 #include "controlplane/policy/rbac/team_paths.h"
 #include "controlplane/service/on_worker.h"
+#include "shared/signin/person.h"
 
 namespace aurora::admin {
 namespace {
@@ -111,65 +113,6 @@ void NameGroups(store::Reader& reader, int position, v1::GetUsageSummaryResponse
   }
 }
 
-// What the lists of keys and teams are made of.
-struct Spending {
-  UsageKeeper::SharedReport report;
-  std::vector<v1::KeyUsage> keys;
-};
-
-struct SpendingSources {
-  const Deps& deps;
-  UsageKeeper& usage;
-  traffic::Worker& worker;
-  bool reuse;  // as in UsageKeeper::ReportOptions
-  std::string keys_path;
-};
-
-template <class Request>
-bool ContinuesList(const Request& request) {
-  return !request.search().empty() || !request.page_token().empty();
-}
-
-// Collects the report, the keys and the budgets, then has `build` make the response on the worker's thread.
-template <class Response>
-void FromSpending(const SpendingSources& from, const Caller& caller, const v1::GetUsageSummaryRequest& request,
-                  const std::function<absl::StatusOr<Response>(Spending&, Budgets&)>& build, Reply<Response> reply) {
-  const Deps& deps = from.deps;
-  traffic::Worker& worker = from.worker;
-  struct Collected {
-    Reply<Response> reply;
-    Spending spending;
-    absl::Status report_status;
-    absl::Status keys_status;
-    std::atomic<int> missing = 2;  // two threads read the report and the keys at the same time
-  };
-  const auto all = std::make_shared<Collected>();
-  all->reply = std::move(reply);
-  const auto arrived = [=, &deps, &worker] {
-    if (--all->missing > 0) {
-      return;
-    }
-    OnWorker(worker, std::move(all->reply), [=, &deps]() -> absl::StatusOr<Response> {
-      AURORA_RETURN_IF_ERROR(all->report_status);
-      AURORA_RETURN_IF_ERROR(all->keys_status);
-      Budgets budgets(caller, *deps.config);
-      return build(all->spending, budgets);
-    });
-  };
-  from.usage.Summarize(request, {.latencies = false, .reuse = from.reuse},
-                       [all, arrived](const absl::StatusOr<UsageKeeper::SharedReport>& report) {
-                         all->report_status = report.status();
-                         all->spending.report = report.value_or(nullptr);
-                         arrived();
-                       });
-  deps.store->Read([all, path = from.keys_path, now_ms = deps.unix_ms()](
-                       store::Reader& reader) { return ReadKeys(reader, path, now_ms, &all->spending.keys); },
-                   [all, arrived](const absl::Status& status) {
-                     all->keys_status = status;
-                     arrived();
-                   });
-}
-
 // A list may have 100 000 people, so only a sort by budget asks for those of all rows.
 absl::Status ArrangeWithBudgets(const ListQuery& query, google::protobuf::Message* list,
                                 const std::function<void()>& add_budgets) {
@@ -183,10 +126,14 @@ absl::Status ArrangeWithBudgets(const ListQuery& query, google::protobuf::Messag
 }
 
 // `asked`: the path of the list. A key above it is listed for the requests of that person.
-void AddKeyBudgets(std::string_view asked, Budgets& budgets, v1::ListKeyUsageResponse* out) {
+void AddKeyBudgets(std::string_view asked, const people::Directory& directory, Budgets& budgets,
+                   v1::ListKeyUsageResponse* out) {
   std::vector<std::string_view> paths;
   for (const v1::KeyUsage& key : out->keys()) {
-    paths.push_back(key.user_path().size() < asked.size() ? asked : key.user_path());
+    const auto known = directory.keys().find(key.id());
+    const bool owned = known != directory.keys().end() && !known->second.owner.name.empty();
+    const std::string& own = owned ? known->second.owner.path : key.user_path();
+    paths.push_back(own.size() < asked.size() ? asked : own);
   }
   budgets.ReadInstances(paths);
   auto path = paths.begin();
@@ -207,18 +154,23 @@ void AddTeamBudgets(Budgets& budgets, v1::ListTeamsResponse* out) {
     if (const v1::LimitState* budget = budgets.OfPath(team.user_path()); budget != nullptr) {
       *team.mutable_budget() = *budget;
     }
+    if (const v1::LimitState* each = budgets.OfPath(team.user_path() + "/*"); each != nullptr) {
+      *team.mutable_person_budget() = *each;
+    }
   };
   add(*out->mutable_parent());
   std::for_each(out->mutable_teams()->begin(), out->mutable_teams()->end(), add);
 }
 
-// A person has no key of their own: their requests use keys of the path above.
+// A person's requests use keys of the path above, which they may own.
 bool IsKeyOfPath(const v1::KeyUsage& key, const std::string& path, const sums::Groups& groups) {
   if (path.empty() || access::Covers(path, key.user_path())) {
     return true;
   }
   const auto used = groups.lower_bound({key.id()});
-  return key.user_path() == ParentOf(path) && used != groups.end() && used->first.front() == key.id();
+  const bool has_used = used != groups.end() && used->first.front() == key.id();
+  return key.user_path() == ParentOf(path) &&
+         (has_used || signin::PersonSegment(key.owner()) == signin::SegmentOfPath(path));
 }
 
 // The report is grouped by auth_key and month.
@@ -246,8 +198,8 @@ absl::StatusOr<v1::ListKeyUsageResponse> KeysOf(const v1::ListKeyUsageRequest& r
     *out.add_keys() = std::move(key);
   }
   out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
-  AURORA_RETURN_IF_ERROR(
-      ArrangeWithBudgets(QueryOf(request, "name"), &out, [&] { AddKeyBudgets(TopOfPaths(path), budgets, &out); }));
+  AURORA_RETURN_IF_ERROR(ArrangeWithBudgets(
+      QueryOf(request, "name"), &out, [&] { AddKeyBudgets(TopOfPaths(path), *spending.directory, budgets, &out); }));
   return out;
 }
 
@@ -268,8 +220,11 @@ void RespellPeople(const Spending& spending, Budgets& budgets) {
 // The user paths at and below one, each with the sums of those below it.
 class TeamTree {
  public:
-  TeamTree(std::string top, const Spending& spending, const Budgets& budgets) : top_(std::move(top)) {
+  // `paths`: one, or those that the administrator of several teams has.
+  TeamTree(const std::string& paths, const Spending& spending, const Budgets& budgets)
+      : top_(TopOfPaths(paths)), directory_(*spending.directory) {
     nodes_[top_];
+    AddDeclared(paths);
     for (const auto& [values, sums] : spending.report->groups) {  // by user_path and model
       Node& node = At(values.front());
       node.sums.Add(sums);
@@ -288,7 +243,7 @@ class TeamTree {
     // A path sorts before all paths below it, so each node is complete when it is added to its parent.
     for (auto at = nodes_.rbegin(); at != nodes_.rend(); ++at) {
       if (at->first != top_) {
-        AddToParent(ParentOf(at->first), at->second);
+        AddToParent(at->first, at->second);
       }
     }
   }
@@ -309,8 +264,31 @@ class TeamTree {
     std::map<std::string_view, sums::Sums> models;
     int keys = 0;
     int children = 0;
-    int people = 0;
+    int owned_above = 0;  // keys of the parent that this person owns
+    std::set<std::string> people;
   };
+
+  // Teams and the owners of keys are listed before their first request.
+  void AddDeclared(const std::string& paths) {
+    for (const auto& [path, team] : directory_.teams()) {
+      if (access::Covers(paths, path)) {
+        At(path);
+      }
+    }
+    for (const auto& [id, key] : directory_.keys()) {
+      if (!key.revoked && !key.owner.name.empty() && access::Covers(paths, key.owner.path)) {
+        At(key.owner.path).owned_above += key.owner.path == key.user_path ? 0 : 1;
+      }
+    }
+  }
+
+  // In a company that declares nothing, each used path at the end of a team counts as a person.
+  std::string CountedPerson(const std::string& path, const Node& node) const {
+    if (directory_.declares_any()) {
+      return directory_.PersonAt(path);
+    }
+    return ParentOf(path) != "/" && node.children == 0 && node.sums[sums::kRequests] > 0 ? path : "";
+  }
 
   // Creates the node, and those above it.
   Node& At(std::string_view path) {
@@ -324,25 +302,32 @@ class TeamTree {
     return nodes_.find(path)->second;
   }
 
-  void AddToParent(std::string_view path, const Node& child) {
-    Node& parent = At(path);
+  void AddToParent(const std::string& path, const Node& child) {
+    Node& parent = At(ParentOf(path));
     parent.sums.Add(child.sums);
     for (const auto& [model, sums] : child.models) {
       parent.models[model].Add(sums);
     }
-    const bool is_person = path != "/" && child.children == 0 && child.sums[sums::kRequests] > 0;
-    parent.people += is_person ? 1 : child.people;
+    parent.people.insert(child.people.begin(), child.people.end());
+    if (std::string person = CountedPerson(path, child); !person.empty()) {
+      parent.people.insert(std::move(person));
+    }
     parent.keys += child.keys;
     ++parent.children;
   }
 
-  static void FillTeam(const std::string& path, const Node& node, v1::Team* team) {
+  void FillTeam(const std::string& path, const Node& node, v1::Team* team) const {
     v1::UsageGroup group;
     traffic::FillGroup(node.sums, &group);
     team->set_user_path(path);
     team->set_children(node.children);
-    team->set_keys(node.keys);
-    team->set_people(node.people);
+    team->set_keys(node.keys + node.owned_above);
+    team->set_people(static_cast<int32_t>(node.people.size()));
+    team->set_person(directory_.PersonAt(path));
+    if (const auto declared = directory_.teams().find(path); declared != directory_.teams().end()) {
+      team->set_declared(true);
+      team->set_display_name(declared->second.display_name());
+    }
     team->set_requests(group.requests());
     team->set_errors(group.errors());
     team->set_total_tokens(group.total_tokens());
@@ -367,6 +352,7 @@ class TeamTree {
   }
 
   const std::string top_;
+  const people::Directory& directory_;
   std::map<std::string, Node, std::less<>> nodes_;
 };
 
@@ -393,7 +379,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
   const auto is_empty = [](const Response& out) { return out.total().requests() == 0; };
   reply = PersonFallback(*this, *deps_.store, services_.usage()).Wrap(c, r, is_empty, std::move(reply));
   auto respond = [this, request, query, key, by_key,
-                  reply = std::move(reply)](const absl::StatusOr<UsageKeeper::SharedReport>& report) mutable {
+                  reply](const absl::StatusOr<UsageKeeper::SharedReport>& report) mutable {
     if (!report.ok()) {
       reply(report.status());
       return;
@@ -414,7 +400,9 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
       return names_first ? Arrange(query, named) : absl::OkStatus();
     });
   };
-  services_.usage().Summarize(request, {.reuse = !r.page_token().empty()}, std::move(respond));
+  WithPersonFilter(deps_, request, reply, [this, grouping = *grouping, respond](const auto& complete) {
+    SummarizeByName(deps_, complete, grouping, respond);
+  });
 }
 
 void TrafficCalls::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v1::ListKeyUsageResponse> reply) {
@@ -451,12 +439,11 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<
   // Any spelling of a name has an instance of a default, so only a stored budget shows that the path is meant.
   const auto has_budget = std::make_shared<bool>(false);
   const auto is_empty = [has_budget](const Response& out) { return out.parent().requests() == 0 && !*has_budget; };
-  const auto build = [r, top = TopOfPaths(paths), has_budget](Spending& spending,
-                                                              Budgets& budgets) -> absl::StatusOr<Response> {
+  const auto build = [r, paths, has_budget](Spending& spending, Budgets& budgets) -> absl::StatusOr<Response> {
     Response out;
-    *has_budget = budgets.OfPath(top) != nullptr;
+    *has_budget = budgets.OfPath(TopOfPaths(paths)) != nullptr;
     RespellPeople(spending, budgets);
-    TeamTree(top, spending, budgets).Fill(r.recursive(), &out);
+    TeamTree(paths, spending, budgets).Fill(r.recursive(), &out);
     out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
     AURORA_RETURN_IF_ERROR(
         ArrangeWithBudgets(QueryOf(r, "-cost_nano_usd"), &out, [&] { AddTeamBudgets(budgets, &out); }));

@@ -7,6 +7,7 @@
 #include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/audit/audited.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/people/named_usage.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/services/services.h"
@@ -126,6 +127,25 @@ absl::StatusOr<v1::UsageEntry> FindUsageOfTeams(const std::string& file, const s
     }
   }
   return entry;
+}
+
+// A logged prompt may hold anything that a person has typed, so each reading is in the audit log.
+Reply<v1::ExplainResponse> AuditingTexts(const Deps& deps, const Caller& caller, bool without_texts,
+                                         Reply<v1::ExplainResponse> reply) {
+  return [=, &deps, reply = std::move(reply)](absl::StatusOr<v1::ExplainResponse> out) {
+    if (!out.ok() || (out->request_text().empty() && out->answer_text().empty())) {
+      reply(std::move(out));
+      return;
+    }
+    out->set_has_texts(true);
+    if (without_texts) {
+      out->clear_request_text();
+      out->clear_answer_text();
+    }
+    const bool reads = !without_texts && (caller.role.empty() || access::MayReadTexts(caller.role));
+    const Deed deed{"read_prompt", "Request", out->served().request_id(), out->user_path()};
+    (reads ? Audited(deps, caller, deed, reply) : reply)(std::move(out));
+  };
 }
 
 }  // namespace
@@ -248,7 +268,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1
     v1::ExplainRequest question;
     question.set_request_id(r.request_id());
     question.set_auth_key(c.role == access::kTeam ? std::string(kOnlyPath) + c.user_path : "");
-    FindEverywhere(question, std::move(reply));
+    FindEverywhere(question, NamingCaller(deps_, AuditingTexts(deps_, c, r.without_texts(), std::move(reply))));
     return;
   }
   const std::string path = r.path().empty() ? "/v1/chat/completions" : r.path();

@@ -1,0 +1,21 @@
+// Where a budget is heading. Source: docs/teams.md#watch-the-budgets. Thread: pure. Units: Unix seconds.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "aurora/v1/admin.pb.h"
+#include "controlplane/admin/sums/cells.h"
+
+namespace aurora::admin {
+
+inline constexpr std::string_view kOverBudget = "over_budget";
+inline constexpr std::string_view kNearLimit = "near_limit";
+inline constexpr std::string_view kWithinBudget = "active";
+
+// Sets `forecast` and `exhausted_at` of a budget. Other limits stay as they are.
+void SetForecast(int64_t now_s, v1::LimitState& limit);
+// A request must fit into what is left, so a budget is used up once the person's mean request does not.
+std::string_view StateOfBudget(const v1::LimitState& budget, const sums::Sums& usage);
+
+}  // namespace aurora::admin

@@ -1,0 +1,127 @@
+// The list of people, and the page of one. Source: docs/people.md.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "controlplane/admin/handlers/budgets/forecast.h"
+#include "controlplane/admin/handlers/listing.h"
+#include "controlplane/admin/handlers/people/names.h"
+#include "controlplane/admin/handlers/people/roster.h"
+#include "controlplane/policy/kinds/field.h"
+#include "shared/signin/person.h"
+
+namespace aurora::admin {
+namespace {
+
+v1::GetUsageSummaryRequest UsageOfPaths(const std::string& paths, const std::string& period) {
+  v1::GetUsageSummaryRequest request;
+  request.set_group_by("user_path");
+  request.set_period(period.empty() ? "this_month" : period);
+  request.mutable_filter()->set_user_path(paths);
+  return request;
+}
+
+// The report is grouped by user_path and auth_key.
+void AddKeysOfPerson(Spending& spending, v1::GetPersonResponse& out) {
+  const std::string& person = out.person().name();
+  std::map<std::string, sums::Sums> usage;
+  for (const auto& [id, key] : spending.directory->keys()) {
+    if (key.owner.name == person || key.contact == person) {
+      usage[id];
+    }
+  }
+  for (const auto& [values, sums] : spending.report->groups) {
+    if (spending.directory->PersonAt(values.front()) == person) {
+      usage[values.back()].Add(sums);
+    }
+  }
+
+  std::erase_if(spending.keys, [&usage](const v1::KeyUsage& key) { return !usage.contains(key.id()); });
+  std::ranges::sort(spending.keys, {}, &v1::KeyUsage::name);
+  for (v1::KeyUsage& key : spending.keys) {
+    const sums::Sums& sums = usage[key.id()];
+    key.set_requests(sums[sums::kRequests]);
+    key.set_cost_nano_usd(sums[sums::kCostNanoUsd]);
+    key.set_unpriced(sums[sums::kUnpriced]);
+    key.set_estimated(sums[sums::kEstimated]);
+    if (sums.last_start_s > 0) {
+      key.mutable_last_used_at()->set_seconds(sums.last_start_s);
+    }
+    *out.add_keys() = std::move(key);
+  }
+}
+
+void AddBudgetsOfPerson(const Budgets& budgets, v1::GetPersonResponse& out) {
+  std::set<std::string_view> seen;
+  for (std::string_view path : out.person().user_paths()) {
+    for (; seen.insert(path).second; path = ParentOf(path)) {
+      for (const v1::LimitState* const budget : budgets.AllOfPath(path)) {
+        *out.add_budgets() = *budget;
+      }
+    }
+  }
+  for (v1::KeyUsage& key : *out.mutable_keys()) {
+    if (const v1::LimitState* budget = budgets.OfKey(key.id(), "");
+        budget != nullptr && !budget->auth_key_id().empty()) {
+      *key.mutable_budget() = *budget;
+      (*out.add_budgets() = *budget).set_auth_key_name(key.name());
+    }
+  }
+}
+
+}  // namespace
+
+void TrafficCalls::Handle(const Caller& c, const v1::ListPeopleRequest& r, Reply<v1::ListPeopleResponse> reply) {
+  if (const std::string& s = r.state();
+      !s.empty() && s != kWithinBudget && s != kNearLimit && s != kOverBudget && s != "blocked") {
+    reply(kinds::Bad("state", kinds::Quote(s) + " is unknown; allowed are active, near_limit, over_budget, blocked"));
+    return;
+  }
+
+  const std::string paths = r.filter().user_path().empty() ? "/" : kinds::AskedUserPath(r.filter().user_path());
+  const auto build = [c, r, paths](Spending& spending, Budgets& budgets) -> absl::StatusOr<v1::ListPeopleResponse> {
+    v1::ListPeopleResponse out;
+    auto& people = *out.mutable_people();
+    PeopleRoster(c, paths, /*only=*/"", spending).Fill(budgets, people);
+    const auto has_other_state = [&r](const v1::Person& one) { return !r.state().empty() && one.state() != r.state(); };
+    people.erase(std::remove_if(people.begin(), people.end(), has_other_state), people.end());
+
+    out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
+    AURORA_RETURN_IF_ERROR(Arrange(QueryOf(r, "-cost_nano_usd"), &out));
+    return out;
+  };
+  FromSpending<v1::ListPeopleResponse>({deps_, *deps_.usage, worker_, ContinuesList(r), std::nullopt}, c,
+                                       UsageOfPaths(paths, r.period()), build, std::move(reply));
+}
+
+void TrafficCalls::Handle(const Caller& c, const v1::GetPersonRequest& r, Reply<v1::GetPersonResponse> reply) {
+  const absl::StatusOr<std::string> person = PersonCalled("name", r.name());
+  if (!person.ok()) {
+    reply(person.status());
+    return;
+  }
+  v1::GetUsageSummaryRequest request = UsageOfPaths(PathsOf(c), r.period());
+  request.set_group_by("user_path,auth_key");
+  request.mutable_filter()->set_person(*person);
+
+  const auto build = [c, name = *person](Spending& spending,
+                                         Budgets& budgets) -> absl::StatusOr<v1::GetPersonResponse> {
+    google::protobuf::RepeatedPtrField<v1::Person> found;
+    PeopleRoster(c, PathsOf(c), name, spending).Fill(budgets, found);
+    if (found.empty()) {
+      return NotFound("no person " + kinds::Quote(name) +
+                      " owns a key, is blocked or has sent a request in this period");
+    }
+
+    v1::GetPersonResponse out;
+    *out.mutable_person() = found[0];
+    AddKeysOfPerson(spending, out);
+    AddBudgetsOfPerson(budgets, out);
+    out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
+    return out;
+  };
+  FromSpending<v1::GetPersonResponse>({deps_, *deps_.usage, worker_, /*reuse=*/false, PathsOf(c)}, c, request, build,
+                                      std::move(reply));
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,29 @@
+#include "controlplane/admin/handlers/policy/typing_error.h"
+
+#include <algorithm>
+#include <string>
+
+namespace aurora::admin {
+
+bool IsTypingError(std::string_view typed, std::string_view known) {
+  const size_t longer = std::max(typed.size(), known.size());
+  while (!typed.empty() && known.starts_with(typed.front())) {
+    typed.remove_prefix(1);
+    known.remove_prefix(1);
+  }
+  size_t same_end = 0;
+  for (; !typed.empty() && known.ends_with(typed.back()); ++same_end) {
+    typed.remove_suffix(1);
+    known.remove_suffix(1);
+  }
+  if (typed.size() > 2 || known.size() > 2 || std::string(typed).append(known).find_first_of("0123456789") < 4) {
+    return false;
+  }
+
+  const bool swapped = typed.size() == 2 && known.size() == 2 && typed[0] == known[1] && typed[1] == known[0];
+  const bool missing = typed.size() + known.size() == 1;
+  const bool wrong = typed.size() == 1 && known.size() == 1 && same_end > 0;
+  return (swapped && longer >= 3) || (missing && longer >= 4) || (wrong && longer >= 5);
+}
+
+}  // namespace aurora::admin
