@@ -13,6 +13,7 @@
 #include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/commands/people.h"
 #include "tools/aurora-ctl/csv.h"
+#include "tools/aurora-ctl/traffic/log_pages.h"
 #include "tools/aurora-ctl/traffic/report.h"
 
 namespace aurora::ctl {
