@@ -19,6 +19,7 @@
 #include "controlplane/policy/backup/backup_thread.h"
 #include "controlplane/cluster/node/cluster.h"
 #include "controlplane/cluster/node_db/open.h"
+#include "controlplane/cluster/ca_service/service.h"
 #include "controlplane/main/certificate_ends.h"
 #include "controlplane/main/departure.h"
 #include "controlplane/main/encryption_watch.h"
@@ -123,6 +124,7 @@ class Node::Impl {
   std::unique_ptr<backup::BackupThread> backups_;
   const std::shared_ptr<sync::HeadSignal> head_signal_ = std::make_shared<sync::HeadSignal>();
   std::unique_ptr<cluster::Cluster> cluster_;  // null: clustering is off
+  std::unique_ptr<enrollment::Service> enrollment_;  // likewise
   channel::Server channel_{loop_};
   std::unique_ptr<StoredObjects> objects_;
   KeyUsageReader key_usage_{mailbox_};
@@ -158,6 +160,9 @@ Node::Impl::~Impl() {
   }
   if (sign_in_ != nullptr) {
     sign_in_->Stop();
+  }
+  if (enrollment_ != nullptr) {
+    enrollment_->Stop();
   }
   traffic_events_.reset();
   head_signal_->Set(nullptr);
@@ -244,10 +249,15 @@ absl::Status Node::Impl::OpenHandlers() {
   });
   webhooks_ = std::make_unique<webhooks::Sender>(mailbox_, deps);
   deps.test_webhook = std::bind_front(&webhooks::Sender::Test, webhooks_.get());
+  enrollment_ = cluster_ == nullptr ? nullptr : std::make_unique<enrollment::Service>(loop_, mailbox_, *cluster_, deps);
+  deps.enrollment = enrollment_.get();
   handlers_ = std::make_unique<admin::Handlers>(std::move(deps));
   webhooks_->HandleCalls(handlers_->peer_calls());
   objects_->HandleCalls(handlers_->peer_calls());
   encryption_->HandleCalls(handlers_->peer_calls());
+  if (enrollment_ != nullptr) {
+    enrollment_->Start(handlers_->peer_calls());
+  }
   if (sign_in_ != nullptr) {
     sign_in_->HandleCalls(handlers_->peer_calls());
     sign_in_->Serve(channel_, *handlers_);
@@ -361,7 +371,7 @@ absl::Status Node::Impl::OpenFaces() {
 admin::NodeFacts Node::Impl::Facts() const {
   admin::NodeFacts facts;
   facts.version = version_;
-  facts.problems = problems_.List();
+  facts.problems = enrollment_ == nullptr ? problems_.List() : enrollment_->WithOwnProblem(problems_.List());
   facts.warnings = sign_in_ == nullptr ? std::vector<std::string>() : sign_in_->Warnings();
   facts.uptime_seconds = (uv::Loop::Now() - started_).micros() / 1'000'000;
   const std::optional<rolepage::DataState> data = page_->Data();

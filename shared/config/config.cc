@@ -10,6 +10,7 @@
 #include "shared/config/loading.h"
 #include "shared/config/registry.h"
 #include "shared/config/storage_dirs.h"
+#include "shared/config/stored/cluster_dir.h"
 #include "shared/config/user_state.h"
 
 namespace aurora::config {
@@ -98,7 +99,7 @@ bool UnderEitherName(Loading& loading, const Setting& setting, const Read& read,
   return true;
 }
 
-void LoadSetting(Loading& loading, const Setting& setting, const FileMap& file) {
+void LoadSetting(Loading& loading, const Setting& setting, const FileMap& file, const FileMap& stored = {}) {
   Raw raw;
   raw.text = std::string(setting.fallback);
   raw.source = "default";
@@ -108,7 +109,7 @@ void LoadSetting(Loading& loading, const Setting& setting, const FileMap& file) 
   };
   const auto from_file = [&](const Setting& named, Raw* out) { return FromFile(loading, named, file, out); };
   if (UnderEitherName(loading, setting, from_environment, &found) ||
-      UnderEitherName(loading, setting, from_file, &found)) {
+      UnderEitherName(loading, setting, from_file, &found) || FromFile(loading, setting, stored, &found)) {
     raw = std::move(found);
   }
   EffectiveValue effective{std::string(setting.key), "", raw.source};
@@ -127,6 +128,25 @@ void LoadSetting(Loading& loading, const Setting& setting, const FileMap& file) 
   }
   loading.config.values.push_back(std::move(effective));
   loading.raws.emplace(std::string(setting.key), std::move(raw));
+}
+
+// Stored settings that this version does not know are ignored, because a newer node may have delivered them.
+absl::Status LoadSettings(Loading& loading, const FileMap& file) {
+  std::vector<FileValue> values;
+  if (!loading.options.own_settings_only) {
+    Loading early{loading.options, {}, {}, {}};
+    LoadSetting(early, *std::ranges::find(Settings(), std::string_view("storage.state_dir"), &Setting::key), file);
+    AURORA_ASSIGN_OR_RETURN(values, ReadStoredSettings(ClusterDir(early.config.storage.state_dir)));
+  }
+
+  FileMap stored;
+  for (const FileValue& value : values) {
+    stored[value.Key()] = &value;
+  }
+  for (const Setting& setting : Settings()) {
+    LoadSetting(loading, setting, file, stored);
+  }
+  return absl::OkStatus();
 }
 
 void SetDerived(Loading& loading, std::string_view key, const std::string& value) {
@@ -281,9 +301,7 @@ absl::StatusOr<Config> LoadText(std::string_view toml, std::string_view origin,
   Loading loading{options, {}, {}, {}};
   std::vector<FileValue> providers;
   const FileMap known = SortFile(loading, file, providers);
-  for (const Setting& setting : Settings()) {
-    LoadSetting(loading, setting, known);
-  }
+  AURORA_RETURN_IF_ERROR(LoadSettings(loading, known));
   Derive(loading);
   loading.config.proxy = ProxyOf(loading.options.environment);
   LoadProviders(loading, providers);

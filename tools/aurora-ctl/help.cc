@@ -40,6 +40,7 @@ constexpr std::string_view kFirstSteps = R"(Examples:
 
 constexpr auto kHelpExamples = std::to_array<std::string_view>({
     "status --watch",
+    "cluster invite --valid 10m",
     "providers set openai --type openai --api-key-file openai.key",
     "providers test openai",
     "providers status",

@@ -117,6 +117,22 @@ class Start {
   uv::Timer look_;
 };
 
+void AddClusterFlags(CLI::App& app, ClusterFlags& flags) {
+  CLI::Option* create = app.add_flag("--cluster", flags.create, "make this node the first of a cluster");
+  CLI::Option* join = app.add_flag("--join", flags.join, "join a cluster with the invitation in AURORA_INVITATION");
+  join->excludes(create);
+  app.add_option("--invitation-file", flags.invitation_file,
+                 "file with the invitation, - for stdin (default AURORA_INVITATION_FILE)")
+      ->needs(join);
+
+  CLI::Option* renew = app.add_flag("--renew", flags.renew, "renew this hub's expired certificate, and exit");
+  renew->excludes(create, join);
+  app.add_flag("--replace-keys", flags.replace_keys, "begin to replace the cluster's CA and keys, and exit")
+      ->excludes(create, join, renew);
+  app.add_flag("--service", flags.service, "apply a cluster flag to the Debian package's systemd units, and start them")
+      ->excludes("--demo", "--listen", "--state-dir", "--config");
+}
+
 int Supervise(const Gateway& gateway, rolepage::MappedPage page) {
   uv::Loop loop;
   int code = 0;
@@ -146,13 +162,21 @@ int Run(int argc, char** argv) {
   app.add_option("--state-dir", wishes.state_dir, "databases and keys (default ~/.local/state/aurora)");
   app.add_option("--config", wishes.config, "settings file (default AURORA_CONFIG, else none)");
   app.footer(kFooter);
+  AddClusterFlags(app, wishes.cluster);
   app.failure_message(ctl::NotUnderstood);
   if (const int code = ParseArguments(app, argc, argv); code != kGoOn) {
     return code == 0 ? 0 : kUsageError;
   }
+  if (wishes.cluster.service) {
+    const absl::Status status = SetUpService(wishes.cluster, config::ProcessEnvironment());
+    return status.ok() ? 0 : Fail(status);
+  }
   const absl::StatusOr<Gateway> gateway = Prepare(wishes, config::ProcessEnvironment());
   if (!gateway.ok()) {
     return Fail(gateway.status());
+  }
+  if (wishes.cluster.ExitsAfterSetup()) {
+    return 0;
   }
   const absl::StatusOr<rolepage::LockFile> lock = rolepage::LockFile::Acquire(gateway->state_dir + "/run.lock");
   if (!lock.ok()) {

@@ -18,10 +18,11 @@ namespace {
 constexpr size_t kSocketPathMax = 107;  // sockaddr_un
 constexpr uint16_t kDemoPort = 9400;
 
-bool IsDefault(const config::Config& config, std::string_view key) {
-  const auto at = std::find_if(config.values.begin(), config.values.end(),
-                               [key](const config::EffectiveValue& value) { return value.key == key; });
-  return at != config.values.end() && at->source == "default";
+absl::StatusOr<config::Config> LoadOwn(const config::Environment& environment) {
+  config::LoadOptions options;
+  options.environment = environment;
+  options.own_settings_only = true;
+  return config::Load(options);
 }
 
 absl::StatusOr<config::Config> Load(const config::Environment& environment, config::Process process) {
@@ -170,7 +171,7 @@ std::string Dashboard(const config::Config& config, const config::Environment& e
 
 absl::StatusOr<Gateway> Prepare(const Wishes& wishes, config::Environment environment) {
   AURORA_ASSIGN_OR_RETURN(environment, Told(wishes, std::move(environment)));
-  AURORA_ASSIGN_OR_RETURN(config::Config config, Load(environment, config::Process::kDataPlane));
+  AURORA_ASSIGN_OR_RETURN(config::Config config, LoadOwn(environment));
   if (IsDefault(config, "storage.state_dir")) {
     config.storage.state_dir = config::UserStateDir(environment);
     if (config.storage.state_dir.empty()) {
@@ -191,8 +192,11 @@ absl::StatusOr<Gateway> Prepare(const Wishes& wishes, config::Environment enviro
     config.server.listen = {"127.0.0.1", 8080};
     environment["AURORA_SERVER_LISTEN"] = config.server.listen.ToString();
   }
-  AddDefaults(config, environment);
   AURORA_RETURN_IF_ERROR(MakeDirectories(config.storage));
+  AURORA_RETURN_IF_ERROR(SetUpCluster(wishes.cluster, LocalSite(wishes.cluster, config, environment)));
+  // A member that has lost a key file must not get a new key, so the stored settings are checked first.
+  AURORA_ASSIGN_OR_RETURN(const config::Config with_stored, Load(environment, config::Process::kDataPlane));
+  AddDefaults(with_stored, environment);
   AURORA_RETURN_IF_ERROR(AddKeys(config, environment));
   Gateway out;
   FreePorts ports;

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "shared/config/config.h"
+#include "tools/aurora/cluster/setup.h"
 
 namespace aurora::launcher {
 
@@ -15,6 +16,7 @@ struct Wishes {  // "" = not said
   std::string listen;
   std::string state_dir;
   bool demo = false;
+  ClusterFlags cluster = {};
 };
 
 struct Gateway {

@@ -13,7 +13,7 @@ if(NOT AURORA_GRPC_FREE)
             causes.cc certificate_watch.cc yielding.cc
     DEPS aurora::admin_handlers aurora::base aurora::config aurora::cluster_node_db
     PRIVATE_DEPS aurora::cluster_parts aurora::crypto aurora::cluster_failover aurora::cluster_hubs
-         aurora::channel aurora::cluster_regions aurora::gossip_driver aurora::key_pair
+         aurora::channel aurora::cluster_regions aurora::gossip_driver aurora::key_pair aurora::cluster_enrollment
          aurora::cluster_join_auth aurora::limits_relay aurora::log aurora::gossip_swim aurora::cluster_roster
          aurora::cluster_stand_in aurora::cluster_transport aurora::cluster_policy_sync)
 endif()

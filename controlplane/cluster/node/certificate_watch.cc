@@ -5,8 +5,10 @@
 #include <optional>
 #include <utility>
 
+#include "controlplane/cluster/enrollment/renewal.h"
 #include "controlplane/key_pair/chain_check.h"
 #include "shared/config/hostport.h"
+#include "shared/config/stored/cluster_dir.h"
 
 namespace aurora::cluster {
 namespace {
@@ -14,7 +16,8 @@ namespace {
 constexpr Duration kCheckCertificateEvery = Duration::Seconds(5);
 
 // The text is the same on every node that finds the fault, so that the status has it once.
-std::string DescribeFault(const std::string& node_id, const std::optional<key_pair::ChainFault>& fault) {
+std::string DescribeFault(const config::Config& config, const std::string& node_id,
+                          const std::optional<key_pair::ChainFault>& fault) {
   if (!fault.has_value()) {
     return "";
   }
@@ -22,16 +25,19 @@ std::string DescribeFault(const std::string& node_id, const std::optional<key_pa
   const std::string subject = (fault->of_ca ? "the CA certificate of " : "the cluster certificate of ") + node_id;
   const std::string effect = ", so it cannot open connections to other nodes: ";
   const std::string files = fault->of_ca ? "cluster.tls.ca and cluster.tls.cert" : "cluster.tls.cert";
+  const bool has_own_ca = config::HasOwnCa(config);
   switch (fault->kind) {
     case key_pair::ChainFault::Kind::kExpired:
-      return subject + " expired at " + fault->detail + effect + "renew " + files + "; no restart is needed";
+      return subject + " expired at " + fault->detail + effect +
+             (has_own_ca ? enrollment::kHowToReturn : "renew " + files + "; no restart is needed");
     case key_pair::ChainFault::Kind::kNotYetValid:
       return subject + " is not valid before " + fault->detail + effect + "check the clocks, or replace " + files;
     case key_pair::ChainFault::Kind::kUntrusted:
       break;
   }
-  return "the cluster certificate of " + node_id + " is not trusted (" + fault->detail +
-         "): cluster.tls.ca on every node must contain the CA that signed it";
+  return "the cluster certificate of " + node_id + " is not trusted (" + fault->detail + "): " +
+         (has_own_ca ? "after --replace-keys, restart each node with an invitation from one that has the new CA"
+                     : "cluster.tls.ca on every node must contain the CA that signed it");
 }
 
 }  // namespace
@@ -83,11 +89,12 @@ void CertificateWatch::UpdatePeers(const roster::ClusterView& view) {
 
 void CertificateWatch::StartCheck() {
   const Instant now = uv::Loop::Now();
+  const config::Config& config = *node_.deps.config;
   const config::TlsFiles& files = node_.settings.tls;
   if (now >= own_due_) {
     own_due_ = now + kCheckCertificateEvery;
-    running_ = std::async(std::launch::async, [&files, node_id = node_.settings.node_id] {
-      return Result{node_id, DescribeFault(node_id, key_pair::CheckChainFile(files.cert, files.ca))};
+    running_ = std::async(std::launch::async, [&config, &files, node_id = node_.settings.node_id] {
+      return Result{node_id, DescribeFault(config, node_id, key_pair::CheckChainFile(files.cert, files.ca))};
     });
     return;
   }
@@ -98,8 +105,8 @@ void CertificateWatch::StartCheck() {
   }
   next->second.due = now + kCheckCertificateEvery;
   if (const auto address = config::ParseHostPort(next->second.address); address.ok()) {
-    running_ = std::async(std::launch::async, [&files, node_id = next->first, at = *address] {
-      return Result{node_id, DescribeFault(node_id, key_pair::CheckServerChain(at.host, at.port, files.ca))};
+    running_ = std::async(std::launch::async, [&config, &files, node_id = next->first, at = *address] {
+      return Result{node_id, DescribeFault(config, node_id, key_pair::CheckServerChain(at.host, at.port, files.ca))};
     });
   }
 }

@@ -7,6 +7,8 @@
 #include "controlplane/cluster/node_db/election_thread.h"
 #include "controlplane/gossip/wire/address.h"
 #include "controlplane/policy/store/store.h"
+#include "shared/config/stored/cluster_dir.h"
+#include "shared/config/stored/write_file.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
 #include "shared/crypto/sha256.h"
@@ -75,6 +77,11 @@ void RosterDriver::OpenRoster(const config::HostPort& sync) {
   config.bootstrap_expect = static_cast<uint32_t>(std::max(0, node_.settings.bootstrap_expect));
   config.heartbeat_interval = node_.settings.heartbeat_interval;
   config.bootstrap_wait = hubs::kBootstrapWait;
+  // No other node has the keys that `aurora run --cluster` has just made, so there is none to wait for.
+  if (config::Exists(config::ClusterDir(node_.deps.config->storage.state_dir).bootstrap_mark)) {
+    config.bootstrap_expect = 1;
+    config.bootstrap_wait = Duration();
+  }
   config.nodes_max = hubs::kMeshMax;
   config.leaves_max = hubs::kLeavesPerHubMax;
   config.awaited_cluster = node_.awaited_cluster;

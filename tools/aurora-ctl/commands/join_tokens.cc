@@ -6,6 +6,7 @@
 #include "shared/config/value.h"
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/commands/invitations.h"
 
 namespace aurora::ctl {
 namespace {
@@ -61,6 +62,8 @@ int JoinTokenRevoke(Session& session, const std::string& id) {
 }  // namespace
 
 void AddJoinTokens(CLI::App& cluster, std::function<int(Session&)>& action) {
+  AddInvitations(cluster, action);
+
   struct Flags {
     std::string id;
     std::string valid = "24h";

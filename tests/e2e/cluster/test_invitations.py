@@ -1,0 +1,116 @@
+"""One command for each node, on machines in network namespaces. soak_invitations.py has the long cases."""
+
+from __future__ import annotations
+
+import base64
+import json
+import re
+
+from support.machines import FIRST, PROVIDER_KEY, await_renewals, form_cluster, load_without_failure, site
+from support.node import until
+
+
+def test_three_machines_form_an_encrypted_cluster_and_a_fourth_joins_without_the_first() -> None:
+    with site(4) as (m1, m2, m3, m4):
+        key = form_cluster(m1, m2, m3, variables="CLUSTER_CERTIFICATE_LIFETIME=45s")
+        assert '"active_active"' in m3.status()
+        assert len({machine.read("cluster/node.key") for machine in (m1, m2, m3)}) == 3
+        m2.invite()
+        m1.destroy()
+
+        with load_without_failure(key, m2, m3):
+            invitation = m2.invite()
+            m4.start(invitation["command"])
+            m4.await_serving(key)
+            await_renewals(1, m2, m3)
+
+        m4.power_off()
+        m4.start("aurora run --join")
+        m4.await_serving(key)
+        assert m4.nodes()["m2"] == "alive"
+
+        # A plain request shows that the capture sees what crosses the network.
+        wire = m1.home.parent / "wire"
+        m3.run(f"curl -s http://{m2.address}:8080/visible-on-the-wire")
+        until(lambda: b"visible-on-the-wire" in wire.read_bytes(), "the capture has the request")
+        keys = [m2.read("encryption.key"), m2.read("cluster/gossip.keys")]
+        texts = [*keys, m2.read("master.key"), invitation["token"], PROVIDER_KEY, key, "PRIVATE KEY"]
+        token = base64.urlsafe_b64decode(invitation["token"].removeprefix("aurora-invite-") + "==")
+        invitation_secret, cluster_id = token[6:38], token[40:72]
+        secrets = [*map(str.encode, texts), *map(base64.b64decode, keys), invitation_secret]
+        assert cluster_id.decode() in m2.status()
+        assert cluster_id not in wire.read_bytes()  # Plain gossip would have it.
+        for place in (wire, m2.log, m4.log, m2.state / "cluster/record.pb"):
+            assert not [secret for secret in secrets if secret in place.read_bytes()], place
+        assert all(file.stat().st_mode & 0o077 == 0 for file in (m4.state / "cluster").iterdir())
+
+
+def test_a_bad_invitation_is_rejected_with_its_cause() -> None:
+    with site(3) as (m1, m2, m3):
+        m1.start(FIRST)
+        expired, used, revoked = m1.invite("--valid 1s"), m1.invite(), m1.invite()
+        m2.start(used["command"])
+        m2.ctl(f"cluster invitations revoke {revoked['invitation']['id']}")
+
+        def states() -> list[str]:
+            return [listed["state"] for listed in m2.ctl("cluster invitations list")["invitations"]]
+
+        until(lambda: states() == ["expired", "used", "revoked"], states)
+        m1.power_off()
+        m1.start(FIRST)
+        assert "was already used by m2" in m3.rejected(used["command"])
+        assert "was revoked" in m3.rejected(revoked["command"])
+        assert "expired at" in m3.rejected(expired["command"])
+
+        # Even another hub of the same cluster is a wrong server.
+        m2.invite()
+        assert "is not the node that issued" in m3.rejected(m1.invite(f"--address {m2.address}")["command"])
+
+        good = m1.invite()
+        join_token = m1.ctl("cluster token create")["token"]
+        other_key = base64.b64encode(bytes(range(32))).decode()
+        assert "needs an invitation" in m3.rejected("aurora run --join")
+        assert "is a join token" in m3.rejected(f"AURORA_INVITATION={join_token} aurora run --join")
+        assert "incomplete" in m3.rejected(f"AURORA_INVITATION={good['token'][:-9]} aurora run --join")
+        assert "id m1 is running" in m3.rejected(f"CLUSTER_NODE_ID=m1 {good['command']}")
+        assert "is not the cluster's" in m3.rejected(f"AURORA_ENCRYPTION_KEY={other_key} {good['command']}")
+
+        m3.start()
+        m3.store_provider()
+        m3.stop()
+        assert "holds policy" in m3.rejected(good["command"])
+        m3.destroy()
+        m3.start(good["command"])
+
+        entries = m1.ctl("audit list")["entries"]
+        assert {entry["action"] for entry in entries if entry["kind"] == "Invitation"} == {"create", "redeem", "revoke"}
+        operator = re.findall(
+            r'"(?:value|token)": "([^"]+)"', json.dumps(m1.ctl("tokens create --name ops --role operator"))
+        )[0]
+        url = "http://127.0.0.1:7949/admin/api/v1/cluster/invitations"
+        assert " 403 " in m1.run(f"curl -si {url} -H 'Authorization: Bearer {operator}' --json '{{}}'").stdout
+
+
+def test_a_single_node_becomes_the_first_and_names_the_provider_of_its_settings() -> None:
+    with site(2) as (m1, m2):
+        m1.start()
+        key = m1.store_provider()
+        assert "aurora run --cluster" in m1.run("aurora ctl cluster invite").stderr
+        m1.stop()
+        m1.start(f"OPENAI_API_KEY={PROVIDER_KEY} OPENAI_BASE_URL=http://127.0.0.1:9400/v1 {FIRST}")
+        invited = m1.run(f"aurora ctl cluster invite --out {m2.home}/invitation")
+        assert "Provider openai exists only in the settings of m1" in invited.stderr
+
+        # This machine has run a gateway without using it, and has the same host name.
+        m2.name = "m1"
+        m2.start()
+        m2.stop()
+        m2.start("aurora run --join --invitation-file invitation")
+        m2.await_serving(key)
+        assert set(m2.nodes()) == {"m1", "m1-2"}
+        assert sorted(listed["name"] for listed in m2.ctl("keys list")["auth_keys"]) == ["app", "first"]
+        assert re.search(r"server.drain_grace\W+5s", m2.run("aurora ctl config view").stdout)
+
+        (m2.home / "FILE").write_text(PROVIDER_KEY)
+        m2.ctl(invited.stderr.split("aurora-ctl ")[1])
+        until(lambda: m1.invite()["warnings"] == [], "the provider is stored")
