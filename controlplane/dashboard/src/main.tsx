@@ -14,6 +14,8 @@ import "./styles/layout.css";
 import "./styles/parts.css";
 import "./styles/forms.css";
 import "./styles/console.css";
+import "./styles/picture.css";
+import "./styles/firstrun.css";
 
 const Overview = onDemand(() => import("./pages/overview"));
 const Cluster = onDemand(() => import("./pages/cluster"));

@@ -183,7 +183,7 @@ PAGES = {
     "requests": "[data-request]",
     "running": "h1",
     "playground": "textarea",
-    "providers": "[data-provider=groq] >> text=Failing",
+    "providers": "[data-provider=groq] .badge.tone-bad",
     "models": "[data-model]",
     **{
         f"policy?kind={kind}": "[data-entity]"

@@ -105,7 +105,7 @@ def test_a_retry_counts_once_and_only_tables_show_dollar_signs(shared: Node, url
     shared.ctl("pricing", "set", "flaky/m", "--input", "500.5", "--output", "1", "--wait", "all")
     assert [shared.chat(key, "flaky/m").status for _ in range(3)] == [200] * 3
 
-    assert rescued(shared, 3, "--tag", "nightly") == [1, 0, 0]
+    assert rescued(shared, 3, "--tag", "nightly", "--provider", "flaky") == [1, 0, 0]
     assert " $1,501.50 " in printed(shared, "usage", "summary", "--provider", "flaky")
     assert ",1501.5," in printed(shared, "usage", "summary", "--provider", "flaky", "-o", "csv")
 

@@ -1,56 +1,112 @@
-// What a new node needs to join: a token that is made here, and where the others are.
+// "Add a node": the command for the next machine, and whether that machine has joined.
 import { useMutation } from "@tanstack/react-query";
+import { useState } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
-import type { ClusterNode } from "../api/types";
-import { Copy, Dialog, Trouble } from "../components/basics";
+import { useClusterNodes, type Refresh } from "../api/hooks";
+import { Badge, Copy, Dialog, Field, Sentence, Time, Trouble } from "../components/basics";
+import { Actions } from "../keys/result";
+import { useInvitations, type Invitation } from "./invitations";
+import { healthOf } from "./nodes";
 
-interface Token {
-  token: { token: string };
+const kWhileWaiting: Refresh = { seconds: 2, paused: false };
+
+interface Invited {
+  invitation?: Invitation | null; // A cluster without its own CA has none, and its steps list what the node needs.
+  command: string;
+  service_command: string;
+  steps: string[];
+  warnings: string[];
 }
 
-export function JoinDialog({ nodes, onClose }: { nodes: ClusterNode[]; onClose: () => void }) {
-  const make = useMutation<Answer<Token>, ApiError>({ mutationFn: () => post<Token>("cluster/join-tokens", {}), gcTime: 0 });
-  const seeds = nodes.filter((node) => node.status === "alive" && node.gossip_addr !== "").map((node) => node.gossip_addr);
-  const lines = [
-    "CLUSTER_ENABLED=true",
-    `CLUSTER_NODE_ID=n${nodes.length + 1}`,
-    `CLUSTER_SEED_NODES=${seeds.slice(0, 3).join(",")}`,
-    `CLUSTER_JOIN_TOKEN=${make.data?.data.token.token ?? ""}`,
-  ].join("\n");
+function Command({ text, label, id }: { text: string; label: string; id: string }) {
   return (
-    <Dialog title="Add a node" onClose={onClose} sticky={make.isSuccess}>
-      {make.isSuccess ? (
-        <div className="fields">
-          <p>Start Aurora on the new machine with these variables. The token is shown only once; one node can join with it within a day.</p>
-          <div className="secret">
-            <pre data-testid="join">{lines}</pre>
-            <Copy text={lines} label="the variables" />
-          </div>
-          <div className="dialog-actions">
-            <button type="button" className="primary" onClick={onClose} autoFocus>
-              Done
-            </button>
+    <div className="secret">
+      <pre className="mono" data-testid={id}>
+        {text}
+      </pre>
+      <Copy text={text} label={label} />
+    </div>
+  );
+}
+
+function Progress({ of }: { of: Invitation }) {
+  const { state, used_by } = useInvitations(kWhileWaiting).data?.data.invitations.find(({ id }) => id === of.id) ?? of;
+  const node = useClusterNodes(kWhileWaiting, state === "used").data?.data.nodes.find(({ node_id }) => node_id === used_by);
+  if (state === "expired" || state === "revoked") return <Badge tone="bad">The invitation is {state}</Badge>;
+  if (state !== "used") return <Badge tone="idle">Waiting for the node</Badge>;
+  return node !== undefined && healthOf(node).tone === "ok" ? <Badge tone="ok">{used_by} has joined</Badge> : <Badge tone="info">{used_by} is starting</Badge>;
+}
+
+function Instructions({ invited, onClose }: { invited: Invited; onClose: () => void }) {
+  const { invitation, command, service_command, steps, warnings } = invited;
+  return (
+    <div className="fields">
+      {warnings.map((warning) => (
+        <div key={warning} className="notice tone-warn">
+          <div>
+            <Sentence text={warning} />
           </div>
         </div>
+      ))}
+      {steps.length > 0 && (
+        <ol className="steps wrap-any">
+          {steps.map((step) => (
+            <li key={step}>
+              <Sentence text={step} />
+            </li>
+          ))}
+        </ol>
+      )}
+      <p>Run this on the new machine. It is shown only once.</p>
+      <Command text={command} label="the command" id="join" />
+      {invitation && (
+        <p className="muted small-text">
+          Keep it secret: it gives one node access to the providers' keys. It expires <Time at={invitation.expires_at} />.
+        </p>
+      )}
+      {service_command !== "" && (
+        <details className="disclosure">
+          <summary>With the Debian package</summary>
+          <Command text={service_command} label="the command for the package" id="join-service" />
+        </details>
+      )}
+      <div className="dialog-actions">
+        <span className="apart" role="status">
+          {invitation && <Progress of={invitation} />}
+        </span>
+        <button type="button" className="primary" onClick={onClose} autoFocus>
+          Done
+        </button>
+      </div>
+    </div>
+  );
+}
+
+export function JoinDialog({ onClose }: { onClose: () => void }) {
+  const [address, setAddress] = useState("");
+  const invite = useMutation<Answer<Invited>, ApiError>({ mutationFn: () => post<Invited>("cluster/invitations", { address: address.trim() }), gcTime: 0 });
+  return (
+    <Dialog title="Add a node" onClose={onClose} sticky={invite.isSuccess}>
+      {invite.isSuccess ? (
+        <Instructions invited={invite.data.data} onClose={onClose} />
       ) : (
         <form
           className="fields"
           onSubmit={(event) => {
             event.preventDefault();
-            make.mutate();
+            invite.mutate();
           }}
         >
-          <p>A node joins with a token. It then gets the whole policy, and serves requests like the others.</p>
-          {make.error !== null && <Trouble error={make.error} />}
-          <div className="dialog-actions">
-            <button type="button" onClick={onClose}>
-              Cancel
-            </button>
-            <button type="submit" className="primary" disabled={make.isPending}>
-              Create a token
-            </button>
-          </div>
+          <p>You get the command for the new machine. The node then receives the whole policy, and serves requests like the others.</p>
+          <details className="disclosure">
+            <summary>The new machine reaches this node at another address</summary>
+            <Field label="Address" hint="HOST or HOST:PORT of the node that serves this page">
+              {(id, hint) => <input id={id} aria-describedby={hint} autoComplete="off" value={address} onChange={(event) => setAddress(event.target.value)} />}
+            </Field>
+          </details>
+          {invite.error !== null && <Trouble error={invite.error} labels={{ address: "Address" }} />}
+          <Actions onClose={onClose} busy={invite.isPending} action="Create the command" />
         </form>
       )}
     </Dialog>

@@ -42,8 +42,8 @@ export function stateOf(status: ClusterOn): { tone: Tone; text: string } {
 
 export const kModes: Record<string, string> = {
   single_node: "Independent nodes",
-  active_passive: "Active-passive",
-  active_active: "Active-active",
+  active_passive: "One node serves",
+  active_active: "All nodes serve",
 };
 
 // True if the text contains the node's id as a whole word.

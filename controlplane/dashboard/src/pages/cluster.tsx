@@ -6,6 +6,7 @@ import { DrainDialog, RemoveDialog, SwitchoverDialog, UndrainDialog } from "../c
 import { NodeDrawer } from "../cluster/drawer";
 import { JoinDialog } from "../cluster/join";
 import { kModes, stateOf } from "../cluster/nodes";
+import { Picture } from "../cluster/picture";
 import { NodeTable } from "../cluster/table";
 import { ClusterTabs } from "../cluster/tabs";
 import { VoterActions } from "../cluster/voters";
@@ -88,8 +89,7 @@ function Off({ refresh }: { refresh: Refresh }) {
         <Empty title="Clustering is off on this node">
           <p>It serves on its own, so there is nothing to switch over or drain here.</p>
           <p>
-            To join nodes, set <code>CLUSTER_ENABLED=true</code>, a <code>CLUSTER_NODE_ID</code> and the same{" "}
-            <code>CLUSTER_SEED_NODES</code> on each, and restart. No data has to be moved.
+            To make it the first node of a cluster, restart it with <code>aurora run --cluster</code>. Its policy stays, and this page then has the command for the next machine.
           </p>
           <p>
             <Link to="/settings/routing">See this node's cluster settings</Link>
@@ -156,23 +156,27 @@ function Failover({ status, nodes, cluster, node, whyNot, onSwitch }: FailoverPr
             <dd>
               {status?.quorum ?? 0} of {voters.length}
             </dd>
-            <dt>{node || "This node"}</dt>
-            <dd>
-              {status?.state}
-              {status?.active === true ? ", holds the lease" : ""}
-              {status?.drained === true ? ", drained" : ""}
-            </dd>
           </dl>
         )}
         {voters.length > 0 && <VoterActions voters={voters} nodes={nodes} cluster={cluster} led={(status?.leader_id ?? "") !== ""} />}
-        {(status?.explain ?? []).length > 0 && (
-          <ul className="plain muted">
-            {status?.explain?.map((sentence) => (
-              <li key={sentence}>
-                <Sentence text={sentence} />
-              </li>
-            ))}
-          </ul>
+        {voters.length + (status?.explain ?? []).length > 0 && (
+          <details className="disclosure">
+            <summary>Election details</summary>
+            <ul className="plain muted">
+              {voters.length > 0 && (
+                <li>
+                  {node || "This node"}: {status?.state}
+                  {status?.active === true ? ", holds the lease" : ""}
+                  {status?.drained === true ? ", drained" : ""}
+                </li>
+              )}
+              {status?.explain?.map((sentence) => (
+                <li key={sentence}>
+                  <Sentence text={sentence} />
+                </li>
+              ))}
+            </ul>
+          </details>
         )}
       </div>
     </section>
@@ -181,7 +185,6 @@ function Failover({ status, nodes, cluster, node, whyNot, onSwitch }: FailoverPr
 
 function On({ status, nodes, refresh }: { status: ClusterOn; nodes: ClusterNode[]; refresh: Refresh }) {
   const [opened, setOpened] = useParam("node", "");
-  const [joining, setJoining] = useState(false);
   const [switching, setSwitching] = useState<string | null>(null);
   const [draining, setDraining] = useState<string | null>(null);
   const [undraining, setUndraining] = useState<string | null>(null);
@@ -200,13 +203,8 @@ function On({ status, nodes, refresh }: { status: ClusterOn; nodes: ClusterNode[
       <Notice title="Needs attention" tone={stateOf(status).tone} texts={status.reasons} />
       <Notice title="Warnings" tone="warn" texts={status.warnings ?? []} />
       <Tiles status={status} />
+      <Picture nodes={nodes} refresh={refresh} open={open} />
       <NodeTable nodes={nodes} opened={opened} open={open} />
-      <div className="section-head below">
-        <ActionButton needs="access" onClick={() => setJoining(true)}>
-          Add a node…
-        </ActionButton>
-      </div>
-      {joining && <JoinDialog nodes={nodes} onClose={() => setJoining(false)} />}
       <Failover status={failover.data?.data} nodes={nodes} cluster={status.cluster_id} node={failover.data?.node ?? ""} whyNot={whyNot} onSwitch={() => setSwitching("")} />
       {node !== undefined && switching === null && draining === null && undraining === null && removing === null && (
         <NodeDrawer
@@ -234,6 +232,7 @@ export default function Cluster() {
   const status = useClusterStatus(refresh);
   const on = status.data?.data.enabled === true;
   const nodes = useClusterNodes(refresh, on);
+  const [joining, setJoining] = useState(false);
   const about = status.data !== undefined && status.data.data.enabled ? (
     <>
       Cluster <span className="mono">{status.data.data.cluster_id.slice(0, 8) || "not bootstrapped yet"}</span>
@@ -252,8 +251,16 @@ export default function Cluster() {
   return (
     <>
       <PageHead title="Cluster" about={about}>
-        <RefreshBar refresh={refresh} query={on && nodes.data !== undefined ? nodes : status} keys={kKeys} />
+        <div className="toolbar">
+          <RefreshBar refresh={refresh} query={on && nodes.data !== undefined ? nodes : status} keys={kKeys} />
+          {on && (
+            <ActionButton needs="access" className="primary" onClick={() => setJoining(true)}>
+              Add a node…
+            </ActionButton>
+          )}
+        </div>
       </PageHead>
+      {joining && <JoinDialog onClose={() => setJoining(false)} />}
       <ClusterTabs current="/cluster" />
       <StaleNotice refresh={refresh} query={status} />
       {body}

@@ -6,6 +6,7 @@ import { get, post, type Answer, type ApiError } from "../api/client";
 import { kOnce, useClusterNodes, usePolicy } from "../api/hooks";
 import { ConfirmDialog } from "../cluster/confirm";
 import { GossipKeyDialog } from "../cluster/gossipkey";
+import { Invitations } from "../cluster/invitations";
 import { JoinDialog } from "../cluster/join";
 import { ClusterTabs } from "../cluster/tabs";
 import { ActionButton } from "../components/action";
@@ -44,7 +45,7 @@ function Tokens({ open }: { open: (opened: Opened) => void }) {
   if (tokens.length === 0) {
     return (
       <Empty title="No join token">
-        <p>A new node joins with a token, or with the secrets that the others have.</p>
+        <p>A new node joins with an invitation, a token, or the secrets that the others have.</p>
       </Empty>
     );
   }
@@ -189,6 +190,7 @@ export default function Joining() {
           <div className="card">
             <Tokens open={setOpened} />
           </div>
+          <Invitations />
           <div className="section-head below">
             <h2>Gossip keys</h2>
             <ActionButton needs="access" onClick={() => setOpened({ action: "key" })}>
@@ -202,7 +204,7 @@ export default function Joining() {
       )}
       <div className="section-head below" />
       <Reseal />
-      {opened?.action === "join" && <JoinDialog nodes={nodes.data?.data.nodes ?? []} onClose={close} />}
+      {opened?.action === "join" && <JoinDialog onClose={close} />}
       {opened?.action === "key" && <GossipKeyDialog onClose={close} />}
       {opened?.action === "revoke" && (
         <ConfirmDialog<unknown> title={`Revoke ${id}`} word="revoke" action="Revoke" method="DELETE" path={`cluster/join-tokens/${id}`} done={() => "No node can join with it now."} onClose={close}>

@@ -1,24 +1,32 @@
-import type { Refresh } from "../api/hooks";
-import type { Range } from "../api/range";
-import { Skeleton, Tile, Trouble } from "../components/basics";
+import { useState } from "react";
+
+import { kOnce, type Refresh } from "../api/hooks";
+import { lastHours, type Range } from "../api/range";
+import { Skeleton, Tile, Trouble, type Tone } from "../components/basics";
+import { onDemand } from "../components/ondemand";
 import { RangeChoice, useRange } from "../components/range";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
-import { Link, PageHead } from "../components/shell";
+import { PageHead } from "../components/shell";
 import { compact, count, millis, percent, spent } from "../format";
 import { useHistory } from "../history/api";
 import { useKeyName } from "../keys/name";
 import { useParam } from "../router";
+import { useTeam } from "../session";
 import { useRequests } from "../traffic/api";
 import { CsvButton } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
-import { readSheet, sheetColumns, useUsage, type UsageGroup, type UsageQuery } from "../usage/api";
+import { readSheet, sheetColumns, useUsage, type UsageGroup, type UsageQuery, type UsageSummary } from "../usage/api";
 import { Attention } from "../usage/attention";
 import { PromptCacheTile } from "../usage/promptcache";
 import { partlyPriced, stepOf, Timeline, useSplit, withoutUnpriced } from "../usage/timeline";
 import { kPromptCache, Top } from "../usage/top";
 
+const FirstRun = onDemand(() => import("../usage/firstrun"));
+
+const kHistoryHours = 90 * 24;
 const kKeys = [["usage"], ["limits"], ["providers"], ["cluster"], ["requests"], ["node"], ["history"]];
 const kChangesMarked = 200;
+const kErrorsTolerated = 0.05;
 const kSplits: Record<string, string> = { "": "All together", model: "By model", subteam: "By team", provider: "By provider", alias: "By alias" };
 
 function costNote(total: UsageGroup): string {
@@ -27,26 +35,31 @@ function costNote(total: UsageGroup): string {
   return partlyPriced(total) ? withoutUnpriced(total) : `No price for ${compact(total.unpriced)} of the requests`;
 }
 
-const kSteps = [
-  { to: "/providers", text: "Add a provider", why: "where requests go, such as OpenAI" },
-  { to: "/keys", text: "Create an API key", why: "what a team's clients send, with its budget" },
-  { to: "/playground", text: "Send a request", why: "and see its cost here" },
-] as const;
+// A request for the list of models succeeds without any provider.
+const hasServed = ({ total }: UsageSummary) => total.requests > total.errors && total.attempts > total.failed_attempts;
 
-// Nothing was ever served, so the page says how to begin.
-function FirstSteps() {
+// `recent` is the usage that the page shows. The steps stay after the first response, so that it can be read.
+function useFirstRun(recent: UsageSummary | undefined) {
+  const [shown, setShown] = useState(false);
+  const quiet = useTeam() === "" && recent !== undefined && !hasServed(recent);
+  const history = useUsage({ group_by: "month" }, lastHours(kHistoryHours), kOnce, quiet);
+  if (!shown && quiet && history.isSuccess && !history.isFetching && !hasServed(history.data.data)) setShown(true);
+  return { shown, unused: shown || history.isLoading };
+}
+
+function RescuedTile({ of }: { of: UsageGroup }) {
+  const parts = Object.entries({ "a retry": of.rescued_by_retry ?? 0, "a fallback": of.rescued_by_fallback ?? 0, "another node": of.rescued_by_node ?? 0 }).filter(([, n]) => n > 0);
+  const note = parts.map(([how, n]) => `${compact(n)} by ${how}`).join(", ");
   return (
-    <section className="card padded fields" aria-labelledby="first-steps">
-      <h2 id="first-steps">First steps</h2>
-      <ol className="steps">
-        {kSteps.map((step) => (
-          <li key={step.to}>
-            <Link to={step.to}>{step.text}</Link> <span className="muted">{step.why}</span>
-          </li>
-        ))}
-      </ol>
-    </section>
+    <Tile label="Rescued requests" tone={parts.length > 0 ? "ok" : undefined} note={note || "By a retry, a fallback or another node"}>
+      {compact(parts.reduce((sum, [, n]) => sum + n, 0))}
+    </Tile>
   );
+}
+
+function toneOfErrors(total: UsageGroup): Tone | undefined {
+  if (total.provider_errors > kErrorsTolerated * total.requests) return "bad";
+  return total.failed_attempts > kErrorsTolerated * total.attempts ? "warn" : undefined;
 }
 
 // The median time to the first token, of the latest requests that have one.
@@ -58,15 +71,16 @@ function useFirstToken(filter: UsageQuery, range: Range, refresh: Refresh): numb
 
 function Tiles({ total, firstToken }: { total: UsageGroup; firstToken: number | undefined }) {
   return (
-    <dl className="tiles">
+    <dl className="tiles eight">
       <Tile label="Cost" note={costNote(total)}>
         {spent(total)}
       </Tile>
       <Tile label="Requests" note={`${compact(total.errors - total.rejected - total.provider_errors)} client errors`}>
         {compact(total.requests)}
       </Tile>
-      <Tile label="Provider errors" tone={total.provider_errors > 0.05 * total.requests ? "bad" : undefined} note={`${count(total.provider_errors)} reached clients`}>
-        {percent(total.provider_errors, total.requests)}
+      <RescuedTile of={total} />
+      <Tile label="Provider errors" tone={toneOfErrors(total)} note={`${compact(total.failed_attempts)} of ${compact(total.attempts)} attempts, ${count(total.provider_errors)} reached clients`}>
+        {percent(total.failed_attempts, total.attempts)}
       </Tile>
       <Tile label="Rejected" note={`${count(total.rejected)} by limits and rules`}>
         {percent(total.rejected, total.requests)}
@@ -100,6 +114,7 @@ export default function Overview() {
   const firstToken = useFirstToken(filter, range, refresh);
   const changes = useHistory(kChangesMarked, refresh).data?.data.changes ?? [];
   const summary = time.data?.data;
+  const firstRun = useFirstRun(summary);
   const narrowed = [
     { label: "Provider", value: provider, set: setProvider },
     { label: "Model", value: model, set: setModel },
@@ -109,54 +124,57 @@ export default function Overview() {
   ].filter(({ value }) => value !== "");
   const sheet = by === "" ? step : `${step},${by}`;
   const top = { filter, range, refresh };
+  const hasNothing = firstRun.shown && summary?.total.requests === 0 && narrowed.length === 0;
   return (
     <>
       <PageHead title="Overview" about="What needs attention, and what all nodes have served.">
         <RefreshBar refresh={refresh} query={time} keys={kKeys} />
       </PageHead>
       <StaleNotice refresh={refresh} query={time} />
-      <Attention refresh={refresh} />
-      <div className="section-head">
-        <div className="toolbar">
-          <RangeChoice of={choice} />
-          <select aria-label="Series" value={by} onChange={(event) => setSplit(event.target.value)}>
-            {Object.entries(kSplits).map(([value, label]) => (
-              <option key={value} value={value}>
-                {label}
-              </option>
+      <Attention refresh={refresh} unused={firstRun.unused} />
+      {firstRun.shown && <FirstRun />}
+      <div hidden={hasNothing}>
+        <div className="section-head">
+          <div className="toolbar">
+            <RangeChoice of={choice} />
+            <select aria-label="Series" value={by} onChange={(event) => setSplit(event.target.value)}>
+              {Object.entries(kSplits).map(([value, label]) => (
+                <option key={value} value={value}>
+                  {label}
+                </option>
+              ))}
+            </select>
+            {narrowed.map(({ label, value, set }) => (
+              <button key={label} type="button" onClick={() => set("", true)} title={`Show every ${label.toLowerCase()} again`}>
+                {label} {value} ✕
+              </button>
             ))}
-          </select>
-          {narrowed.map(({ label, value, set }) => (
-            <button key={label} type="button" onClick={() => set("", true)} title={`Show every ${label.toLowerCase()} again`}>
-              {label} {value} ✕
-            </button>
-          ))}
+          </div>
+          <CsvButton key={JSON.stringify([range, filter, by])} name={`usage-by-${sheet.replace(",", "-and-")}`} columns={sheetColumns(sheet)} read={() => readSheet(sheet, range, filter)} />
         </div>
-        <CsvButton key={JSON.stringify([range, filter, by])} name={`usage-by-${sheet.replace(",", "-and-")}`} columns={sheetColumns(sheet)} read={() => readSheet(sheet, range, filter)} />
-      </div>
-      <Missing nodes={summary?.nodes ?? []} />
-      {summary === undefined ? (
-        time.error === null ? (
-          <Skeleton label="Loading usage" rows={8} />
+        <Missing nodes={summary?.nodes ?? []} />
+        {summary === undefined ? (
+          time.error === null ? (
+            <Skeleton label="Loading usage" rows={8} />
+          ) : (
+            <Trouble error={time.error} retry={() => void time.refetch()} />
+          )
         ) : (
-          <Trouble error={time.error} retry={() => void time.refetch()} />
-        )
-      ) : (
-        <>
-          {summary.total.requests === 0 && narrowed.length === 0 && range.hours >= 24 && <FirstSteps />}
-          <Tiles total={summary.total} firstToken={firstToken} />
-          <Timeline all={summary} split={by === "" ? undefined : split.data?.data} step={step} changes={changes} />
-        </>
-      )}
-      <section className="two" aria-label="Spend" hidden={time.error !== null && summary === undefined}>
-        <Top what="team" groupBy="subteam" none="no path" choose={(group) => setPath(group, true)} {...top} />
-        <Top what="model" groupBy="model" none="none resolved" choose={(group) => setModel(group, true)} {...top} />
-        <Top what="key" groupBy="auth_key" none="no key" choose={(group) => setKey(group, true)} {...top} />
-        <Top what="provider" groupBy="provider" none="no provider" choose={(group) => setProvider(group, true)} {...top} />
-        <Top view={kPromptCache} what="team" groupBy="subteam" none="no path" choose={(group) => setPath(group, true)} {...top} />
-        <Top view={kPromptCache} what="model" groupBy="model" none="none resolved" choose={(group) => setModel(group, true)} {...top} />
-        <Top optional what="tag" groupBy="tag" none="no tag" choose={(group) => setTag(group, true)} {...top} />
-      </section>
+          <>
+            <Tiles total={summary.total} firstToken={firstToken} />
+            <Timeline all={summary} split={by === "" ? undefined : split.data?.data} step={step} changes={changes} />
+          </>
+        )}
+        <section className="two" aria-label="Spend" hidden={time.error !== null && summary === undefined}>
+          <Top what="team" groupBy="subteam" none="no path" choose={(group) => setPath(group, true)} {...top} />
+          <Top what="model" groupBy="model" none="none resolved" choose={(group) => setModel(group, true)} {...top} />
+          <Top what="key" groupBy="auth_key" none="no key" choose={(group) => setKey(group, true)} {...top} />
+          <Top what="provider" groupBy="provider" none="no provider" choose={(group) => setProvider(group, true)} {...top} />
+          <Top view={kPromptCache} what="team" groupBy="subteam" none="no path" choose={(group) => setPath(group, true)} {...top} />
+          <Top view={kPromptCache} what="model" groupBy="model" none="none resolved" choose={(group) => setModel(group, true)} {...top} />
+          <Top optional what="tag" groupBy="tag" none="no tag" choose={(group) => setTag(group, true)} {...top} />
+        </section>
+      </div>
     </>
   );
 }

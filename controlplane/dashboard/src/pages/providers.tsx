@@ -20,7 +20,7 @@ import { kKinds, type Entity } from "../policy/kinds";
 import { PolicyWarnings } from "../policy/warnings";
 import { useParam } from "../router";
 import { useProviderHealth, type ProviderState } from "../traffic/api";
-import { healthOf, seenBy, type SeenProvider } from "../traffic/health";
+import { seenBy, stateOfProvider, type SeenProvider } from "../traffic/health";
 import { Missing } from "../traffic/missing";
 import { Whereto } from "../traffic/whereto";
 import { useUsage, type UsageGroup } from "../usage/api";
@@ -37,24 +37,13 @@ interface Row extends SeenProvider {
   stored: Entity | undefined;
 }
 
-function stateOf(provider: Row): { tone: Tone; text: string } {
-  const resting = (provider.keys ?? []).filter((key) => key.rests_ms > 0).length;
-  if (!provider.enabled) return healthOf("disabled");
-  if (provider.unreached_from === "all") return { tone: "bad", text: "Cannot be reached" };
-  if (resting > 0 && resting === provider.keys?.length) return { tone: "warn", text: "Rate limited" };
-  if (provider.health === "failing" || provider.health === "degraded") return healthOf(provider.health);
-  if (provider.discovery_error !== "") return { tone: "warn", text: "No list of models" };
-  return healthOf(provider.health ?? "");
-}
-
 function notesOf(provider: Row): string[] {
-  const { unreached_from, failing_models = [], keys = [], failed_attempts = 0, attempts = 0 } = provider;
+  const { problems = [], discovery_error, failed_attempts = 0, attempts = 0 } = provider;
   return [
+    ...problems,
     failed_attempts > 0 && `${compact(failed_attempts)} of ${compact(attempts)} attempts failed in the last 15 minutes.`,
-    unreached_from !== "" && unreached_from !== "all" && `Cannot be reached from ${unreached_from}.`,
-    ...keys.map((key) => key.rests_ms > 0 && `Key ${key.id} is in cooldown for ${millis(key.rests_ms)}: the provider returned 429.`),
-    failing_models.length > 0 && `These keep failing, so others are tried first: ${failing_models.join(", ")}.`,
-    provider.discovery_error !== "" && `Its models cannot be read: ${provider.discovery_error}`,
+    // The problems include only the responding node's error.
+    discovery_error !== "" && !problems.some((problem) => problem.endsWith(discovery_error)) && `Its models cannot be read: ${discovery_error}`,
     provider.source === "environment" && provider.only_on !== "" && `Only in the settings of ${provider.only_on}.`,
   ].filter((note) => note !== false);
 }
@@ -68,10 +57,10 @@ const kColumns: Column<Row>[] = [
   {
     title: "Health",
     sort: "health",
-    value: (row) => kToneOrder.indexOf(stateOf(row).tone),
+    value: (row) => kToneOrder.indexOf(stateOfProvider(row).tone),
     cell: (row) => (
       <>
-        <Badge tone={stateOf(row).tone}>{stateOf(row).text}</Badge>
+        <Badge tone={stateOfProvider(row).tone}>{stateOfProvider(row).text}</Badge>
         {notesOf(row).map((note) => (
           <div key={note} className="note">
             {note}
@@ -128,17 +117,19 @@ export default function Providers() {
   const [opened, setOpened] = useState<Opened>(null);
   const parts = status.data?.data ?? [];
   const providers = seenBy(parts).map((provider): Row => {
-    const { health: state, attempts, failed_attempts } = health.find(({ name }) => name === provider.name) ?? {};
+    const { health: state, attempts, failed_attempts, cause, problems } = health.find(({ name }) => name === provider.name) ?? provider;
     return {
       ...provider,
       health: state,
+      cause,
+      problems,
       attempts,
       failed_attempts,
       usage: usage.data?.data.groups.find(({ group }) => group === provider.name),
       stored: stored.find((entity) => entity.name === provider.name && entity.source !== "environment"),
     };
   });
-  const rows = providers.filter((row) => `${row.name} ${String(row.stored?.type ?? "")} ${stateOf(row).text}`.toLowerCase().includes(search.trim().toLowerCase()));
+  const rows = providers.filter((row) => `${row.name} ${String(row.stored?.type ?? "")} ${stateOfProvider(row).text}`.toLowerCase().includes(search.trim().toLowerCase()));
   const test = useMutation<Answer<{ keys: TestedKey[] }>, ApiError, string>({
     mutationFn: (name) => post(`providers/${encodeURIComponent(name)}/test`),
     onMutate: (name) => toast(`Testing ${name}…`, null, true),

@@ -58,6 +58,7 @@ export interface LoggedRequest {
   cache_creation_input_tokens: number;
   prompt_cache_savings_nano_usd?: number;
   decided_by?: string;
+  rescued_by?: string;
   skipped_targets?: { target: string; reason: string }[];
   attempt_log: { provider: string; model: string; status: number; failure: string; duration_ms: number; credential_id?: string }[];
 }
@@ -113,7 +114,6 @@ export interface ProviderState {
   // As the answering node's data plane sees it; a node of an earlier version does not say it.
   circuit?: string;
   failing_models?: string[];
-  keys?: { id: string; rests_ms: number }[];
   answers_after_ms?: number;
   models?: string[];
   // Of all nodes, over the last 15 minutes.
@@ -121,6 +121,9 @@ export interface ProviderState {
   attempts?: number;
   failed_attempts?: number;
   unreachable_from?: string[];
+  // A node of 0.4.0 reports neither of these.
+  cause?: string;
+  problems?: string[];
 }
 
 export interface Change {

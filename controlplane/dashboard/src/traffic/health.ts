@@ -13,19 +13,27 @@ const kHealth: Record<string, { tone: Tone; text: string }> = {
 
 export const healthOf = (health: string) => kHealth[health] ?? { tone: "idle" as const, text: "Unknown" };
 
-export interface SeenProvider extends ProviderState {
-  unreached_from: string; // "" | "all" | the names of nodes
-  only_on: string; // the names of nodes; "" = it is on all of them
+const kCauses: Record<string, string> = {
+  connect_error: "Cannot be reached",
+  timeout: "Timing out",
+  connection_lost: "Losing connections",
+  invalid_response: "Invalid responses",
+  server_error: "Server errors",
+  model_failed: "Model failing",
+  rate_limited: "Rate limited",
+  credential_rejected: "Key rejected",
+  no_credit: "No credit",
+};
+
+export function stateOfProvider({ enabled, cause = "", health = "", discovery_error }: ProviderState): { tone: Tone; text: string } {
+  if (!enabled) return healthOf("disabled");
+  if (cause !== "") return { tone: cause === "rate_limited" ? "warn" : "bad", text: kCauses[cause] ?? "Failing" };
+  if (discovery_error !== "" && health !== "failing" && health !== "degraded") return { tone: "warn", text: "No list of models" };
+  return healthOf(health);
 }
 
-type Key = NonNullable<ProviderState["keys"]>[number];
-
-function longestRests(keys: Key[]): Key[] {
-  const out = new Map<string, Key>();
-  for (const key of keys) {
-    if (key.rests_ms >= (out.get(key.id)?.rests_ms ?? 0)) out.set(key.id, key);
-  }
-  return [...out.values()];
+export interface SeenProvider extends ProviderState {
+  only_on: string; // the names of nodes; "" = it is on all of them
 }
 
 // The worst that a node says of each provider counts.
@@ -34,14 +42,10 @@ export function seenBy(parts: Part<{ providers: ProviderState[] }>[]): SeenProvi
   const names = [...new Set(answered.flatMap((part) => part.said!.providers.map((provider) => provider.name)))].sort();
   return names.map((name) => {
     const seen = answered.flatMap((part) => part.said!.providers.filter((each) => each.name === name).map((of) => ({ node: part.node_id, of })));
-    const open = seen.filter(({ of }) => of.circuit === "open").map(({ node }) => node);
     return {
       ...seen.reduce((best, each) => (each.of.discovered_models > best.of.discovered_models ? each : best)).of,
       discovery_error: seen.find(({ of }) => of.discovery_error !== "")?.of.discovery_error ?? "",
-      failing_models: [...new Set(seen.flatMap(({ of }) => of.failing_models ?? []))],
-      keys: longestRests(seen.flatMap(({ of }) => of.keys ?? [])),
       answers_after_ms: Math.max(...seen.map(({ of }) => of.answers_after_ms ?? 0)),
-      unreached_from: open.length === 0 ? "" : open.length === seen.length ? "all" : open.join(", "),
       only_on: seen.length === answered.length ? "" : seen.map(({ node }) => node).join(", "),
     };
   });

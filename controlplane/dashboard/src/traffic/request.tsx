@@ -50,14 +50,16 @@ function Attempts({ of }: { of: LoggedRequest }) {
   );
 }
 
-// Only a failed request has these.
-function causesOf({ decided_by = "", skipped_targets = [] }: LoggedRequest): [string, ReactNode][] {
+const kRescues: Record<string, string> = { retry: "a retry", fallback: "a fallback", node: "this node, because the first one could not reach the provider" };
+
+// Only a request that has met a failure has these.
+function causesOf({ rescued_by = "", decided_by = "", skipped_targets = [] }: LoggedRequest): [string, ReactNode][] {
   const skipped = skipped_targets.map(({ target, reason }, i) => (
     <div key={i}>
       {target}: <span className="muted">{reason}</span>
     </div>
   ));
-  return Object.entries({ "Decided by": decided_by, "Skipped targets": skipped }).filter(([, value]) => value.length > 0);
+  return Object.entries({ "Rescued by": kRescues[rescued_by] ?? rescued_by, "Decided by": decided_by, "Skipped targets": skipped }).filter(([, value]) => value.length > 0);
 }
 
 function Facts({ of }: { of: LoggedRequest }) {
@@ -108,10 +110,12 @@ function Advice({ of }: { of: LoggedRequest }) {
   const key = encodeURIComponent(of.auth_key_id);
   if (of.status === 429 && of.queue_cause) return <>The provider had no capacity left. <Link to="/policy?kind=capacities">See its quota usage</Link></>;
   if (of.outcome === "rate_limited" && of.provider === "") return <>A budget or limit is used up. <Link to={`/limits?key=${key}`}>See budget usage</Link></>;
-  if (of.outcome === "rate_limited") return <>The provider is rate limiting this key. <Link to="/providers">See its keys</Link></>;
+  if (of.outcome === "rate_limited") return <>The provider's key is rate limited, or has no credit. <Link to="/providers">See its keys</Link></>;
   if (of.outcome === "connect_error" || of.outcome === "timeout") return <>The provider did not respond. <Link to="/providers">Test it</Link></>;
   if (of.outcome === "server_error") return <>The provider returned a server error. An <Link to="/policy?kind=aliases">alias</Link> with a fallback model would hide such errors from clients.</>;
   if (of.status === 401 && of.outcome === "rejected") return <>The client needs a key that works. <Link to="/keys">See the keys</Link></>;
+  if (of.status === 401 && of.outcome === "client_error") return <>The provider rejected its own key, not the client's API key. <Link to="/providers">See its keys</Link></>;
+  if (of.status === 402 && of.outcome === "client_error") return <>The provider's account has no credit. <Link to="/providers">See its keys</Link></>;
   if (of.status === 404) return <>No provider has this model. <Link to="/providers">See the providers</Link></>;
   if (of.outcome === "client_error") return <>The provider rejected the request.</>;
   return null;

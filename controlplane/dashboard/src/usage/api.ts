@@ -18,6 +18,9 @@ export interface UsageGroup extends PromptCacheUse {
   provider_errors: number;
   attempts: number;
   failed_attempts: number;
+  rescued_by_retry?: number;
+  rescued_by_fallback?: number;
+  rescued_by_node?: number;
   input_tokens: number;
   cached_input_tokens: number;
   output_tokens: number;

@@ -11,6 +11,7 @@ import { compact, count } from "../format";
 import { UndoButton } from "../history/undo";
 import { useTeam } from "../session";
 import { useProviderHealth, useRequests, type LimitState, type LoggedRequest, type ProviderState } from "../traffic/api";
+import { stateOfProvider } from "../traffic/health";
 import { useUsage, type UsageGroup } from "./api";
 import { isUsedUp, kNearlyUsed, whoseOf } from "./budget";
 
@@ -28,20 +29,29 @@ interface Finding {
   action: string;
 }
 
-function attemptsOf({ name, attempts = 0, failed_attempts = 0, unreachable_from = [] }: ProviderState): string {
-  if (failed_attempts > 0) return `${name} (${compact(failed_attempts)} of ${compact(attempts)} attempts failed)`;
-  return unreachable_from.length > 0 ? `${name} (unreachable from ${unreachable_from.join(", ")})` : name;
+function attemptsOf(provider: ProviderState): string {
+  const { name, cause = "", attempts = 0, failed_attempts = 0, unreachable_from = [] } = provider;
+  const nodes = unreachable_from.length > kNamed ? `${unreachable_from.length} nodes` : unreachable_from.join(", ");
+  const facts = [
+    cause !== "" && stateOfProvider(provider).text.toLowerCase(),
+    failed_attempts > 0 && `${compact(failed_attempts)} of ${compact(attempts)} attempts failed`,
+    cause === "" && nodes !== "" && `unreachable from ${nodes}`,
+  ].filter(Boolean);
+  return facts.length === 0 ? name : `${name} (${facts.join("; ")})`;
 }
+
+// A key that was rejected a moment ago has not yet lowered the provider's health.
+const isFailing = (provider: ProviderState) => provider.health === "failing" || stateOfProvider(provider).tone === "bad";
 
 function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: ClusterNode[], models: UsageGroup[], team: boolean): Finding[] {
   const budgets = limits.filter((limit) => limit.unit === "micro_usd");
   const down = nodes.filter((node) => node.status === "failed" || node.status === "suspect" || (node.status === "alive" && node.data_plane === "down" && node.role !== "witness" && node.role !== "guest"));
   const pricing = team ? { to: "/requests", action: "See requests" } : { to: "/policy?kind=model-pricing", action: "Set a price" };
   const all: Finding[] = [
-    { tone: "bad", label: "Providers failing", names: providers.filter(({ health }) => health === "failing").map(attemptsOf), to: "/providers", action: "See providers" },
+    { tone: "bad", label: "Providers failing", names: providers.filter(isFailing).map(attemptsOf), to: "/providers", action: "See providers" },
     { tone: "bad", label: "Nodes down", names: down.map((node) => node.node_id), to: "/cluster", action: "See the cluster" },
     { tone: "bad", label: "Budgets used up", names: budgets.filter(isUsedUp).map(whoseOf), to: "/limits", action: "See budgets" },
-    { tone: "warn", label: "Providers degraded", names: providers.filter(({ health }) => health === "degraded").map(attemptsOf), to: "/providers", action: "See providers" },
+    { tone: "warn", label: "Providers degraded", names: providers.filter((each) => each.health === "degraded" && !isFailing(each)).map(attemptsOf), to: "/providers", action: "See providers" },
     { tone: "warn", label: "Budgets nearly used up", names: budgets.filter((limit) => limit.used >= kNearlyUsed && !isUsedUp(limit)).map((limit) => `${whoseOf(limit)} (${Math.floor(100 * limit.used)}%)`), to: "/limits", action: "See budgets" },
     {
       tone: "warn",
@@ -73,7 +83,8 @@ function Row({ tone, label, children }: { tone: Tone; label: string; children: R
   );
 }
 
-export function Attention({ refresh }: { refresh: Refresh }) {
+// `unused`: the gateway has served nothing yet, so the absence of problems says nothing.
+export function Attention({ refresh, unused }: { refresh: Refresh; unused: boolean }) {
   const team = useTeam() !== ""; // it may see neither providers nor nodes
   const providers = useProviderHealth(refresh, !team);
   const nodes = useClusterNodes(refresh, !team);
@@ -90,6 +101,10 @@ export function Attention({ refresh }: { refresh: Refresh }) {
   const faults = providerFaults(cluster.data?.data);
   if (faults.length > 0) findings.unshift({ tone: "warn", label: "Provider access", names: faults, separator: "; ", to: "/cluster", action: "See the cluster" });
   if (alarms.length === 0) findings.unshift(...recentFailures(requests.data?.data.entries ?? []));
+  if (!unused && providers.data?.data.providers.every(({ enabled }) => !enabled) === true) {
+    findings.push({ tone: "warn", label: "No provider", names: ["No model can be served."], to: "/providers", action: "Add a provider" });
+  }
+  if (unused && alarms.length + findings.length + unknown.length === 0) return null;
   return (
     <ul className="card attention" aria-label="Needs attention" aria-busy={busy}>
       {alarms.map(({ entity, message, change_id, undoable }) => (
