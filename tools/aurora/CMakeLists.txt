@@ -3,7 +3,7 @@ if(AURORA_GRPC_FREE)
 endif()
 aurora_module(launcher
               SOURCES child.cc first_key.cc free_ports.cc machine.cc run.cc secret_file.cc settings.cc supervisor.cc
-                      cluster/install.cc cluster/join.cc cluster/service.cc cluster/setup.cc
+                      cluster/install.cc cluster/join.cc cluster/service.cc cluster/setup.cc ready.cc
               DEPS aurora::base aurora::config aurora::rolepage aurora::uv
               PRIVATE_DEPS aurora::crypto aurora::ctl CLI11::CLI11 aurora::json aurora::cluster_node_db
                            aurora::cluster_ca_keeper aurora::gossip_driver aurora::httpclient aurora::policy_store aurora::tls)

@@ -10,6 +10,7 @@
 #include "dataplane/main/entry.h"
 #include "tools/aurora-ctl/entry.h"
 #include "tools/aurora/machine.h"
+#include "tools/aurora/ready.h"
 #include "tools/aurora/run.h"
 #include "tools/client/commands/entry.h"
 #include "tools/demo-provider/entry.h"
@@ -21,15 +22,16 @@ struct Program {
   std::string_view name;  // as a program of its own
   int (*main)(int argc, char** argv);
 };
-constexpr std::array<Program, 9> kPrograms = {{{"run", "", aurora::launcher::Run},
-                                               {"login", "", aurora::client::Main},
-                                               {"token", "", aurora::client::Main},
-                                               {"logout", "", aurora::client::Main},
-                                               {"setup", "", aurora::client::Main},
-                                               {"ctl", "aurora-ctl", aurora::ctl::Main},
-                                               {"dataplane", "aurora-dataplane", aurora::server::Main},
-                                               {"controlplane", "aurora-controlplane", aurora::node::Main},
-                                               {"demo-provider", "demo-provider", aurora::demo::Main}}};
+constexpr std::array<Program, 10> kPrograms = {{{"run", "", aurora::launcher::Run},
+                                                {"login", "", aurora::client::Main},
+                                                {"token", "", aurora::client::Main},
+                                                {"logout", "", aurora::client::Main},
+                                                {"setup", "", aurora::client::Main},
+                                                {"ready", "", aurora::launcher::CheckReady},
+                                                {"ctl", "aurora-ctl", aurora::ctl::Main},
+                                                {"dataplane", "aurora-dataplane", aurora::server::Main},
+                                                {"controlplane", "aurora-controlplane", aurora::node::Main},
+                                                {"demo-provider", "demo-provider", aurora::demo::Main}}};
 
 constexpr const char* kHelp =
     "aurora: a highly available AI gateway\n"
@@ -39,6 +41,7 @@ constexpr const char* kHelp =
     "  aurora login URL       sign in at a gateway as a developer; aurora logout ends the session\n"
     "  aurora setup AGENT     make claude, codex, gemini or opencode use that gateway\n"
     "  aurora token           print a valid access token\n"
+    "  aurora ready           exit with 0 if this machine's node is ready, as a container's health check\n"
     "  aurora dataplane       the process that serves clients\n"
     "  aurora controlplane    the process that holds the policy\n"
     "  aurora demo-provider   a local provider for tests\n"

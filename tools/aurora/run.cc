@@ -49,6 +49,9 @@ int Fail(const absl::Status& status) {
 
 // A file and a journal keep what they are sent, and others may read them.
 bool KeepsText(int fd) {
+  if (::getpid() == 1) {
+    return true;  // A container engine logs the output of its first process, even on a terminal.
+  }
   struct stat info {};
   return ::fstat(fd, &info) == 0 && (S_ISREG(info.st_mode) || S_ISSOCK(info.st_mode));
 }
@@ -187,6 +190,9 @@ int Run(int argc, char** argv) {
     return Fail(page.status());
   }
   std::fputs(gateway->notes.c_str(), stderr);
+  if (::getpid() == 1 && wishes.listen.empty() && gateway->loopback_only) {
+    std::fputs("aurora: clients outside this container need --listen 0.0.0.0:8080\n", stderr);
+  }
   return Supervise(*gateway, *std::move(page));
 }
 

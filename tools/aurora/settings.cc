@@ -208,6 +208,7 @@ absl::StatusOr<Gateway> Prepare(const Wishes& wishes, config::Environment enviro
   out.state_dir = config.storage.state_dir;
   out.runtime_dir = config.storage.runtime_dir;
   out.socket = config.admin.socket;
+  out.loopback_only = config::IsLoopbackHost(config.server.listen.host);
   out.url = Url(config.server.listen, config.server.tls.enabled(), "/v1");
   out.dashboard = Dashboard(config, environment);
   out.environment = std::move(environment);

@@ -40,7 +40,8 @@ def files(release: Release, authorities: Path) -> list[Entry]:
     ]
 
 
-def make(release: Release, authorities: Path) -> dict[str, bytes]:
+def make(release: Release, authorities: Path, libraries: tuple[Entry, ...] = ()) -> dict[str, bytes]:
+    """Only a test passes `libraries`, for a program that is not linked statically."""
     blobs: list[Entry] = []
 
     def blob(kind: str, data: bytes) -> dict[str, object]:
@@ -52,7 +53,7 @@ def make(release: Release, authorities: Path) -> dict[str, bytes]:
         return blob(kind, json.dumps(content, sort_keys=True).encode())
 
     created = datetime.datetime.fromtimestamp(release.built, datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-    layer = tar(files(release, authorities), release.built)
+    layer = tar([*files(release, authorities), *libraries], release.built)
     platform = {"architecture": ARCHITECTURES[release.architecture], "os": "linux"}
     config = document(
         "config.v1+json",

@@ -60,6 +60,7 @@ PROGRAMS |= {"base64", "claude", "curl", "jq", "kind", "llama-server", "ollama"}
 RUN_BY = {
     "README.md": ("tests/e2e/operations/soak_manual.py", 2),
     "docs/coding-agents.md": ("tests/e2e/developer/soak_team.py", 1),
+    "docs/containers.md": ("tests/deploy/compose/cases.py", 2),
     "docs/guardrails-remote.md": ("tests/e2e/drills/real_presidio.py", 1),
     "docs/install.md": ("tests/deploy/boot", 1),
     "docs/kubernetes.md": ("tests/deploy/kube/cases.py", 6),
