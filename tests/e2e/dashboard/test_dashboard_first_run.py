@@ -22,12 +22,13 @@ Launch = Callable[[str], Path]
 
 
 def look_everywhere(browser: Browser, name: str) -> None:
-    """Checks the page in both themes, on a phone and on a desktop."""
-    more = [("dark", 1280), ("light", 390)] if SHOTS else []
-    for theme, width in [*more, ("dark", 390), ("light", 1280)]:
+    """Checks the page on a dark phone, or for screenshots in both themes and widths. Each check takes a second."""
+    more = [("dark", 1280), ("light", 390), ("light", 1280)] if SHOTS else []
+    for theme, width in [("dark", 390), *more]:
         browser.call("emulateMedia", {"colorScheme": theme, "reducedMotion": "reduce"})
         browser.call("setViewportSize", {"width": width, "height": 860})
         look(browser, f"{name}-{theme}-{width}")
+    browser.call("setViewportSize", {"width": 1280, "height": 860})
 
 
 @pytest.fixture

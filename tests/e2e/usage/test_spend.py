@@ -74,7 +74,7 @@ def test_a_team_has_the_spend_of_its_people(served: Cluster) -> None:
     for report in (("summary", "--group-by", "team,model"), ("teams",)):
         sheet = printed(node, "csv", "usage", *report, "--no-total")
         assert sum(float(row["cost_usd"]) for row in csv.DictReader(io.StringIO(sheet))) == 6
-    assert re.search(r"^/search .* 100", printed(node, "table", "usage", "teams"), re.MULTILINE)
+    assert re.search(r"^/search .* \$100\.00", printed(node, "table", "usage", "teams"), re.MULTILINE)
 
 
 def test_a_team_sees_only_its_own_keys_and_paths(served: Cluster) -> None:
