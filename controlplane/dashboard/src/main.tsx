@@ -16,11 +16,14 @@ import "./styles/forms.css";
 import "./styles/console.css";
 import "./styles/picture.css";
 import "./styles/firstrun.css";
+import "./styles/conversation.css";
 
 const Overview = onDemand(() => import("./pages/overview"));
 const Cluster = onDemand(() => import("./pages/cluster"));
 const Findings = onDemand(() => import("./pages/findings"));
 const Teams = onDemand(() => import("./pages/teams"));
+const People = onDemand(() => import("./pages/people"));
+const Person = onDemand(() => import("./pages/person"));
 const Tools = onDemand(() => import("./pages/tools"));
 const Models = onDemand(() => import("./pages/models"));
 const Keys = onDemand(() => import("./pages/keys"));
@@ -55,6 +58,7 @@ const queries = new QueryClient({
 function Page() {
   const path = usePath();
   const [kind] = useParam("kind", "providers");
+  const [name] = useParam("name", "");
   const team = useTeam();
   useEffect(() => {
     if (path === "/") navigate(`${kBase}/${team === "" ? "overview" : "teams"}`, true);
@@ -70,6 +74,7 @@ function Page() {
   if (path === "/files") return <Files />;
   if (path === "/findings") return <Findings />;
   if (path === "/teams") return <Teams />;
+  if (path === "/people") return name === "" ? <People /> : <Person key={name} name={name} />;
   if (path === "/tools") return <Tools />;
   if (path === "/models") return <Models />;
   if (path === "/keys") return <Keys />;

@@ -139,7 +139,7 @@ def test_a_mistake_in_a_form_is_told_with_the_label_of_its_field(
     sign_in(browser, balanced.url, trio.nodes[0].token, "keys")
     browser.click("main >> text=Create key")
     browser.fill("dialog >> role=textbox[name='Name']", "formed")
-    browser.fill("dialog >> role=textbox[name='Team or user']", "search")
+    browser.fill("dialog >> role=combobox[name='Team or user']", "search")
     browser.click("dialog button[type=submit]")
     browser.see('text=Team or user: "search" is not a path')
     quiet(browser, "400")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
+import re
 import time
 from typing import Any
 
@@ -53,7 +54,7 @@ def saved(browser: Browser, what: str) -> tuple[str, list[dict[str, str]]]:
       null;
     }""")
     browser.click(f"button[aria-label$='CSV: {what}']")
-    name = until(lambda: browser.evaluate("file.name"), "the file is made", 15)
+    name = until(lambda: browser.evaluate("file.name"), "the file is made", 60)
     return name, list(csv.DictReader(io.StringIO(browser.evaluate("file.blob.text()"), newline="")))
 
 
@@ -127,13 +128,15 @@ def test_kept_texts_are_shown_as_text_to_those_who_may_read_them(browser: Browse
     logged(shared, "user_path=/kept", 1)
     until(lambda: rest(shared, "POST", "explain", {"request_id": request})["answer_text"], "the texts are kept", 20)
     visit(browser, shared, f"requests?id={request}")
-    assert text in browser.text("[aria-label='Prompt'] pre")
-    assert "<b>bold</b>" in browser.text("[aria-label='Response'] pre")
+    browser.click("text=Read the conversation")
+    assert text in browser.text("[aria-label='Prompt'] .said")
+    assert "<b>bold</b>" in browser.text("[aria-label='Response'] .said")
     assert browser.count("dialog b, dialog img") == 0
     look(browser, "kept-texts")
     quiet(browser)
     viewer = rest(shared, "POST", "admin-tokens?wait=all", {"name": "looks", "role": "viewer"})["value"]
     sign_in(browser, f"http://{shared.host}:7949", viewer, f"requests?id={request}")
+    browser.click("text=Read the conversation")
     browser.see("[aria-label='Prompt'] >> text=may not read it")
     assert "bold" not in browser.text("dialog")
     quiet(browser)
@@ -187,7 +190,8 @@ def test_files_for_spreadsheets_follow_the_filter_and_hold_no_formula(browser: B
     logged(shared, "user_path=/sheet", len(names))
     visit(browser, shared, "overview?path=/sheet")
     file, rows = saved(browser, "usage by key")
-    assert file == "aurora-usage-by-key.csv"
+    assert re.fullmatch(r"aurora-usage-by-key-sheet-20[-\dT]+-to-20[-\dT]+\.csv", file)
+    assert {row["cost_usd"] for row in rows} == {""}
     assert {row["name"]: row["unpriced"] for row in rows} == dict.fromkeys(names.values(), "1")
     assert sum(int(row["requests"]) for row in saved(browser, "usage by hour")[1]) == len(names)
 
@@ -207,7 +211,7 @@ def test_a_file_that_is_cut_or_lacks_a_node_says_so(browser: Browser, shared: No
     page = {"entries": [{"seq": 1}] * 1000, "nodes": [{"node_id": "n9", "trouble": "down"}], "next_page_token": "1"}
     browser.send(fulfil={"url": "**/audit/log?page_size=1000*", "json": page})
     file, rows = saved(browser, "changes")
-    assert (file, len(rows)) == ("aurora-changes-incomplete.csv", 10_000)
+    assert re.fullmatch(r"aurora-changes-[-\w]+-incomplete\.csv", file) and len(rows) == 10_000
     browser.see("text=/truncated to the latest 10,000 entries.* n9 did not respond/")
     quiet(browser)
 

@@ -154,20 +154,21 @@ def test_a_budget_that_covers_no_key_is_told(browser: Browser, balanced: Balance
 # What only the page itself shows, once its data is there. The last three pages name the node that is missing.
 PAGES = {
     "Overview": "[aria-label='Spend by model'] >> text=gpt-4o-mini",
-    "Teams": "tr[data-team='/ads']",
     "Requests": "li[data-request]",
-    "Playground": "textarea",
+    "Teams": "tr[data-team='/ads']",
+    "People": "text=No people yet",
+    "API keys": "[data-key=probe]",
+    "Budgets and limits": "tr[data-limit='/serach micro_usd month']",
     "Providers": "tr[data-provider=acme]",
     "Models": "tr[data-model='acme/gpt-4o']",
     "MCP": "text=No MCP server is enabled",
-    "API keys": "[data-key=probe]",
-    "Budgets and limits": "tr[data-limit='/serach micro_usd month']",
+    "Playground": "textarea",
     "Guardrails": "text=No stored guardrail yet",
-    "Webhooks": "text=No stored webhook yet",
+    "Access": "text=No admin tokens yet",
+    "Audit log": "ol.cards li >> nth=0",
     "Cluster": "text=/n3 has failed|n3 does not answer/",
     "History": "ol.cards li >> nth=0",
-    "Audit log": "ol.cards li >> nth=0",
-    "Access": "text=No admin tokens yet",
+    "Webhooks": "text=No stored webhook yet",
     "Settings": "[data-key='cluster.node_id']",
 }
 FORMS = {"Providers": "Add a provider…", "API keys": "Create key", "Guardrails": "Add a workflow…"}

@@ -14,6 +14,7 @@ export interface Column<Row> {
   number?: boolean; // aligned right, and the largest first
   latestFirst?: boolean;
   roomy?: boolean; // a phone has no room for it
+  wide?: boolean; // a laptop has none either
 }
 
 interface TableProps<Row> {
@@ -28,7 +29,7 @@ interface TableProps<Row> {
   busy?: boolean;
 }
 
-const classOf = <Row,>({ number, roomy }: Column<Row>) => [number === true && "number", roomy === true && "roomy"].filter(Boolean).join(" ") || undefined;
+const classOf = <Row,>({ number, roomy, wide }: Column<Row>) => [number === true && "number", roomy === true && "roomy", wide === true && "wide-only"].filter(Boolean).join(" ") || undefined;
 
 export function Table<Row>({ label, columns, rows, id, mark, menu, sort, setSort, busy = false }: TableProps<Row>) {
   const definitions = columns.map(

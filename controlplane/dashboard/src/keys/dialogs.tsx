@@ -20,7 +20,7 @@ function useWrite<T = unknown>(path: string, write?: (input: T) => Promise<Answe
   return useMutation<Answer<WrittenKey>, ApiError, T>({
     mutationFn: write ?? ((body) => post<WrittenKey>(path, body)),
     gcTime: 0,
-    onSettled: () => Promise.all([["keys"], ["limits"], ["policy", "budgets"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
+    onSettled: () => Promise.all([["keys"], ["teams"], ["people"], ["limits"], ["policy", "budgets"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
   });
 }
 
@@ -49,8 +49,8 @@ async function withBudget(key: Answer<WrittenKey>, draft: KeyDraft, old: Budget 
   }
 }
 
-export function CreateDialog({ onClose }: { onClose: () => void }) {
-  const [draft, setDraft] = useState(() => draftOf({ user_path: shownTeam() }));
+export function CreateDialog({ path, onClose }: { path: string; onClose: () => void }) {
+  const [draft, setDraft] = useState(() => draftOf({ user_path: path || shownTeam() }));
   const run = useWrite<KeyDraft>("", async (typed) => withBudget(await post<WrittenKey>(`auth-keys?${kWait}`, typed.key), typed, undefined));
   const submit = (event: FormEvent) => {
     event.preventDefault();

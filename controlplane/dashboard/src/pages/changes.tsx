@@ -13,7 +13,7 @@ import { Search } from "../components/table";
 import { count } from "../format";
 import { useParam } from "../router";
 import { useChanges, type Change } from "../traffic/api";
-import { CsvButton, readLog } from "../traffic/csv";
+import { CsvButton, readLog, scopeOf } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
 import { ChangeTabs } from "../traffic/tabs";
 
@@ -132,7 +132,7 @@ export default function Changes() {
           <RangeChoice of={time} />
         </div>
         <div className="toolbar">
-          <CsvButton key={asked} name="changes" columns={kColumns} read={() => readLog("audit/log", { ...filter, ...boundsOf(time.range) }, (entries: Change[]) => entries)} />
+          <CsvButton key={asked} name="changes" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readLog("audit/log", { ...filter, ...boundsOf(time.range) }, (entries: Change[]) => entries)} />
           <Check />
         </div>
       </div>

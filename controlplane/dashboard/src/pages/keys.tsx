@@ -5,36 +5,21 @@ import { get, type ApiError } from "../api/client";
 import { useList, type Listed } from "../api/list";
 import type { AuthKey } from "../api/types";
 import { ActionButton } from "../components/action";
-import { Badge, Time, Trouble, type Tone } from "../components/basics";
+import { Time, Trouble } from "../components/basics";
 import { Menu, type MenuItem } from "../components/menu";
-import { PageHead } from "../components/shell";
+import { Link, PageHead } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
-import { compact, spentNano } from "../format";
+import { compact } from "../format";
 import { ChangeDialog, CreateDialog, RevokeDialog, RotateDialog } from "../keys/dialogs";
 import type { Budget } from "../keys/form";
+import { badgeOf, kStates, type Key } from "../keys/listed";
 import { useNarrow } from "../media";
+import { pageOf } from "../people/api";
 import { PolicyWarnings } from "../policy/warnings";
 import { useParam } from "../router";
-import { queryOf, type LimitState, type NodePart } from "../traffic/api";
+import { queryOf, type NodePart } from "../traffic/api";
 import { Missing } from "../traffic/missing";
-import { BudgetCell } from "../usage/budget";
-
-interface Key {
-  id: string;
-  name: string;
-  description: string;
-  user_path: string;
-  redacted_value: string;
-  state: string;
-  created_at: string | null;
-  expires_at: string | null;
-  last_used_at: string | null;
-  requests: number;
-  cost_nano_usd: number;
-  unpriced: number;
-  estimated?: number;
-  budget: LimitState | null;
-}
+import { BudgetCell, spendCell } from "../usage/budget";
 
 interface Keys extends Listed {
   keys: Key[];
@@ -42,15 +27,6 @@ interface Keys extends Listed {
 }
 
 type Opened = { kind: "create" } | { kind: "rotate" | "revoke"; key: Key } | { kind: "change"; key: AuthKey; budget: Budget | undefined } | null;
-
-const kStates: Record<string, { tone: Tone; text: string }> = {
-  active: { tone: "ok", text: "Active" },
-  disabled: { tone: "idle", text: "Disabled" },
-  expired: { tone: "idle", text: "Expired" },
-  revoked: { tone: "bad", text: "Revoked" },
-};
-
-const badgeOf = ({ state }: Key) => <Badge tone={kStates[state]?.tone ?? "idle"}>{kStates[state]?.text ?? state}</Badge>;
 
 const columnsOf = (narrow: boolean): Column<Key>[] => [
   {
@@ -67,6 +43,17 @@ const columnsOf = (narrow: boolean): Column<Key>[] => [
   },
   { title: "Team or user", sort: "user_path", roomy: true, cell: (key) => <Cut text={key.user_path} /> },
   {
+    title: "Owner",
+    sort: "owner",
+    roomy: true,
+    cell: ({ owner = "" }) =>
+      owner !== "" && (
+        <Link to={pageOf(owner)} className="cell-cut">
+          {owner}
+        </Link>
+      ),
+  },
+  {
     title: "State",
     sort: "state",
     roomy: true,
@@ -82,8 +69,8 @@ const columnsOf = (narrow: boolean): Column<Key>[] => [
       </>
     ),
   },
-  { title: "This month", sort: "cost_nano_usd", number: true, cell: spentNano },
-  { title: "Requests", sort: "requests", number: true, roomy: true, cell: (key) => compact(key.requests) },
+  { title: "This month", sort: "cost_nano_usd", number: true, cell: spendCell },
+  { title: "Requests", sort: "requests", number: true, wide: true, cell: (key) => compact(key.requests) },
   { title: "Budget", sort: "budget.used", latestFirst: true, cell: (key) => <BudgetCell of={key.budget} shared={hasTeamBudget(key)} /> },
   { title: "Last use", sort: "last_used_at", latestFirst: true, roomy: true, cell: (key) => <Time at={key.last_used_at} missing="–" /> },
   { title: "Created", sort: "created_at", latestFirst: true, roomy: true, cell: (key) => <Time at={key.created_at} missing="–" /> },
@@ -163,7 +150,7 @@ export default function KeysPage() {
         menu={(key) => <Menu of={key.name || key.id} items={itemsOf(key)} />}
         empty={show === "all" && path === "" ? { title: "No keys yet", text: "Create one, and clients can call this gateway with it." } : { title: "No matching keys", text: "Change the filter to see the others." }}
       />
-      {opened?.kind === "create" && <CreateDialog onClose={close} />}
+      {opened?.kind === "create" && <CreateDialog path={path} onClose={close} />}
       {opened?.kind === "rotate" && <RotateDialog of={opened.key} onClose={close} />}
       {opened?.kind === "change" && <ChangeDialog of={opened.key} budget={opened.budget} onClose={close} />}
       {opened?.kind === "revoke" && <RevokeDialog of={opened.key} onClose={close} />}

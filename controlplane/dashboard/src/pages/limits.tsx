@@ -6,17 +6,52 @@ import { ActionButton } from "../components/action";
 import { Badge } from "../components/basics";
 import { Menu } from "../components/menu";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
+import { Link } from "../components/shell";
 import { ListTable, Search, type Column } from "../components/table";
+import { pageOf, personOf } from "../people/api";
 import { EditDialog } from "../policy/dialogs";
 import { addOf, kKinds, sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { useParam } from "../router";
 import { queryOf, type LimitState } from "../traffic/api";
-import { amountOf, isUsedUp, stateOfLimit, UsedBar, whoseOf } from "../usage/budget";
+import { amountOf, isPerPerson, isUsedUp, stateOfLimit, UsedBar, whoseOf } from "../usage/budget";
 
 const kKeys = [["limits"]];
+const kPeopleNamed = 3;
 const kBudgets = kKinds.find((kind) => kind.path === "budgets")!;
 const kUnits: Record<string, string> = { micro_usd: "", requests: " requests", tokens: " tokens", running: " concurrent requests" };
+
+function State({ of }: { of: LimitState }) {
+  const named = (of.people ?? []).slice(0, kPeopleNamed);
+  const more = (of.people_over_budget ?? 0) + (of.people_near_limit ?? 0) - named.length;
+  return (
+    <>
+      <Badge tone={stateOfLimit(of).tone}>{stateOfLimit(of).text}</Badge>
+      {named.map(({ user_path, used }) => (
+        <div key={user_path} className="linked-line">
+          <Link to={pageOf(personOf(user_path))}>{personOf(user_path)}</Link> {Math.floor(100 * used)}%
+        </div>
+      ))}
+      {more > 0 && (
+        <div className="linked-line">
+          <Link to={`/people?${queryOf({ path: of.user_path.slice(0, -2), sort: "-budget.used" })}`}>and {more} more</Link>
+        </div>
+      )}
+    </>
+  );
+}
+
+function Used({ of }: { of: LimitState }) {
+  if (isPerPerson(of)) return <span className="muted">each</span>;
+  return (
+    <span className="used">
+      <span className="roomy">
+        <UsedBar of={of} />
+      </span>
+      <span className={isUsedUp(of) ? "share exhausted" : "share"}>{Math.floor(100 * of.used)}%</span>
+    </span>
+  );
+}
 
 const kColumns: Column<LimitState>[] = [
   {
@@ -28,31 +63,21 @@ const kColumns: Column<LimitState>[] = [
       </span>
     ),
   },
-  { title: "State", roomy: true, cell: (limit) => <Badge tone={stateOfLimit(limit).tone}>{stateOfLimit(limit).text}</Badge> },
-  {
-    title: "Used",
-    sort: "used",
-    latestFirst: true,
-    cell: (limit) => (
-      <span className="used">
-        <span className="roomy">
-          <UsedBar of={limit} />
-        </span>
-        <span className={isUsedUp(limit) ? "share exhausted" : "share"}>{Math.floor(100 * limit.used)}%</span>
-      </span>
-    ),
-  },
+  { title: "State", cell: (limit) => <State of={limit} /> },
+  { title: "Used", sort: "used", latestFirst: true, cell: (limit) => <Used of={limit} /> },
   {
     title: "Left",
     sort: "left",
     number: true,
+    roomy: true,
     cell: (limit) => (
       <>
-        {amountOf(limit, Math.max(0, limit.left))}
+        {isPerPerson(limit) ? "–" : amountOf(limit, Math.max(0, limit.left))}
         {(limit.set_aside ?? 0) > 0 && <div className="muted tiny-text">{amountOf(limit, limit.set_aside ?? 0)} set aside for unreachable nodes</div>}
       </>
     ),
   },
+  { title: "Forecast", number: true, roomy: true, cell: (limit) => (limit.forecast ? amountOf(limit, limit.forecast) : "–") },
   { title: "Limit", sort: "max", number: true, roomy: true, cell: (limit) => `${amountOf(limit, limit.max)}${kUnits[limit.unit] ?? ""}${limit.credit ? ` with ${amountOf(limit, limit.credit)} credit` : ""}` },
   { title: "Per", sort: "window", roomy: true, cell: (limit) => limit.window || "–" },
 ];
@@ -78,7 +103,7 @@ export default function Limits() {
   const [key, setKey] = useParam("key", "");
   const [typed, setTyped] = useState(key);
   const [adding, setAdding] = useState(false);
-  const list = useList<Listed & { limits: LimitState[] }>("limits", { key: ["limits"], sort: "-used", parameters: { auth_key: key }, refresh });
+  const list = useList<Listed & { limits: LimitState[] }>("limits", { key: ["limits"], sort: "-used", parameters: { auth_key: key, people: "true" }, refresh });
   const submit = (event: FormEvent) => {
     event.preventDefault();
     setKey(typed.trim(), true);

@@ -13,7 +13,7 @@ import { useKeyName } from "../keys/name";
 import { useParam } from "../router";
 import { useTeam } from "../session";
 import { useRequests } from "../traffic/api";
-import { CsvButton } from "../traffic/csv";
+import { CsvButton, scopeOf } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
 import { readSheet, sheetColumns, useUsage, type UsageGroup, type UsageQuery, type UsageSummary } from "../usage/api";
 import { Attention } from "../usage/attention";
@@ -150,7 +150,7 @@ export default function Overview() {
               </button>
             ))}
           </div>
-          <CsvButton key={JSON.stringify([range, filter, by])} name={`usage-by-${sheet.replace(",", "-and-")}`} columns={sheetColumns(sheet)} read={() => readSheet(sheet, range, filter)} />
+          <CsvButton key={JSON.stringify([range, filter, by])} name={`usage-by-${sheet.replace(",", "-and-")}`} scope={scopeOf(range, filter)} columns={sheetColumns(sheet)} read={() => readSheet(sheet, range, filter)} />
         </div>
         <Missing nodes={summary?.nodes ?? []} />
         {summary === undefined ? (

@@ -24,7 +24,7 @@ type Opened = { action: "edit" | "delete" | "try" | "where"; of: Entity | null }
 
 const kFieldColumns = 4;
 // The field that a list is sorted by at first, where that is not "name".
-const kNamedBy: Record<string, string> = { models: "id", "model-overrides": "selector", "model-pricing": "selector", workflows: "scope", budgets: "scope", "rate-limits": "scope", "model-budgets": "scope", credits: "scope", "session-caps": "scope" };
+const kNamedBy: Record<string, string> = { teams: "path", models: "id", "model-overrides": "selector", "model-pricing": "selector", workflows: "scope", budgets: "scope", "rate-limits": "scope", "model-budgets": "scope", credits: "scope", "session-caps": "scope" };
 
 function shownOf(field: FieldRule, entity: Entity): string {
   const value = entity[memberOf(field)];
@@ -45,7 +45,7 @@ function shownOf(field: FieldRule, entity: Entity): string {
 function Name({ kind, entity }: { kind: Kind; entity: Entity }) {
   const scope = String(entity.scope ?? "");
   if (kind.path === "model-pricing") return <>{String(entity.selector)}</>;
-  if (!kind.scoped) return <>{labelOf(kind, entity)}</>;
+  if (!kind.scoped || scope === "") return <>{labelOf(kind, entity)}</>;
   return scope.startsWith("key:") ? (
     <>
       key <KeyName id={scope.slice(4)} />
@@ -65,7 +65,7 @@ function columnsOf(kind: Kind, namedBy: string, rows: Entity[]): Column<Entity>[
   const changed = rows.some((entity) => "updated_at" in entity) ? "updated_at" : "created_at";
   return [
     {
-      title: kind.scoped ? "Team or key" : "Name",
+      title: kind.scoped && namedBy === "scope" ? "Team or key" : "Name",
       sort: namedBy,
       cell: (entity) => (
         <span className="cell-cut name wide" title={kind.name(entity)}>

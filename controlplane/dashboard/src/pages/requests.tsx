@@ -13,23 +13,26 @@ import { useNarrow } from "../media";
 import { pushParams, useParam } from "../router";
 import { useSession } from "../session";
 import type { LoggedRequest } from "../traffic/api";
-import { CsvButton, readLog } from "../traffic/csv";
+import { CsvButton, readLog, scopeOf } from "../traffic/csv";
 import { findingText } from "../traffic/findings";
 import { Missing } from "../traffic/missing";
 import { costOf, failed, RequestDrawer, unpriced } from "../traffic/request";
+import { RequestCard } from "../traffic/requestcard";
 import { SearchProgress, useRequestSearch } from "../traffic/search";
 import { Sessions } from "../traffic/sessions";
 import { RequestTabs, TeamRequestTabs } from "../traffic/tabs";
 
 const kKeys = [["requests"], ["usage"]];
-// Those of `aurora-ctl requests list -o csv`, and whether a cost of 0 means that there was no price.
+// Those of `aurora-ctl requests list -o csv`, and whether an empty cost means that there was no price.
 const kColumns = [
   ...["started_at", "status", "provider", "model", "input_tokens", "output_tokens", "latency_us", "auth_key_name", "error", "request_id"],
   ...["auth_key_id", "outcome", "endpoint", "cache_hit", "node_id", "user_path", "cost_nano_usd", "guardrails", "unpriced", "alias", "queue_ms", "queue_cause", "session"],
-  ...["credential_id", "cached_input_tokens", "cache_creation_input_tokens", "prompt_cache_savings_nano_usd", "findings", "tags", "cost_source"],
+  ...["credential_id", "cached_input_tokens", "cache_creation_input_tokens", "prompt_cache_savings_nano_usd", "findings", "tags", "cost_source", "team", "person"],
 ];
 
-const rowsOf = (entries: LoggedRequest[]) => entries.map((entry) => ({ ...entry, unpriced: unpriced(entry), tags: entry.tags?.join(","), findings: (entry.findings ?? []).map(findingText).join("; ") }));
+const kUnknownCost = { cost_nano_usd: "", prompt_cache_savings_nano_usd: "" };
+
+const rowsOf = (entries: LoggedRequest[]) => entries.map((entry) => ({ ...entry, ...(unpriced(entry) && kUnknownCost), unpriced: unpriced(entry), tags: entry.tags?.join(","), findings: (entry.findings ?? []).map(findingText).join("; ") }));
 
 function Row({ of, open }: { of: LoggedRequest; open: () => void }) {
   return (
@@ -65,29 +68,6 @@ function Row({ of, open }: { of: LoggedRequest; open: () => void }) {
   );
 }
 
-// On a phone, where a table has no room.
-function Card({ of, open }: { of: LoggedRequest; open: () => void }) {
-  return (
-    <li data-request={of.request_id}>
-      <div className="card-top">
-        <button type="button" className="link wrap-any" onClick={open}>
-          {of.provider === "" ? of.model || "no model" : `${of.provider}/${of.model}`}
-        </button>
-        <Badge tone={failed(of) ? "bad" : "ok"}>{of.status}</Badge>
-      </div>
-      <div className="card-facts">
-        <Time at={of.started_at} />
-        {of.auth_key_name !== "" && <span>{of.auth_key_name}</span>}
-        {of.user_path !== "" && <span className="wrap-any">{of.user_path}</span>}
-        <span>{count(of.input_tokens + of.output_tokens)} tokens</span>
-        <span>{costOf(of)}</span>
-        <span>{millis(of.latency_us / 1000)}</span>
-      </div>
-      {failed(of) && <div className="muted small-text">{of.error || of.outcome.replaceAll("_", " ")}</div>}
-    </li>
-  );
-}
-
 export default function Requests() {
   const refresh = useRefresh();
   const narrow = useNarrow();
@@ -98,6 +78,7 @@ export default function Requests() {
   const [model, setModel] = useParam("model", "");
   const [path, setPath] = useParam("path", "");
   const [key, setKey] = useParam("key", "");
+  const [person, setPerson] = useParam("person", "");
   const [tag, setTag] = useParam("tag", "");
   const [node, setNode] = useParam("node", "");
   const time = useRange("all");
@@ -108,7 +89,7 @@ export default function Requests() {
   const finding = { guardrail: useParam("guardrail", "")[0], rule: useParam("rule", "")[0], effect: useParam("effect", "")[0] };
   const found = Object.values(finding).filter(Boolean).join(", ");
   const grouped = group === "session" && session === "" && found === "";
-  const filter = { ...finding, errors, session, search: useSettled(search).trim(), provider: useSettled(provider), model: useSettled(model), user_path: useSettled(path), tag: useSettled(tag).trim(), auth_key_id: key, node_id: node };
+  const filter = { ...finding, errors, person, session, search: useSettled(search).trim(), provider: useSettled(provider), model: useSettled(model), user_path: useSettled(path), tag: useSettled(tag).trim(), auth_key_id: key, node_id: node };
   // Pages belong to the filter under which they were turned. Another filter begins with the latest requests.
   const asked = JSON.stringify([filter, time.range]);
   const [turned, setTurned] = useState({ asked, tokens: [""] });
@@ -156,13 +137,18 @@ export default function Requests() {
               Finding: {found} ✕
             </button>
           )}
+          {person !== "" && (
+            <button type="button" title={person} onClick={() => setPerson("")}>
+              Of one person only ✕
+            </button>
+          )}
           {key !== "" && (
             <button type="button" onClick={() => setKey("")}>
               Of one key only ✕
             </button>
           )}
         </div>
-        <CsvButton key={asked} name="requests" columns={kColumns} read={() => readLog("usage/log", { ...filter, ...boundsOf(time.range) }, rowsOf)} />
+        <CsvButton key={asked} name="requests" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readLog("usage/log", { ...filter, ...boundsOf(time.range) }, rowsOf)} />
       </div>
       {!grouped && <Missing nodes={page?.nodes ?? []} what="Those requests are not listed here." />}
       {!grouped && <SearchProgress page={page} />}
@@ -185,7 +171,7 @@ export default function Requests() {
           ) : narrow ? (
             <ul className="cards">
               {entries.map((entry) => (
-                <Card key={`${entry.node_id} ${entry.id}`} of={entry} open={() => setOpened(entry.request_id, true)} />
+                <RequestCard key={`${entry.node_id} ${entry.id}`} of={entry} open={() => setOpened(entry.request_id, true)} />
               ))}
             </ul>
           ) : (

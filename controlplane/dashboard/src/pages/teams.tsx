@@ -1,32 +1,39 @@
 // The tree of user paths, with what each has spent of its budget.
-import { useQueries } from "@tanstack/react-query";
+import { useMutation, useQueries } from "@tanstack/react-query";
 import { Fragment, useState } from "react";
 
-import { get } from "../api/client";
+import { get, type ApiError } from "../api/client";
 import { useList, type Listed } from "../api/list";
-import { monthRange } from "../api/range";
-import { Tile, Time } from "../components/basics";
-import { Menu } from "../components/menu";
+import { ActionButton } from "../components/action";
+import { Tile, Time, Trouble } from "../components/basics";
+import { Menu, type MenuItem } from "../components/menu";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
-import { Link, PageHead } from "../components/shell";
+import { Link } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
 import { compact, count, spentNano } from "../format";
+import { CreateDialog } from "../keys/dialogs";
 import { SignOutDialog } from "../keys/signout";
+import { pageOf } from "../people/api";
+import { PeopleAtLimit } from "../people/state";
 import { EditDialog } from "../policy/dialogs";
-import { kKinds } from "../policy/kinds";
+import { kKinds, sectionOf, type Entity } from "../policy/kinds";
+import { SectionHead } from "../policy/section";
 import { kBase, navigate, useParam } from "../router";
 import { useTeam } from "../session";
 import { queryOf, type LimitState, type NodePart } from "../traffic/api";
-import { CsvButton } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
-import { readSheet, sheetColumns } from "../usage/api";
-import { amountOf, BudgetCell, spentOf, stateOfLimit } from "../usage/budget";
+import { amountOf, BudgetCell, BudgetTiles, isUsedUp, runsOutOf, spendCell } from "../usage/budget";
+import { MonthExport, Periods, rangeOf } from "../usage/month";
 import { kPromptCacheColumn, PromptCacheTile, type PromptCacheUse } from "../usage/promptcache";
 import { CostChart, stepOf, useSplit } from "../usage/timeline";
 import { Top } from "../usage/top";
 
 interface Team extends PromptCacheUse {
   user_path: string;
+  display_name?: string;
+  declared?: boolean;
+  person?: string; // "" unless the path is a person
+  person_budget?: LimitState | null;
   children: number;
   keys: number;
   people: number;
@@ -46,35 +53,19 @@ interface Teams extends Listed {
   nodes: NodePart[];
 }
 
+interface Edited {
+  path: string;
+  of: Entity | null;
+}
+
 type Row = Team & { depth: number; rest: number }; // `rest`: siblings that are not shown after it
 
-const kKeys = [["teams"], ["usage"]];
+const kKeys = [["teams"], ["usage"], ["people"]];
+const kTeams = kKinds.find((kind) => kind.path === "teams")!;
 const kBudgets = kKinds.find((kind) => kind.path === "budgets")!;
-const kMonthsOffered = 25;
 const kChildrenShown = 10;
 
 const linkOf = (path: string, period: string) => `/teams?${queryOf({ path, period: period === "this_month" ? "" : period })}`;
-
-function Periods({ period, choose }: { period: string; choose: (period: string) => void }) {
-  const months = Array.from({ length: kMonthsOffered - 2 }, (_, i) => new Date(monthRange(i + 2).since));
-  return (
-    <select aria-label="Month" value={period} onChange={(event) => choose(event.target.value)}>
-      <option value="this_month">This month</option>
-      <option value="last_month">Last month</option>
-      {months.map((month) => (
-        <option key={month.getTime()} value={month.toISOString().slice(0, 7)}>
-          {month.toLocaleDateString("en-GB", { month: "long", year: "numeric", timeZone: "UTC" })}
-        </option>
-      ))}
-    </select>
-  );
-}
-
-function monthsAgo(period: string): number {
-  const [year = NaN, month = NaN] = period.split("-").map(Number);
-  const now = new Date();
-  return (now.getUTCFullYear() - year) * 12 + now.getUTCMonth() + 1 - month || (period === "last_month" ? 1 : 0);
-}
 
 // `root`: the highest path that the user may see.
 function Crumbs({ path, root, period }: { path: string; root: string; period: string }) {
@@ -95,15 +86,16 @@ function Crumbs({ path, root, period }: { path: string; root: string; period: st
 }
 
 function Tiles({ of: team }: { of: Team }) {
-  const { budget } = team;
+  const { budget, person_budget: each } = team;
   return (
     <dl className="tiles">
       <Tile label="Spend" note={team.unpriced > 0 ? `Without ${compact(team.unpriced)} unpriced` : "With all paths below"}>
         {spentNano(team)}
       </Tile>
-      {(budget !== null || team.user_path !== "/") && (
-        <Tile label="Budget now" tone={budget === null ? undefined : stateOfLimit(budget).tone} note={budget === null ? "None on this path" : `${amountOf(budget, spentOf(budget))} of ${amountOf(budget, budget.max)} per ${budget.window}`}>
-          {budget === null ? "–" : `${Math.floor(100 * budget.used)}%`}
+      {budget !== null && <BudgetTiles of={budget} />}
+      {budget === null && team.user_path !== "/" && (
+        <Tile label="Budget now" note="None on this path">
+          –
         </Tile>
       )}
       <Tile label="Requests" note={`${compact(team.total_tokens)} tokens`}>
@@ -113,11 +105,25 @@ function Tiles({ of: team }: { of: Team }) {
       <Tile label="Keys" note={<Link to={`/keys?${queryOf({ path: team.user_path === "/" ? "" : team.user_path })}`}>See the keys</Link>}>
         {count(team.keys)}
       </Tile>
-      <Tile label="People" note="With requests that month">
+      <Tile label="People" note={<Link to={`/people?${queryOf({ path: team.user_path === "/" ? "" : team.user_path })}`}>{each ? `${amountOf(each, each.max)} each per ${each.window}` : "See the people"}</Link>}>
         {count(team.people)}
       </Tile>
     </dl>
   );
+}
+
+function TeamBudget({ of }: { of: LimitState | null }) {
+  return (
+    <>
+      <BudgetCell of={of} />
+      {of?.exhausted_at && !isUsedUp(of) && <div className="lacking tiny-text">Runs out {runsOutOf(of)}</div>}
+    </>
+  );
+}
+
+// The report has only a part of a declared team. Editing any other path declares it.
+async function readForEdit({ user_path, declared }: Team): Promise<Edited> {
+  return { path: user_path, of: declared === true ? (await get<Entity>(`teams/${encodeURIComponent(user_path)}`)).data : null };
 }
 
 export default function TeamsPage() {
@@ -129,6 +135,9 @@ export default function TeamsPage() {
   const [opened, setOpened] = useState<string[]>([]);
   const [budgeting, setBudgeting] = useState("");
   const [signingOut, setSigningOut] = useState("");
+  const [keyPath, setKeyPath] = useState("");
+  const [edited, setEdited] = useState<Edited | null>(null);
+  const edit = useMutation<Edited, ApiError, Team>({ mutationFn: readForEdit, onSuccess: setEdited });
   const list = useList<Teams>("usage/teams", { key: ["teams"], sort: "-cost_nano_usd", parameters: { user_path: path, period, recursive: searched === "" ? "" : "true" }, refresh });
   const below = useQueries({
     queries: opened.map((user_path) => ({
@@ -142,7 +151,7 @@ export default function TeamsPage() {
       return [{ ...team, depth, rest: i === teams.length - 1 ? total - teams.length : 0 }, ...flatten(children?.teams ?? [], depth + 1, children?.total ?? 0)];
     });
   const data = list.query.data?.data;
-  const range = monthRange(monthsAgo(period));
+  const range = rangeOf(period);
   const filter = { user_path: path };
   const byModel = useSplit("model", filter, range, refresh).data?.data;
   const toggle = (each: string) => setOpened(opened.includes(each) ? opened.filter((other) => other !== each) : [...opened, each]);
@@ -150,7 +159,7 @@ export default function TeamsPage() {
     {
       title: path === "/" ? "Team" : "Team or person",
       sort: "user_path",
-      cell: ({ user_path, children, depth, rest }) => (
+      cell: ({ user_path, display_name, person, children, depth, rest }) => (
         <span className="branch" style={{ paddingLeft: 18 * depth }}>
           {children > 0 && searched === "" ? (
             <button type="button" className="ghost icon" aria-label={`Paths below ${user_path}`} aria-expanded={opened.includes(user_path)} onClick={() => toggle(user_path)}>
@@ -161,52 +170,59 @@ export default function TeamsPage() {
           ) : (
             <span className="leaf" />
           )}
-          <Link to={linkOf(user_path, period)} className="cell-cut name">
-            {user_path}
+          <Link to={person ? pageOf(person, period) : linkOf(user_path, period)} className="cell-cut name">
+            {display_name ? `${display_name} (${user_path})` : (searched === "" && person) || user_path}
           </Link>
           {rest > 0 && <Link to={linkOf(user_path.slice(0, user_path.lastIndexOf("/")), period)}>and {count(rest)} more</Link>}
         </span>
       ),
     },
-    { title: "Spend", sort: "cost_nano_usd", number: true, cell: spentNano },
-    { title: "Budget now", sort: "budget.used", latestFirst: true, cell: (team) => <BudgetCell of={team.budget} /> },
+    { title: "Spend", sort: "cost_nano_usd", number: true, cell: spendCell },
+    { title: "Budget now", sort: "budget.used", latestFirst: true, cell: (team) => <TeamBudget of={team.budget} /> },
     kPromptCacheColumn,
     { title: "Requests", sort: "requests", number: true, roomy: true, cell: (team) => compact(team.requests) },
     { title: "Keys", sort: "keys", number: true, roomy: true, cell: (team) => count(team.keys) },
     { title: "People", sort: "people", number: true, roomy: true, cell: (team) => (team.children === 0 ? "" : count(team.people)) },
-    { title: "Top models", roomy: true, cell: (team) => <Cut text={team.models.join(", ")} /> },
-    { title: "Last use", sort: "last_used_at", latestFirst: true, roomy: true, cell: (team) => <Time at={team.last_used_at} missing="–" /> },
+    { title: "Top models", wide: true, cell: (team) => <Cut text={team.models.join(", ")} /> },
+    { title: "Last use", sort: "last_used_at", latestFirst: true, wide: true, cell: (team) => <Time at={team.last_used_at} missing="–" /> },
   ];
-  const menuOf = ({ user_path, budget, children, keys }: Row) => (
-    <Menu
-      of={user_path}
-      items={[
-        { label: "Keys", to: `/keys?${queryOf({ path: user_path })}` },
-        { label: "Requests", to: `/requests?${queryOf({ path: user_path })}` },
-        { label: "Charts", to: `/overview?${queryOf({ path: user_path, range: "this_month" })}` },
-        // Also beside a budget, which may be the default of the parent.
-        { label: "Set a budget…", needs: "write", team: true, run: () => setBudgeting(user_path) },
-        ...(budget === null ? [] : [{ label: "Budgets", to: `/policy?${queryOf({ kind: "budgets", q: `path:${user_path}` })}` }]),
-        // A path with keys or with paths below it is a team.
-        ...(children > 0 || keys > 0 ? [] : [{ label: "Sign out…", needs: "write" as const, run: () => setSigningOut(user_path) }]),
-      ]}
-    />
-  );
+  const menuOf = (team: Row) => {
+    const { user_path, budget, person } = team;
+    const items: (MenuItem | false)[] = [
+      !person && { label: "Edit…", needs: "write", team: true, run: () => edit.mutate(team) },
+      !person && { label: "Create a key…", needs: "write", team: true, run: () => setKeyPath(user_path) },
+      { label: "Keys", to: `/keys?${queryOf({ path: user_path })}` },
+      { label: "Requests", to: `/requests?${queryOf({ path: user_path })}` },
+      { label: "Charts", to: `/overview?${queryOf({ path: user_path, range: "this_month" })}` },
+      // Also beside a budget, which may be the default of the parent.
+      { label: "Set a budget…", needs: "write", team: true, run: () => setBudgeting(user_path) },
+      budget !== null && { label: "Budgets", to: `/policy?${queryOf({ kind: "budgets", q: `path:${user_path}` })}` },
+      Boolean(person) && { label: "Sign out…", needs: "write", run: () => setSigningOut(user_path) },
+    ];
+    return <Menu of={user_path} items={items.filter((item) => item !== false)} />;
+  };
   return (
     <>
-      <PageHead title="Teams" about="Spend by user path, with everything below each path. Months are those of UTC.">
-        <RefreshBar refresh={refresh} query={list.query} keys={kKeys} />
-      </PageHead>
+      <SectionHead section={sectionOf("teams")} current="">
+        <div className="toolbar">
+          <RefreshBar refresh={refresh} query={list.query} keys={kKeys} />
+          <ActionButton needs="write" team className="primary" onClick={() => setEdited({ path: path === "/" ? "" : `${path}/`, of: null })}>
+            Add a team…
+          </ActionButton>
+        </div>
+      </SectionHead>
+      {edit.error !== null && <Trouble error={edit.error} />}
       <StaleNotice refresh={refresh} query={list.query} />
       <div className="section-head">
         <Crumbs path={path} root={root} period={period} />
         <div className="toolbar">
           <Search label="Search teams and people" of={list} />
           <Periods period={period} choose={setPeriod} />
-          <CsvButton key={`${path} ${period}`} name="spend-by-team-and-model" columns={sheetColumns("subteam,model")} read={() => readSheet("subteam,model", range, filter)} />
+          <MonthExport period={period} filter={filter} />
         </div>
       </div>
       <Missing nodes={data?.nodes ?? []} />
+      {period === "this_month" && <PeopleAtLimit path={path} refresh={refresh} />}
       {data !== undefined && <Tiles of={data.parent} />}
       <section aria-label="Paths">
         <ListTable
@@ -217,13 +233,15 @@ export default function TeamsPage() {
           id={(team) => team.user_path}
           mark={(team) => ({ "data-team": team.user_path })}
           menu={menuOf}
-          empty={{ title: path === "/" ? "No teams yet" : `No paths below ${path}`, text: "Give keys a user path such as /search/alice, and their spend adds up by team." }}
+          empty={{ title: path === "/" ? "No teams yet" : `No paths below ${path}`, text: "Add a team and create its keys. Their spend adds up here." }}
         />
       </section>
       <section className="two" aria-label="Models">
         {byModel !== undefined && <CostChart split={byModel} step={stepOf(range)} title="Cost by day" />}
         <Top what="model" groupBy="model" none="none resolved" filter={filter} range={range} refresh={refresh} choose={(model) => navigate(`${kBase}/overview?${queryOf({ path, model, ...range, hours: "" })}`)} />
       </section>
+      {edited !== null && <EditDialog kind={{ ...kTeams, sample: { ...kTeams.sample, path: edited.path } }} of={edited.of} onClose={() => setEdited(null)} />}
+      {keyPath !== "" && <CreateDialog path={keyPath} onClose={() => setKeyPath("")} />}
       {signingOut !== "" && <SignOutDialog path={signingOut} onClose={() => setSigningOut("")} />}
       {budgeting !== "" && <EditDialog kind={{ ...kBudgets, sample: { ...kBudgets.sample, scope: `path:${budgeting}` } }} of={null} onClose={() => setBudgeting("")} />}
     </>

@@ -51,7 +51,7 @@ export function useWrite<T>(kind: Kind, write: (input: T) => Promise<Answer<Writ
     mutationFn: write,
     gcTime: 0,
     onSettled: () =>
-      Promise.all([["policy", kind.path], ["node", "status"], ["providers"], ["limits"], ["teams"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
+      Promise.all([["policy", kind.path], ["node", "status"], ["providers"], ["limits"], ["teams"], ["people"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
   });
 }
 

@@ -52,6 +52,10 @@ export function complete(kind: Kind, entity: Entity, of: Entity | null): Entity 
   if (kind.path === "providers" && Array.isArray(entity.credentials)) {
     return { ...entity, credentials: completeKeys(entity.credentials.map(asEntity), asList(of?.credentials).map(asEntity)) };
   }
+  // The API leaves the budget unchanged if its amount is absent.
+  if (kind.path === "teams" && ["budget_usd", "person_budget_usd"].some((name) => typeof of?.[name] === "number" && typeof entity[name] !== "number")) {
+    throw new ApiError(400, "invalid_argument", 'An empty amount would keep the budget. To remove it, delete it under "Budgets and limits".', "");
+  }
   if (kind.path === "credits" && entity.period !== of?.period && entity.expires_at === of?.expires_at) {
     return { ...entity, expires_at: undefined }; // It is the end of the previous period.
   }

@@ -6,6 +6,7 @@ import { parseFreeJson } from "../api/json";
 import { Field } from "../components/basics";
 import { kModelNames } from "../traffic/models";
 import { asList, choicesOf, hintOf, isNumber, isRedacted, isRequired, type FieldRule } from "./rules";
+import { SuggestingInput } from "./suggest";
 
 export interface InputProps {
   field: FieldRule;
@@ -91,7 +92,7 @@ function List(props: InputProps) {
     <Labelled of={props} syntax={lines ? "One per line" : "Separated by commas"}>
       {(attributes) => (
         <>
-          {lines ? <textarea {...attributes} rows={3} defaultValue={stored.map(onOneLine).join("\n")} onChange={edit} /> : <input {...attributes} defaultValue={stored.join(", ")} onChange={edit} />}
+          {lines ? <textarea {...attributes} rows={3} defaultValue={stored.map(onOneLine).join("\n")} onChange={edit} /> : <SuggestingInput {...attributes} field={field} defaultValue={stored.join(", ")} onChange={edit} />}
           {field.nullable && asList(value).length === 0 && (
             <label className="check">
               <input type="checkbox" aria-label={`Allow none: ${field.label}`} checked={Array.isArray(value)} onChange={({ target }) => onChange(target.checked ? [] : null)} />
@@ -205,7 +206,7 @@ function Text(props: InputProps) {
         field.format === "PROSE" ? (
           <textarea {...attributes} rows={4} defaultValue={text} onChange={({ target }) => onChange(target.value)} />
         ) : (
-          <input {...attributes} list={field.suggest_models ? kModelNames : undefined} defaultValue={text} onChange={({ target }) => editLine(target.value.trim())} />
+          <SuggestingInput {...attributes} field={field} list={field.suggest_models ? kModelNames : undefined} defaultValue={text} onChange={({ target }) => editLine(target.value.trim())} />
         )
       }
     </Labelled>

@@ -198,10 +198,21 @@ export const kKinds: readonly Kind[] = [
     message: "CatalogSpec",
     sample: { name: "" },
   },
+  {
+    path: "teams",
+    list: "teams",
+    label: "Declared teams",
+    one: "team",
+    about: "A name for a user path, with a monthly budget for the team and for each person in it.",
+    name: (e) => text(e.path),
+    scoped: true,
+    message: "TeamSpec",
+    sample: { path: "" },
+  },
 ];
 
 // The kinds that a policy file can hold, in the order of an export.
-export const kFileKinds = ["Provider", "Model", "Capacity", "Alias", "McpServer", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelBudget", "Credit", "SessionCap", "ModelOverride", "Pricing", "Catalog", "Webhook"];
+export const kFileKinds = ["Provider", "Model", "Capacity", "Alias", "McpServer", "Guardrail", "Workflow", "Team", "AuthKey", "RateLimit", "Budget", "ModelBudget", "Credit", "SessionCap", "ModelOverride", "Pricing", "Catalog", "Webhook"];
 
 // The pages on which the kinds stand together. `first`: a page of its own that comes before them.
 export interface Section {
@@ -216,6 +227,7 @@ export const kSections: readonly Section[] = [
   { title: "Models", about: "Model names, access, prices and quotas.", kinds: ["aliases", "models", "model-overrides", "model-pricing", "capacities", "catalog"], first: { path: "/models", label: "Served" } },
   { title: "Guardrails", about: "What is checked, replaced or blocked.", kinds: ["guardrails", "workflows"], last: { path: "/findings", label: "Findings" } },
   { title: "Budgets and limits", about: "What keys and teams may use.", kinds: ["budgets", "model-budgets", "credits", "session-caps", "rate-limits"], first: { path: "/limits", label: "Budget usage" } },
+  { title: "Teams", about: "Spend and budgets by user path. Months are in UTC.", kinds: ["teams"], first: { path: "/teams", label: "Spend" } },
   { title: "MCP", about: "Tools for agents.", kinds: ["mcp-servers"], first: { path: "/tools", label: "Tools" } },
   { title: "Webhooks", about: "Who is notified of events.", kinds: ["webhooks"] },
 ];

@@ -58,6 +58,8 @@ export interface LoggedRequest {
   cache_creation_input_tokens: number;
   prompt_cache_savings_nano_usd?: number;
   decided_by?: string;
+  team?: string;
+  person?: string;
   rescued_by?: string;
   skipped_targets?: { target: string; reason: string }[];
   attempt_log: { provider: string; model: string; status: number; failure: string; duration_ms: number; credential_id?: string }[];
@@ -83,6 +85,12 @@ export interface LimitState {
   model_budget?: string;
   credit?: number; // a part of max
   used: number; // from 0 to 1
+  forecast?: number | null; // the spend at the end of a budget's period, at the present rate
+  exhausted_at?: string | null; // set if that is before the end
+  // These are set for a budget that each person has, such as /eng/*.
+  people_over_budget?: number;
+  people_near_limit?: number;
+  people?: { user_path: string; used: number; state: string }[];
 }
 
 export interface Explained {
@@ -99,6 +107,7 @@ export interface Explained {
   cost_source: string;
   changed_body: string; // as guardrails leave the request; "" = unchanged
   served?: LoggedRequest;
+  has_texts?: boolean;
   request_text?: string; // "" unless the request's workflow keeps texts
   answer_text?: string;
 }
@@ -176,7 +185,11 @@ export const useChanges = (filter: Record<string, string>, range: Range, refresh
 export const useProviderHealth = (refresh: Refresh, enabled = true) =>
   usePolled<{ providers: ProviderState[] }>(["providers", "health"], () => "providers/status?cluster=true", refresh, enabled);
 
-export const useServed = (id: string) =>
-  useQuery<Answer<Explained>, ApiError>({ queryKey: ["served", id], queryFn: () => explain({ request_id: id }), enabled: id !== "" });
+// During an upgrade, the call may reach a node that rejects the field.
+const readServed = (request_id: string) =>
+  explain({ request_id, without_texts: true }).catch((error: ApiError) => (error.message.includes("without_texts") ? explain({ request_id }) : Promise.reject(error)));
 
-export const explain = (body: Record<string, string>) => post<Explained>("explain", body);
+export const useServed = (id: string) =>
+  useQuery<Answer<Explained>, ApiError>({ queryKey: ["served", id], queryFn: () => readServed(id), enabled: id !== "" });
+
+export const explain = (body: Record<string, string | boolean>) => post<Explained>("explain", body);

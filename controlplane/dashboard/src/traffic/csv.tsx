@@ -2,6 +2,7 @@
 import { useMutation } from "@tanstack/react-query";
 
 import { get, type ApiError } from "../api/client";
+import { boundsOf, type Range } from "../api/range";
 import { count } from "../format";
 import { queryOf, type LogPage, type NodePart } from "./api";
 
@@ -13,6 +14,7 @@ export interface Sheet {
 
 const kPageSize = "1000";
 const kEntriesMax = 10_000;
+const kFilterInNameMax = 40;
 
 // By the rules of tools/aurora-ctl/csv.cc. Clients choose some of these texts, and a spreadsheet must not run them.
 function cell(value: unknown): string {
@@ -53,20 +55,30 @@ function lacks({ cut, nodes }: Sheet): string {
   return [cut, silent && `It may be incomplete, because ${silent} did not respond.`, gone && `It lacks requests that ${gone} served.`].filter(Boolean).join(" ");
 }
 
+// Says which time and filters a file covers, so that two different exports do not get the same name.
+export function scopeOf(range: Range, filter: Record<string, string>): string {
+  const { since, until } = boundsOf(range);
+  const stamp = (time: string) => time.slice(0, 16).replace("T00:00", "").replace(":", "");
+  const filters = Object.entries(filter).map(([name, value]) => (value === "true" ? name : value.slice(0, kFilterInNameMax)));
+  return [...filters, stamp(since), "to", stamp(until || new Date().toISOString())].join("-");
+}
+
 interface Props {
   name: string; // of the file, without its ending
+  scope: string; // follows the name
   columns: string[];
   read: () => Promise<Sheet>;
   label?: string;
   small?: boolean;
 }
 
-export function CsvButton({ name, columns, read, label = "Save as CSV", small = false }: Props) {
+export function CsvButton({ name, scope, columns, read, label = "Save as CSV", small = false }: Props) {
   const run = useMutation<{ rows: number; lacks: string }, ApiError>({
     mutationFn: async () => {
       const sheet = await read();
       // The name says so too, because the file is passed on without the page.
-      save(`aurora-${name}${lacks(sheet) === "" ? "" : "-incomplete"}.csv`, columns, sheet.rows);
+      const words = `aurora-${name}-${scope}-${lacks(sheet) === "" ? "" : "incomplete"}`.split(/[^\p{L}\p{N}_]+/u);
+      save(`${words.filter(Boolean).join("-")}.csv`, columns, sheet.rows);
       return { rows: sheet.rows.length, lacks: lacks(sheet) };
     },
   });

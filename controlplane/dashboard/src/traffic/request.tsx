@@ -4,8 +4,10 @@ import { Fragment, type ReactNode } from "react";
 import { Copy, Dialog, Skeleton, Trouble } from "../components/basics";
 import { Link } from "../components/shell";
 import { absolute, count, millis, usd } from "../format";
+import { pageOf } from "../people/api";
 import { savingsOf } from "../usage/promptcache";
 import { useServed, type LoggedRequest } from "./api";
+import { Conversation } from "./conversation";
 import { FindingList } from "./findings";
 
 // A request with tokens and without a price has no known cost, which is not the same as none.
@@ -73,6 +75,7 @@ function Facts({ of }: { of: LoggedRequest }) {
     ["Time", absolute(of.started_at)],
     ["Key", of.auth_key_name || of.auth_key_id || "none"],
     ["User path", of.user_path || "none"],
+    ["Person", of.person ? <Link to={pageOf(of.person)}>{of.person}</Link> : "none"],
     ["Endpoint", of.endpoint],
     ["Alias", of.alias || "none"],
     ["Session", of.session || "none"],
@@ -121,20 +124,6 @@ function Advice({ of }: { of: LoggedRequest }) {
   return null;
 }
 
-// Clients and models wrote it, so it is shown letter by letter and never as markup.
-function Kept({ title, text = "" }: { title: string; text?: string }) {
-  if (text === "") return null;
-  return (
-    <section className="kept" aria-label={title}>
-      <div className="card-top">
-        <h3>{title}</h3>
-        <Copy text={text} label={title.toLowerCase()} />
-      </div>
-      <pre className="mono said">{text}</pre>
-    </section>
-  );
-}
-
 export function RequestDrawer({ id, onClose }: { id: string; onClose: () => void }) {
   const query = useServed(id);
   const explained = query.data?.data;
@@ -154,9 +143,8 @@ export function RequestDrawer({ id, onClose }: { id: string; onClose: () => void
               )}
             </div>
           </div>
+          {Boolean(explained?.has_texts || explained?.request_text) && <Conversation key={id} requestId={id} />}
           <Facts of={served} />
-          <Kept title="Prompt" text={explained?.request_text} />
-          <Kept title="Response" text={explained?.answer_text} />
         </>
       )}
     </Dialog>

@@ -47,7 +47,7 @@ export interface UsageSummary {
 // Parameters of usage/summary. Empty values are left out.
 export type UsageQuery = Record<string, string>;
 
-const kGroupsMax = 50_000;
+const kGroupsMax = 200_000;
 
 // With a page_size one page, otherwise all of them.
 async function getUsage(query: UsageQuery, range: Range, signal?: AbortSignal): Promise<Answer<UsageSummary>> {
@@ -88,6 +88,8 @@ export async function readSheet(groupBy: string, range: Range, filter: UsageQuer
     ...Object.fromEntries(names.map((name, i) => [name, group.values[i]])),
     cost_usd: group.cost_usd.toFixed(9),
     prompt_cache_savings_usd: group.prompt_cache_savings_usd?.toFixed(9),
+    // An unknown cost is an empty cell, because 0 would look free.
+    ...(group.unpriced > 0 && group.cost_nano_usd === 0 && { cost_usd: "", cost_nano_usd: "", prompt_cache_savings_usd: "" }),
   }));
   return { rows, nodes, cut: next_page_token === "" ? "" : "It is truncated: choose a shorter time or a filter." };
 }

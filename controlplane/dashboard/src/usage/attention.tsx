@@ -9,11 +9,12 @@ import { Badge, Sentence, type Tone } from "../components/basics";
 import { Link } from "../components/shell";
 import { compact, count } from "../format";
 import { UndoButton } from "../history/undo";
+import type { People } from "../people/api";
 import { useTeam } from "../session";
 import { useProviderHealth, useRequests, type LimitState, type LoggedRequest, type ProviderState } from "../traffic/api";
 import { stateOfProvider } from "../traffic/health";
 import { useUsage, type UsageGroup } from "./api";
-import { isUsedUp, kNearlyUsed, whoseOf } from "./budget";
+import { isUsedUp, kNearlyUsed, runsOutOf, whoseOf } from "./budget";
 
 const kNamed = 4;
 const kBudgetsRead = 200;
@@ -53,6 +54,7 @@ function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: Clu
     { tone: "bad", label: "Budgets used up", names: budgets.filter(isUsedUp).map(whoseOf), to: "/limits", action: "See budgets" },
     { tone: "warn", label: "Providers degraded", names: providers.filter((each) => each.health === "degraded" && !isFailing(each)).map(attemptsOf), to: "/providers", action: "See providers" },
     { tone: "warn", label: "Budgets nearly used up", names: budgets.filter((limit) => limit.used >= kNearlyUsed && !isUsedUp(limit)).map((limit) => `${whoseOf(limit)} (${Math.floor(100 * limit.used)}%)`), to: "/limits", action: "See budgets" },
+    { tone: "warn", label: "Budgets running out", names: budgets.filter((limit) => limit.exhausted_at && limit.used < kNearlyUsed).map((limit) => `${whoseOf(limit)} (${runsOutOf(limit)})`), to: "/limits", action: "See budgets" },
     {
       tone: "warn",
       label: "Models without a price",
@@ -90,14 +92,17 @@ export function Attention({ refresh, unused }: { refresh: Refresh; unused: boole
   const nodes = useClusterNodes(refresh, !team);
   const cluster = useClusterStatus(refresh, !team);
   const limits = usePolled<{ limits: LimitState[] }>(["limits", "most used"], `limits?search=micro_usd&sort=-used&page_size=${kBudgetsRead}`, refresh);
+  const people = usePolled<People>(["limits", "people"], `people?state=over_budget&page_size=${kBudgetsRead}`, refresh);
   const models = useUsage({ group_by: "provider,model", sort: "-unpriced", page_size: "200" }, lastHours(24), refresh);
   const status = useNodeStatus(refresh, !team);
   const requests = useRequests({ page_size: String(kLatestRead) }, lastHours(0.25), refresh);
   const alarms = status.data?.data.alarms ?? [];
-  const checks = Object.entries({ requests, budgets: limits, prices: models, ...(team ? {} : { providers, nodes, cluster, alarms: status }) });
+  const checks = Object.entries({ requests, budgets: limits, people, prices: models, ...(team ? {} : { providers, nodes, cluster, alarms: status }) });
   const unknown = checks.filter(([, query]) => query.error !== null).map(([name]) => name);
   const busy = checks.some(([, query]) => query.isPending);
   const findings = findingsOf(providers.data?.data.providers ?? [], limits.data?.data.limits ?? [], nodes.data?.data.nodes ?? [], models.data?.data.groups ?? [], team);
+  const overBudget = people.data?.data.people.map(({ name }) => name) ?? [];
+  if (overBudget.length > 0) findings.push({ tone: "warn", label: "People over budget", names: overBudget, to: "/people?state=over_budget", action: "See people" });
   const faults = providerFaults(cluster.data?.data);
   if (faults.length > 0) findings.unshift({ tone: "warn", label: "Provider access", names: faults, separator: "; ", to: "/cluster", action: "See the cluster" });
   if (alarms.length === 0) findings.unshift(...recentFailures(requests.data?.data.entries ?? []));

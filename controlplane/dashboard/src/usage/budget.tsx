@@ -1,6 +1,6 @@
 // How much of a budget or limit is used.
-import type { Tone } from "../components/basics";
-import { count, usd } from "../format";
+import { Tile, type Tone } from "../components/basics";
+import { count, spentNano, usd } from "../format";
 import type { LimitState } from "../traffic/api";
 
 export const kNearlyUsed = 0.8;
@@ -13,8 +13,47 @@ export const amountOf = (limit: LimitState, value: number) => (limit.unit === "m
 export const spentOf = (limit: LimitState) => limit.max - limit.left - (limit.set_aside ?? 0);
 export const whoseOf = (limit: LimitState) => (limit.auth_key_id === "" ? limit.user_path : limit.auth_key_name || limit.auth_key_id) + (limit.model_budget ? ` (${limit.model_budget})` : "");
 
+// Each person has such a limit for themselves, so it has no use of its own.
+export const isPerPerson = (limit: LimitState) => limit.user_path.endsWith("/*");
+
+export function runsOutOf({ exhausted_at, window }: LimitState): string {
+  if (!exhausted_at) return "";
+  const at = new Date(exhausted_at);
+  if (window === "hour" || window === "day") return `at ${at.toLocaleTimeString("en-GB", { timeStyle: "short" })}`;
+  return `on ${at.toLocaleDateString("en-GB", { day: "numeric", month: "short" })}`;
+}
+
 export function stateOfLimit(limit: LimitState): { tone: Tone; text: string } {
-  return isUsedUp(limit) ? { tone: "bad", text: "Used up" } : limit.used >= kNearlyUsed ? { tone: "warn", text: "Nearly used up" } : { tone: "ok", text: "OK" };
+  if (limit.people_over_budget) return { tone: "bad", text: `${count(limit.people_over_budget)} over budget` };
+  if (limit.people_near_limit) return { tone: "warn", text: `${count(limit.people_near_limit)} near the limit` };
+  if (isUsedUp(limit)) return { tone: "bad", text: "Used up" };
+  if (limit.used >= kNearlyUsed) return { tone: "warn", text: "Nearly used up" };
+  return limit.exhausted_at ? { tone: "warn", text: `Runs out ${runsOutOf(limit)}` } : { tone: "ok", text: "OK" };
+}
+
+export function BudgetTiles({ of }: { of: LimitState }) {
+  return (
+    <>
+      <Tile label="Budget now" tone={stateOfLimit(of).tone} note={`${amountOf(of, spentOf(of))} of ${amountOf(of, of.max)} per ${of.window}`}>
+        {Math.floor(100 * of.used)}%
+      </Tile>
+      {Boolean(of.forecast) && !isUsedUp(of) && (
+        <Tile label="Forecast" tone={of.exhausted_at ? "warn" : undefined} note={of.exhausted_at ? `The budget runs out ${runsOutOf(of)}` : `By the end of the ${of.window}`}>
+          {amountOf(of, of.forecast ?? 0)}
+        </Tile>
+      )}
+    </>
+  );
+}
+
+// A spend that omits unpriced requests says so.
+export function spendCell(sum: { cost_nano_usd: number; unpriced: number; estimated?: number }) {
+  return (
+    <>
+      {spentNano(sum)}
+      {sum.unpriced > 0 && sum.cost_nano_usd > 0 && <div className="muted tiny-text">+ {count(sum.unpriced)} unpriced</div>}
+    </>
+  );
 }
 
 export function UsedBar({ of }: { of: LimitState }) {

@@ -6,7 +6,7 @@ import type { Range } from "../api/range";
 import { Empty, Skeleton, Trouble } from "../components/basics";
 import { Table, type Column } from "../components/table";
 import { compact, count, percent, spent } from "../format";
-import { CsvButton } from "../traffic/csv";
+import { CsvButton, scopeOf } from "../traffic/csv";
 import { readSheet, sheetColumns, useUsage, type UsageGroup, type UsageQuery } from "./api";
 import { hitRateOf, savingsOf } from "./promptcache";
 import { partlyPriced } from "./timeline";
@@ -99,7 +99,7 @@ export function Top({ view = kSpend, optional = false, what, groupBy, none, filt
     <div className="card top">
       <div className="section-head inset">
         <h2>{title}</h2>
-        {total > 0 && <CsvButton key={JSON.stringify([range, filter])} name={`${view.file}-by-${what}`} columns={sheetColumns(groupBy)} read={() => readSheet(groupBy, range, filter)} label="CSV" small />}
+        {total > 0 && <CsvButton key={JSON.stringify([range, filter])} name={`${view.file}-by-${what}`} scope={scopeOf(range, filter)} columns={sheetColumns(groupBy)} read={() => readSheet(groupBy, range, filter)} label="CSV" small />}
       </div>
       {query.error !== null && <Trouble error={query.error} />}
       {summary === undefined ? (

@@ -1,0 +1,208 @@
+// One person: their blocks, spend, budgets, keys and recent requests.
+import { useState, type ReactNode } from "react";
+
+import { usePolled, type Refresh } from "../api/hooks";
+import type { Range } from "../api/range";
+import { ActionButton } from "../components/action";
+import { Chip, Skeleton, Tile, Time, Trouble } from "../components/basics";
+import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
+import { Link, PageHead } from "../components/shell";
+import { Cut, Table, type Column } from "../components/table";
+import { compact, spentNano } from "../format";
+import { badgeOf, type Key } from "../keys/listed";
+import type { Block, Person } from "../people/api";
+import { BlockDialog, UnblockDialog, whereOf } from "../people/block";
+import { PersonState } from "../people/state";
+import { EditDialog } from "../policy/dialogs";
+import { kKinds } from "../policy/kinds";
+import { kBase, navigate, useParam } from "../router";
+import { useTeam } from "../session";
+import { queryOf, type LimitState, type NodePart } from "../traffic/api";
+import { Missing } from "../traffic/missing";
+import { RequestDrawer } from "../traffic/request";
+import { RequestCard } from "../traffic/requestcard";
+import { SearchProgress, useRequestSearch } from "../traffic/search";
+import { BudgetCell, BudgetTiles, spendCell, stateOfLimit, whoseOf } from "../usage/budget";
+import { MonthExport, Periods, rangeOf } from "../usage/month";
+import { Top } from "../usage/top";
+
+const kKeys = [["people"], ["requests"], ["usage"]];
+const kRequestsShown = 10;
+const kCredits = kKinds.find((kind) => kind.path === "credits")!;
+const kUnsorted = { sort: "", setSort: () => {} };
+
+interface Details {
+  person: Person;
+  keys: Key[];
+  budgets: LimitState[];
+  nodes: NodePart[];
+}
+
+type Opened = { action: "block" } | { action: "unblock"; path: string } | { action: "credit"; of: LimitState } | null;
+
+const kBudgetColumns: Column<LimitState>[] = [
+  { title: "Of", cell: (limit) => <Cut text={whoseOf(limit)} /> },
+  {
+    title: "Used",
+    cell: (limit) => (
+      <>
+        <BudgetCell of={limit} />
+        {stateOfLimit(limit).tone !== "ok" && <div className="lacking tiny-text">{stateOfLimit(limit).text}</div>}
+      </>
+    ),
+  },
+];
+
+const kKeyColumns: Column<Key>[] = [
+  {
+    title: "Name",
+    cell: (key) => (
+      <span className="names">
+        <Link to={`/keys?${queryOf({ q: key.id })}`} className="cell-cut name">
+          {key.name || key.id}
+        </Link>
+        {!key.owner && <Chip>no owner</Chip>}
+      </span>
+    ),
+  },
+  { title: "State", cell: badgeOf },
+  { title: "Their spend", number: true, cell: spendCell },
+];
+
+function Panel({ title, action, children }: { title: string; action?: ReactNode; children: ReactNode }) {
+  return (
+    <div className="card">
+      <div className="section-head inset">
+        <h2>{title}</h2>
+        {action}
+      </div>
+      {children || <p className="muted panel-note">None</p>}
+    </div>
+  );
+}
+
+function BlockNotice({ of, onLift }: { of: Block; onLift: () => void }) {
+  const mayLift = useTeam() === "" || of.user_path !== "";
+  return (
+    <div className="notice tone-bad">
+      <div>
+        <strong>Blocked {whereOf([of.user_path])}</strong> <Time at={of.blocked_at} missing="" />
+        {of.actor !== "" && ` by ${of.actor}`}
+        {of.reason !== "" && `: ${of.reason}`}
+      </div>
+      {mayLift && (
+        <ActionButton needs="write" team onClick={onLift}>
+          Unblock…
+        </ActionButton>
+      )}
+    </div>
+  );
+}
+
+function Tiles({ of }: { of: Person }) {
+  return (
+    <dl className="tiles">
+      <Tile label="State" note={<>Last request: <Time at={of.last_used_at} missing="none" /></>}>
+        <PersonState state={of.state} />
+      </Tile>
+      <Tile label="Spend" note={of.unpriced > 0 ? `Without ${compact(of.unpriced)} unpriced` : "With all their keys"}>
+        {spentNano(of)}
+      </Tile>
+      {of.budget !== null && <BudgetTiles of={of.budget} />}
+      <Tile label="Requests" note={<Link to={`/requests?${queryOf({ person: of.name, errors: "true" })}`}>{compact(of.errors)} failed</Link>}>
+        {compact(of.requests)}
+      </Tile>
+    </dl>
+  );
+}
+
+function RecentRequests({ name, range, refresh }: { name: string; range: Range; refresh: Refresh }) {
+  const [opened, setOpened] = useParam("id", "");
+  const { log, page } = useRequestSearch({ person: name, page_token: "" }, range, refresh);
+  return (
+    <Panel title="Recent requests" action={<Link to={`/requests?${queryOf({ person: name })}`}>See all</Link>}>
+      {log.error !== null && <Trouble error={log.error} retry={() => void log.refetch()} />}
+      {log.isPending && <Skeleton label="Loading requests" />}
+      <SearchProgress page={page} />
+      {page?.entries.length === 0 && !page.searched_back_to && <p className="muted panel-note">The log has none of this month.</p>}
+      <ul className="cards">
+        {page?.entries.slice(0, kRequestsShown).map((entry) => (
+          <RequestCard key={`${entry.node_id} ${entry.id}`} of={entry} open={() => setOpened(entry.request_id, true)} />
+        ))}
+      </ul>
+      {opened !== "" && <RequestDrawer id={opened} onClose={() => setOpened("", true)} />}
+    </Panel>
+  );
+}
+
+const creditFor = ({ auth_key_id, user_path, window, model_budget }: LimitState) => ({
+  ...kCredits,
+  sample: { ...kCredits.sample, scope: auth_key_id === "" ? `path:${user_path}` : `key:${auth_key_id}`, period: window, model_budget },
+});
+
+export default function PersonPage({ name }: { name: string }) {
+  const refresh = useRefresh();
+  const [period, setPeriod] = useParam("period", "this_month");
+  const [opened, setOpened] = useState<Opened>(null);
+  const query = usePolled<Details>(["people", "one", name, period], `people/${encodeURIComponent(name)}?${queryOf({ period })}`, refresh);
+  const { person, keys = [], budgets = [], nodes = [] } = query.data?.data ?? {};
+  const blocks = person?.blocks.filter(({ active }) => active) ?? [];
+  const range = rangeOf(period);
+  const close = () => setOpened(null);
+  const credit = person?.budget && (
+    <ActionButton needs="write" className="small" onClick={() => setOpened({ action: "credit", of: person.budget! })}>
+      Add a credit…
+    </ActionButton>
+  );
+  return (
+    <>
+      <PageHead title={name}>
+        <div className="toolbar">
+          <RefreshBar refresh={refresh} query={query} keys={kKeys} />
+          <ActionButton needs="write" team className="danger" disabled={blocks.some(({ user_path }) => user_path === "")} onClick={() => setOpened({ action: "block" })}>
+            Block…
+          </ActionButton>
+        </div>
+      </PageHead>
+      <StaleNotice refresh={refresh} query={query} />
+      {blocks.map((block) => (
+        <BlockNotice key={block.user_path} of={block} onLift={() => setOpened({ action: "unblock", path: block.user_path })} />
+      ))}
+      <div className="section-head">
+        <span className="names">
+          {Boolean(person?.teams.length) && <span className="muted">In</span>}
+          {person?.teams.map((path) => (
+            <Link key={path} to={`/teams?${queryOf({ path })}`}>
+              {path}
+            </Link>
+          ))}
+        </span>
+        <div className="toolbar">
+          <Periods period={period} choose={setPeriod} />
+          <MonthExport period={period} filter={{ person: name }} />
+        </div>
+      </div>
+      <Missing nodes={nodes} />
+      {query.isPending && <Skeleton label="Loading the person" rows={8} />}
+      {person === undefined && query.error !== null && <Trouble error={query.error} retry={() => void query.refetch()} />}
+      {person !== undefined && (
+        <>
+          <Tiles of={person} />
+          <section className="two" aria-label="Details">
+            <div className="stack">
+              <Panel title="Budgets that apply" action={credit}>
+                {budgets.length > 0 && <Table label="Budgets" columns={kBudgetColumns} rows={budgets} id={(limit) => `${limit.auth_key_id} ${whoseOf(limit)} ${limit.window}`} {...kUnsorted} />}
+              </Panel>
+              <Panel title="Keys">{keys.length > 0 && <Table label="Keys" columns={kKeyColumns} rows={keys} id={({ id }) => id} mark={(key) => ({ "data-key": key.name })} {...kUnsorted} />}</Panel>
+              <Top what="model" groupBy="model" none="none resolved" filter={{ person: name }} range={range} refresh={refresh} choose={(model) => navigate(`${kBase}/requests?${queryOf({ person: name, model })}`)} />
+            </div>
+            <RecentRequests name={name} range={range} refresh={refresh} />
+          </section>
+        </>
+      )}
+      {opened?.action === "block" && <BlockDialog name={name} onClose={close} />}
+      {opened?.action === "unblock" && <UnblockDialog name={name} path={opened.path} onClose={close} />}
+      {opened?.action === "credit" && <EditDialog kind={creditFor(opened.of)} of={null} onClose={close} />}
+    </>
+  );
+}
