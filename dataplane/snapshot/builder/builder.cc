@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dataplane/guardrails/config/convert.h"
+#include "dataplane/snapshot/builder/kind_parts.h"
 #include "dataplane/snapshot/builder/placeholder_key.h"
 #include "dataplane/snapshot/builder/placeholders.h"
 #include "dataplane/snapshot/builder/regions.h"
@@ -24,44 +25,6 @@ bool HasTiers(const model::Versions& versions) {
     });
   });
 }
-
-// The part of the snapshot that a changed row affects.
-enum class Part : uint8_t {
-  kKeys,
-  kLimits,
-  kModelFacts,
-  kObjects,
-  kObjectKeys,
-  kSignOuts,
-  kBlocks,
-  kCatalog,  // the row is kept in rows_, where BuildCatalog reads it
-  kGuards,   // the same, and the guardrails are compiled again
-  kNone,     // only the control plane uses the kind
-};
-
-struct KindPart {
-  std::string_view kind;
-  Part part;
-};
-
-constexpr std::array kKindParts = {
-    KindPart{schema::kAuthKey, Part::kKeys},          KindPart{schema::kProvider, Part::kCatalog},
-    KindPart{schema::kModel, Part::kCatalog},         KindPart{schema::kAlias, Part::kCatalog},
-    KindPart{schema::kModelOverride, Part::kCatalog}, KindPart{schema::kGuardrail, Part::kGuards},
-    KindPart{schema::kWorkflow, Part::kGuards},       KindPart{schema::kWorkflowScope, Part::kGuards},
-    KindPart{schema::kPricing, Part::kCatalog},       KindPart{schema::kBudget, Part::kLimits},
-    KindPart{schema::kModelBudget, Part::kLimits},    KindPart{schema::kCredit, Part::kLimits},
-    KindPart{schema::kSessionCap, Part::kLimits},     KindPart{schema::kCatalog, Part::kModelFacts},
-    KindPart{schema::kRateLimit, Part::kLimits},      KindPart{schema::kApplySet, Part::kNone},
-    KindPart{schema::kTeam, Part::kLimits},           KindPart{schema::kPersonBlock, Part::kBlocks},
-    KindPart{schema::kMcpServer, Part::kCatalog},     KindPart{schema::kWebhook, Part::kCatalog},
-    KindPart{schema::kCapacity, Part::kCatalog},      KindPart{schema::kAdminToken, Part::kNone},
-    KindPart{schema::kStoredObject, Part::kObjects},  KindPart{schema::kObjectKey, Part::kObjectKeys},
-    KindPart{schema::kPersonalKeys, Part::kNone},
-    KindPart{schema::kSignOut, Part::kSignOuts},     KindPart{schema::kPlaceholderKey, Part::kGuards},
-};
-static_assert(schema::HasRowPerKind(kKindParts, &KindPart::kind, schema::AnyKind),
-              "every kind must say which part of the snapshot it affects");
 
 }  // namespace
 

@@ -29,7 +29,11 @@ std::string_view StateOfBudget(const v1::LimitState& budget, const sums::Sums& u
   constexpr double kNearShare = 0.8;
   const int64_t served = std::max<int64_t>(usage[sums::kRequests] - usage[sums::kErrors], 1);
   const int64_t mean_micro_usd = std::max<int64_t>(usage[sums::kCostNanoUsd] / 1000 / served, 1);
-  if (budget.used() > 0 && budget.left() + budget.set_aside() < mean_micro_usd) {
+
+  // Admission reserves an estimate, which for a long conversation is many times the mean. Rejections are the sign of
+  // it.
+  const int64_t requests_needed = usage[sums::kRejected] > 0 ? 10 : 1;
+  if (budget.used() > 0 && budget.left() + budget.set_aside() < requests_needed * mean_micro_usd) {
     return kOverBudget;
   }
   return budget.used() >= kNearShare ? kNearLimit : kWithinBudget;
