@@ -158,3 +158,18 @@ def test_the_test_command_shows_claims_and_role_and_saves_nothing(
     ]
     code, report = trial(Visitor("carol"), *address, HOME=str(tmp_path))
     assert code == 4 and "admin.oidc.roles" in report["error"] and not any(tmp_path.iterdir())
+
+
+def test_a_block_ends_a_session_for_good_and_rejects_sign_ins_while_it_lasts(pair: tuple[Member, Provider]) -> None:
+    node, provider = pair
+    start = f"http://{node.host}:7949/admin/oidc/sign-in"
+    alice, bob = Person("alice"), Person("bob")
+    assert [each.sign_in(start, provider)[0] for each in (alice, bob)] == [200, 200]
+    node.ctl("people", "block", "Bob@example.com", "--wait-timeout-ms", "1")
+    until(lambda: bob.open(f"http://{node.host}:7949/admin/api/v1/auth-keys")[0] == 401, "his session has ended")
+    assert "has blocked this person" in Person("bob").sign_in(start, provider)[2]
+    assert session_of(node, alice)["signed_in"]
+
+    node.ctl("people", "unblock", "bob@example.com", "--wait-timeout-ms", "1")
+    until(lambda: Person("bob").sign_in(start, provider)[0] == 200, "he signs in again")
+    assert not session_of(node, bob)["signed_in"]

@@ -101,3 +101,19 @@ def test_tokens_of_this_version_and_of_the_last_release_work_and_refresh_on_both
         for node in (old, new, old):
             tokens = company.refreshed(tokens, node)
             assert [each.chat(tokens["access_token"]).status for each in (new, old)] == [200, 200]
+
+
+def test_a_block_ends_keys_and_sessions_on_0_4_0_and_names_that_node():
+    with running_company(make=Replaceable) as company:
+        new, _, old = company.nodes
+        owned = company.ctl("keys", "create", "--name", "own", "--team", "eng", "--owner", "ann@example.com")["value"]
+        shared = company.ctl("keys", "create", "--name", "app", "--team", "eng", "--person-from-body", "true")["value"]
+        old.switch_to(programs("0.4.0"))
+        company.cluster.everywhere()
+        session = company.sign_in("ann")["access_token"]
+        assert [old.chat(token).status for token in (owned, session)] == [200, 200]
+
+        until(lambda: "upgrade n3" in new.ctl("people", "block", "ann@example.com", check=False).stderr, "a warning")
+        assert [old.chat(token).status for token in (owned, session)] == [401, 401]
+        old.switch_to(BIN)
+        until(lambda: old.chat(shared, user="ann@example.com").status == 403, "the stored row takes effect")

@@ -136,6 +136,7 @@ def name_of(kind: str, entity: Json) -> str:
         "Workflow": "{provider}/{model}#{user_path}",
         "Pricing": "{selector}@{effective_from}",
         "Budget": "{scope}@{period}",
+        "Team": "{path}",
     }
     return form.get(kind, "@".join(f"{{{part}}}" for part in ("scope", "name") if part in entity)).format_map(entity)
 
@@ -156,6 +157,8 @@ def clear(node: Node, kind: str) -> None:
     for entity in stored(node, kind):
         name = entity["id"] if kind in ("AuthKey", "Workflow") else name_of(kind, entity)
         admin(node, "DELETE", f"{REST[kind]}/{quote(name, safe='')}")
+    if kind == "Team":
+        clear(node, "Budget")  # They outlast their team.
 
 
 def assert_stored(node: Node, kind: str, entity: Json) -> None:

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "dataplane/guardrails/content/excerpt.h"
 #include "dataplane/guardrails/content/transcript.h"
 #include "dataplane/guardrails/engine/body_check.h"
 #include "dataplane/guardrails/engine/passage.h"
@@ -131,7 +132,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     AURORA_CHECK(aurora::guard::old::Difference(tree.root()).empty());
     aurora::guard::MessageParts parts(data[0]);
     parts.ReadResponse(tree.root());
-    for (const std::string& json : {parts.Output([](std::string_view text) { return std::string(text); }),
+    const size_t bytes_max = 768 + data[0];
+    const std::string excerpt = aurora::guard::ExcerptOfRequest(tree.root().raw(), bytes_max);
+    AURORA_CHECK(excerpt.size() <= bytes_max);
+    for (const std::string& json : {excerpt, parts.Output([](std::string_view text) { return std::string(text); }),
                                     aurora::guard::TranscribeRequest(tree.root().raw(), data[0]).input}) {
       AURORA_CHECK(json.empty() || aurora::dialect::JsonTree().Parse(json));
     }

@@ -1,1 +1,1 @@
-aurora_test(transcript_test SOURCES transcript_test.cc DEPS aurora::guardrails_content)
+aurora_test(transcript_test SOURCES excerpt_test.cc transcript_test.cc DEPS aurora::guardrails_content)
