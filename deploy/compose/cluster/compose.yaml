@@ -65,6 +65,7 @@ services:
       invite-n2: {condition: service_completed_successfully}
       invite-n3: {condition: service_completed_successfully}
     restart: unless-stopped
+    stop_signal: SIGUSR1 # HAProxy lets running responses finish.
     stop_grace_period: 135s
     read_only: true
     cap_drop: [ALL]

@@ -81,7 +81,10 @@ def chat(key: str) -> int:
 
 def await_three_healthy_nodes() -> None:
     def status() -> Any:
-        return admin("GET", "cluster/status")
+        try:
+            return admin("GET", "cluster/status")
+        except ConnectionRefusedError:  # HAProxy has no health check, so it may still be starting.
+            return {}
 
     until(lambda: {"state": "healthy", "healthy_count": 3}.items() <= status().items(), status, 90)
 
@@ -126,3 +129,18 @@ def test_three_nodes_serve_through_restarts_a_crash_and_new_addresses(follow: Fo
     compose("up", "--wait")
     await_three_healthy_nodes()
     until(lambda: chat(key) == 200, "HAProxy has found the nodes")
+
+
+def test_the_first_node_joins_again_after_losing_its_volume(follow: Follow) -> None:
+    follow("cluster")
+    await_three_healthy_nodes()
+    key_for_a_stored_provider()
+    compose("kill", "n1")
+    shutil.rmtree(engine.STATE / "volumes/n1")
+    until(lambda: "failed" in shell("docker compose exec -T n2 aurora-ctl nodes list"), "n1 has failed", 60)
+
+    invitation = re.findall(r"AURORA_INVITATION=\S+", shell("docker compose exec -T n2 aurora-ctl cluster invite"))[0]
+    shell(f"sed -i 's/run --cluster/run --join/' compose.yaml; printf '%s\\n' {invitation} CLUSTER_NODE_ID=n1 >> .env")
+    compose("up", "--wait", "--no-deps", "n1")
+    await_three_healthy_nodes()
+    assert compose("exec", "-T", "n1", "aurora-ctl", "providers", "test", "stored") == 0

@@ -22,7 +22,7 @@ CTR = ("ctr", "-n", "k8s.io")
 # Another key in a Compose file would go untested.
 KNOWN_KEYS = {
     *("cap_drop", "command", "depends_on", "entrypoint", "environment", "healthcheck", "hostname", "image"),
-    *("network_mode", "networks", "ports", "read_only", "restart", "stop_grace_period", "volumes"),
+    *("network_mode", "networks", "ports", "read_only", "restart", "stop_grace_period", "stop_signal", "volumes"),
 }
 Service = dict[str, Any]
 
@@ -142,10 +142,12 @@ def up(services: dict[str, Service]) -> None:
         await_health(name, service)
 
 
-def stop(names: list[str], signal: str) -> None:
+def stop(services: dict[str, Service], *, kill: bool = False) -> None:
+    names = list(services)
     for name in filter(is_running, names):
+        signal = "SIGKILL" if kill else services[name].get("stop_signal", "SIGTERM")
         run(*CTR, "tasks", "kill", "--signal", signal, name)
-    until(lambda: not any(map(is_running, names)), f"{names} have stopped", 135)
+    until(lambda: not any(map(is_running, names)), lambda: f"stopped: {list(filter(is_running, names))}", 135)
 
     for name in set(names) & set(run(*CTR, "containers", "list", "-q").split()):
         run(*CTR, "containers", "delete", name)
@@ -165,13 +167,13 @@ def compose(*words: str) -> int:
         case ["exec", "-T", name, *command]:
             return execute(name, command)
         case ["stop", name]:
-            stop([name], "SIGTERM")
+            stop({name: services[name]})
         case ["kill", name]:
-            stop([name], "SIGKILL")
+            stop({name: services[name]}, kill=True)
         case ["down"]:
-            stop(list(services), "SIGTERM")
+            stop(services)
         case ["down", "--volumes"]:
-            stop(list(services), "SIGKILL")
+            stop(services, kill=True)
             shutil.rmtree(STATE / "volumes")
         case _:
             raise SystemExit(f"not supported: {words}")
