@@ -133,6 +133,7 @@ def test_add_a_node_leads_to_a_node_that_serves_a_stored_provider(
     assert browser.count("[data-map-node]") == 2
 
     browser.click("text=Joining and keys")
+    browser.see("[data-invitation]")
     for button in ("Add a node…", "Create the command", "Done"):
         browser.click(f"text={button}")
     browser.click("[data-invitation] >> text=Revoke…")
@@ -222,3 +223,28 @@ def test_the_picture_of_two_hundred_nodes_fits_a_screen_and_names_the_sick_ones(
     assert browser.evaluate("document.querySelector('.map').offsetHeight") < 860
     browser.click("[data-map-node=gw-77]")
     browser.see("dialog h2:has-text('gw-77')")
+
+
+def test_without_a_ca_the_dialog_lists_all_that_a_node_needs(
+    browser: Browser, zoned: Cluster, launch: Launch, tmp_path: Path
+) -> None:
+    node, host = zoned.nodes[0], free_address()
+    provider = {"type": "openai", "base_url": f"http://{node.host}:9400/v1", "credentials": [{"api_key": "sk-stored"}]}
+    assert zoned.rest(node, "PUT", "providers/stored", provider).status == 201
+    key = node.create_key("by-hand", "--wait", "all")[1]
+    sign_in(browser, f"http://{node.host}:7949", node.token)
+    browser.click("text=Add a node…")
+    browser.click("text=Create the command")
+    browser.see("text=Provider demo exists only in the settings of n1")
+    look_everywhere(browser, "add-by-hand")
+
+    for name in ("master", "encryption"):
+        browser.see(f"text=Copy the {name} key of n1")
+        (tmp_path / f"{name}.key").write_text(node.env()[f"AURORA_{name.upper()}_KEY"])
+    command = browser.text("[data-testid=join]").replace("/etc/aurora", str(tmp_path)).replace("0.0.0.0", host)
+    # All nodes share this machine, so the new one needs its own address for the cluster's ports.
+    launch(f"CLUSTER_BIND_ADDR={host} CLUSTER_SYNC_BIND_ADDR={host} {command}")
+
+    body = {"model": "stored/demo", "messages": [{"role": "user", "content": "hello"}]}
+    assert request((host, 8080), "POST", "/v1/chat/completions", body, {"authorization": f"Bearer {key}"}).status == 200
+    quiet(browser)

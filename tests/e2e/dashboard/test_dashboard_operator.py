@@ -100,8 +100,8 @@ def test_a_join_token_and_a_gossip_key_live_and_end(browser: Browser, entry: Bal
     provider = {"type": "openai", "base_url": "http://127.0.0.1:1/v1", "credentials": [{"api_key": "sk-sealed"}]}
     assert sealed.rest(sealed.nodes[0], "PUT", "providers/sealed?wait=all", provider).status == 201
     sign_in(browser, entry.url, sealed.nodes[0].token, "joining")
-    browser.click("text=Add a node…")
-    browser.click("text=Create the command")
+    browser.click("text=Create a token…")
+    browser.click("dialog button.primary")
     browser.see("[data-testid=join]")
     browser.click("text=Done")
     browser.click("li[data-token]:has-text('Usable') >> text=Revoke…")

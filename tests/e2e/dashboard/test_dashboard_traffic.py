@@ -92,12 +92,11 @@ def test_accessible(browser: Browser, balanced: Balancer, trio: Cluster, width: 
     quiet(browser)
 
 
-def test_a_new_node_gets_its_variables_and_a_token(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
-    sign_in(browser, balanced.url, trio.nodes[0].token)
-    browser.click("text=Add a node…")
-    browser.click("text=Create a token")
+def test_a_new_join_token_is_known_to_other_nodes(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
+    sign_in(browser, balanced.url, trio.nodes[0].token, "joining")
+    browser.click("text=Create a token…")
+    browser.click("dialog button.primary")
     lines = dict(line.split("=", 1) for line in browser.text("[data-testid=join]").splitlines())
-    assert lines["CLUSTER_NODE_ID"] == "n4" and f"{trio.nodes[0].host}:7946" in lines["CLUSTER_SEED_NODES"]
 
     def states() -> list[str]:
         listed = trio.rest(trio.nodes[1], "GET", "cluster/join-tokens").json()["tokens"]

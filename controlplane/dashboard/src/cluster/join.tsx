@@ -19,6 +19,9 @@ interface Invited {
   warnings: string[];
 }
 
+// The button that had the focus is gone, and the one at the end would scroll past the first steps.
+const focus = (element: HTMLElement | null) => element?.focus();
+
 function Command({ text, label, id }: { text: string; label: string; id: string }) {
   return (
     <div className="secret">
@@ -42,23 +45,14 @@ function Instructions({ invited, onClose }: { invited: Invited; onClose: () => v
   const { invitation, command, service_command, steps, warnings } = invited;
   return (
     <div className="fields">
-      {warnings.map((warning) => (
-        <div key={warning} className="notice tone-warn">
-          <div>
-            <Sentence text={warning} />
-          </div>
-        </div>
-      ))}
-      {steps.length > 0 && (
-        <ol className="steps wrap-any">
-          {steps.map((step) => (
-            <li key={step}>
-              <Sentence text={step} />
-            </li>
-          ))}
-        </ol>
-      )}
-      <p>Run this on the new machine. It is shown only once.</p>
+      <ol className="steps wrap-any" tabIndex={-1} ref={focus}>
+        {steps.map((step) => (
+          <li key={step}>
+            <Sentence text={step} />
+          </li>
+        ))}
+        <li>Run this on the new machine.{invitation && " It is shown only once."}</li>
+      </ol>
       <Command text={command} label="the command" id="join" />
       {invitation && (
         <p className="muted small-text">
@@ -71,15 +65,38 @@ function Instructions({ invited, onClose }: { invited: Invited; onClose: () => v
           <Command text={service_command} label="the command for the package" id="join-service" />
         </details>
       )}
+      {warnings.map((warning) => (
+        <div key={warning} className="notice tone-warn">
+          <div>
+            <Sentence text={warning} />
+          </div>
+        </div>
+      ))}
       <div className="dialog-actions">
         <span className="apart" role="status">
           {invitation && <Progress of={invitation} />}
         </span>
-        <button type="button" className="primary" onClick={onClose} autoFocus>
+        <button type="button" className="primary" onClick={onClose}>
           Done
         </button>
       </div>
     </div>
+  );
+}
+
+export function TokenDialog({ onClose }: { onClose: () => void }) {
+  const create = useMutation<Answer<{ token: { token: string } }>, ApiError>({ mutationFn: () => post("cluster/join-tokens"), gcTime: 0 });
+  return (
+    <Dialog title="Create a join token" onClose={onClose} sticky={create.isSuccess}>
+      <p>One node can join with it within a day. It is shown only once, and carries no keys or settings: "Add a node" lists those.</p>
+      {create.isSuccess && <Command text={`CLUSTER_JOIN_TOKEN=${create.data.data.token.token}`} label="the variable" id="join" />}
+      {create.error !== null && <Trouble error={create.error} />}
+      <div className="dialog-actions">
+        <button type="button" className="primary" disabled={create.isPending} onClick={create.isSuccess ? onClose : () => create.mutate()}>
+          {create.isSuccess ? "Done" : "Create"}
+        </button>
+      </div>
+    </Dialog>
   );
 }
 

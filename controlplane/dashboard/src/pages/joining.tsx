@@ -7,7 +7,7 @@ import { kOnce, useClusterNodes, usePolicy } from "../api/hooks";
 import { ConfirmDialog } from "../cluster/confirm";
 import { GossipKeyDialog } from "../cluster/gossipkey";
 import { Invitations } from "../cluster/invitations";
-import { JoinDialog } from "../cluster/join";
+import { JoinDialog, TokenDialog } from "../cluster/join";
 import { ClusterTabs } from "../cluster/tabs";
 import { ActionButton } from "../components/action";
 import { Badge, Empty, Skeleton, Time, Trouble, type Tone } from "../components/basics";
@@ -29,7 +29,7 @@ interface GossipKey {
   missing_on: string[];
 }
 
-type Opened = { action: "join" | "key" } | { action: "revoke" | "use" | "remove"; id: string } | null;
+type Opened = { action: "join" | "token" | "key" } | { action: "revoke" | "use" | "remove"; id: string } | null;
 
 const kTones: Record<string, Tone> = { usable: "ok", members: "info" };
 const kStates: Record<string, string> = { usable: "Usable", used: "Used up", expired: "Expired", revoked: "Revoked", members: "Membership key" };
@@ -171,7 +171,13 @@ export default function Joining() {
   const key = `cluster/gossip-keys/${id}`;
   return (
     <>
-      <PageHead title="Cluster" about="Who may join, and the keys that the nodes share." />
+      <PageHead title="Cluster" about="Who may join, and the keys that the nodes share.">
+        {!alone && (
+          <ActionButton needs="access" className="primary" onClick={() => setOpened({ action: "join" })}>
+            Add a node…
+          </ActionButton>
+        )}
+      </PageHead>
       <ClusterTabs current="/joining" />
       {alone ? (
         <div className="card">
@@ -183,8 +189,8 @@ export default function Joining() {
         <>
           <div className="section-head">
             <h2>Join tokens</h2>
-            <ActionButton needs="access" onClick={() => setOpened({ action: "join" })}>
-              Add a node…
+            <ActionButton needs="access" onClick={() => setOpened({ action: "token" })}>
+              Create a token…
             </ActionButton>
           </div>
           <div className="card">
@@ -205,6 +211,7 @@ export default function Joining() {
       <div className="section-head below" />
       <Reseal />
       {opened?.action === "join" && <JoinDialog onClose={close} />}
+      {opened?.action === "token" && <TokenDialog onClose={close} />}
       {opened?.action === "key" && <GossipKeyDialog onClose={close} />}
       {opened?.action === "revoke" && (
         <ConfirmDialog<unknown> title={`Revoke ${id}`} word="revoke" action="Revoke" method="DELETE" path={`cluster/join-tokens/${id}`} done={() => "No node can join with it now."} onClose={close}>
