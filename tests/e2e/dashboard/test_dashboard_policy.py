@@ -254,7 +254,7 @@ def test_a_credit_a_model_budget_and_a_session_cap_from_forms_are_enforced(
         sign_in(browser, balanced.url, node.token, f"policy?kind={kind}")
         browser.click("text=/^Add an? .+…/")
         for label, text in {"User path": "/formed", **fields}.items():
-            role = "spinbutton" if text.isdigit() else "textbox"
+            role = "spinbutton" if text.isdigit() else "combobox" if label in ("User path", "Models") else "textbox"
             browser.fill(f"dialog >> role={role}[name='{label}']", text)
         browser.click("dialog button[type=submit]")
         browser.see(".toast >> text=Enforced on 3 of 3 nodes")

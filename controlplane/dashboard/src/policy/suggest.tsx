@@ -81,7 +81,7 @@ export function SuggestingInput({ field, ...input }: ComponentProps<"input"> & {
   return (
     <>
       <input {...input} list={id} onFocus={({ target }) => setText(target.value)} onInput={({ currentTarget }) => setText(currentTarget.value)} />
-      {text !== null && <Offers id={id} before={before} typed={text.slice(before.length).trim()} />}
+      {text === null ? <datalist id={id} /> : <Offers id={id} before={before} typed={text.slice(before.length).trim()} />}
     </>
   );
 }
