@@ -10,7 +10,8 @@ namespace {
 absl::StatusOr<int> ServeUntilStopped(const config::Config& config) {
   while (true) {
     AURORA_ASSIGN_OR_RETURN(const auto node, Node::Open(config, AURORA_VERSION));
-    if (node->Run() == Ending::kExit) {
+    AURORA_ASSIGN_OR_RETURN(const Ending ending, node->Run());
+    if (ending == Ending::kExit) {
       return 0;
     }
   }

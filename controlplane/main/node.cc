@@ -29,12 +29,14 @@
 #include "controlplane/main/problems.h"
 #include "controlplane/main/startup.h"
 #include "controlplane/main/stored_objects.h"
+#include "controlplane/main/wiring.h"
 #include "controlplane/admin/oidc/issuer.h"
 #include "controlplane/policy/store/store.h"
 #include "controlplane/cluster/transport/grpc_log.h"
 #include "controlplane/cluster/policy_sync/policy_sync.h"
 #include "controlplane/cluster/policy_sync/propagation.h"
 #include "controlplane/signin/driver/service.h"
+#include "controlplane/startup_policy/keeper.h"
 #include "controlplane/webhooks/sender/sender.h"
 #include "shared/config/drain.h"
 #include "shared/config/secret_file.h"
@@ -51,11 +53,6 @@ constexpr Duration kGrpcGrace = Duration::Seconds(2);
 constexpr Duration kDrainMax = Duration::Seconds(5);
 constexpr Duration kLivenessEvery = Duration::Seconds(1);
 constexpr int kMarkEvery = 3;  // the feed's head is stored at every so many checks of the data plane
-
-admin::TokenCheck::Identify IdentifyBy(oidc::Issuer* issuer) {
-  return issuer == nullptr ? admin::TokenCheck::Identify()
-                           : [issuer](std::string_view token) { return issuer->Identify(token); };
-}
 
 }  // namespace
 
@@ -74,7 +71,7 @@ class Node::Impl {
   ~Impl();
 
   absl::Status Open();
-  Ending Run();
+  absl::StatusOr<Ending> Run();
 
  private:
   absl::Status OpenState();
@@ -104,6 +101,7 @@ class Node::Impl {
   const std::shared_ptr<logins::LoginWatch> logins_ = std::make_shared<logins::LoginWatch>();
   metrics::Registry registry_;
   Problems problems_{config_.storage.state_dir};
+  startup_policy::Keeper startup_{config_};
   std::optional<rolepage::LockFile> lock_;
   uv::Loop loop_;
   uv::Mailbox mailbox_;
@@ -145,6 +143,7 @@ class Node::Impl {
 
 // Destroys callers before the parts that answer them, so that no reply reaches a destroyed object.
 Node::Impl::~Impl() {
+  startup_.Stop();
   if (grpc_shutdown_.joinable()) {
     grpc_shutdown_.join();
   }
@@ -176,6 +175,7 @@ Node::Impl::~Impl() {
 
 absl::Status Node::Impl::Open() {
   AURORA_RETURN_IF_ERROR(OpenState());
+  AURORA_RETURN_IF_ERROR(startup_.Start(loop_, *handlers_, identity_));
   return OpenFaces();
 }
 
@@ -285,7 +285,7 @@ cluster::ClusterDeps Node::Impl::HandClusterDeps() {
   deps.cluster_id = identity_.identity.cluster_id;
   deps.version = version_;
   deps.epoch = epoch_;
-  deps.may_serve = [this] { return cluster_ != nullptr && encryption_->MayServe(*cluster_); };
+  deps.may_serve = [this] { return cluster_ != nullptr && startup_.MayServe() && encryption_->MayServe(*cluster_); };
   deps.on_held_revocation = [this](const v1::Revocation& revocation) { tokens_.Hold(revocation); };
   deps.restart = [this] {
     if (!std::exchange(draining_, true)) {
@@ -311,20 +311,7 @@ admin::Deps Node::Impl::HandlerDeps() {
   deps.store = store_.get();
   deps.config = &config_;
   deps.cluster = cluster_.get();
-  if (cluster_ != nullptr) {
-    deps.enforcement.report = [cluster = cluster_.get()](const admin::Enforcement::Written& row, Duration timeout,
-                                                         std::function<void(v1::Propagation)> done) {
-      cluster->Report({row.kind, row.id}, timeout, std::move(done));
-    };
-  } else {
-    deps.enforcement.report = [watch = propagation_.get()](const admin::Enforcement::Written& row, Duration timeout,
-                                                           std::function<void(v1::Propagation)> done) {
-      watch->Wait(row.seq, timeout, std::move(done));
-    };
-  }
-  deps.enforcement.here = [watch = propagation_.get()](uint64_t seq, Duration timeout, std::function<void()> done) {
-    watch->Wait(seq, timeout, [done = std::move(done)](const v1::Propagation&) { done(); });
-  };
+  deps.enforcement = EnforcementBy(cluster_.get(), propagation_.get());
   deps.facts = [this] { return Facts(); };
   deps.unix_ms = UnixMs;
   deps.traffic_path = config_.storage.state_dir + "/traffic.db";
@@ -373,6 +360,7 @@ admin::NodeFacts Node::Impl::Facts() const {
   facts.version = version_;
   facts.problems = enrollment_ == nullptr ? problems_.List() : enrollment_->WithOwnProblem(problems_.List());
   facts.warnings = sign_in_ == nullptr ? std::vector<std::string>() : sign_in_->Warnings();
+  startup_.AddWarning(facts.warnings);
   facts.uptime_seconds = (uv::Loop::Now() - started_).micros() / 1'000'000;
   const std::optional<rolepage::DataState> data = page_->Data();
   facts.data_plane = !data.has_value() ? "down" : data->draining ? "draining" : "up";
@@ -409,6 +397,9 @@ void Node::Impl::NoteFeedMark() {
 }
 
 void Node::Impl::LookAtDataPlane() {
+  if (!startup_.failure().ok()) {
+    Stop("the policy of the settings file is rejected");
+  }
   NoteFeedMark();
   traffic_events_->Look();
   handlers_->Tick();
@@ -428,7 +419,7 @@ void Node::Impl::LookAtDataPlane() {
   }
 }
 
-Ending Node::Impl::Run() {
+absl::StatusOr<Ending> Node::Impl::Run() {
   for (const int signum : {SIGTERM, SIGINT}) {
     signals_.push_back(std::make_unique<uv::Signal>(loop_, signum, [this, signum] { OnSignal(signum); }));
   }
@@ -440,6 +431,7 @@ Ending Node::Impl::Run() {
                                     {"socket", config_.admin.socket},
                                     {"data_plane_up", data_plane_up_}});
   loop_.Run();
+  AURORA_RETURN_IF_ERROR(startup_.failure());
   return ending_;
 }
 
@@ -499,7 +491,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(config::Config config, std::str
   return node;
 }
 
-Ending Node::Run() {
+absl::StatusOr<Ending> Node::Run() {
   return impl_->Run();
 }
 

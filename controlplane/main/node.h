@@ -26,7 +26,7 @@ class Node {
   ~Node();
 
   // Runs until SIGTERM, SIGINT or a switch of the cluster, then drains. A second signal ends the drain at once.
-  Ending Run();
+  absl::StatusOr<Ending> Run();
 
  private:
   class Impl;

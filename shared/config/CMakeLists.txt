@@ -3,4 +3,5 @@ aurora_module(config SOURCES config.cc convert.cc environment.cc hostport.cc pro
               tls_files.cc toml_file.cc user_state.cc validate.cc value.cc
               drain.cc secret_file.cc encoding/text_file.cc openid/jwt_settings.cc
           openid/network.cc openid/sign_in_settings.cc openid/oidc.cc telemetry/settings.cc
-              DEPS aurora::base aurora::crypto aurora::provider PRIVATE_DEPS aurora::aws aurora::tls)
+              file/settings_file.cc file/yaml_file.cc
+              DEPS aurora::yaml aurora::base aurora::crypto aurora::provider PRIVATE_DEPS aurora::aws aurora::tls)

@@ -7,6 +7,7 @@
 #include "shared/base/check.h"
 #include "shared/base/status.h"
 #include "shared/config/encoding/text_file.h"
+#include "shared/config/file/settings_file.h"
 #include "shared/config/loading.h"
 #include "shared/config/registry.h"
 #include "shared/config/storage_dirs.h"
@@ -16,17 +17,18 @@
 namespace aurora::config {
 namespace {
 
-constexpr std::string_view kDefaultPath = "/etc/aurora/aurora.toml";
+constexpr const char* kDefaultToml = "/etc/aurora/aurora.toml";
+constexpr const char* kDefaultYaml = "/etc/aurora/aurora.yaml";
 
 using FileMap = std::map<std::string, const FileValue*, std::less<>>;
 
 void NoteUnknownKey(Loading& loading, const FileValue& value, const std::string& key) {
-  std::vector<std::string> known;
+  std::vector<std::string> known = {"policy"};
   for (const Setting& setting : Settings()) {
     known.emplace_back(setting.key);
     if (key.size() < setting.key.size() && setting.key.starts_with(key) &&
         setting.key[key.size()] == '.') {
-      loading.mistakes.push_back(key + ": is a table, want [" + key + "] with keys below it (" +
+      loading.mistakes.push_back(key + ": is a section, want keys below it (" +
                                  value.raw.source + ")");
       return;
     }
@@ -297,13 +299,14 @@ bool FromEnvironment(Loading& loading, std::string_view key, const std::string& 
 
 absl::StatusOr<Config> LoadText(std::string_view toml, std::string_view origin,
                                 const LoadOptions& options) {
-  AURORA_ASSIGN_OR_RETURN(const std::vector<FileValue> file, ParseToml(toml, origin));
+  AURORA_ASSIGN_OR_RETURN(const SettingsFile file, ParseSettings(toml, origin));
   Loading loading{options, {}, {}, {}};
   std::vector<FileValue> providers;
-  const FileMap known = SortFile(loading, file, providers);
+  const FileMap known = SortFile(loading, file.values, providers);
   AURORA_RETURN_IF_ERROR(LoadSettings(loading, known));
   Derive(loading);
   loading.config.proxy = ProxyOf(loading.options.environment);
+  loading.config.policy = file.policy;
   LoadProviders(loading, providers);
   WarnAboutVariables(loading);
   Validate(loading);
@@ -317,10 +320,10 @@ absl::StatusOr<Config> LoadText(std::string_view toml, std::string_view origin,
 namespace {
 
 absl::StatusOr<Config> StorageDirsOfText(std::string_view toml, std::string_view origin, const LoadOptions& options) {
-  AURORA_ASSIGN_OR_RETURN(const std::vector<FileValue> file, ParseToml(toml, origin));
+  AURORA_ASSIGN_OR_RETURN(const SettingsFile file, ParseSettings(toml, origin));
   Loading loading{options, {}, {}, {}};
   std::vector<FileValue> providers;
-  const FileMap known = SortFile(loading, file, providers);
+  const FileMap known = SortFile(loading, file.values, providers);
   for (const Setting& setting : Settings()) {
     if (setting.key == "storage.state_dir" || setting.key == "storage.backup_dir") {
       LoadSetting(loading, setting, known);
@@ -340,20 +343,28 @@ absl::StatusOr<Config> LoadFileWith(decltype(&LoadText) load, const LoadOptions&
     path = at->second;
     source = "environment AURORA_CONFIG";
   }
+  const bool finds_toml = path.empty() && ::access(kDefaultToml, F_OK) == 0;
+  const bool finds_yaml = path.empty() && ::access(kDefaultYaml, F_OK) == 0;
   if (path.empty()) {
-    if (::access(std::string(kDefaultPath).c_str(), F_OK) != 0) {
+    if (!finds_toml && !finds_yaml) {
       return load("", "", options);
     }
-    path = std::string(kDefaultPath);
+    path = finds_toml ? kDefaultToml : kDefaultYaml;
     source = "the default path";
   }
   const absl::StatusOr<std::string> text = ReadFile(path, kMaxConfigBytes);
   if (!text.ok()) {
     return InvalidArgument("config: " + Quoted(path) +
                            " cannot be read: " + std::string(Std(text.status().message())) +
-                           ", want a readable TOML file (" + source + ")");
+                           ", want a readable YAML or TOML file (" + source + ")");
   }
-  return load(*text, path, options);
+
+  absl::StatusOr<Config> config = load(*text, path, options);
+  if (config.ok() && finds_toml && finds_yaml) {
+    config->warnings.push_back(std::string(kDefaultYaml) + " is ignored because " + kDefaultToml +
+                               " exists; merge them into one");
+  }
+  return config;
 }
 
 }  // namespace

@@ -123,6 +123,9 @@ bool ConvertInto(const Rule& rule, const Raw& raw, Value& value) {
     }
     case Kind::kEnum:
       value.text = absl::AsciiStrToLower(std::string(Trim(raw.text)));
+      if (const auto boolean = Boolean(raw); boolean.has_value() && !EnumIndex(rule, raw, value.text).has_value()) {
+        value.text = *boolean ? "true" : "false";
+      }
       return Put(EnumIndex(rule, raw, value.text), value.integer);
     case Kind::kHostPort: {
       if (raw.shape != Raw::Shape::kText) {

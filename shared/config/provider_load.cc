@@ -4,6 +4,7 @@
 
 #include "shared/aws/sigv4.h"
 #include "shared/base/status.h"
+#include "shared/config/file/settings_file.h"
 #include "shared/config/loading.h"
 #include "shared/config/provider_variables.h"
 #include "shared/config/registry.h"
@@ -85,9 +86,21 @@ Named FromFile(Loading& loading, const std::vector<FileValue>& file) {
   return out;
 }
 
+// OPENAI_API_KEY would otherwise make a provider that hides the one whose document refers to that variable.
+bool BelongsToPolicy(const Loading& loading, const std::string& name, const Keys& keys) {
+  const auto is_declared = [&](const auto& entry) {
+    const std::string& source = entry.second.source;  // "environment NAME"
+    return DeclaresProvider(*loading.config.policy, name, source.substr(source.find(' ') + 1));
+  };
+  return loading.config.policy != nullptr && std::ranges::any_of(keys, is_declared);
+}
+
 void Merge(Loading& loading, Named& providers, Named variables) {
   for (auto& [name, keys] : variables) {
     const bool known = providers.contains(name);
+    if (!known && BelongsToPolicy(loading, name, keys)) {
+      continue;
+    }
     if (LeadsHere(loading, keys) || (!known && !MakesProvider(loading, name, keys))) {
       continue;
     }

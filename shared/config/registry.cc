@@ -278,6 +278,8 @@ constexpr Setting kSettings[] = {
      "Allows plaintext admin listeners on non-loopback addresses"},
     {"admin.on_proxy_port", Enum("auto|true|false"), "auto", INT(admin.on_proxy_port),
      "Also serves `/admin` on `server.listen`; `auto`: only on loopback; never with `admin.tls`"},
+    {"admin.create_first_key", Bool(), "false", BOOL(admin.create_first_key),
+     "Creates the [key `first`](one-file.md#keys) if there is no API key; `aurora run` defaults to `true`"},
     {"admin.allow_private_networks", Bool(), "true", BOOL(admin.allow_private_networks),
      "`false` restricts stored providers, MCP servers and webhooks to public addresses (SSRF protection); providers "
      "from settings and the outbound proxy are exempt"},

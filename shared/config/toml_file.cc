@@ -28,6 +28,7 @@
 
 #include "shared/base/status.h"
 #include "shared/config/encoding/text_file.h"
+#include "shared/config/file/settings_file.h"
 
 namespace aurora::config {
 namespace {
@@ -104,6 +105,51 @@ void Flatten(const toml::table& table, std::vector<std::string>& path, std::stri
   }
 }
 
+absl::StatusOr<toml::table> ParseTable(std::string_view text, std::string_view origin) {
+  if (text.size() > kMaxConfigBytes) {
+    return InvalidArgument(std::string(origin) + ": larger than 1 MiB, want a configuration file");
+  }
+  const absl::StatusOr<std::string> utf8 = ToUtf8(text);
+  if (!utf8.ok()) {
+    return WithContext(origin, utf8.status());
+  }
+  toml::parse_result parsed = toml::parse(*utf8, origin);
+  if (!parsed) {
+    const toml::source_position at = parsed.error().source().begin;
+    std::string what = Quoted(parsed.error().description());
+    what = what.substr(1, what.size() - 2);
+    return InvalidArgument(std::string(origin) + ":" + std::to_string(at.line) + ":" +
+                           std::to_string(at.column) + ": not TOML: " + what);
+  }
+  return std::move(parsed).table();
+}
+
+// Policy has one reader, which takes the tree of a YAML file.
+yaml::Node ToTree(const toml::node& from, int depth) {
+  constexpr int kDepthMax = 32;
+  yaml::Node node;
+  node.line = static_cast<int>(from.source().begin.line);
+  if (depth > kDepthMax) {
+    return node;
+  }
+
+  if (const toml::table* table = from.as_table(); table != nullptr) {
+    node.type = yaml::Node::Type::kMap;
+    for (const auto& [key, member] : *table) {
+      node.children.emplace_back(ToTree(member, depth + 1)).name = key.str();
+    }
+  } else if (const toml::array* array = from.as_array(); array != nullptr) {
+    node.type = yaml::Node::Type::kList;
+    for (const toml::node& element : *array) {
+      node.children.push_back(ToTree(element, depth + 1));
+    }
+  } else {
+    node.type = from.is_string() ? yaml::Node::Type::kQuoted : yaml::Node::Type::kPlain;
+    node.text = from.is_string() ? from.as_string()->get() : Spelling(from);
+  }
+  return node;
+}
+
 }  // namespace
 
 std::string FileValue::Key() const {
@@ -119,25 +165,24 @@ std::string FileValue::Key() const {
 }
 
 absl::StatusOr<std::vector<FileValue>> ParseToml(std::string_view text, std::string_view origin) {
-  if (text.size() > kMaxConfigBytes) {
-    return InvalidArgument(std::string(origin) + ": larger than 1 MiB, want a configuration file");
-  }
-  const absl::StatusOr<std::string> utf8 = ToUtf8(text);
-  if (!utf8.ok()) {
-    return WithContext(origin, utf8.status());
-  }
-  const toml::parse_result parsed = toml::parse(*utf8, origin);
-  if (!parsed) {
-    const toml::source_position at = parsed.error().source().begin;
-    std::string what = Quoted(parsed.error().description());
-    what = what.substr(1, what.size() - 2);
-    return InvalidArgument(std::string(origin) + ":" + std::to_string(at.line) + ":" +
-                           std::to_string(at.column) + ": not TOML: " + what);
-  }
+  AURORA_ASSIGN_OR_RETURN(const toml::table table, ParseTable(text, origin));
   std::vector<FileValue> out;
   std::vector<std::string> path;
-  Flatten(parsed.table(), path, origin, out);
+  Flatten(table, path, origin, out);
   return out;
+}
+
+absl::StatusOr<SettingsFile> ParseTomlSettings(std::string_view bytes, std::string_view origin) {
+  AURORA_ASSIGN_OR_RETURN(toml::table table, ParseTable(bytes, origin));
+  SettingsFile file;
+  if (const toml::node* policy = table.get("policy"); policy != nullptr) {
+    file.policy = std::make_shared<FilePolicy>(FilePolicy{std::string(origin), ToTree(*policy, 0), ""});
+    table.erase("policy");
+  }
+
+  std::vector<std::string> path;
+  Flatten(table, path, origin, file.values);
+  return file;
 }
 
 absl::StatusOr<std::string> ReadFile(const std::string& path, size_t max_bytes) {

@@ -2,26 +2,20 @@
 
 #include <algorithm>
 #include <array>
-#include <sstream>
-
-#include <yaml-cpp/eventhandler.h>
-#include <yaml-cpp/yaml.h>
+#include <iterator>
 
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/http/message.h"
 #include "shared/json/parse.h"
-#include "shared/policyfile/spaces.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
+#include "shared/yaml/spaces.h"
 
 namespace aurora::policyfile {
 namespace {
 
 using Json = nlohmann::ordered_json;
-
-constexpr int kMaxDepth = 32;
-constexpr size_t kMaxNodes = 200000;
 
 // "1.000" and "12.500": YAML takes them for 1 and 12.5, but people may mean 1000 and 12500. Nobody writes a zero at the
 // end of a price such as 4.125.
@@ -33,9 +27,9 @@ bool LooksLikeThousands(std::string_view text) {
 }
 
 // Plain scalars follow the YAML 1.2 core schema; quoted ones are text.
-Json Scalar(const YAML::Node& node) {
-  const std::string& text = node.Scalar();
-  if (node.Tag() == "!") {
+Json Scalar(const yaml::Node& node) {
+  const std::string& text = node.text;
+  if (node.type == yaml::Node::Type::kQuoted) {
     return text;
   }
   if (text.empty() || text == "~" || text == "null") {
@@ -57,162 +51,35 @@ Json Scalar(const YAML::Node& node) {
   return text;
 }
 
-// Two documents without a line between them are one with two kinds.
-absl::Status WrongKey(const YAML::Node& key, int depth) {
-  const std::string line = "line " + std::to_string(key.Mark().line + 1) + ": ";
-  if (!key.IsScalar()) {
-    return InvalidArgument(line + "a list or an object stands where a field's name was expected");
+Json FromYaml(const yaml::Node& node) {
+  const bool is_map = node.type == yaml::Node::Type::kMap;
+  if (!is_map && node.type != yaml::Node::Type::kList) {
+    return Scalar(node);
   }
-  const bool next = depth == 0 && http::EqualsIgnoreCase(key.Scalar(), "kind");
-  return InvalidArgument(line + config::Quoted(key.Scalar()) + " is given twice" +
-                         (next ? "; documents need a line --- between them" : ""));
-}
 
-// `<<: *anchor` or `<<: [*first, *second]` adds the fields that `out` does not have yet. False: it names no objects.
-bool Merge(Json merged, Json& out) {
-  for (Json& object : merged.is_array() ? std::move(merged) : Json::array({std::move(merged)})) {
-    if (!object.is_object()) {
-      return false;
+  Json out = is_map ? Json::object() : Json::array();
+  for (const yaml::Node& child : node.children) {
+    if (is_map) {
+      out[child.name] = FromYaml(child);
+    } else {
+      out.push_back(FromYaml(child));
     }
-    for (auto& [name, value] : object.items()) {
-      out.emplace(name, std::move(value));
-    }
-  }
-  return true;
-}
-
-absl::StatusOr<Json> FromYaml(const YAML::Node& node, int depth, size_t* nodes);
-
-absl::StatusOr<Json> FromMap(const YAML::Node& node, int depth, size_t* nodes) {
-  Json out = Json::object();
-  Json merged = Json::array();
-  int merge_line = 0;
-  for (const auto& entry : node) {
-    const YAML::Node& key = entry.first;
-    const bool merges = key.IsScalar() && key.Scalar() == "<<" && key.Tag() != "!";  // in quotes it is a name
-    if (!key.IsScalar() || (merges ? merge_line > 0 : out.contains(key.Scalar()))) {
-      return WrongKey(key, depth);
-    }
-    AURORA_ASSIGN_OR_RETURN(Json value, FromYaml(entry.second, depth + 1, nodes));
-    (merges ? merged : out[key.Scalar()]) = std::move(value);
-    merge_line = merges ? key.Mark().line + 1 : merge_line;
-  }
-  if (!Merge(std::move(merged), out)) {
-    return InvalidArgument("line " + std::to_string(merge_line) + ": <<: want *ANCHOR of an object, or a list of them");
   }
   return out;
 }
 
-// Counts nodes, because with aliases a small text can describe a huge tree.
-absl::StatusOr<Json> FromYaml(const YAML::Node& node, int depth, size_t* nodes) {
-  if (depth > kMaxDepth || ++*nodes > kMaxNodes) {
-    return InvalidArgument("nested too deep or too large");
-  }
-  switch (node.Type()) {
-    case YAML::NodeType::Undefined:
-    case YAML::NodeType::Null:
-      return Json(nullptr);
-    case YAML::NodeType::Scalar:
-      return Scalar(node);
-    case YAML::NodeType::Sequence: {
-      Json out = Json::array();
-      for (const YAML::Node& element : node) {
-        AURORA_ASSIGN_OR_RETURN(Json value, FromYaml(element, depth + 1, nodes));
-        out.push_back(std::move(value));
-      }
-      return out;
+// A list counts as its elements.
+absl::StatusOr<std::vector<yaml::Node>> ReadYaml(std::string_view text) {
+  AURORA_ASSIGN_OR_RETURN(std::vector<yaml::Node> documents, yaml::Parse(text));
+  std::vector<yaml::Node> out;
+  for (yaml::Node& document : documents) {
+    if (document.type == yaml::Node::Type::kList) {
+      std::ranges::move(document.children, std::back_inserter(out));
+    } else {
+      out.push_back(std::move(document));
     }
-    case YAML::NodeType::Map:
-      return FromMap(node, depth, nodes);
-  }
-  return InvalidArgument("not YAML");
-}
-
-// Notices a text at which yaml-cpp stands still, such as a comma where a document begins: it would read empty documents
-// there without end.
-class Progress final : public YAML::EventHandler {
- public:
-  void OnDocumentStart(const YAML::Mark& mark) override {
-    stands_still_ = mark.pos == at_.pos && began_;
-    at_ = mark;
-    began_ = true;
-  }
-  void OnDocumentEnd() override {}
-  void OnNull(const YAML::Mark& /*mark*/, YAML::anchor_t /*anchor*/) override {}
-  void OnAlias(const YAML::Mark& /*mark*/, YAML::anchor_t /*anchor*/) override {}
-  void OnScalar(const YAML::Mark& /*mark*/, const std::string& /*tag*/, YAML::anchor_t /*anchor*/,
-                const std::string& /*value*/) override {}
-  void OnSequenceStart(const YAML::Mark& /*mark*/, const std::string& /*tag*/, YAML::anchor_t /*anchor*/,
-                       YAML::EmitterStyle::value /*style*/) override {}
-  void OnSequenceEnd() override {}
-  void OnMapStart(const YAML::Mark& /*mark*/, const std::string& /*tag*/, YAML::anchor_t /*anchor*/,
-                  YAML::EmitterStyle::value /*style*/) override {}
-  void OnMapEnd() override {}
-
-  bool stands_still() const { return stands_still_; }
-  int line() const { return at_.line + 1; }
-
- private:
-  YAML::Mark at_;
-  bool began_ = false;
-  bool stands_still_ = false;
-};
-
-// yaml-cpp reports errors only by exception. This is the only place that catches one.
-absl::StatusOr<std::vector<YAML::Node>> LoadYaml(std::string_view text) {
-  try {
-    std::istringstream stream{std::string(text)};
-    YAML::Parser parser(stream);
-    Progress progress;
-    while (parser.HandleNextDocument(progress)) {
-      if (progress.stands_still()) {
-        return InvalidArgument("line " + std::to_string(progress.line()) + ": not YAML: a value was expected");
-      }
-    }
-    return YAML::LoadAll(std::string(text));
-  } catch (const YAML::Exception& error) {
-    return InvalidArgument("line " + std::to_string(error.mark.line + 1) + ": not YAML: " + error.msg);
-  }
-}
-
-// YAML forbids tabs before a line's text, but editors write them. Each becomes two spaces. Other lines of the same file
-// may not begin with spaces, because nobody knows how many make a tab there.
-absl::StatusOr<std::string> WithoutTabs(std::string_view text) {
-  std::string out;
-  int spaced = 0;
-  int tabbed = 0;
-  for (int line = 1; !text.empty(); ++line) {
-    const std::string_view whole = text.substr(0, text.find('\n'));
-    const size_t tabs = std::min(whole.find_first_not_of('\t'), whole.size());
-    const bool blank = config::Trim(whole).empty();
-    spaced = spaced == 0 && !blank && whole.starts_with(' ') ? line : spaced;
-    tabbed = tabbed == 0 && !blank && tabs > 0 ? line : tabbed;
-    out.append(2 * tabs, ' ').append(whole.substr(tabs));
-    text.remove_prefix(whole.size());
-    if (!text.empty()) {
-      out += '\n';
-      text.remove_prefix(1);
-    }
-  }
-  if (spaced > 0 && tabbed > 0) {
-    return InvalidArgument("line " + std::to_string(tabbed) + " begins with a tab, and line " + std::to_string(spaced) +
-                           " with spaces; use one of them");
   }
   return out;
-}
-
-// yaml-cpp's parser recurses as deeply as the text is nested, so the depth is checked first.
-bool TooDeep(std::string_view text) {
-  int depth = 0;
-  int dashes = 0;
-  for (const char c : text) {
-    depth += c == '[' || c == '{' ? 1 : c == ']' || c == '}' ? -1 : 0;
-    dashes = c == '-' || c == '?' ? dashes + 1 : c == ' ' ? dashes : 0;
-    if (depth > 1000 || dashes > 1000) {
-      return true;
-    }
-  }
-  return false;
 }
 
 // Splits a text with several JSON objects in a row, as `jq -c` prints them. Any other text is returned as one piece.
@@ -278,7 +145,7 @@ absl::StatusOr<std::optional<std::vector<Json>>> ReadJson(std::string_view text)
 }  // namespace
 
 absl::StatusOr<std::vector<Json>> ParseValues(std::string_view saved) {
-  const std::string text = WithPlainSpaces(saved);
+  const std::string text = yaml::WithPlainSpaces(saved);
   const std::string_view trimmed = config::Trim(text);
   if (trimmed.size() > kMaxDocumentBytes) {
     return InvalidArgument("larger than 4 MiB");
@@ -295,21 +162,9 @@ absl::StatusOr<std::vector<Json>> ParseValues(std::string_view saved) {
       return *std::move(values);
     }
   }
-  if (TooDeep(text)) {
-    return InvalidArgument("nested too deep");
-  }
-  AURORA_ASSIGN_OR_RETURN(const std::string spaced, WithoutTabs(text));
-  AURORA_ASSIGN_OR_RETURN(const std::vector<YAML::Node> nodes, LoadYaml(spaced));
+  AURORA_ASSIGN_OR_RETURN(const std::vector<yaml::Node> nodes, ReadYaml(saved));
   std::vector<Json> out;
-  size_t count = 0;
-  for (const YAML::Node& node : nodes) {
-    AURORA_ASSIGN_OR_RETURN(Json value, FromYaml(node, 0, &count));
-    if (value.is_array()) {
-      out.insert(out.end(), value.begin(), value.end());
-    } else if (!value.is_null()) {
-      out.push_back(std::move(value));
-    }
-  }
+  std::ranges::transform(nodes, std::back_inserter(out), FromYaml);
   return out;
 }
 
@@ -359,41 +214,33 @@ absl::StatusOr<Document> FromObject(Json& json, std::string_view default_kind) {
   return out;
 }
 
-// Moves to the member or element that `field` begins with, and takes it off. False: there is none.
-bool Enter(std::string_view& field, YAML::Node& node, int& line) {
+// Returns the member or element that `field` begins with, or null, and takes that part off.
+const yaml::Node* Enter(std::string_view& field, const yaml::Node& node) {
   if (field.starts_with('[')) {
     const size_t end = std::min(field.find(']'), field.size());
-    const auto index = config::ParseInt(field.substr(1, end - 1));
+    const auto index = static_cast<size_t>(config::ParseInt(field.substr(1, end - 1)).value_or(-1));
     field.remove_prefix(std::min(end + 1, field.size()));
-    if (!node.IsSequence() || !index.has_value() || *index < 0 || static_cast<size_t>(*index) >= node.size()) {
-      return false;
-    }
-    node.reset(node[static_cast<size_t>(*index)]);
-    line = node.Mark().line;
-    return true;
+    return node.type == yaml::Node::Type::kList && index < node.children.size() ? &node.children[index] : nullptr;
   }
+
   field.remove_prefix(field.starts_with('.') ? 1 : 0);
-  const std::string name(field.substr(0, field.find_first_of(".[")));
+  const std::string_view name = field.substr(0, field.find_first_of(".["));
   field.remove_prefix(name.size());
-  if (!node.IsMap()) {
-    return false;
-  }
-  for (const auto& entry : node) {
-    if (entry.first.IsScalar() && http::EqualsIgnoreCase(entry.first.Scalar(), name)) {
-      line = entry.first.Mark().line;
-      const YAML::Node inner = entry.second;
-      node.reset(inner);
-      return true;
-    }
-  }
-  return false;
+  return node.Find(name);
 }
 
-int LineIn(YAML::Node node, std::string_view field) {
-  int line = node.Mark().line;
-  while (!field.empty() && Enter(field, node, line)) {
-  }
-  return line + 1;
+int LineIn(const yaml::Node& node, std::string_view field) {
+  const yaml::Node* const inner = field.empty() ? nullptr : Enter(field, node);
+  return inner == nullptr ? node.line : LineIn(*inner, field);
+}
+
+std::string_view FieldOf(const Mistake& mistake) {
+  const std::string_view field = mistake.text.substr(0, mistake.text.find(": "));
+  return field.find(' ') == std::string_view::npos ? field : "";
+}
+
+std::string PlaceText(int line, const Document& document) {
+  return (line > 0 ? "line " + std::to_string(line) + ": " : "") + document.kind + " " + document.name + ": ";
 }
 
 }  // namespace
@@ -413,12 +260,12 @@ std::string KindOf(const std::string& text) {
 }
 
 struct Lines::Place {
-  YAML::Node node;
+  yaml::Node node;
   int before;  // lines above the text that the node was read from
 };
 
 Lines::Lines(std::string_view saved) {
-  const std::string plain = WithPlainSpaces(saved);
+  const std::string plain = yaml::WithPlainSpaces(saved);
   const std::string_view text = plain;
   const std::string_view trimmed = config::Trim(text);
   // JSON objects in a row are no YAML, so each is looked at alone.
@@ -428,21 +275,12 @@ Lines::Lines(std::string_view saved) {
   for (const std::string_view piece : in_a_row ? Objects(trimmed) : std::vector{text}) {
     before += static_cast<int>(std::count(counted, piece.data(), '\n'));
     counted = piece.data();
-    const absl::StatusOr<std::string> spaced = WithoutTabs(piece);
-    const auto nodes = spaced.ok() ? LoadYaml(*spaced) : absl::StatusOr<std::vector<YAML::Node>>(spaced.status());
+    absl::StatusOr<std::vector<yaml::Node>> nodes = ReadYaml(piece);
     if (!nodes.ok()) {
       return;
     }
-    for (const YAML::Node& node : *nodes) {
-      if (!node.IsSequence()) {
-        if (!node.IsNull()) {
-          places_.push_back({node, before});
-        }
-        continue;
-      }
-      for (const YAML::Node& element : node) {
-        places_.push_back({element, before});
-      }
+    for (yaml::Node& node : *nodes) {
+      places_.push_back({std::move(node), before});
     }
   }
 }
@@ -488,11 +326,28 @@ std::optional<Mistake> ReadMistake(std::string_view message, size_t count) {
 }
 
 std::string PlaceOf(std::string_view text, const std::vector<Document>& documents, const Mistake& mistake) {
-  const std::string_view field = mistake.text.substr(0, mistake.text.find(": "));
-  const bool is_field = field.find(' ') == std::string_view::npos;
-  const int line = text.empty() ? 0 : Lines(text).Of(mistake.document, is_field ? field : "");
-  const Document& document = documents[mistake.document];
-  return (line > 0 ? "line " + std::to_string(line) + ": " : "") + document.kind + " " + document.name + ": ";
+  return PlaceText(Lines(text).Of(mistake.document, FieldOf(mistake)), documents[mistake.document]);
+}
+
+absl::StatusOr<std::vector<Document>> DocumentsOf(const yaml::Node& list) {
+  if (list.type != yaml::Node::Type::kList) {
+    return InvalidArgument("line " + std::to_string(list.line) +
+                           ": policy: want a list of documents with kind, name "
+                           "and spec; each begins with a dash in YAML, or with [[policy]] in TOML");
+  }
+
+  std::vector<Document> out;
+  for (const yaml::Node& node : list.children) {
+    Json value = FromYaml(node);
+    absl::StatusOr<Document> document = FromObject(value, "");
+    AURORA_RETURN_IF_ERROR(WithContext("line " + std::to_string(node.line), document.status()));
+    out.push_back(*std::move(document));
+  }
+  return out;
+}
+
+std::string PlaceInList(const yaml::Node& list, const std::vector<Document>& documents, const Mistake& mistake) {
+  return PlaceText(LineIn(list.children[mistake.document], FieldOf(mistake)), documents[mistake.document]);
 }
 
 }  // namespace aurora::policyfile

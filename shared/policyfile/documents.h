@@ -1,5 +1,5 @@
 // Documents: the input of `apply`, JSON or YAML with one or many {"kind","name","spec"}. Source: YAML 1.2 through
-// yaml-cpp (block and flow style, several documents, aliases expanded), JSON through shared/protojson. Thread:
+// shared/yaml (block and flow style, several documents, aliases expanded), JSON through shared/protojson. Thread:
 // stateless. Bounds: kMaxDocumentBytes for the file, 32 levels. Errors: InvalidArgument names the document by its
 // number.
 #pragma once
@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/status/statusor.h"
+#include "shared/yaml/tree.h"
 
 namespace aurora::policyfile {
 
@@ -61,5 +62,9 @@ std::optional<Mistake> ReadMistake(std::string_view message, size_t count);
 
 // "line 12: Alias fast: ", or without the line if it is not known.
 std::string PlaceOf(std::string_view text, const std::vector<Document>& documents, const Mistake& mistake);
+
+// ParseDocuments and PlaceOf for the `policy` of a settings file.
+absl::StatusOr<std::vector<Document>> DocumentsOf(const yaml::Node& list);
+std::string PlaceInList(const yaml::Node& list, const std::vector<Document>& documents, const Mistake& mistake);
 
 }  // namespace aurora::policyfile

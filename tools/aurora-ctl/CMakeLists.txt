@@ -13,6 +13,7 @@ aurora_module(ctl PCH messages
        commands/cordon.cc commands/kubernetes.cc commands/mcp.cc commands/people.cc commands/region.cc field_flags.cc
   DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardrails_config
        aurora::litellm aurora::idprovider aurora::openid aurora::protojson aurora::proto gRPC::grpc++
-  PRIVATE_DEPS aurora::catalog aurora::fields aurora::json aurora::client_loopback aurora::kube_secrets CLI11::CLI11)
+  PRIVATE_DEPS aurora::catalog aurora::fields aurora::json aurora::client_loopback aurora::kube_secrets CLI11::CLI11
+       aurora::startup_policy)
 target_compile_definitions(aurora_ctl PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 aurora_binary(aurora-ctl SOURCES main.cc DEPS aurora::ctl)

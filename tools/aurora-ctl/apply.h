@@ -29,6 +29,7 @@ struct TextFile {
   std::string path;
   std::string text;
   size_t documents = 0;  // how many are in it
+  std::optional<yaml::Node> policy = std::nullopt;  // the list of documents, if this is a settings file
 };
 struct Source {
   std::vector<TextFile> files;                  // empty: the documents come from no file

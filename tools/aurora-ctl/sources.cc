@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "shared/base/status.h"
 #include "shared/config/encoding/text_file.h"
+#include "shared/config/file/settings_file.h"
 #include "shared/config/value.h"
 #include "tools/aurora-ctl/apply.h"
 
@@ -54,6 +55,21 @@ void WarnOfTwins(const Session& session, const Source& source) {
   }
 }
 
+// Reads a file of documents, or else the `policy` of a settings file.
+absl::StatusOr<std::vector<policyfile::Document>> ReadDocuments(TextFile& file, const std::string& kind) {
+  auto documents = policyfile::ParseDocuments(file.text, kind);
+  if (documents.ok() || !kind.empty()) {
+    return documents;
+  }
+
+  const absl::StatusOr<config::SettingsFile> settings = config::ParseSettings(file.text, file.path);
+  if (!settings.ok() || settings->policy == nullptr) {
+    return documents;
+  }
+  AURORA_ASSIGN_OR_RETURN(file.policy, settings->policy->list);
+  return policyfile::DocumentsOf(*file.policy);
+}
+
 }  // namespace
 
 std::string Where(const Source& source, const policyfile::Mistake& mistake) {
@@ -62,7 +78,9 @@ std::string Where(const Source& source, const policyfile::Mistake& mistake) {
     if (mistake.document < first + file.documents) {
       const auto begin = source.documents.begin() + static_cast<std::ptrdiff_t>(first);
       const std::vector<policyfile::Document> own(begin, begin + static_cast<std::ptrdiff_t>(file.documents));
-      const std::string place = policyfile::PlaceOf(file.text, own, {mistake.document - first, mistake.text});
+      const policyfile::Mistake inner{mistake.document - first, mistake.text};
+      const std::string place = file.policy.has_value() ? policyfile::PlaceInList(*file.policy, own, inner)
+                                                        : policyfile::PlaceOf(file.text, own, inner);
       return file.path + (place.starts_with("line ") ? " " : ": ") + place;
     }
     first += file.documents;
@@ -90,13 +108,15 @@ std::optional<Source> ReadSource(Session& session, const std::string& kind, cons
       if (text.ok() && config::Trim(*text) == "[]") {
         continue;
       }
-      auto documents = text.ok() ? policyfile::ParseDocuments(*text, kind)
-                                 : absl::StatusOr<std::vector<policyfile::Document>>(text.status());
+      TextFile file{path, text.value_or("")};
+      auto documents =
+          text.ok() ? ReadDocuments(file, kind) : absl::StatusOr<std::vector<policyfile::Document>>(text.status());
       if (!documents.ok()) {
         *code = session.Fail(kUsage, path + ": " + std::string(Std(documents.status().message())));
         return std::nullopt;
       }
-      source.files.push_back({path, *std::move(text), documents->size()});
+      file.documents = documents->size();
+      source.files.push_back(std::move(file));
       std::move(documents->begin(), documents->end(), std::back_inserter(source.documents));
     }
   }

@@ -11,9 +11,7 @@
 #include "shared/config/toml_file.h"
 #include "shared/config/value.h"
 #include "shared/json/parse.h"
-#include "shared/schema/first_key.h"
 #include "tools/aurora-ctl/app.h"
-#include "tools/aurora/secret_file.h"
 
 namespace aurora::launcher {
 namespace {
@@ -50,20 +48,21 @@ std::string KeyPath(const Gateway& gateway) {
 absl::StatusOr<std::string> FirstKey(const Gateway& gateway) {
   AURORA_ASSIGN_OR_RETURN(const nlohmann::json listed, Ask(gateway, {"keys", "list"}));
   const nlohmann::json keys = listed.value("auth_keys", nlohmann::json::array());
-  if (!keys.empty()) {
-    const auto kept = config::ReadFile(KeyPath(gateway), config::kMaxSecretFileBytes);
-    const std::string value = kept.ok() ? std::string(config::Trim(*kept)) : "";
-    const bool valid = value.size() > kShownCharacters &&
-                       std::any_of(keys.begin(), keys.end(), [&](const auto& key) { return IsValid(key, value); });
-    return valid ? value : "";
+  const auto kept = config::ReadFile(KeyPath(gateway), config::kMaxSecretFileBytes);
+  const std::string value = kept.ok() ? std::string(config::Trim(*kept)) : "";
+  const bool valid = value.size() > kShownCharacters &&
+                     std::any_of(keys.begin(), keys.end(), [&](const auto& key) { return IsValid(key, value); });
+  return valid ? value : "";
+}
+
+std::string DeclaredKeysPath(const Gateway& gateway) {
+  const std::string folder = gateway.state_dir + "/keys/";
+  std::string path;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(folder, error), end; !error && it != end; it.increment(error)) {
+    path = path.empty() ? it->path().string() : folder;
   }
-  AURORA_ASSIGN_OR_RETURN(const nlohmann::json made, Ask(gateway, {"keys", "create", "--name", "first", "--description",
-                                                                   schema::kFirstKeyDescription, "--wait", "all"}));
-  const std::string value = made.value("value", "");
-  std::error_code ignored;
-  std::filesystem::remove(KeyPath(gateway), ignored);  // of a database that is gone
-  AURORA_RETURN_IF_ERROR(KeepSecret(KeyPath(gateway), value));
-  return value;
+  return path;
 }
 
 void PriceDemoModel(const Gateway& gateway) {

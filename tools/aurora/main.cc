@@ -9,6 +9,7 @@
 #include "controlplane/main/entry.h"
 #include "dataplane/main/entry.h"
 #include "tools/aurora-ctl/entry.h"
+#include "tools/aurora/init.h"
 #include "tools/aurora/machine.h"
 #include "tools/aurora/ready.h"
 #include "tools/aurora/run.h"
@@ -22,7 +23,8 @@ struct Program {
   std::string_view name;  // as a program of its own
   int (*main)(int argc, char** argv);
 };
-constexpr std::array<Program, 10> kPrograms = {{{"run", "", aurora::launcher::Run},
+constexpr std::array<Program, 11> kPrograms = {{{"run", "", aurora::launcher::Run},
+                                                {"init", "", aurora::launcher::Init},
                                                 {"login", "", aurora::client::Main},
                                                 {"token", "", aurora::client::Main},
                                                 {"logout", "", aurora::client::Main},
@@ -37,6 +39,7 @@ constexpr const char* kHelp =
     "aurora: a highly available AI gateway\n"
     "\n"
     "  aurora run             a gateway in the foreground; --demo adds a provider that needs no account\n"
+    "  aurora init            write aurora.yaml for the provider keys in the environment, or from a LiteLLM file\n"
     "  aurora ctl COMMAND     manage gateways: keys, providers, status (aurora ctl --help)\n"
     "  aurora login URL       sign in at a gateway as a developer; aurora logout ends the session\n"
     "  aurora setup AGENT     make claude, codex, gemini or opencode use that gateway\n"

@@ -111,10 +111,11 @@ std::string AddListeners(const config::Config& config, FreePorts& ports, config:
 }
 
 void AddDefaults(const config::Config& config, config::Environment& environment) {
-  const std::array<std::array<std::string, 3>, 4> defaults = {{
+  const std::array<std::array<std::string, 3>, 5> defaults = {{
       // A reverse proxy on this machine would otherwise publish the admin API with the client API.
       {"admin.on_proxy_port", "AURORA_ADMIN_ON_PROXY_PORT", "false"},
       {"server.drain_grace", "AURORA_SERVER_DRAIN_GRACE", "0s"},  // no load balancer has to notice
+      {"admin.create_first_key", "AURORA_ADMIN_CREATE_FIRST_KEY", "true"},
       {"log.format", "AURORA_LOG_FORMAT", "text"},
       {"log.level", "AURORA_LOG_LEVEL", "warn"},
   }};
@@ -201,6 +202,10 @@ absl::StatusOr<Gateway> Prepare(const Wishes& wishes, config::Environment enviro
   Gateway out;
   FreePorts ports;
   out.notes = AddListeners(config, ports, environment);
+  if (std::error_code error;
+      environment["AURORA_CONFIG"] == "/dev/null" && std::filesystem::exists("aurora.yaml", error)) {
+    out.notes += "aurora: aurora.yaml is not read without --config aurora.yaml\n";
+  }
   out.demo_listen = wishes.demo ? AddDemo(config, ports, environment) : "";
   // Both processes would say the same, but after their start and mixed with each other.
   AURORA_RETURN_IF_ERROR(Load(environment, config::Process::kControlPlane).status());

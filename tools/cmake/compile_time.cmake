@@ -6,7 +6,7 @@ include_guard()
 set(AURORA_LIGHT_MODULES
     admin_audit_copies admin_budgets admin_services admin_usage_copies changes_copies changes_watch peers service
     services_sim_world changes_history changes_undo plan_driver cluster_enrollment cluster_ca_service cluster_ca_keeper
-    admin_backup channel client_commands client_loopback client_settings kube_secrets fields
+    admin_backup channel client_commands client_loopback client_settings kube_secrets fields startup_policy yaml
     admin_grpc admin_handlers admin_login_throttle admin_oidc admin_playground admin_rest admin_usage catalog
     cluster_failover cluster_join_auth cluster_node cluster_node_db cluster_parts cluster_policy_sync cluster_transport
     config controlplane ctl dashboard dataplane demo gossip_driver guardrails_config httpclient idprovider key_pair launcher
@@ -40,7 +40,7 @@ endif()
 
 # No module throws, but each call that might throw gets code for unwinding, which is slow to compile. Only
 # these light modules need it, for the errors of CLI11 and yaml-cpp.
-set(AURORA_MODULES_THAT_CATCH ctl demo launcher policyfile process)
+set(AURORA_MODULES_THAT_CATCH ctl demo launcher process yaml)
 if(AURORA_QUICK_BUILD)
   list(APPEND AURORA_LIGHT_FLAGS -fno-exceptions)
   list(APPEND AURORA_OPTIMIZED_FLAGS -fno-exceptions)

@@ -16,6 +16,7 @@
 #include "shared/schema/first_key.h"
 #include "shared/schema/kinds.h"
 #include "shared/schema/migrate.h"
+#include "shared/schema/settings_owner.h"
 #include "shared/schema/traffic_db.h"
 #include "shared/schema/usage_table.h"
 
@@ -36,19 +37,62 @@ absl::StatusOr<uint64_t> LastEpoch(const std::string& state_dir) {
   return head.epoch;
 }
 
-bool IsCreatedByNode(const store::Entry& entry) {
+// Returns the row's value if only one start of one node has written it, and nothing has disabled or revoked it.
+const replication::Sibling* SoleValue(const store::Entry& entry) {
+  const replication::Row& row = entry.row;
+  return row.siblings.size() == 1 && row.version.counters.size() == 1 && row.facts.empty() ? &row.siblings.front()
+                                                                                           : nullptr;
+}
+
+// The rows that an apply of the settings file has written. The file still holds them after a switch.
+class SettingsRows {
+ public:
+  explicit SettingsRows(const std::vector<store::Entry>& rows) {
+    for (const store::Entry& entry : rows) {
+      const replication::Sibling* const value = IsSet(entry) ? SoleValue(entry) : nullptr;
+      if (value != nullptr && set_.ParseFromString(value->spec)) {
+        last_ = value->dot;
+      }
+    }
+  }
+
+  // An apply writes its set last, so a later edit has a higher counter or another origin.
+  bool Contains(const store::Entry& entry, const replication::Dot& dot) const {
+    const bool of_workflow = entry.kind == schema::kWorkflow || entry.kind == schema::kWorkflowScope;
+    const auto names_it = [&](const v1::ApplySetRow& row) {
+      return of_workflow ? row.kind() == schema::kWorkflow : row.kind() == entry.kind && row.id() == entry.id;
+    };
+    return dot.counter <= WritesOf(dot.origin) && (IsSet(entry) || std::ranges::any_of(set_.rows(), names_it));
+  }
+
+  uint64_t WritesOf(const replication::Origin& origin) const { return origin == last_.origin ? last_.counter : 0; }
+
+ private:
+  static bool IsSet(const store::Entry& entry) {
+    return entry.kind == schema::kApplySet && entry.id == schema::kSettingsOwner;
+  }
+
+  v1::ApplySetSpec set_;
+  replication::Dot last_;
+};
+
+bool IsCreatedByNode(const store::Entry& entry, const SettingsRows& settings) {
   if (entry.kind == schema::kObjectKey || entry.kind == schema::kPlaceholderKey) {
     return true;
   }
-  if (entry.kind != schema::kAuthKey || entry.row.siblings.size() != 1 || !entry.row.facts.empty()) {
+  const replication::Sibling* const value = SoleValue(entry);
+  if (value == nullptr) {
     return false;
   }
+  if (settings.Contains(entry, value->dot)) {
+    return true;
+  }
 
-  // The key is the first write of its node. An edit has a higher counter or another origin.
-  const replication::Sibling& value = entry.row.siblings.front();
-  const bool is_unchanged = value.dot.counter == 1 && entry.row.version.counters.size() == 1;
+  // The first key is its node's first write after those of the file. An edit has a higher counter.
+  const bool is_unchanged = value->dot.counter == settings.WritesOf(value->dot.origin) + 1;
   v1::AuthKeySpec key;
-  return is_unchanged && key.ParseFromString(value.spec) && key.description() == schema::kFirstKeyDescription;
+  return entry.kind == schema::kAuthKey && is_unchanged && key.ParseFromString(value->spec) &&
+         key.description() == schema::kFirstKeyDescription;
 }
 
 absl::StatusOr<bool> FindsPolicy(const std::string& path) {
@@ -59,7 +103,9 @@ absl::StatusOr<bool> FindsPolicy(const std::string& path) {
 
   AURORA_ASSIGN_OR_RETURN(const auto reader, store::Reader::Open(path));
   AURORA_ASSIGN_OR_RETURN(const auto rows, reader->Changes(0, kOwnRowsMax));
-  return rows.size() == kOwnRowsMax || !std::ranges::all_of(rows, IsCreatedByNode);
+  const SettingsRows settings(rows);
+  const auto is_own = [&settings](const store::Entry& entry) { return IsCreatedByNode(entry, settings); };
+  return rows.size() == kOwnRowsMax || !std::ranges::all_of(rows, is_own);
 }
 
 // The members' key is the only token that a node creates by itself, and the only one that does not expire.

@@ -1,7 +1,8 @@
 aurora_test(certificate_ends_test SOURCES certificate_ends_test.cc DEPS aurora::main_parts OpenSSL::SSL OpenSSL::Crypto)
 if(NOT AURORA_GRPC_FREE)
-  aurora_test(controlplane_test PCH messages SOURCES controlplane_test.cc LABELS integration
-              DEPS aurora::admin_handlers aurora::policy_kinds aurora::proto aurora::uv Threads::Threads)
+  aurora_test(controlplane_test PCH messages SOURCES controlplane_test.cc startup_decision_test.cc LABELS integration
+              DEPS aurora::startup_policy
+                   aurora::admin_handlers aurora::policy_kinds aurora::proto aurora::uv Threads::Threads)
   target_compile_definitions(controlplane_test PRIVATE AURORA_CONTROLPLANE="$<TARGET_FILE:aurora-controlplane>")
   add_dependencies(controlplane_test aurora-controlplane)
 endif()

@@ -212,6 +212,7 @@ def test_the_first_key_of_aurora_run_counts_only_once_it_is_used(use: str) -> No
         try:
             path = Path(seed.state, "api_key")
             key = until(lambda: path.exists() and path.read_text().strip(), "the first key", 60)
+            seed.wait_ready(60)
             if use == "request":
                 assert seed.serves(key)
             elif use == "edit":

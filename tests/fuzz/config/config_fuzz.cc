@@ -14,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       text.find("key") != std::string_view::npos || text.find("\\u") != std::string_view::npos) {
     return 0;
   }
-  const auto config = aurora::config::LoadText(text, "fuzz.toml", {});
+  const auto config = aurora::config::LoadText(text, "fuzz", {});  // Without an ending, it may be TOML or YAML.
   if (!config.ok()) {
     const std::string_view message = aurora::Std(config.status().message());
     AURORA_CHECK(!message.empty());

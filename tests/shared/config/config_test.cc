@@ -213,12 +213,12 @@ TEST_CASE("a path that was named must exist") {
   CHECK(Lines(Load(options).status()) ==
         std::vector<std::string>{
             "config: \"/nonexistent/aurora.toml\" cannot be read: No such file or directory, "
-            "want a readable TOML file (--config)"});
+            "want a readable YAML or TOML file (--config)"});
   options.config_path.clear();
   options.environment = {{"AURORA_CONFIG", "/"}};
   CHECK(Lines(Load(options).status()) ==
         std::vector<std::string>{
-            "config: \"/\" cannot be read: is a directory, want a readable TOML file "
+            "config: \"/\" cannot be read: is a directory, want a readable YAML or TOML file "
             "(environment AURORA_CONFIG)"});
 }
 

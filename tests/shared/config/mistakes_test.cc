@@ -15,7 +15,7 @@ TEST_CASE("a key nobody knows is named with the nearest one") {
   CHECK(MistakesOf("zzzzzzzzzzzzzzzz = 1\n") ==
         Want{"zzzzzzzzzzzzzzzz: no such key (file t.toml:1)"});
   CHECK(MistakesOf("server = 1\n") ==
-        Want{"server: is a table, want [server] with keys below it (file t.toml:1)"});
+        Want{"server: is a section, want keys below it (file t.toml:1)"});
 }
 
 TEST_CASE("a wrong type says what is wanted") {

@@ -1,5 +1,5 @@
 // Files with the line ends and spaces of other programs give the same values.
-#include "shared/policyfile/spaces.h"
+#include "shared/yaml/spaces.h"
 
 #include "absl/strings/str_replace.h"
 #include "shared/policyfile/documents.h"
@@ -39,7 +39,7 @@ TEST_CASE("any line end and any space between tokens give the same values, and t
 TEST_CASE("no-break spaces are accepted between the tokens of JSON, and kept in French text") {
   CHECK(ParseValues("{\r\xc2\xa0\"a\"\xc2\xa0:\xc2\xa0\"b\xc2\xa0\"\r}")->front().dump() == "{\"a\":\"b\xc2\xa0\"}");
   const std::string french = "text: Note\xc2\xa0:\xc2\xa0oui\xc2\xa0#1\n";
-  CHECK(WithPlainSpaces(french) == french);
+  CHECK(yaml::WithPlainSpaces(french) == french);
 }
 
 TEST_CASE("a code fence or a // comment is named as the cause") {

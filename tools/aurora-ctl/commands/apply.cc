@@ -6,15 +6,12 @@
 #include <utility>
 
 #include "shared/base/status.h"
-#include "shared/config/encoding/text_file.h"
-#include "shared/config/value.h"
-#include "shared/crypto/encoding.h"
-#include "shared/crypto/sha256.h"
-#include "shared/fields/fields.h"
 #include "shared/json/parse.h"
 #include "shared/policyfile/form.h"
+#include "shared/policyfile/request.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
+#include "shared/schema/settings_owner.h"
 #include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/plans/review.h"
 #include "tools/aurora-ctl/plans/text.h"
@@ -26,7 +23,6 @@ using Json = nlohmann::ordered_json;
 
 constexpr size_t kDocumentsMax = 2000;
 constexpr size_t kRequestBytesMax = (size_t{4} << 20) - (size_t{64} << 10);
-constexpr size_t kSecretBytesMax = 64 << 10;
 
 std::string Title(const policyfile::Document& document) {
   return document.kind + " " + document.name;
@@ -48,125 +44,22 @@ int FailAt(const Session& session, const Source& source, size_t index, const abs
   return session.Fail(kUsage, Where(source, {index, message}) + message);
 }
 
-// The text that "env:NAME" or "file:PATH" stands for. Several names are joined by ':', as Amazon's two keys are.
-absl::StatusOr<std::string> SecretOf(const Session& session, const std::string& folder, const std::string& reference) {
-  if (reference.starts_with("file:")) {
-    const std::string path = reference.substr(5);
-    return config::ReadSecret(path.starts_with('/') ? path : folder + path, kSecretBytesMax);
-  }
-  std::string secret;
-  std::string_view names = std::string_view(reference).substr(4);
-  while (true) {
-    const std::string name(names.substr(0, names.find(':')));
-    const auto found = session.environment.find(name);
-    if (found == session.environment.end() || found->second.empty()) {
-      return InvalidArgument("the environment variable " + config::Quoted(name) + " is not set");
-    }
-    secret += (secret.empty() ? "" : ":") + std::string(config::Trim(found->second));
-    if (name.size() == names.size()) {
-      return secret;
-    }
-    names.remove_prefix(name.size() + 1);
-  }
-}
-
-// The node gets only the hash of a key's secret. It rejects a `value` that is not a reference.
-absl::Status ResolveKeyValue(const Session& session, const std::string& folder, Json& spec) {
-  constexpr size_t kCharactersMin = 20;
-  constexpr int kOverlapSeconds = 300;  // A kubelet takes up to about two minutes to update a mounted Secret.
-  const auto value = spec.find("value");
-  const std::string text = value != spec.end() && value->is_string() ? value->get<std::string>() : "";
-  if (!text.starts_with("env:") && !text.starts_with("file:")) {
-    return absl::OkStatus();
-  }
-  if (spec.contains("sha256")) {
-    return InvalidArgument("is set together with sha256, want one of them");
-  }
-  AURORA_ASSIGN_OR_RETURN(const std::string secret, SecretOf(session, folder, text));
-  if (secret.size() < kCharactersMin || std::ranges::any_of(secret, [](char c) { return c <= ' ' || c > '~'; })) {
-    return InvalidArgument("want at least 20 printable ASCII characters without spaces, as of `openssl rand -hex 32`");
-  }
-  const crypto::Digest digest = crypto::Sha256Of(secret);
-  spec.erase("value");
-  spec["sha256"] = crypto::HexLower({reinterpret_cast<const char*>(digest.data()), digest.size()});
-  if (spec["overlap_seconds"].is_null()) {
-    spec["overlap_seconds"] = kOverlapSeconds;
-  }
-  return absl::OkStatus();
-}
-
-absl::Status ResolveSecretTexts(const Session& session, const std::string& folder, const fields::MessageRule& rule,
-                                const std::string& path, nlohmann::ordered_json& object) {
-  for (size_t i = 0; object.is_array() && i < object.size(); ++i) {
-    AURORA_RETURN_IF_ERROR(ResolveSecretTexts(session, folder, rule, path + "[" + std::to_string(i) + "]", object[i]));
-  }
-  for (const fields::FieldRule& field : rule.fields) {
-    const auto value = object.find(field.member());
-    if (!field.has_secret || value == object.end() ||
-        (!field.oneof.empty() && object.value("type", nlohmann::ordered_json()) != std::string(field.name))) {
-      continue;
-    }
-    const std::string at = path + "." + field.member();
-    const std::string text = value->is_string() ? value->get<std::string>() : "";
-    if (field.message != nullptr) {
-      AURORA_RETURN_IF_ERROR(ResolveSecretTexts(session, folder, *field.message, at, *value));
-    } else if (text.starts_with("env:") || text.starts_with("file:")) {
-      const absl::StatusOr<std::string> secret = SecretOf(session, folder, text);
-      AURORA_RETURN_IF_ERROR(WithContext(at, secret.status()));
-      *value = *secret;
-    }
-  }
-  return absl::OkStatus();
-}
-
-// Puts the secrets themselves in the place of references to them.
-absl::Status ResolveSecrets(const Session& session, const std::string& folder, policyfile::Document& document) {
-  if (document.kind == schema::kAuthKey) {
-    return WithContext("spec.value", ResolveKeyValue(session, folder, document.spec));
-  }
-  if (!IsShared(document.kind) && document.kind != schema::kProvider) {
-    return absl::OkStatus();
-  }
-  AURORA_RETURN_IF_ERROR(ResolveSecretTexts(session, folder, *fields::FindKind(document.kind), "spec", document.spec));
-  const auto credentials = document.spec.find("credentials");
-  if (document.kind != schema::kProvider || credentials == document.spec.end()) {
-    return absl::OkStatus();
-  }
-  if (credentials->is_null()) {  // "credentials:" with nothing behind it says nothing of them
-    document.spec.erase(credentials);
-  }
-  return absl::OkStatus();
-}
-
 absl::Status Resolve(const Session& session, Source& source, size_t* index) {
   *index = 0;
   for (const TextFile& file : source.files) {
     const std::string folder = file.path.substr(0, file.path.rfind('/') + 1);
     for (size_t i = 0; i < file.documents; ++i, ++*index) {
-      AURORA_RETURN_IF_ERROR(ResolveSecrets(session, folder, source.documents[*index]));
+      AURORA_RETURN_IF_ERROR(policyfile::ResolveSecrets(session.environment, folder, source.documents[*index]));
     }
   }
   for (; *index < source.documents.size(); ++*index) {  // from no file
-    AURORA_RETURN_IF_ERROR(ResolveSecrets(session, "", source.documents[*index]));
+    AURORA_RETURN_IF_ERROR(policyfile::ResolveSecrets(session.environment, "", source.documents[*index]));
   }
   return absl::OkStatus();
 }
 
 v1::ApplyRequest RequestOf(const Source& source, const ApplyFlags& flags, const WriteFlags& write) {
-  v1::ApplyRequest request;
-  for (const policyfile::Document& document : source.documents) {
-    v1::ApplyDocument* const out = request.add_documents();
-    out->set_kind(document.kind);
-    out->set_name(document.name);
-    Json spec = document.spec;
-    if (flags.keep_disabled && document.kind == schema::kAuthKey && spec.contains("enabled") &&
-        spec["enabled"] == true) {
-      spec.erase("enabled");  // Version 0.3.0 ignores enable_own_keys, and would enable the key.
-    }
-    out->set_spec(spec.dump(-1, ' ', false, Json::error_handler_t::replace));
-  }
-  request.set_owner(flags.owner);
-  request.set_enable_own_keys(flags.keep_disabled);
+  v1::ApplyRequest request = policyfile::RequestOf(source.documents, flags.owner, flags.keep_disabled);
   request.set_prune(flags.prune);
   request.set_dry_run(flags.dry_run);
   Apply(write, request.mutable_options());
@@ -247,6 +140,16 @@ int FailOld(const Session& session) {
       kConflict,
       "the node's version does not support diff, --dry-run, --owner and --prune; upgrade it, or use another "
       "node");
+}
+
+// The policy of a settings file is applied as a node does it at its start, so that both have the same result.
+ApplyFlags FlagsFor(const Source& source, ApplyFlags flags) {
+  if (flags.owner.empty() && source.files.size() == 1 && source.files.front().policy.has_value()) {
+    flags.owner = schema::kSettingsOwner;
+    flags.prune = true;
+    flags.keep_disabled = true;
+  }
+  return flags;
 }
 
 bool IsNew(const ApplyFlags& flags) {
@@ -347,7 +250,11 @@ int ApplyFiles(Session& session, const std::string& kind, const std::vector<std:
                const ApplyFlags& flags, const WriteFlags& write) {
   int code = kOk;
   std::optional<Source> source = ReadSource(session, kind, paths, &code);
-  return source.has_value() ? ApplyDocuments(session, *std::move(source), flags, write) : code;
+  if (!source.has_value()) {
+    return code;
+  }
+  const ApplyFlags effective = FlagsFor(*source, flags);
+  return ApplyDocuments(session, *std::move(source), effective, write);
 }
 
 int DiffFiles(Session& session, const std::vector<std::string>& paths, const ApplyFlags& flags) {
@@ -360,7 +267,7 @@ int DiffFiles(Session& session, const std::vector<std::string>& paths, const App
   if (const absl::Status status = Resolve(session, *source, &index); !status.ok()) {
     return FailAt(session, *source, index, status);
   }
-  ApplyFlags dry = flags;
+  ApplyFlags dry = FlagsFor(*source, flags);
   dry.dry_run = true;
   v1::ApplyResponse response;
   const v1::ApplyRequest request = RequestOf(*source, dry, {});

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "absl/strings/str_split.h"
+#include "controlplane/startup_policy/check.h"
 #include "shared/base/status.h"
 #include "shared/config/config.h"
 #include "shared/config/reference.h"
@@ -66,6 +67,13 @@ int ConfigValidate(Session& session, const std::string& path) {
     const auto config = config::Load(options);
     if (config.ok()) {
       warnings.insert(config->warnings.begin(), config->warnings.end());
+      if (process == config::Process::kControlPlane) {
+        const startup_policy::Findings found = startup_policy::Check(*config, session.environment);
+        warnings.insert(found.warnings.begin(), found.warnings.end());
+        if (!found.status.ok()) {
+          mistakes.emplace(found.status.message());
+        }
+      }
       continue;
     }
     const std::vector<std::string> lines = absl::StrSplit(config.status().message(), '\n', absl::SkipEmpty());

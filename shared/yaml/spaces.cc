@@ -1,9 +1,9 @@
-#include "shared/policyfile/spaces.h"
+#include "shared/yaml/spaces.h"
 
 #include <algorithm>
 #include <utility>
 
-namespace aurora::policyfile {
+namespace aurora::yaml {
 namespace {
 
 // The bytes of the space that `text` begins with; 0 = it begins with none.
@@ -172,4 +172,4 @@ std::string WithPlainSpaces(std::string_view text) {
   return std::move(writer.out());
 }
 
-}  // namespace aurora::policyfile
+}  // namespace aurora::yaml

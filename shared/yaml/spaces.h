@@ -4,10 +4,10 @@
 #include <string>
 #include <string_view>
 
-namespace aurora::policyfile {
+namespace aurora::yaml {
 
 // CR and CRLF become LF. A no-break or other Unicode space becomes a plain one where it indents or separates, and
 // stays where it is part of a value: in quotes, in a block scalar, or between the words of a plain scalar.
 std::string WithPlainSpaces(std::string_view text);
 
-}  // namespace aurora::policyfile
+}  // namespace aurora::yaml

@@ -1,0 +1,47 @@
+// Decides what a node that has caught up does with the policy of its settings file.
+// Source: docs/one-file.md#when-a-node-applies-it. Thread: pure. Errors: none.
+// Always: neither a joining node nor an unchanged file reverts an edit.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+namespace aurora::startup_policy {
+
+// What a node remembers of a policy. Comments, layout and the settings have no part in it.
+struct Fingerprint {
+  std::string documents;                       // the hash of all documents as written; empty if there was no policy
+  std::map<std::string, std::string> secrets;  // the hash of each document with its secrets, by its hash as written
+  bool operator==(const Fingerprint&) const = default;
+};
+
+enum class Standing : uint8_t {
+  kAlone,    // Clustering is off.
+  kCreator,  // The node has just created its cluster.
+  kJoiner,   // The node has just entered a cluster that another one created.
+  kMember,   // The node was in its cluster before this start.
+};
+
+struct Situation {
+  Standing standing = Standing::kAlone;
+  bool has_policy = false;  // The store has an entity, or has had one.
+  Fingerprint previous;
+  Fingerprint current;
+};
+
+enum class Action : uint8_t {
+  kApply,
+  kRenewSecrets,  // Store the secrets that have changed, in those entities that equal their documents otherwise.
+  kReport,
+};
+
+Action Decide(const Situation& situation);
+
+// Returns true if a rejected policy ends the process, because the node would have nothing to serve.
+bool StopsOnRejection(const Situation& situation);
+
+// Returns true if the document with this hash had another secret before. One that could not be read does not count.
+bool HasNewSecret(const Situation& situation, const std::string& document);
+
+}  // namespace aurora::startup_policy

@@ -1,0 +1,93 @@
+#include "controlplane/startup_policy/node_calls.h"
+
+#include <memory>
+#include <utility>
+
+#include "controlplane/admin/handlers/access/serve.h"
+#include "shared/schema/first_key.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::startup_policy {
+namespace {
+
+// Deleted entities count, or a restart would bring back the last one that an administrator has removed.
+absl::StatusOr<bool> FindsEntity(store::Reader& reader) {
+  for (const schema::KindInfo& info : schema::kKindTable) {
+    AURORA_ASSIGN_OR_RETURN(const auto rows, reader.List(info.names.kind, "", 1, /*live_only=*/false));
+    if (schema::IsInFiles(info) && !rows.empty()) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// Adapts a query to the two callbacks that the threads of the databases take.
+template <class Query>
+auto AsCallbacks(Query query, const admin::Reply<bool>& reply) {
+  const auto result = std::make_shared<absl::StatusOr<bool>>();
+  return std::pair([query, result](auto& database) { return (*result = query(database)).status(); },
+                   [reply, result](const absl::Status& status) { reply(status.ok() ? *result : status); });
+}
+
+}  // namespace
+
+// A reply that needs the control loop never comes once that has ended, so the wait looks for Stop.
+template <class Result, class Begin>
+absl::StatusOr<Result> NodeCalls::Await(const Begin& begin) {
+  const auto promise = std::make_shared<std::promise<absl::StatusOr<Result>>>();
+  auto future = promise->get_future();
+  begin(admin::Reply<Result>([promise](absl::StatusOr<Result> result) { promise->set_value(std::move(result)); }));
+  while (future.wait_for(std::chrono::milliseconds(200)) != std::future_status::ready) {
+    if (!Sleep({})) {
+      return absl::CancelledError("the node is stopping");
+    }
+  }
+  return future.get();
+}
+
+template <class Response, class Request>
+absl::StatusOr<Response> NodeCalls::Call(const Request& request) {
+  const admin::Caller caller{"settings of " + handlers_.node_id()};
+  return Await<Response>([&](const admin::Reply<Response>& reply) { admin::Serve(handlers_, caller, request, reply); });
+}
+
+absl::StatusOr<v1::ApplyResponse> NodeCalls::Apply(const v1::ApplyRequest& request) {
+  return Call<v1::ApplyResponse>(request);
+}
+
+absl::StatusOr<v1::GetSyncStatusResponse> NodeCalls::SyncStatus() {
+  return Call<v1::GetSyncStatusResponse>(v1::GetSyncStatusRequest());
+}
+
+absl::StatusOr<std::string> NodeCalls::CreateFirstKey() {
+  AURORA_ASSIGN_OR_RETURN(const auto keys, Call<v1::ListAuthKeysResponse>(v1::ListAuthKeysRequest()));
+  if (!keys.auth_keys().empty()) {
+    return "";
+  }
+
+  v1::CreateAuthKeyRequest request;
+  request.mutable_auth_key()->set_name("first");
+  request.mutable_auth_key()->set_description(schema::kFirstKeyDescription);
+  AURORA_ASSIGN_OR_RETURN(const auto created, Call<v1::CreateAuthKeyResponse>(request));
+  return created.auth_key().value();
+}
+
+absl::StatusOr<bool> NodeCalls::HasPolicy() {
+  return Await<bool>([this](const admin::Reply<bool>& reply) {
+    const auto [work, done] = AsCallbacks(FindsEntity, reply);
+    store().Read(work, done);
+  });
+}
+
+absl::StatusOr<bool> NodeCalls::CreatedCluster() {
+  const auto is_coordinator = [](identity::ElectionDb& db) -> absl::StatusOr<bool> {
+    AURORA_ASSIGN_OR_RETURN(const identity::ElectionState state, db.Load());
+    return !state.founding.founders.empty() && state.founding.founders.front().uid == state.node_uid;
+  };
+  return Await<bool>([&](const admin::Reply<bool>& reply) {
+    const auto [work, done] = AsCallbacks(is_coordinator, reply);
+    identity_.election->Submit(work, done);
+  });
+}
+
+}  // namespace aurora::startup_policy

@@ -1,0 +1,46 @@
+// NodeCalls: blocking calls to this node's admin API and databases. Writes take the path of an administrator's, so they
+// are audited, can be undone, and go from a leaf to its hub.
+// Thread: one that is not the control loop's; Stop on any. Errors: those of the calls; Cancelled after Stop.
+#pragma once
+
+#include <chrono>
+#include <future>
+#include <string>
+
+#include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/cluster/node_db/open.h"
+
+namespace aurora::startup_policy {
+
+class NodeCalls {
+ public:
+  NodeCalls(admin::Handlers& handlers, const identity::OpenedIdentity& identity)
+      : handlers_(handlers), identity_(identity) {}
+
+  absl::StatusOr<v1::ApplyResponse> Apply(const v1::ApplyRequest& request);
+  absl::StatusOr<v1::GetSyncStatusResponse> SyncStatus();
+  // Returns the secret of the new key, or "" if there is a key already.
+  absl::StatusOr<std::string> CreateFirstKey();
+  absl::StatusOr<bool> HasPolicy();
+  // Of the nodes that bootstrap together only the coordinator counts, so that their writes do not conflict.
+  absl::StatusOr<bool> CreatedCluster();
+  bool IsLeaf() const { return handlers_.PassesToHub("Apply"); }
+  store::Store& store() { return *handlers_.deps().store; }
+
+  // Returns false as soon as Stop has been called.
+  bool Sleep(std::chrono::nanoseconds time) const { return stopped_.wait_for(time) == std::future_status::timeout; }
+  void Stop() { stop_.set_value(); }
+
+ private:
+  template <class Result, class Begin>
+  absl::StatusOr<Result> Await(const Begin& begin);
+  template <class Response, class Request>
+  absl::StatusOr<Response> Call(const Request& request);
+
+  admin::Handlers& handlers_;
+  const identity::OpenedIdentity& identity_;
+  std::promise<void> stop_;
+  const std::future<void> stopped_ = stop_.get_future();
+};
+
+}  // namespace aurora::startup_policy

@@ -1,0 +1,130 @@
+#include "shared/config/file/settings_file.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "shared/base/status.h"
+#include "shared/config/encoding/text_file.h"
+
+namespace aurora::config {
+namespace {
+
+constexpr std::array kLiteLlmSections = {"model_list", "litellm_settings", "general_settings", "router_settings"};
+
+// What people call a section for policy, and the kind of document that they mean.
+constexpr auto kPolicySections = std::to_array<std::pair<std::string_view, const char*>>({{"aliases", "Alias"},
+                                                                                          {"alias", "Alias"},
+                                                                                          {"fallbacks", "Alias"},
+                                                                                          {"models", "Model"},
+                                                                                          {"keys", "AuthKey"},
+                                                                                          {"auth_keys", "AuthKey"},
+                                                                                          {"api_keys", "AuthKey"},
+                                                                                          {"budgets", "Budget"},
+                                                                                          {"rate_limits", "RateLimit"},
+                                                                                          {"guardrails", "Guardrail"},
+                                                                                          {"workflows", "Workflow"},
+                                                                                          {"pricing", "Pricing"},
+                                                                                          {"mcp_servers", "McpServer"},
+                                                                                          {"webhooks", "Webhook"},
+                                                                                          {"policies", "KIND"}});
+
+// Judges by the first line that is not a comment.
+bool LooksLikeYaml(const std::string& text) {
+  for (const absl::string_view whole : absl::StrSplit(text, absl::ByAnyChar("\r\n"))) {
+    const std::string_view line = Trim(Std(whole));
+    if (!line.empty() && !line.starts_with('#')) {
+      return line.starts_with('-') || line.starts_with('{') || line.find(':') < line.find_first_of("=[");
+    }
+  }
+  return false;
+}
+
+absl::StatusOr<SettingsFile> ParseEitherFormat(std::string_view bytes, std::string_view origin) {
+  absl::StatusOr<SettingsFile> toml = ParseTomlSettings(bytes, origin);
+  if (toml.ok() || bytes.size() > kMaxConfigBytes) {
+    return toml;
+  }
+  const absl::StatusOr<std::string> text = ToUtf8(bytes);
+  if (!text.ok()) {
+    return toml;
+  }
+
+  const auto is_named = [origin](const char* ending) { return absl::EndsWithIgnoreCase(Absl(origin), ending); };
+  if (!is_named(".yaml") && !is_named(".yml") && !LooksLikeYaml(*text)) {
+    return toml;
+  }
+  if (is_named(".toml")) {
+    return InvalidArgument(absl::StrCat(toml.status().message(), "; if it is YAML, end the file's name in .yaml"));
+  }
+  return ParseYamlSettings(*text, origin);
+}
+
+// One message that says what to do serves better than "no such key" for each line.
+absl::Status CheckIsSettings(const std::vector<FileValue>& values, std::string_view origin) {
+  for (const FileValue& value : values) {
+    if (std::ranges::count(kLiteLlmSections, value.path[0]) > 0) {
+      return InvalidArgument(absl::StrCat(value.path[0], ": this is a LiteLLM configuration; convert it with ",
+                                          "`aurora init --from ", Absl(origin), "` (", value.raw.source, ")"));
+    }
+  }
+
+  for (const FileValue& value : values) {
+    for (const auto& [section, kind] : kPolicySections) {
+      if (value.path[0] == section) {
+        return InvalidArgument(absl::StrCat(
+            value.Key(), ": is policy and not a setting; add {kind: ", kind,
+            ", name: NAME, spec: {...}} to the list "
+            "`policy` of this file ([[policy]] in TOML), or use `aurora-ctl apply`; see docs/one-file.md (",
+            value.raw.source, ")"));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+bool HasReference(std::string_view text, const std::string& reference) {
+  for (size_t at = text.find(reference); at != std::string_view::npos; at = text.find(reference, at + 1)) {
+    const size_t end = at + reference.size();
+    if (end == text.size() || (!absl::ascii_isalnum(static_cast<unsigned char>(text[end])) && text[end] != '_')) {
+      return true;
+    }
+  }
+  return false;
+}
+
+bool TreeHasReference(const yaml::Node& node, const std::string& reference) {
+  return HasReference(node.text, reference) ||
+         std::ranges::any_of(node.children, [&](const auto& child) { return TreeHasReference(child, reference); });
+}
+
+}  // namespace
+
+absl::StatusOr<SettingsFile> ParseSettings(std::string_view bytes, std::string_view origin) {
+  AURORA_ASSIGN_OR_RETURN(SettingsFile file, ParseEitherFormat(bytes, origin));
+  AURORA_RETURN_IF_ERROR(CheckIsSettings(file.values, origin));
+  return file;
+}
+
+bool DeclaresProvider(const FilePolicy& policy, std::string_view name, std::string_view variable) {
+  const std::string reference = "env:" + std::string(variable);
+  if (!policy.list.ok()) {
+    return HasReference(policy.unparsed, reference);
+  }
+
+  // A document whose kind is mistyped counts too, so that a typo does not send its key to the vendor's default URL.
+  return std::ranges::any_of(policy.list->children, [&](const yaml::Node& document) {
+    const yaml::Node* const kind = document.Find("kind");
+    const yaml::Node* const named = document.Find("name");
+    const yaml::Node* const spec = document.Find("spec");
+    const bool is_provider = kind == nullptr || absl::StartsWithIgnoreCase(kind->text, "provider") ||
+                             (spec != nullptr && spec->Find("credentials") != nullptr);
+    return is_provider && ((named != nullptr && named->text == name) || TreeHasReference(document, reference));
+  });
+}
+
+}  // namespace aurora::config

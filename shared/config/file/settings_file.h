@@ -1,0 +1,38 @@
+// A settings file in TOML or YAML: its settings as dotted keys, and its `policy` as a tree.
+// Source: docs/one-file.md. Thread: stateless. Bounds: kMaxConfigBytes. Errors: one line with the file and the line.
+// Always: valid TOML is read as TOML, whatever the file's name is.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "shared/config/toml_file.h"
+#include "shared/yaml/tree.h"
+
+namespace aurora::config {
+
+struct FilePolicy {
+  std::string path;
+  // An error in the policy is not one of the settings, because it must not stop a node that has policy.
+  absl::StatusOr<yaml::Node> list;
+  std::string unparsed;  // the lines of a policy that is not YAML
+};
+
+struct SettingsFile {
+  std::vector<FileValue> values;
+  std::shared_ptr<const FilePolicy> policy;  // null if the file has none
+};
+
+absl::StatusOr<SettingsFile> ParseSettings(std::string_view bytes, std::string_view origin);
+
+// The readers of the two formats, between which ParseSettings chooses.
+absl::StatusOr<SettingsFile> ParseTomlSettings(std::string_view bytes, std::string_view origin);
+absl::StatusOr<SettingsFile> ParseYamlSettings(std::string_view utf8, std::string_view origin);
+
+// Returns true if the policy has a provider with this name, or one that takes a secret from this variable.
+bool DeclaresProvider(const FilePolicy& policy, std::string_view name, std::string_view variable);
+
+}  // namespace aurora::config

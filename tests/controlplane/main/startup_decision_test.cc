@@ -1,0 +1,45 @@
+// When a node applies the policy of its settings file.
+#include "controlplane/startup_policy/decision.h"
+#include "tests/support/test.h"
+
+namespace aurora::startup_policy {
+namespace {
+
+Situation After(Fingerprint previous, Standing standing, bool has_policy) {
+  return {standing, has_policy, std::move(previous), {"now", {{"provider", "secret"}}}};
+}
+
+TEST_CASE("a joining node only reports, and never stops") {
+  const Situation joiner =
+      After({GENERATE("", "old", "now"), {{"provider", "old"}}}, Standing::kJoiner, GENERATE(false, true));
+  CHECK(Decide(joiner) == Action::kReport);
+  CHECK(!StopsOnRejection(joiner));
+}
+
+TEST_CASE("an empty node that is alone or has created its cluster applies the file, or stops") {
+  const Standing standing = GENERATE(Standing::kAlone, Standing::kCreator);
+  const Situation empty = After({GENERATE("", "now"), {}}, standing, /*has_policy=*/false);
+  CHECK(Decide(empty) == Action::kApply);
+  CHECK(StopsOnRejection(empty));
+}
+
+TEST_CASE("a node with policy applies only what has changed on it, and never stops") {
+  const Standing standing = GENERATE(Standing::kAlone, Standing::kCreator, Standing::kMember);
+  const auto decide = [standing](const Fingerprint& previous) {
+    const Situation situation = After(previous, standing, /*has_policy=*/true);
+    CHECK(!StopsOnRejection(situation));
+    return Decide(situation);
+  };
+  CHECK(decide({"", {}}) == Action::kApply);
+  CHECK(decide({"old", {}}) == Action::kApply);
+  CHECK(decide({"now", {{"provider", "secret"}}}) == Action::kReport);
+  CHECK(decide({"now", {{"provider", "old"}}}) == Action::kRenewSecrets);
+  CHECK(decide({"now", {}}) == Action::kReport);
+}
+
+TEST_CASE("a restart does not make a node apply the file with which it joined an empty cluster") {
+  CHECK(Decide(After({"now", {}}, Standing::kMember, /*has_policy=*/false)) == Action::kReport);
+}
+
+}  // namespace
+}  // namespace aurora::startup_policy
