@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "absl/time/civil_time.h"
 #include "controlplane/admin/handlers/access/serve.h"
 #include "controlplane/admin/handlers/traffic/person_filter.h"
 #include "shared/protojson/protojson.h"
@@ -15,6 +16,9 @@ namespace aurora::node {
 namespace {
 
 constexpr int kKeyUsageRowsMax = 1000;
+constexpr int kFailuresMax = 10;
+constexpr int kKeysOfPersonMax = 50;
+constexpr size_t kBytesBesideRows = size_t{96} << 10;
 
 void AddNumbers(const v1::UsageGroup& group, nlohmann::ordered_json& out) {
   out["requests"] = group.requests();
@@ -22,15 +26,31 @@ void AddNumbers(const v1::UsageGroup& group, nlohmann::ordered_json& out) {
   out["input_tokens"] = group.input_tokens();
   out["output_tokens"] = group.output_tokens();
   out["cost_usd"] = group.cost_usd();
+  if (group.unpriced() > 0) {
+    out["unpriced"] = group.unpriced();
+  }
   if (group.estimated() > 0) {
     out["estimated"] = group.estimated();
   }
 }
 
-std::string KeyUsageBody(const v1::ReadKeyUsage& read, v1::GetUsageSummaryResponse usage) {
+// The log's text about a server error can name internal hosts, which the client was not told.
+nlohmann::ordered_json FailureOf(const v1::UsageEntry& entry) {
+  constexpr size_t kTextBytesMax = 500;
+  const std::string& model = entry.requested_model().empty() ? entry.model() : entry.requested_model();
+  return {{"time", protojson::FormatTime(entry.started_at().seconds(), 0)},
+          {"request_id", entry.request_id()},
+          {"key", entry.auth_key_name()},
+          {"model", model.substr(0, kTextBytesMax)},
+          {"status", entry.status()},
+          {"code", entry.error_code().empty() ? entry.outcome() : entry.error_code()},
+          {"message", entry.status() / 100 == 4 ? entry.error().substr(0, kTextBytesMax) : ""}};
+}
+
+nlohmann::ordered_json KeyUsageBody(const v1::GetUsageSummaryRequest& request, v1::GetUsageSummaryResponse usage) {
   nlohmann::ordered_json body = {{"object", "list"},
-                                 {"since", protojson::FormatTime(read.since_unix_s(), 0)},
-                                 {"until", protojson::FormatTime(read.until_unix_s(), 0)}};
+                                 {"since", protojson::FormatTime(request.since().seconds(), 0)},
+                                 {"until", protojson::FormatTime(request.until().seconds(), 0)}};
   AddNumbers(usage.total(), body["total"]);
   nlohmann::ordered_json rows = nlohmann::ordered_json::array();
   const auto newest_first = [](const v1::UsageGroup& a, const v1::UsageGroup& b) {
@@ -43,7 +63,7 @@ std::string KeyUsageBody(const v1::ReadKeyUsage& read, v1::GetUsageSummaryRespon
                                   {"model", group.values(1)}};
     AddNumbers(group, row);
     bytes += row.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace).size() + 1;
-    if (bytes > uv::kPacketBytesMax - 1024) {
+    if (bytes > uv::kPacketBytesMax - kBytesBesideRows) {
       break;
     }
     rows.push_back(std::move(row));
@@ -52,7 +72,7 @@ std::string KeyUsageBody(const v1::ReadKeyUsage& read, v1::GetUsageSummaryRespon
   body["complete"] = usage.next_page_token().empty() && std::cmp_equal(rows.size(), usage.groups_size()) &&
                      std::none_of(usage.nodes().begin(), usage.nodes().end(), missing);
   body["data"] = std::move(rows);
-  return body.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+  return body;
 }
 
 using Usage = v1::GetUsageSummaryResponse;
@@ -63,6 +83,7 @@ void AddGroup(const v1::UsageGroup& more, v1::UsageGroup* sum) {
   sum->set_input_tokens(sum->input_tokens() + more.input_tokens());
   sum->set_output_tokens(sum->output_tokens() + more.output_tokens());
   sum->set_cost_nano_usd(sum->cost_nano_usd() + more.cost_nano_usd());
+  sum->set_unpriced(sum->unpriced() + more.unpriced());
   sum->set_estimated(sum->estimated() + more.estimated());
   sum->set_cost_usd(static_cast<double>(sum->cost_nano_usd()) / 1e9);
 }
@@ -118,35 +139,125 @@ void ReadAllSpellings(admin::Handlers& handlers, uv::Mailbox& mailbox, v1::GetUs
 
 }  // namespace
 
+struct KeyUsageReader::Job {
+  admin::Handlers* handlers = nullptr;
+  v1::GetUsageSummaryRequest request;
+  std::function<void(const std::string&)> done;
+  std::multiset<std::string>::iterator slot;
+  nlohmann::ordered_json body = nlohmann::ordered_json::object();  // It stays empty if the totals cannot be read.
+};
+
 void KeyUsageReader::Read(admin::Handlers& handlers, const v1::ReadKeyUsage& read, const LedgerReply& respond) {
-  if (read.auth_key_id().empty() || running_.size() >= kRunningMax ||
-      running_.count(read.auth_key_id()) >= kRunningPerKeyMax) {
+  const auto job = std::make_shared<Job>();
+  job->handlers = &handlers;
+  job->request.mutable_since()->set_seconds(read.since_unix_s());
+  job->request.mutable_until()->set_seconds(read.until_unix_s());
+  job->request.mutable_filter()->set_auth_key_id(read.auth_key_id());
+  job->request.mutable_filter()->set_user_path(read.user_path());
+  job->done = [respond](const std::string& body) {
+    v1::LedgerResponse response;
+    if (!body.empty()) {
+      response.set_result(v1::LedgerResponse::DONE);
+      response.set_page(body);
+    }
+    respond(response);
+  };
+
+  if (read.auth_key_id().empty() || !Begin(job, read.auth_key_id())) {
     v1::LedgerResponse declined;
     declined.set_result(v1::LedgerResponse::DECLINED);
     respond(declined);
-    return;
   }
-  v1::GetUsageSummaryRequest request;
-  request.mutable_since()->set_seconds(read.since_unix_s());
-  request.mutable_until()->set_seconds(read.until_unix_s());
-  request.set_group_by("day,model");
-  request.set_page_size(kKeyUsageRowsMax);
-  request.mutable_filter()->set_auth_key_id(read.auth_key_id());
-  request.mutable_filter()->set_user_path(read.user_path());
-  const auto slot = running_.insert(read.auth_key_id());
-  const auto done = [this, slot, read, respond](absl::StatusOr<v1::GetUsageSummaryResponse> usage) {
-    v1::LedgerResponse response;
+}
+
+void KeyUsageReader::ReadPerson(admin::Handlers* handlers, const std::string& person,
+                                const std::function<void(const std::string&)>& done) {
+  constexpr absl::CivilSecond kUnixEpoch(1970);
+  const absl::CivilMonth month(kUnixEpoch + handlers->deps().unix_ms() / 1000);
+  const auto job = std::make_shared<Job>();
+  job->handlers = handlers;
+  job->request.mutable_since()->set_seconds(absl::CivilSecond(month) - kUnixEpoch);
+  job->request.mutable_until()->set_seconds(absl::CivilSecond(month + 1) - kUnixEpoch);
+
+  // The name is already encoded, so it goes as a path. "/eng" would give a person called eng the usage of that team.
+  job->request.mutable_filter()->set_person("/*/" + person);
+  job->done = done;
+  if (person.empty() || !Begin(job, "/" + person)) {
+    done("");
+  }
+}
+
+bool KeyUsageReader::Begin(const std::shared_ptr<Job>& job, const std::string& client) {
+  if (running_.size() >= kRunningMax || running_.count(client) >= kRunningPerKeyMax) {
+    return false;
+  }
+
+  job->slot = running_.insert(client);
+  job->request.set_group_by("day,model");
+  job->request.set_page_size(kKeyUsageRowsMax);
+  ReadAllSpellings(*job->handlers, mailbox_, job->request, [this, job](absl::StatusOr<Usage> usage) {
     const auto paired = [](const v1::UsageGroup& group) { return group.values_size() == 2; };
-    if (usage.ok() && std::all_of(usage->groups().begin(), usage->groups().end(), paired)) {
-      response.set_result(v1::LedgerResponse::DONE);
-      response.set_page(KeyUsageBody(read, *std::move(usage)));
+    if (!usage.ok() || !std::all_of(usage->groups().begin(), usage->groups().end(), paired)) {
+      Continue(job, &KeyUsageReader::Finish);
+      return;
     }
-    (void)mailbox_.Post([this, slot, respond, response = std::move(response)] {
-      running_.erase(slot);
-      respond(response);
-    });
+    job->body = KeyUsageBody(job->request, *std::move(usage));
+    Continue(job, job->request.filter().person().empty() ? &KeyUsageReader::ReadFailures : &KeyUsageReader::ReadKeys);
+  });
+  return true;
+}
+
+// A hub of an earlier version would ignore the filter and return everybody's usage. It rejects this grouping.
+void KeyUsageReader::ReadKeys(const std::shared_ptr<Job>& job) {
+  job->request.set_group_by("auth_key,person");
+  job->request.set_page_size(kKeysOfPersonMax);
+  const admin::Reply<Usage> reply = [this, job](const absl::StatusOr<Usage>& usage) {
+    if (!usage.ok()) {
+      job->body.clear();
+      Continue(job, &KeyUsageReader::Finish);
+      return;
+    }
+
+    nlohmann::ordered_json& keys = job->body["keys"] = nlohmann::ordered_json::array();
+    for (const v1::UsageGroup& group : usage->groups()) {
+      keys.push_back({{"name", group.name()}});
+      AddNumbers(group, keys.back());
+    }
+    Continue(job, &KeyUsageReader::ReadFailures);
   };
-  ReadAllSpellings(handlers, mailbox_, request, done);
+  admin::Serve(*job->handlers, admin::Caller(), job->request, reply);
+}
+
+// The totals are returned even if the log cannot be searched.
+void KeyUsageReader::ReadFailures(const std::shared_ptr<Job>& job) {
+  constexpr int64_t kWeekSeconds = int64_t{7} * 86'400;
+  v1::ListUsageRequest request;
+  *request.mutable_filter() = job->request.filter();
+  request.mutable_filter()->set_errors(true);
+  request.mutable_since()->set_seconds(job->handlers->deps().unix_ms() / 1000 - kWeekSeconds);
+  request.set_page_size(kFailuresMax);
+  request.set_time_limit_ms(300);
+
+  const admin::Reply<v1::ListUsageResponse> reply = [this, job](const absl::StatusOr<v1::ListUsageResponse>& log) {
+    if (log.ok()) {
+      nlohmann::ordered_json& failures = job->body["failures"] = nlohmann::ordered_json::array();
+      for (const v1::UsageEntry& entry : log->entries()) {
+        failures.push_back(FailureOf(entry));
+      }
+    }
+    Continue(job, &KeyUsageReader::Finish);
+  };
+  admin::Serve(*job->handlers, admin::Caller(), request, reply);
+}
+
+void KeyUsageReader::Finish(const std::shared_ptr<Job>& job) {
+  running_.erase(job->slot);
+  job->done(job->body.empty() ? "" : job->body.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+}
+
+void KeyUsageReader::Continue(const std::shared_ptr<Job>& job,
+                              void (KeyUsageReader::*step)(const std::shared_ptr<Job>&)) {
+  (void)mailbox_.Post([this, job, step] { (this->*step)(job); });
 }
 
 }  // namespace aurora::node

@@ -260,7 +260,7 @@ absl::Status Node::Impl::OpenHandlers() {
   }
   if (sign_in_ != nullptr) {
     sign_in_->HandleCalls(handlers_->peer_calls());
-    sign_in_->Serve(channel_, *handlers_);
+    sign_in_->Serve(channel_, *handlers_, std::bind_front(&KeyUsageReader::ReadPerson, &key_usage_, handlers_.get()));
     registry_.Add(sign_in_->metrics());
   }
   absl::Status listening = channel_.Listen(config_.storage.runtime_dir + channel::kControlPlaneSocket);

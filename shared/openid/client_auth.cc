@@ -31,9 +31,22 @@ std::string CertificateIn(std::string_view pem) {
   return crypto::Base64Decode(text).value_or("");
 }
 
+// Each provider names keys in its own way and rejects a wrong id, so the id is not derived from the key. It stands as
+// "kid: ID" beside the PEM text, in which a colon cannot occur.
+std::string KeyIdIn(std::string_view pem) {
+  constexpr std::string_view kLabel = "kid:";
+  const size_t at = pem.find(kLabel);
+  pem.remove_prefix(at == std::string_view::npos ? pem.size() : at + kLabel.size());
+  pem.remove_prefix(std::min(pem.find_first_not_of(" \t\""), pem.size()));
+  return std::string(pem.substr(0, pem.find_first_of(" \t\r\n\"")));
+}
+
 std::string Assertion(const TokenClient& client, const std::string& audience, int64_t now_s, std::string_view unique) {
   constexpr int64_t kLifetimeSeconds = 120;  // Auth0 allows five minutes
   nlohmann::json header = {{"alg", "RS256"}, {"typ", "JWT"}};
+  if (const std::string id = KeyIdIn(client.secret.Reveal()); !id.empty()) {
+    header["kid"] = id;
+  }
   // Entra ID finds the key by the thumbprint of its certificate.
   if (const std::string certificate = CertificateIn(client.secret.Reveal()); !certificate.empty()) {
     header["x5t"] = crypto::Base64UrlEncode(crypto::Sha1Of(certificate));

@@ -120,7 +120,7 @@ void RelyingParty::VerifyIdToken(const Job& job, bool may_read_keys) {
   const absl::StatusOr<Claims> claims =
       Verify(job.tokens.id_token, *keys_, {registration_.issuer, {registration_.client_id}, io_.now_s(), job.nonce});
   if (claims.ok()) {
-    NeedsUserInfo(*claims) ? AddUserInfo(job, *claims) : job.done({job.tokens, claims});
+    NeedsUserInfo(*claims) ? AddUserInfo(job, *claims) : job.done({job.tokens, claims, HasGroups(*claims)});
   } else if (may_read_keys) {
     Read([this, job](const absl::Status& /*status*/) { VerifyIdToken(job, false); });
   } else {
@@ -142,7 +142,9 @@ bool RelyingParty::NeedsUserInfo(const Claims& claims) const {
 
 void RelyingParty::AddUserInfo(const Job& job, const Claims& claims) {
   const HttpRequest request{discovery_.userinfo_endpoint, "", "Bearer " + job.tokens.access_token};
-  job.io->fetch(request, [=, this](const HttpReply& reply) { job.done({job.tokens, Merge(claims, reply, request)}); });
+  job.io->fetch(request, [=, this](const HttpReply& reply) {
+    job.done({job.tokens, Merge(claims, reply, request), HasGroups(claims)});
+  });
 }
 
 absl::StatusOr<Claims> RelyingParty::Merge(const Claims& claims, const HttpReply& user_info,

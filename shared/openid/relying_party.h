@@ -30,6 +30,7 @@ struct Registration {
 struct Login {
   std::optional<Tokens> tokens;
   absl::StatusOr<Claims> claims;
+  bool id_token_has_groups = false;
 };
 
 class RelyingParty {
@@ -62,6 +63,7 @@ class RelyingParty {
   void EndRead(const absl::Status& status);
   void Request(const std::string& form, const Job& job);
   void VerifyIdToken(const Job& job, bool may_read_keys);
+  bool HasGroups(const Claims& claims) const { return !claims.Texts(registration_.groups_claim).empty(); }
   bool NeedsUserInfo(const Claims& claims) const;
   void AddUserInfo(const Job& job, const Claims& claims);
   absl::StatusOr<Claims> Merge(const Claims& claims, const HttpReply& user_info, const HttpRequest& sent) const;

@@ -144,15 +144,25 @@ absl::StatusOr<Tokens> ReadTokens(const std::string& who, const HttpReply& reply
     return tokens;
   }
   // Dex uses invalid_request, and GitHub bad_refresh_token. Any other error may come from a proxy or a firewall.
-  constexpr std::array<std::string_view, 9> kOfGrant = {
-      "invalid_grant",  "invalid_request",      "invalid_token",    "expired_token",    "access_denied",
-      "login_required", "interaction_required", "consent_required", "bad_refresh_token"};
+  constexpr std::array<std::string_view, 12> kOfGrant = {"invalid_grant",
+                                                         "invalid_request",
+                                                         "invalid_token",
+                                                         "expired_token",
+                                                         "access_denied",
+                                                         "login_required",
+                                                         "interaction_required",
+                                                         "consent_required",
+                                                         "bad_refresh_token",
+                                                         "mfa_required",
+                                                         "mfa_registration_required",
+                                                         "account_selection_required"};
   const std::string code = IsOutage(reply) ? "" : ErrorCode(TextOf(body, "error"));
   const std::string reason = Describe(reply, sent) + ".";
   if (std::ranges::count(kOfGrant, code) > 0 && !RejectsClient(reply)) {
     return PermissionDenied(who + " responded with " + reason);
   }
-  if (!code.empty() && code != "temporarily_unavailable" && code != "server_error" && reply.status <= 401) {
+  const bool is_rejection = reply.status <= 401 || (reply.status == 403 && code == "unauthorized_client");
+  if (!code.empty() && code != "temporarily_unavailable" && code != "server_error" && is_rejection) {
     return absl::Status(code == "invalid_scope" ? absl::StatusCode::kOutOfRange : absl::StatusCode::kFailedPrecondition,
                         who + " rejects the gateway's client or its settings: " + reason);
   }

@@ -3,27 +3,21 @@
 #include <vector>
 
 #include "aurora/v1/policy.pb.h"
+#include "controlplane/admin/handlers/access/personal_keys.h"
 #include "shared/base/status.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::signin {
 namespace {
 
-absl::StatusOr<SignOut> LoadSignOut(store::Reader& reader, const std::string& person) {
-  const absl::StatusOr<store::Entry> row = reader.Get(schema::kSignOut, person);
+absl::StatusOr<bool> IsBlocked(store::Reader& reader, const std::string& person) {
+  const absl::StatusOr<store::Entry> row = reader.Get(schema::kPersonBlock, person);
   if (absl::IsNotFound(row.status())) {
-    return SignOut();
+    return false;
   }
   AURORA_RETURN_IF_ERROR(row.status());
-  v1::SignOutSpec spec;
-  if (!spec.ParseFromString(row->resolved.value_or(""))) {
-    return Internal("a stored value does not parse");
-  }
-  SignOut sign_out{spec.signed_out_unix_ms(), {}};
-  for (const v1::EndedSession& session : spec.ended()) {
-    sign_out.ended.push_back(session.id());
-  }
-  return sign_out;
+  v1::PersonBlockSpec spec;
+  return !spec.ParseFromString(row->resolved.value_or("")) || spec.active();
 }
 
 absl::StatusOr<RelayServer> RelayServerOf(const v1::McpServerSpec& spec, const crypto::SealKeys& keys) {
@@ -71,9 +65,16 @@ Settings SettingsOf(const config::Config& config) {
 }
 
 absl::StatusOr<Policy> LoadPolicy(store::Reader& reader, const crypto::SealKeys& keys, const std::string& person,
-                                  const std::string& resource) {
+                                  const std::string& resource, int64_t now_s) {
   Policy policy;
-  AURORA_ASSIGN_OR_RETURN(policy.sign_out, LoadSignOut(reader, person));
+  AURORA_ASSIGN_OR_RETURN(policy.sign_out, admin::LoadSignOut(reader, person));
+  AURORA_ASSIGN_OR_RETURN(policy.blocked, IsBlocked(reader, person));
+  AURORA_ASSIGN_OR_RETURN(const v1::PersonalKeysSpec listed, admin::LoadPersonalKeys(reader, person, now_s));
+  for (const v1::PersonalKey& key : listed.keys()) {
+    policy.personal_keys.push_back(
+        {{0, key.id(), key.since_ms()}, key.name(), key.hint(), key.created_unix_s(), key.expires_unix_s()});
+  }
+
   AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> servers,
                           reader.List(schema::kMcpServer, "", store::kListMax));
   for (const store::Entry& row : servers) {

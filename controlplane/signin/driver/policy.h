@@ -11,6 +11,6 @@ namespace aurora::signin {
 
 Settings SettingsOf(const config::Config& config);
 absl::StatusOr<Policy> LoadPolicy(store::Reader& reader, const crypto::SealKeys& keys, const std::string& person,
-                                  const std::string& resource);
+                                  const std::string& resource, int64_t now_s);
 
 }  // namespace aurora::signin

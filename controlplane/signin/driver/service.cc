@@ -35,8 +35,9 @@ void Service::Deliver(Done<Result> done, Result result) {
   });
 }
 
-void Service::Serve(channel::Server& channel, admin::Handlers& handlers) {
+void Service::Serve(channel::Server& channel, admin::Handlers& handlers, UsageReader read_usage) {
   handlers_ = &handlers;
+  read_usage_ = std::move(read_usage);
   channel.Serve(channel::Service::kSignIn, std::bind_front(&Service::OnCall, this));
 }
 
@@ -149,7 +150,9 @@ void Service::ReadPolicy(const std::string& person, const std::string& resource,
   }
   const auto policy = std::make_shared<Result>();
   deps_.store->Read(
-      [=, this](store::Reader& reader) { return (*policy = LoadPolicy(reader, keys_, person, resource)).status(); },
+      [=, this](store::Reader& reader) {
+        return (*policy = LoadPolicy(reader, keys_, person, resource, UnixMs() / 1000)).status();
+      },
       [=, this](const absl::Status& status) {
         if (!status.ok()) {
           log::Warn("sign-in cannot read the policy", {{"error", status}});
@@ -173,8 +176,10 @@ void Service::EndSession(const Access& access, int64_t keep_until_s, const std::
   constexpr int64_t kClockMarginSeconds = 3600;
   v1::SignOutPersonRequest request;
   request.set_name("/" + access.person);
-  request.mutable_only_session()->set_id(access.session.id);
-  request.mutable_only_session()->set_keep_until_unix_s(keep_until_s + kClockMarginSeconds);
+  if (access.session.id != 0) {
+    request.mutable_only_session()->set_id(access.session.id);
+    request.mutable_only_session()->set_keep_until_unix_s(keep_until_s + kClockMarginSeconds);
+  }
   admin::Caller caller;
   caller.actor = "person:" + access.person;
   caller.address = address;
@@ -182,6 +187,28 @@ void Service::EndSession(const Access& access, int64_t keep_until_s, const std::
     Deliver(done, response.status());
   };
   admin::Serve(*handlers_, caller, request, std::move(reply));
+}
+
+void Service::RecordPersonalKey(const std::string& person, const PersonalKey& key, const std::string& address,
+                                Done<absl::Status> done) {
+  v1::RecordPersonalKeyRequest request;
+  request.set_person(person);
+  v1::PersonalKey& stored = *request.mutable_key();
+  stored.set_id(key.session.id);
+  stored.set_since_ms(key.session.since_ms);
+  stored.set_name(key.name);
+  stored.set_hint(key.hint);
+  stored.set_created_unix_s(key.created_s);
+  stored.set_expires_unix_s(key.expires_s);
+
+  admin::Reply<v1::RecordPersonalKeyResponse> reply = [this, done = std::move(done)](const auto& response) {
+    Deliver(done, response.status());
+  };
+  admin::Serve(*handlers_, {"person:" + person, address}, request, std::move(reply));
+}
+
+void Service::ReadUsage(const std::string& person, Done<std::string> done) {
+  read_usage_(person, [this, done = std::move(done)](const std::string& body) { Deliver(done, body); });
 }
 
 void Service::Report(Event event, const std::string& person, const std::string& detail) {

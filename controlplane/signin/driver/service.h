@@ -23,9 +23,11 @@ namespace aurora::signin {
 
 class Service final : private Driver {
  public:
+  using UsageReader = std::function<void(const std::string& person, const Done<std::string>& done)>;
+
   Service(uv::Mailbox& mailbox, const admin::Deps& deps);
 
-  void Serve(channel::Server& channel, admin::Handlers& handlers);
+  void Serve(channel::Server& channel, admin::Handlers& handlers, UsageReader read_usage);
   void HandleCalls(peers::Dispatcher& calls);
   void Tick();
   // Accepts nothing new. `done` runs when the running requests have ended, because each may hold a rotated token.
@@ -44,6 +46,9 @@ class Service final : private Driver {
   void IsKeyMissing(const std::string& name, Done<bool> done) override;
   void EndSession(const Access& access, int64_t keep_until_s, const std::string& address,
                   Done<absl::Status> done) override;
+  void RecordPersonalKey(const std::string& person, const PersonalKey& key, const std::string& address,
+                         Done<absl::Status> done) override;
+  void ReadUsage(const std::string& person, Done<std::string> done) override;
   void Report(Event event, const std::string& person, const std::string& detail) override;
 
   void OnCall(const std::string& call, const channel::Reply& reply);
@@ -55,6 +60,7 @@ class Service final : private Driver {
   uv::Mailbox& mailbox_;
   const admin::Deps deps_;
   const crypto::SealKeys keys_;
+  UsageReader read_usage_;
   admin::Handlers* handlers_ = nullptr;
   const std::shared_ptr<SignInMetrics> metrics_ = std::make_shared<SignInMetrics>();
   Server server_;

@@ -283,7 +283,8 @@ void Authorization::EndTrial(Flow& flow, const IdentityProvider::Result& login, 
     return;
   }
   const auto next = [this, login, is_key_missing, respond](Flow& same, const IdentityProvider::Result& refresh) {
-    same.report = TrialReport(context_.settings, login, &refresh, is_key_missing);
+    const IdentityProvider::Result judged = login.id_token_has_groups ? idp_.ExpectGroupsInIdToken(refresh) : refresh;
+    same.report = TrialReport(context_.settings, login, &judged, is_key_missing);
     respond(Approve(same));
   };
   idp_.Refresh(login.tokens->refresh_token, Then<IdentityProvider::Result>(flow, respond, next));
@@ -309,6 +310,7 @@ void Authorization::OnAccount(Flow& flow, const IdentityProvider::Result& result
   grant.access.groups = account.groups;
   grant.subject = account.subject;
   grant.name = account.name;
+  grant.groups_need_id_token = result.id_token_has_groups && !account.groups.empty() ? 1 : 0;
   flow.grant = grant;
   const auto next = [this, tokens = *result.tokens, respond](Flow& same, const absl::StatusOr<Policy>& policy) {
     policy.ok() ? BeginSession(same, tokens, *policy, respond) : respond(Deny(same, policy.status()));
@@ -319,6 +321,11 @@ void Authorization::OnAccount(Flow& flow, const IdentityProvider::Result& result
 
 void Authorization::BeginSession(Flow& flow, const UpstreamTokens& tokens, const Policy& policy,
                                  const Respond& respond) {
+  if (policy.blocked) {
+    respond(Deny(flow, PermissionDenied(kPersonBlocked)));
+    return;
+  }
+
   const Settings& settings = context_.settings;
   Grant& grant = flow.grant;
   if (flow.product == Product::kSession) {

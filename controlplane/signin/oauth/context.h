@@ -72,11 +72,24 @@ struct RelayServer {
   std::string ca_file;
 };
 
+// What a person's list shows of a key.
+struct PersonalKey {
+  Session session;
+  std::string name;
+  std::string hint;  // its last characters
+  int64_t created_s = 0;
+  int64_t expires_s = 0;
+};
+
+inline constexpr std::string_view kPersonBlocked = "An administrator has blocked your access to this gateway.";
+
 // What the policy says about one person and one resource.
 struct Policy {
   SignOut sign_out;
   std::optional<RelayServer> relay;  // the server that the resource names
   bool exchanges = false;            // a server of the resource needs the identity provider's token
+  bool blocked = false;
+  std::vector<PersonalKey> personal_keys;  // those that still work
 };
 
 enum class Event : uint8_t {
@@ -106,9 +119,14 @@ class Driver {
                           Done<absl::StatusOr<Policy>> done) = 0;
   // True if it is certain that no usable API key has this name or id.
   virtual void IsKeyMissing(const std::string& name, Done<bool> done) = 0;
-  // Stores it durably, and replicates it.
+  // Stores it durably, and replicates it. The session id 0 stands for all sessions of the person.
   virtual void EndSession(const Access& access, int64_t keep_until_s, const std::string& address,
                           Done<absl::Status> done) = 0;
+  // InvalidArgument means that the person may not have this key.
+  virtual void RecordPersonalKey(const std::string& person, const PersonalKey& key, const std::string& address,
+                                 Done<absl::Status> done) = 0;
+  // Returns this month's usage over all keys as JSON, or "" if it cannot be read now.
+  virtual void ReadUsage(const std::string& person, Done<std::string> done) = 0;
   virtual void Report(Event event, const std::string& person, const std::string& detail) = 0;
 };
 

@@ -19,8 +19,11 @@ absl::StatusOr<Form> Form::Parse(std::string_view text) {
     std::string encoded(parameter.value.value_or(""));
     std::ranges::replace(encoded, '+', ' ');
     std::string value;
-    if (!http::PercentDecode(encoded, value) ||
-        (!value.empty() && !form.values_.emplace(parameter.name, value).second)) {
+    const bool decoded = http::PercentDecode(encoded, value);
+    const bool repeated = decoded && !value.empty() && !form.values_.emplace(parameter.name, value).second;
+    if (repeated && parameter.name == "resource") {
+      form.values_["resource"] += " " + value;
+    } else if (repeated || !decoded) {
       return InvalidArgument("The parameter '" + std::string(parameter.name.substr(0, 32)) +
                              "' must occur once, and be percent-encoded.");
     }

@@ -14,7 +14,7 @@ class Form {
  public:
   static absl::StatusOr<Form> Parse(std::string_view text);
 
-  // "": it is missing.
+  // "": it is missing. RFC 8707 lets `resource` repeat, and its values are joined by spaces.
   std::string operator[](std::string_view name) const;
 
  private:

@@ -5,10 +5,31 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
 #include "shared/base/status.h"
 #include "shared/http/message.h"
 
 namespace aurora::signin {
+namespace {
+
+absl::StatusOr<std::string> ParseOneResource(const Settings& settings, std::string_view url) {
+  constexpr std::string_view kServers = "/mcp/";
+  const std::string& origin = settings.public_url;
+  if (http::EqualsIgnoreCase(url.substr(0, origin.size()), origin)) {
+    std::string_view path = url.substr(origin.size());
+    path.remove_suffix(path.ends_with('/') ? 1 : 0);
+    const auto of_name = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; };
+    if (path.empty() || path == "/mcp" ||
+        (path.starts_with(kServers) && path != kServers && path.size() <= 64 &&
+         std::ranges::all_of(path.substr(kServers.size()), of_name))) {
+      return std::string(path);
+    }
+  }
+  return InvalidArgument("resource is '" + std::string(url.substr(0, 100)) + "'. Allowed are " + origin +
+                         ", its /mcp and its /mcp/NAME.");
+}
+
+}  // namespace
 
 void Grant::TakeIdpTokens(const UpstreamTokens& tokens, const Policy& policy) {
   idp_refresh_token = tokens.refresh_token.empty() ? idp_refresh_token : tokens.refresh_token;
@@ -52,21 +73,17 @@ Response IssueTokens(const Context& context, Grant grant, Product product, int64
   return JsonResponse(200, openid::ToText(body));
 }
 
-absl::StatusOr<std::string> ParseResource(const Settings& settings, std::string_view url) {
-  constexpr std::string_view kServers = "/mcp/";
-  const std::string& origin = settings.public_url;
-  if (http::EqualsIgnoreCase(url.substr(0, origin.size()), origin)) {
-    std::string_view path = url.substr(origin.size());
-    path.remove_suffix(path.ends_with('/') ? 1 : 0);
-    const auto of_name = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; };
-    if (path.empty() || path == "/mcp" ||
-        (path.starts_with(kServers) && path != kServers && path.size() <= 64 &&
-         std::ranges::all_of(path.substr(kServers.size()), of_name))) {
-      return std::string(path);
+absl::StatusOr<std::string> ParseResource(const Settings& settings, std::string_view urls) {
+  std::string narrowest;
+  for (const absl::string_view url : absl::StrSplit(Absl(urls), ' ')) {
+    AURORA_ASSIGN_OR_RETURN(const std::string path, ParseOneResource(settings, Std(url)));
+    if (ResourceCovers(narrowest, path)) {
+      narrowest = path;
+    } else if (!ResourceCovers(path, narrowest)) {
+      return InvalidArgument("resource names two MCP servers. Name one, or " + settings.public_url + "/mcp for all.");
     }
   }
-  return InvalidArgument("resource is '" + std::string(url.substr(0, 100)) + "'. Allowed are " + origin +
-                         ", its /mcp and its /mcp/NAME.");
+  return narrowest;
 }
 
 }  // namespace aurora::signin

@@ -35,11 +35,12 @@ struct Grant {
   std::string idp_refresh_token;
   int64_t upstream_expires_s = 0;  // of access.upstream_token; 0: unknown
   RelayClient relay;
-  int64_t groups_unread_s = 0;  // since when the provider issues tokens whose claims cannot be read; 0: they can
+  int64_t groups_unread_s = 0;        // since when the provider issues tokens whose claims cannot be read; 0: they can
+  uint64_t groups_need_id_token = 0;  // 1: the groups came in the ID token, and the user info has never had them
 
   static void Fields(auto& self, auto& field) {
     field(self.access, self.subject, self.name, self.ends_s, self.confirmed_s, self.counter, self.idp_refresh_token,
-          self.upstream_expires_s, self.relay, self.groups_unread_s);
+          self.upstream_expires_s, self.relay, self.groups_unread_s, self.groups_need_id_token);
   }
   void TakeIdpTokens(const UpstreamTokens& tokens, const Policy& policy);
   void TakeRelayTokens(const UpstreamTokens& tokens);
@@ -52,7 +53,7 @@ Response IssueTokens(const Context& context, Grant grant, Product product, int64
 inline Response InvalidGrant(std::string_view description) {
   return ErrorResponse(400, "invalid_grant", description);
 }
-// Turns the parameter of RFC 8707 into Access::resource.
-absl::StatusOr<std::string> ParseResource(const Settings& settings, std::string_view url);
+// Turns the parameter of RFC 8707 into Access::resource. Of several values the narrowest counts.
+absl::StatusOr<std::string> ParseResource(const Settings& settings, std::string_view urls);
 
 }  // namespace aurora::signin

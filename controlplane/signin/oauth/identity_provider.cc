@@ -43,6 +43,14 @@ bool IsNamedByUnverifiedEmail(const Settings& settings, const nlohmann::json& cl
   return named && verified != claims.end() && (*verified == false || *verified == "false");
 }
 
+// The page /key needs no refresh token, but it does need parameters such as Auth0's `organization`.
+bool SendsParameter(IdentityProvider::Prompt prompt, std::string_view name) {
+  if (name == "prompt" || name == "access_type" || name == "approval_prompt") {
+    return prompt == IdentityProvider::Prompt::kOfflineAccess;
+  }
+  return name != "max_age" || prompt != IdentityProvider::Prompt::kFreshLogin;
+}
+
 }  // namespace
 
 absl::StatusOr<Account> AccountOf(const Settings& settings, const openid::Claims& claims) {
@@ -80,7 +88,25 @@ IdentityProvider::Result IdentityProvider::ResultOf(const openid::Login& login) 
   if (!login.claims.ok()) {
     return {login.tokens, login.claims.status()};
   }
-  return {login.tokens, AccountOf(context_.settings, *login.claims), *login.claims};
+  return {login.tokens, AccountOf(context_.settings, *login.claims), *login.claims, login.id_token_has_groups};
+}
+
+IdentityProvider::Result IdentityProvider::ExpectGroupsInIdToken(Result refresh) const {
+  if (!refresh.claims.has_value() || !refresh.tokens.has_value() || !refresh.tokens->id_token.empty()) {
+    return refresh;
+  }
+  const std::string& claim = context_.settings.groups_claim;
+  if (context_.settings.groups.empty() || refresh.claims->all().contains(claim) ||
+      !refresh.claims->Texts(claim).empty()) {
+    return refresh;
+  }
+
+  if (!context_.settings.require_verified_email ||
+      !IsNamedByUnverifiedEmail(context_.settings, refresh.claims->all())) {
+    refresh.account = Unavailable("The identity provider has sent no ID token, and its user info lacks the claim '" +
+                                  claim + "'. A session keeps its group for 12 hours; add the claim to the user info.");
+  }
+  return refresh;
 }
 
 std::string IdentityProvider::Scopes(const openid::Discovery& provider, Prompt prompt) const {
@@ -108,10 +134,10 @@ void IdentityProvider::AuthorizeUrl(const openid::Attempt& attempt, Prompt promp
     }
     std::string url =
         openid::AuthorizeUrl(*provider, {context_.settings.client_id, ""}, Scopes(*provider, prompt), attempt);
-    if (prompt == Prompt::kOfflineAccess) {
-      for (const std::string_view parameter : context_.settings.parameters) {
-        const size_t equals = parameter.find('=');
-        url = WithQuery(url, http::EncodeForm({{parameter.substr(0, equals), parameter.substr(equals + 1)}}));
+    for (const std::string_view parameter : context_.settings.parameters) {
+      const std::string_view name = parameter.substr(0, parameter.find('='));
+      if (SendsParameter(prompt, name)) {
+        url = WithQuery(url, http::EncodeForm({{name, parameter.substr(name.size() + 1)}}));
       }
     }
     done(prompt == Prompt::kFreshLogin ? WithQuery(url, "prompt=login&max_age=60") : url);

@@ -29,6 +29,7 @@ class IdentityProvider {
     std::optional<UpstreamTokens> tokens;
     absl::StatusOr<Account> account;
     std::optional<openid::Claims> claims = {};
+    bool id_token_has_groups = false;
   };
   enum class Prompt : uint8_t { kNone, kOfflineAccess, kFreshLogin };
 
@@ -38,6 +39,8 @@ class IdentityProvider {
   void AuthorizeUrl(const openid::Attempt& attempt, Prompt prompt, const Done<absl::StatusOr<std::string>>& done);
   void Redeem(const openid::Attempt& attempt, const std::string& code, const Done<Result>& done);
   void Refresh(const std::string& refresh_token, const Done<Result>& done);
+  // For a session whose groups have only come in ID tokens: without one, they are unknown instead of empty.
+  Result ExpectGroupsInIdToken(Result refresh) const;
   // Reports an outage to the refreshes that have waited too long.
   void Tick();
 

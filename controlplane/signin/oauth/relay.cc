@@ -152,13 +152,19 @@ void Relay::Register(const std::string& url, const Setup& setup, const Done<absl
   });
 }
 
+// Entra ID takes the audience from the scope, and rejects the parameter. Its path is the same on all of its hosts.
+std::string Relay::Resource(const RelayClient& client) const {
+  const bool is_entra = UrlOf(client.token_url).path.ends_with("/oauth2/v2.0/token");
+  return is_entra ? "" : server_.url.substr(0, server_.url.find('?'));
+}
+
 std::string Relay::AuthorizeUrl(const Setup& setup, const openid::Attempt& attempt) const {
   return WithQuery(setup.authorization_url, http::EncodeForm({{"response_type", "code"},
                                                               {"client_id", setup.client.id},
                                                               {"redirect_uri", attempt.redirect_uri},
                                                               {"scope", setup.scope},
                                                               {"state", attempt.state},
-                                                              {"resource", Resource()},
+                                                              {"resource", Resource(setup.client)},
                                                               {"code_challenge", openid::ChallengeOf(attempt.verifier)},
                                                               {"code_challenge_method", "S256"}}));
 }
@@ -181,8 +187,8 @@ void Relay::RequestTokens(const RelayClient& client, const std::string& form,
   };
   const auto token_client = std::make_shared<openid::TokenClient>(
       openid::TokenClient{Who(), client.token_url, "", client.id, crypto::Secret(secret), {client.auth_method}});
-  openid::RequestTokens(context_.IoWith(fetch), token_client, form + "&" + http::EncodeForm({{"resource", Resource()}}),
-                        done);
+  const std::string resource = http::EncodeForm({{"resource", Resource(client)}});
+  openid::RequestTokens(context_.IoWith(fetch), token_client, resource.empty() ? form : form + "&" + resource, done);
 }
 
 }  // namespace aurora::signin

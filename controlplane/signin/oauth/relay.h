@@ -36,7 +36,7 @@ class Relay {
 
  private:
   std::string Who() const { return "The authorization server of MCP server '" + server_.name + "'"; }
-  std::string Resource() const { return server_.url.substr(0, server_.url.find('?')); }
+  std::string Resource(const RelayClient& client) const;
   bool MayCall(const std::string& url) const;
   void Call(const std::string& url, const std::string& body, const std::string& authorization,
             const Done<HttpReply>& done) const;

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "controlplane/signin/oauth/pages.h"
+#include "controlplane/signin/oauth/portal.h"
 #include "shared/base/status.h"
 #include "shared/http/url.h"
 
@@ -50,6 +51,12 @@ const Server::Route* Server::FindRoute(std::string_view method, std::string_view
             [](Server& s, const Call& call) { s.token_endpoint_.Introspect(call); }},
       Route{"POST", "/oauth/revoke", kProgram, kNone,
             [](Server& s, const Call& call) { s.token_endpoint_.Revoke(call); }},
+      Route{"GET", "/oauth/account/usage", kProgram, kNone,
+            [](Server& s, const Call& call) { ShowOwnUsage(s.context_, call); }},
+      Route{"GET", "/oauth/account/keys", kProgram, kNone,
+            [](Server& s, const Call& call) { ListPersonalKeys(s.context_, call); }},
+      Route{"POST", "/oauth/account/revoke", kProgram, kNone,
+            [](Server& s, const Call& call) { RevokePersonalKeys(s.context_, call); }},
   };
   const auto* const found = std::ranges::find_if(kRoutes, [&](const Route& route) {
     return route.method == method && (route.path.ends_with('/') ? path.starts_with(route.path) : path == route.path);

@@ -82,8 +82,9 @@ void Sessions::Rotate(const Grant& grant, const Policy& policy) {
   } else if (grant.access.upstream_url != (policy.relay.has_value() ? policy.relay->url : "")) {
     Reject(grant, "The settings of the MCP server have changed.");
   } else if (!grant.idp_refresh_token.empty()) {
-    idp_.Refresh(grant.idp_refresh_token,
-                 [=, this](const IdentityProvider::Result& result) { OnAccount(grant, policy, result); });
+    idp_.Refresh(grant.idp_refresh_token, [=, this](const IdentityProvider::Result& result) {
+      OnAccount(grant, policy, grant.groups_need_id_token != 0 ? idp_.ExpectGroupsInIdToken(result) : result);
+    });
   } else if (policy.exchanges && !grant.access.resource.empty() && context_.now_s() >= grant.upstream_expires_s) {
     Reject(grant, "The identity provider's token has expired, and it has issued no refresh token.");
   } else {
@@ -108,6 +109,7 @@ void Sessions::OnAccount(Grant grant, const Policy& policy, const IdentityProvid
   } else if (account.ok()) {
     grant.access.groups = account->groups;
     grant.groups_unread_s = 0;
+    grant.groups_need_id_token = result.id_token_has_groups ? grant.groups_need_id_token : 0;
     context_.driver.Report(Event::kRefreshed, grant.access.person, "");
     RefreshRelay(grant, policy, context_.settings.token_lifetime_s);
   } else if (absl::IsPermissionDenied(account.status()) || unread_too_long) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "controlplane/signin/oauth/portal.h"
 #include "shared/base/status.h"
 #include "shared/crypto/sha256.h"
 #include "shared/signin/person.h"
@@ -102,12 +103,14 @@ void TokenEndpoint::Redeem(const Flow& flow, const Call& call) {
     } else if (std::exchange(same->step, Step::kRedeemed) == Step::kRedeemed) {
       sessions_.EndAfterReuse(same->grant, "code", call);
     } else {
-      const Settings& settings = context_.settings;
       const bool key = same->product == Product::kPersonalKey;
       context_.driver.Report(Event::kSignedIn, same->grant.access.person,
                              (key ? "a personal key" : same->client_name) + ", from " + call.request.address);
-      call.respond(IssueTokens(context_, same->grant, same->product,
-                               key ? settings.personal_key_lifetime_s : settings.token_lifetime_s));
+      if (key) {
+        IssuePersonalKey(context_, same->grant, call);
+      } else {
+        call.respond(IssueTokens(context_, same->grant, same->product, context_.settings.token_lifetime_s));
+      }
     }
   });
 }
@@ -149,6 +152,8 @@ void TokenEndpoint::Check(const Grant& grant, const Call& call, const Done<Polic
                             next](const absl::StatusOr<Policy>& policy) {
       if (!policy.ok()) {
         respond(TryAgain(Std(policy.status().message())));
+      } else if (policy->blocked) {
+        respond(InvalidGrant(kPersonBlocked));
       } else if (policy->sign_out.Ends(session)) {
         respond(InvalidGrant("This session has been signed out. Sign in again."));
       } else {
@@ -171,7 +176,8 @@ void TokenEndpoint::Introspect(const Call& call) const {
   }
   const auto on_policy = [state, session = access->session,
                           respond = call.respond](const absl::StatusOr<Policy>& policy) {
-    respond(policy.ok() ? state(!policy->sign_out.Ends(session)) : TryAgain(Std(policy.status().message())));
+    respond(policy.ok() ? state(!policy->blocked && !policy->sign_out.Ends(session))
+                        : TryAgain(Std(policy.status().message())));
   };
   context_.driver.ReadPolicy(access->person, "", on_policy);
 }

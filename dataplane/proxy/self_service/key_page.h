@@ -1,5 +1,5 @@
-// The page at /key, which shows GET /v1/key, /v1/key/usage and /v1/models for a key that the user pastes.
-// Thread: any. Always: the page loads nothing else, and keeps the key only in its input field.
+// The developer's portal at /key, for a pasted key or a person who signs in. Source: docs/keys.md#self-service.
+// Thread: any. Always: the page loads nothing else, and keeps keys and tokens only in its memory.
 #pragma once
 
 #include <string_view>

@@ -28,7 +28,7 @@ constexpr Setting kSignIn[] = {
      "Scopes to request; unset: `openid`, and those of `email`, `profile`, `groups` and `offline_access` that the "
      "identity provider lists"},
     {"server.oauth.parameters", OfKind(Kind::kStrings), "prompt=consent", STORE(parameters, std::move(v.list)),
-     "Parameters, as `NAME=VALUE`, that make the identity provider issue a refresh token"},
+     "Parameters for the identity provider, as `NAME=VALUE`; `/key` omits `prompt` and `access_type`"},
     {"server.oauth.token_lifetime", Lifetime(1, 1), "1h", STORE(token_lifetime, v.duration),
      "Lifetime of an access token, within which a disabled account takes effect"},
     {"server.oauth.session_lifetime", Lifetime(1, 2160), "30d", STORE(session_lifetime, v.duration),

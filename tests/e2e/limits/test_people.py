@@ -234,7 +234,7 @@ def test_the_page_shows_a_pasted_key_as_text(alone, browser):
 
     def shows_the_spend():  # on a busy machine the query of the usage may time out
         browser.click("button")
-        browser.see("section[aria-label=Models]", 30)
+        browser.see("section[aria-label^=Spend]", 30)
         return "Spend in the last 31 days: $0.50" in browser.text()
 
     until(shows_the_spend, browser.text, 60)

@@ -49,6 +49,7 @@ class Provider(Upstream):
     wrong_grant = ("invalid_grant", "The grant is invalid or expired.", 400)
     groups_claim = "groups"
     rotates = False
+    key_id: str | None = None  # of the client's key
 
     def __init__(self) -> None:
         self.key = rsa.generate_private_key(65537, 2048)
@@ -80,6 +81,7 @@ class Provider(Upstream):
             "/token": lambda: self.token(self.authenticate(form, credential), form),
             "/userinfo": lambda: self.user_info(self.grants[credential]),
         }
+        pages["/oauth2/v2.0/token"] = pages["/token"]
         try:
             connection.answer(json.dumps(pages.get(target.path, dict)()), 200 if target.path in pages else 404)
         except Rejection as rejection:
@@ -142,6 +144,7 @@ class Provider(Upstream):
         signed, claims = token.rpartition(".")[0].encode(), json.loads(part_of(token, 1))
         self.certificate.public_key().verify(part_of(token, 2), signed, padding.PKCS1v15(), hashes.SHA256())
         assert form["client_assertion_type"] == "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
+        assert json.loads(part_of(token, 0)).get("kid") == self.key_id
         fresh = (
             claims["jti"] not in self.assertions and len(claims["jti"]) <= 64 and 0 < claims["exp"] - time.time() <= 300
         )
@@ -193,7 +196,12 @@ class Entra(Provider):
     wrong_client = ("invalid_client", "AADSTS7000215: Invalid client secret provided.\r\nTrace ID: 1", 401)
     api = "api://DEVELOPERS_ID/use"
 
+    def reject_resource(self, parameters: Form) -> None:
+        if "resource" in parameters:
+            raise Rejection("invalid_request", "AADSTS901002: The 'resource' request parameter is not supported.")
+
     def check_request(self, query: Form) -> None:
+        self.reject_resource(query)
         if query.get("prompt") == "consent":  # in a tenant whose users may not consent
             raise Rejection("access_denied", "AADSTS90094: Admin consent is required.")
         super().check_request(query | {"scope": query["scope"].replace(self.api, "")})
@@ -205,6 +213,7 @@ class Entra(Provider):
         return super().check_assertion(form)
 
     def token(self, client: str, form: Form) -> Json:
+        self.reject_resource(form)
         for_api = self.api in self.grants.get(form.get("assertion", form.get("refresh_token", "")), {}).get("scope", "")
         if form.get("requested_token_use") == "on_behalf_of":
             if not for_api:

@@ -201,3 +201,48 @@ def test_after_a_sign_out_the_token_command_asks_for_a_login(start, tmp_path, ki
     assert in_browser(Visitor("ann"), login, machine.env)[0] == 0
     site.node.kill("controlplane")
     assert site.node.chat(machine.token()).status == 200
+
+
+@pytest.mark.parametrize("in_user_info", [False, True])
+def test_a_refresh_without_an_id_token_loses_only_groups_that_the_user_info_had(start, in_user_info):
+    site = start("Auth0")
+    tokens, issue = site.sign_in("ann"), site.idp.token
+    site.idp.token = lambda *request: issue(*request) | {"id_token": ""}
+    site.idp.more_claims = {site.idp.groups_claim: site.idp.groups} if in_user_info else {}
+    tokens = site.refreshed(tokens)
+    assert site.node.chat(tokens["access_token"]).status == 200
+    site.idp.more_claims = {}
+    assert site.refresh(tokens).status_code == (400 if in_user_info else 200)
+
+
+def test_auth0_gets_its_parameters_and_key_id_and_can_demand_a_second_factor(start, pem):
+    site = start("Auth0", f"kid: key-2\n{pem}", AURORA_SERVER_OAUTH_PARAMETERS="prompt=consent,organization=org_1")
+    register_key(site.idp, pem)
+    site.idp.key_id = "key-2"
+    site.sign_in("ann", client_id="aurora-web", redirect_uri=f"{site.url}/key")
+    assert {(sent.get("organization"), sent.get("prompt")) for sent in site.idp.grants.values()} == {("org_1", None)}
+
+    tokens = site.sign_in("ann")
+    site.idp.assigned, site.idp.wrong_grant = False, ("mfa_required", "Multifactor authentication required", 403)
+    assert site.refresh(tokens).json()["error"] == "invalid_grant"
+
+
+def test_a_resource_may_be_repeated(start):
+    site = start("Google")
+    wiki = f"{site.url}/mcp/wiki"
+    url, verifier = site.begin(resource=wiki)
+    assert "two MCP servers" in Visitor("ann").visit(f"{url}&resource={site.url}/mcp/other")
+    code = query_of(Visitor("ann").visit(f"{url}&resource={wiki}/"))["code"]
+    form = {"grant_type": "authorization_code", "code": code, "code_verifier": verifier, "resource": [wiki, wiki]}
+    tokens = site.refreshed(site.post("token", **form).json(), resource=[site.url, wiki])
+    assert b"only for /mcp/wiki" in site.node.chat(tokens["access_token"]).body
+
+
+def test_a_relayed_server_at_entra_gets_no_resource(start, stack):
+    site, entra = start("Google"), PROVIDERS["Entra ID"]()
+    stack.callback(entra.stop)
+    entra.redirects = {"aurora": f"{site.url}/oauth/callback/wiki"}
+    spec = {"authorization_url": f"{entra.url}/authorize", "token_url": f"{entra.url}/oauth2/v2.0/token"}
+    spec |= {"url": entra.url, "as_person": "relay", "client_id": "aurora", "oauth_scope": "offline_access"}
+    assert site.put_server(**spec, secret=SECRET).status < 300
+    assert site.refreshed(site.sign_in("ann", resource=f"{site.url}/mcp/wiki"))["expires_in"] > 3000

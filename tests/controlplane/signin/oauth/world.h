@@ -141,6 +141,14 @@ struct World {
       ended.insert(std::ranges::lower_bound(ended, access.session.id), access.session.id);
       Post([done] { done(absl::OkStatus()); });
     }
+    void RecordPersonalKey(const std::string& /*person*/, const PersonalKey& key, const std::string& /*address*/,
+                           Done<absl::Status> done) override {
+      w.policy.personal_keys.push_back(key);
+      Post([done] { done(absl::OkStatus()); });
+    }
+    void ReadUsage(const std::string& /*person*/, Done<std::string> done) override {
+      Post([done] { done("{}"); });
+    }
     void Report(Event /*event*/, const std::string& /*person*/, const std::string& /*detail*/) override {}
     bool up() const { return server != nullptr && frozen_until_ms <= w.now_ms; }
 

@@ -1,0 +1,129 @@
+"""The portal at /key: what a developer sees when they are blocked, and how they manage personal keys.
+
+With PORTAL_SCREENSHOTS=FOLDER, the page is saved there in both themes and at the width of a phone.
+"""
+
+import os
+
+import pytest
+from support.node import until
+from support.released import admin
+from support.sign_in import Visitor, direct, query_of, running_company
+
+from developer.team import approve
+
+
+@pytest.fixture(scope="module")
+def company():
+    with running_company(("n1", "n2"), AURORA_SERVER_OAUTH_PERSONAL_KEY_LIFETIME="7d") as own:
+        own.ctl("pricing", "set", "demo", "--input", "9000", "--output", "9000")
+        for path, limit in (("/eng/*", 12), ("/eng", 500)):
+            admin(own.nodes[0], "PUT", f"budgets/path:{path}@month?wait=all", {"limit_usd": limit})
+        yield own
+
+
+def on_page(company):
+    return {"client_id": "aurora-web", "redirect_uri": f"{company.url}/key"}
+
+
+def create(company, person, name=""):
+    return company.post("token", **company.code(person, **on_page(company), scope="personal_key"), name=name)
+
+
+def call(company, path, token, **form):
+    headers = {"authorization": f"Bearer {token}"}
+    return direct().request("POST" if form else "GET", f"{company.url}/{path}", data=form, headers=headers, timeout=40)
+
+
+def await_rejected(company, token):
+    until(lambda: all(node.models(token).status == 401 for node in company.nodes), "the token is rejected")
+
+
+def open_portal(company, browser, person):
+    browser.open()
+    browser.goto(f"{company.url}/key")
+    browser.click("text=Sign in with your company account")
+    approve(browser, person, "section[aria-label='Personal keys']")
+
+
+def check_looks(browser, name):
+    for theme, width in (("dark", 390), ("dark", 1280), ("light", 1280)):
+        browser.call("emulateMedia", {"colorScheme": theme})
+        browser.call("setViewportSize", {"width": width, "height": 860})
+        assert browser.send(axe=True) == [] and browser.evaluate("document.documentElement.scrollWidth") <= width
+        if folder := os.environ.get("PORTAL_SCREENSHOTS"):
+            browser.screenshot(f"{folder}/{name}-{theme}-{width}.png")
+
+
+def test_one_click_shows_why_a_developer_is_blocked_and_which_key_spent_it(company, browser):
+    node, own = company.nodes[0], create(company, "ann", "Cursor").json()
+    spec = {"name": "<b>batch</b>", "user_path": "/eng", "owner": "ann@example.com"}
+    batch = admin(node, "POST", "auth-keys?wait=all", spec)["value"]
+    colleague = company.sign_in("bob")["access_token"]
+    assert node.chat(colleague).status == node.chat(own["access_token"]).status == 200
+    assert node.chat(colleague, model="of-bob").status == 404
+    until(lambda: node.chat(batch, text="word " * 200).status == 429, "the budget is used up", 30)
+
+    def usage():
+        read = call(company, "oauth/account/usage", own["page_token"]).json()
+        return read.get("failures") and read["total"]["errors"] and read
+
+    total = until(usage, "the rejection is logged", 30)["total"]["cost_usd"]
+    assert total == admin(node, "GET", "usage/summary?user_path=/eng/ann@example.com")["total"]["cost_usd"]
+    open_portal(company, browser, "ann")
+    browser.see(".notice:has-text('Your requests are blocked'):has-text('Your budget')")
+    browser.see("section[aria-label='Recent failures']:has-text('budget')")
+    assert f"Spend this month: ${total:.2f}" in browser.text() and "<b>batch</b>" in browser.text()
+    assert "of-bob" not in browser.text()
+    check_looks(browser, "blocked")
+
+    browser.goto(f"{company.url}/key")
+    browser.fill("#key", own["access_token"])
+    browser.press("Enter")
+    browser.see("section[aria-label^='Spend in']")
+    assert "batch" not in browser.text() and "Cursor" not in browser.text()
+    check_looks(browser, "pasted")
+
+
+def test_a_person_names_and_revokes_personal_keys(company, browser):
+    other = create(company, "cy", "Gemini CLI").json()["access_token"]
+    open_portal(company, browser, "cy")
+    browser.fill("[aria-label='Name of the new key']", "<i>laptop</i>")
+    browser.click("text=Create a personal key")
+    approve(browser, "cy", "tr:has-text('<i>laptop</i>')")
+    key = browser.text("pre:text-matches('^aurora_')")
+    assert company.nodes[1].chat(key).status == 200
+    check_looks(browser, "created")
+
+    browser.click("tr:has-text('laptop') button")
+    browser.click("text=Confirm")
+    await_rejected(company, key)
+    browser.gone("tr:has-text('laptop')")
+    assert company.nodes[1].chat(other).status == 200
+    browser.click("button:text('Revoke all')")
+    browser.click("text=Confirm")
+    await_rejected(company, other)
+
+
+def test_only_the_owners_page_manages_a_bounded_list(company):
+    first, *_ = (create(company, "dee").json() for _ in range(20))
+    assert "Revoke one first" in create(company, "dee").text
+    one = call(company, "oauth/account/keys", first["page_token"]).json()["data"][0]["id"]
+    for token in (first["access_token"], company.sign_in("dee")["access_token"], "wrong"):
+        for path, form in (("keys", {}), ("usage", {}), ("revoke", {"id": "all"})):
+            assert call(company, f"oauth/account/{path}", token, **form).status_code == 401
+
+    colleague = company.sign_in("eve", **on_page(company))["access_token"]
+    assert call(company, "oauth/account/revoke", colleague, id=one).status_code == 404
+    assert call(company, "oauth/account/revoke", first["page_token"], id=one).status_code == 200
+    assert "key.name" in create(company, "dee", "x" * 201).text
+    assert create(company, "dee").json()["listed"]
+
+
+def test_a_blocked_person_is_told_so_and_gets_no_token(company):
+    session = company.sign_in("fay")
+    admin(company.nodes[0], "PUT", "people/fay@example.com/block", {"reason": "left"})
+    assert "has blocked" in company.refresh(session).text
+    assert "has blocked" in query_of(Visitor("fay").visit(company.begin()[0]))["error_description"]
+    admin(company.nodes[0], "DELETE", "people/fay@example.com/block?wait=all")
+    assert company.refresh(session).status_code == 400 and create(company, "fay").status_code == 200
