@@ -227,7 +227,7 @@ def test_a_restart_applies_an_edited_policy_and_keeps_other_edits(service: Split
     restart(service, alias("a") + alias("b") + key)
     secret = Path(service.state, "keys/app.key").read_text()
     service.ctl("aliases", "delete", "b", "--yes")
-    service.ctl("aliases", "set", "own", "--targets", "demo/demo")
+    service.ctl("aliases", "set", "own", "--targets", '[{"model": "demo/demo"}]')
     service.ctl("keys", "disable", "app")
 
     restart(service, "[cache]\nttl = '9s'\n# a comment\n" + key + alias("b") + alias("a"))
