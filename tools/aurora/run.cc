@@ -84,17 +84,19 @@ class Start {
       supervisor_.Start({"dataplane"});
     }
     const absl::StatusOr<std::string> key = Serves() ? FirstKey(gateway_) : Unavailable("not ready");
-    if (key.ok()) {
+    const bool is_overdue = uv::Loop::Now() - began_ > kReadyWithin;
+    // A leaf without a hub serves, although it cannot list keys.
+    if (key.ok() || (is_overdue && Serves())) {
       look_.Stop();
       if (!gateway_.demo_listen.empty()) {
         PriceDemoModel(gateway_);
         AddDemoMcpServer(gateway_);
       }
-      Say(*key);
+      Say(key.value_or(""));
       if (!HasProvider(gateway_)) {
         std::fputs(kNoProvider, stderr);
       }
-    } else if (!late_ && uv::Loop::Now() - began_ > kReadyWithin) {
+    } else if (!late_ && is_overdue) {
       late_ = true;
       std::fprintf(stderr, "aurora: still not serving (%s); AURORA_LOG_LEVEL=info shows more\n",
                    std::string(key.status().message()).c_str());

@@ -7,6 +7,7 @@
 #include "controlplane/cluster/node_db/election_thread.h"
 #include "controlplane/gossip/driver/address.h"
 #include "controlplane/gossip/wire/address.h"
+#include "shared/config/stored/cluster_dir.h"
 #include "shared/log/log.h"
 
 namespace aurora::cluster {
@@ -229,11 +230,15 @@ void GossipWatch::OnGossipRefused(const gossip::PeerRefused& refused) {
 
 void GossipWatch::OnDroppingSeeds(const std::vector<std::string>& seeds) {
   const std::vector<std::string> before = std::exchange(seed_troubles_, {});
+  const char* const remedy =
+      config::HasOwnCa(*node_.deps.config)
+          ? "it has other keys, as after --replace-keys; restart the node that lacks the cluster's keys with a new "
+            "invitation"
+          : "use its cluster.label and cluster.gossip_keys (its log shows which one differs), or correct "
+            "cluster.seed_nodes";
   for (const std::string& seed : seeds) {
-    const std::string& text = seed_troubles_.emplace_back(
-        "the seed " + seed +
-        " accepts the connection but drops the exchange: use its cluster.label and cluster.gossip_keys "
-        "(its log shows which one differs), or correct cluster.seed_nodes");
+    const std::string& text =
+        seed_troubles_.emplace_back("the seed " + seed + " accepts the connection but drops the exchange: " + remedy);
     if (std::find(before.begin(), before.end(), text) == before.end()) {
       node_.Tell(true, "gossip_seed_drops", text);
     }

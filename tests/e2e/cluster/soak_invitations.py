@@ -129,6 +129,7 @@ def test_the_ca_and_the_delivered_keys_are_replaced() -> None:
             machine.invite()
 
         lost.start()
+        until(lambda: "with a new invitation" in lost.log.read_text(), lost.log.read_text, 60)
         until(lambda: "is rejected" in m1.log.read_text(), "the old keys are rejected", 60)
         await_healthy(m1, m2, m3)
 
