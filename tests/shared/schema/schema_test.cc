@@ -41,7 +41,7 @@ TEST_CASE("both files are created once and open again for writing and reading") 
   }
 }
 
-TEST_CASE("usage has a column for every field of UsageEntry") {
+TEST_CASE("usage has a column for every field of UsageEntry that is not derived") {
   const testing::TempDir dir;
   auto db = OpenTrafficForWrite(dir.Path("traffic.db"));
   REQUIRE(db.ok());
@@ -49,6 +49,9 @@ TEST_CASE("usage has a column for every field of UsageEntry") {
   const auto* descriptor = v1::UsageEntry::descriptor();
   for (int i = 0; i < descriptor->field_count(); ++i) {
     const std::string name = descriptor->field(i)->name();
+    if (name == "team" || name == "person" || name == "rescued_by") {
+      continue;  // These are computed when a row is read.
+    }
     INFO(name);
     CHECK(columns.count(name == "started_at"    ? "started_at_us"
                         : name == "attempt_log" ? "earlier_attempts"
