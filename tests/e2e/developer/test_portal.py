@@ -16,7 +16,7 @@ from developer.team import approve
 @pytest.fixture(scope="module")
 def company():
     with running_company(("n1", "n2"), AURORA_SERVER_OAUTH_PERSONAL_KEY_LIFETIME="7d") as own:
-        own.ctl("pricing", "set", "demo", "--input", "9000", "--output", "9000")
+        own.ctl("pricing", "set", "demo", "--input", "1500", "--output", "1500")
         for path, limit in (("/eng/*", 12), ("/eng", 500)):
             admin(own.nodes[0], "PUT", f"budgets/path:{path}@month?wait=all", {"limit_usd": limit})
         yield own
@@ -71,7 +71,7 @@ def test_one_click_shows_why_a_developer_is_blocked_and_which_key_spent_it(compa
     total = until(usage, "the rejection is logged", 30)["total"]["cost_usd"]
     assert total == admin(node, "GET", "usage/summary?user_path=/eng/ann@example.com")["total"]["cost_usd"]
     open_portal(company, browser, "ann")
-    browser.see(".notice.bad:has-text('Your budget')")
+    until(lambda: browser.count(".notice.bad") and "Your budget" in browser.text(".notice"), browser.text, 15)
     browser.see("section[aria-label='Recent failures']:has-text('budget')")
     assert f"Spend this month: ${total:.2f}" in browser.text() and "<b>batch</b>" in browser.text()
     assert "of-bob" not in browser.text()

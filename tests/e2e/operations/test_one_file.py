@@ -1,4 +1,4 @@
-"""One file starts a gateway: its forms, `aurora init`, and what restarts, edits and further nodes do with its policy."""
+"""One file starts a gateway: its forms, `aurora init`, and what restarts, edits and further nodes do with it."""
 
 from __future__ import annotations
 
@@ -228,7 +228,7 @@ def test_a_restart_applies_an_edited_policy_and_keeps_other_edits(service: Split
     secret = Path(service.state, "keys/app.key").read_text()
     service.ctl("aliases", "delete", "b", "--yes")
     service.ctl("aliases", "set", "own", "--targets", '[{"model": "demo/demo"}]')
-    service.ctl("keys", "disable", "app")
+    service.ctl("keys", "update", "app", "--enabled=false")
 
     restart(service, "[cache]\nttl = '9s'\n# a comment\n" + key + alias("b") + alias("a"))
     assert aliases(service) == {"a", "own"}
@@ -241,7 +241,7 @@ def test_a_restart_applies_an_edited_policy_and_keeps_other_edits(service: Split
 
     restart(service, alias("c") + key)
     assert aliases(service) == {"c", "own"} and not service.serves(secret)
-    service.ctl("keys", "enable", "app")
+    service.ctl("keys", "update", "app", "--enabled=true")
     until(lambda: service.serves(secret), "the key has kept its secret")
 
 
