@@ -4,8 +4,12 @@
 
 namespace aurora::startup_policy {
 
+bool ArrivesLate(const Situation& situation) {
+  return situation.standing == Standing::kJoiner || (situation.previous.documents.empty() && situation.has_file_policy);
+}
+
 Action Decide(const Situation& situation) {
-  if (situation.standing == Standing::kJoiner) {
+  if (ArrivesLate(situation)) {
     return Action::kReport;
   }
 

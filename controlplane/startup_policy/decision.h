@@ -28,6 +28,7 @@ struct Situation {
   bool has_policy = false;  // The store has an entity, or has had one.
   Fingerprint previous;
   Fingerprint current;
+  bool has_file_policy = false;  // Some settings file has been applied to this policy before.
 };
 
 enum class Action : uint8_t {
@@ -35,6 +36,9 @@ enum class Action : uint8_t {
   kRenewSecrets,  // Store the secrets that have changed, in those entities that equal their documents otherwise.
   kReport,
 };
+
+// Returns true if the node meets a policy that may be newer than its file, as after a join or a restore.
+bool ArrivesLate(const Situation& situation);
 
 Action Decide(const Situation& situation);
 

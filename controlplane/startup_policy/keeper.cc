@@ -40,9 +40,6 @@ void LogKeyWarnings(const v1::ApplyResponse& response) {
 }  // namespace
 
 absl::Status Keeper::Start(uv::Loop& loop, admin::Handlers& handlers, const identity::OpenedIdentity& identity) {
-  if (config_.policy == nullptr) {
-    RemoveRecord(config_.storage.state_dir);
-  }
   const bool has_work = config_.policy != nullptr || config_.admin.create_first_key;
   if (!has_work || config_.cluster.role == config::ClusterRole::kWitness) {
     may_serve_ = true;
@@ -153,7 +150,7 @@ absl::Status Keeper::SettlePolicy() {
       status = RenewSecrets(situation);
       break;
     case Action::kReport:
-      if (situation.standing == Standing::kJoiner) {
+      if (ArrivesLate(situation)) {
         record_.fingerprint = situation.current;
       }
       break;
@@ -197,7 +194,9 @@ absl::StatusOr<Situation> Keeper::Observe() {
   Situation situation{.standing = config_.cluster.enabled ? Standing::kMember : Standing::kAlone,
                       .previous = record_.fingerprint,
                       .current = declared_.fingerprint};
-  AURORA_ASSIGN_OR_RETURN(situation.has_policy, node_->HasPolicy());
+  // Without a provider, the key `first` alone serves nothing.
+  AURORA_ASSIGN_OR_RETURN(situation.has_policy, node_->HasPolicy(/*counts_first_key=*/!config_.providers.empty()));
+  AURORA_ASSIGN_OR_RETURN(situation.has_file_policy, node_->HasFilePolicy());
   if (config_.cluster.enabled && record_.is_new_in_cluster) {
     AURORA_ASSIGN_OR_RETURN(const bool created, node_->CreatedCluster());
     situation.standing = created ? Standing::kCreator : Standing::kJoiner;

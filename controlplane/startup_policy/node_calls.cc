@@ -6,15 +6,22 @@
 #include "controlplane/admin/handlers/access/serve.h"
 #include "shared/schema/first_key.h"
 #include "shared/schema/kinds.h"
+#include "shared/schema/settings_owner.h"
 
 namespace aurora::startup_policy {
 namespace {
 
+bool IsFirstKey(const store::Entry& entry) {
+  v1::AuthKeyResolved key;
+  return entry.kind == schema::kAuthKey && key.ParseFromString(entry.resolved.value_or("")) &&
+         key.spec().description() == schema::kFirstKeyDescription;
+}
+
 // Deleted entities count, or a restart would bring back the last one that an administrator has removed.
-absl::StatusOr<bool> FindsEntity(store::Reader& reader) {
+absl::StatusOr<bool> FindsEntity(store::Reader& reader, bool counts_first_key) {
   for (const schema::KindInfo& info : schema::kKindTable) {
-    AURORA_ASSIGN_OR_RETURN(const auto rows, reader.List(info.names.kind, "", 1, /*live_only=*/false));
-    if (schema::IsInFiles(info) && !rows.empty()) {
+    AURORA_ASSIGN_OR_RETURN(const auto rows, reader.List(info.names.kind, "", 2, /*live_only=*/false));
+    if (schema::IsInFiles(info) && !rows.empty() && (counts_first_key || rows.size() > 1 || !IsFirstKey(rows[0]))) {
       return true;
     }
   }
@@ -72,9 +79,21 @@ absl::StatusOr<std::string> NodeCalls::CreateFirstKey() {
   return created.auth_key().value();
 }
 
-absl::StatusOr<bool> NodeCalls::HasPolicy() {
-  return Await<bool>([this](const admin::Reply<bool>& reply) {
-    const auto [work, done] = AsCallbacks(FindsEntity, reply);
+absl::StatusOr<bool> NodeCalls::HasPolicy(bool counts_first_key) {
+  return AskStore([counts_first_key](store::Reader& reader) { return FindsEntity(reader, counts_first_key); });
+}
+
+absl::StatusOr<bool> NodeCalls::HasFilePolicy() {
+  return AskStore([](store::Reader& reader) -> absl::StatusOr<bool> {
+    const absl::StatusOr<store::Entry> row = reader.Get(schema::kApplySet, schema::kSettingsOwner);
+    AURORA_RETURN_IF_ERROR(absl::IsNotFound(row.status()) ? absl::OkStatus() : row.status());
+    return row.ok() && row->resolved.has_value();
+  });
+}
+
+absl::StatusOr<bool> NodeCalls::AskStore(const std::function<absl::StatusOr<bool>(store::Reader&)>& query) {
+  return Await<bool>([&](const admin::Reply<bool>& reply) {
+    const auto [work, done] = AsCallbacks(query, reply);
     store().Read(work, done);
   });
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <future>
 #include <string>
 
@@ -21,7 +22,8 @@ class NodeCalls {
   absl::StatusOr<v1::GetSyncStatusResponse> SyncStatus();
   // Returns the secret of the new key, or "" if there is a key already.
   absl::StatusOr<std::string> CreateFirstKey();
-  absl::StatusOr<bool> HasPolicy();
+  absl::StatusOr<bool> HasPolicy(bool counts_first_key);
+  absl::StatusOr<bool> HasFilePolicy();
   // Of the nodes that bootstrap together only the coordinator counts, so that their writes do not conflict.
   absl::StatusOr<bool> CreatedCluster();
   bool IsLeaf() const { return handlers_.PassesToHub("Apply"); }
@@ -36,6 +38,7 @@ class NodeCalls {
   absl::StatusOr<Result> Await(const Begin& begin);
   template <class Response, class Request>
   absl::StatusOr<Response> Call(const Request& request);
+  absl::StatusOr<bool> AskStore(const std::function<absl::StatusOr<bool>(store::Reader&)>& query);
 
   admin::Handlers& handlers_;
   const identity::OpenedIdentity& identity_;

@@ -35,10 +35,6 @@ absl::Status WriteRecord(const std::string& state_dir, const Record& record) {
   return WriteStateFile(RecordPath(state_dir), text);
 }
 
-void RemoveRecord(const std::string& state_dir) {
-  config::DeleteFile(RecordPath(state_dir)).IgnoreError();
-}
-
 absl::Status WriteStateFile(const std::string& path, std::string_view content) {
   const std::string folder = path.substr(0, path.rfind('/'));
   if (::mkdir(folder.c_str(), 0700) == 0) {

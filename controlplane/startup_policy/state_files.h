@@ -20,7 +20,6 @@ struct Record {
 // A missing file gives an empty record, as after a start without `policy`.
 Record ReadRecord(const std::string& state_dir);
 absl::Status WriteRecord(const std::string& state_dir, const Record& record);
-void RemoveRecord(const std::string& state_dir);
 
 // Creates the file's folder if it is missing.
 absl::Status WriteStateFile(const std::string& path, std::string_view content);

@@ -205,6 +205,9 @@ absl::StatusOr<Gateway> Prepare(const Wishes& wishes, config::Environment enviro
   if (std::error_code error;
       environment["AURORA_CONFIG"] == "/dev/null" && std::filesystem::exists("aurora.yaml", error)) {
     out.notes += "aurora: aurora.yaml is not read without --config aurora.yaml\n";
+  } else if (environment["AURORA_CONFIG"] == "/dev/null" &&
+             std::filesystem::exists(config.storage.state_dir + "/settings_policy", error)) {
+    out.notes += "aurora: this gateway has run with --config; without it, variables can hide its providers\n";
   }
   out.demo_listen = wishes.demo ? AddDemo(config, ports, environment) : "";
   // Both processes would say the same, but after their start and mixed with each other.

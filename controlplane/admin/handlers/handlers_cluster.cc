@@ -9,8 +9,8 @@ namespace {
 
 absl::Status NoClusterToJoin() {
   return FailedPrecondition(
-      "clustering is off on this node: stop it, and start it with `aurora run --cluster` (for the systemd units: "
-      "`sudo aurora run --cluster --service`); it keeps its policy");
+      "clustering is off on this node: stop it, and start it with `aurora run --cluster` and its usual flags "
+      "(for the systemd units: `sudo aurora run --cluster --service`); it keeps its policy");
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
 
-# Writes an invitation through n1's socket, and exits. A node that is already a member ignores it.
+# Writes an invitation through n1's socket, and exits. A node that is already a member keeps its state.
 x-invite: &invite
   image: ${IMAGE:-aurora:0.5.0}
   volumes: ["n1:/var/lib/aurora:ro", "invitations:/run/aurora"]

@@ -37,6 +37,12 @@ TEST_CASE("a node with policy applies only what has changed on it, and never sto
   CHECK(decide({"now", {}}) == Action::kReport);
 }
 
+TEST_CASE("a node's first file may be older than the one that is already applied") {
+  Situation first = After({}, GENERATE(Standing::kAlone, Standing::kMember), /*has_policy=*/true);
+  first.has_file_policy = true;
+  CHECK(Decide(first) == Action::kReport);
+}
+
 TEST_CASE("a restart does not make a node apply the file with which it joined an empty cluster") {
   CHECK(Decide(After({"now", {}}, Standing::kMember, /*has_policy=*/false)) == Action::kReport);
 }

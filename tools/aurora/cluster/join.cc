@@ -105,6 +105,7 @@ absl::Status SetUnusedStateAside(const Site& site, const v1::JoinGrant& grant, c
   if (config::Exists(state_dir + "/aurora.db") || config::Exists(state_dir + "/election.db")) {
     AURORA_RETURN_IF_ERROR(MakeFolder(state_dir + "/" + suffix));
     AURORA_RETURN_IF_ERROR(identity::MoveClusterFiles(state_dir, state_dir + "/" + suffix));
+    PrintNote("this gateway had served no request; its policy was moved to " + state_dir + "/" + suffix);
   }
 
   const auto key = config::ReadSecret(site.encryption_key_path, config::kMaxSecretFileBytes);
