@@ -95,10 +95,21 @@ bool BelongsToPolicy(const Loading& loading, const std::string& name, const Keys
   return loading.config.policy != nullptr && std::ranges::any_of(keys, is_declared);
 }
 
+// The key of a company's proxy would otherwise go to the vendor unnoticed.
+void WarnOfIgnoredUrl(Loading& loading, const std::string& name, const Keys& keys) {
+  const auto url = keys.find("base_url");
+  const std::string text = url == keys.end() ? "" : url->second.text;
+  if (!text.empty() && !Mentions(*loading.config.policy, text.substr(0, text.find_last_not_of('/') + 1))) {
+    loading.config.warnings.push_back(url->second.source + " is ignored, because `policy` declares the provider " +
+                                      name + "; set base_url there");
+  }
+}
+
 void Merge(Loading& loading, Named& providers, Named variables) {
   for (auto& [name, keys] : variables) {
     const bool known = providers.contains(name);
     if (!known && BelongsToPolicy(loading, name, keys)) {
+      WarnOfIgnoredUrl(loading, name, keys);
       continue;
     }
     if (LeadsHere(loading, keys) || (!known && !MakesProvider(loading, name, keys))) {

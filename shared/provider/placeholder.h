@@ -7,7 +7,8 @@ namespace aurora::provider {
 
 // "${NAME}", "$NAME" and "os.environ/NAME": other programs replace them, a gateway would send the text itself.
 constexpr bool NamesVariable(std::string_view api_key) {
-  if (api_key.starts_with("os.environ/") || (api_key.starts_with("${") && api_key.ends_with('}'))) {
+  if (api_key.starts_with("os.environ/") || api_key.starts_with("env.") || api_key.starts_with("{env.") ||
+      (api_key.starts_with("${") && api_key.ends_with('}'))) {
     return true;
   }
   return api_key.size() > 1 && api_key.front() == '$' &&

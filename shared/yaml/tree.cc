@@ -65,6 +65,10 @@ class TreeBuilder {
 
     Node node;
     node.line = from.Mark().line + 1;
+    if (from.Tag().size() > 1 && from.Tag().starts_with('!')) {
+      return ErrorAt(node.line,
+                     "YAML tags are not read; quote a text that begins with !, and use env:NAME for a secret");
+    }
     if (from.IsScalar()) {
       node.type = from.Tag() == "!" ? Node::Type::kQuoted : Node::Type::kPlain;
       node.text = from.Scalar();
@@ -90,6 +94,10 @@ class TreeBuilder {
       const YAML::Node& key = entry.first;
       if (!key.IsScalar()) {
         return ErrorAt(key.Mark().line + 1, "a list or an object stands where a field's name was expected");
+      }
+      // As a name, the secret of {api_key:SECRET} would appear in messages.
+      if (entry.second.IsNull() && key.Tag() != "!" && key.Scalar().find(':') != std::string::npos) {
+        return ErrorAt(key.Mark().line + 1, "want a space after the colon");
       }
       const bool merges = key.Scalar() == "<<" && key.Tag() != "!";  // In quotes it is a name.
       if (merges ? merged.has_value() : !names.insert(key.Scalar()).second) {
@@ -143,10 +151,15 @@ class Progress final : public YAML::EventHandler {
   bool stands_still_ = false;
 };
 
+int LastLineOf(std::string_view text) {
+  return 1 + static_cast<int>(std::ranges::count(text, '\n'));
+}
+
 // yaml-cpp reports errors only by exception. This is the only place that catches one.
 absl::StatusOr<std::vector<YAML::Node>> LoadYaml(std::string_view text) {
   try {
-    std::istringstream stream{std::string(text)};
+    // yaml-cpp accepts a quote that is never closed if the text ends with a line break.
+    std::istringstream stream{std::string(text) + "\n#"};
     YAML::Parser parser(stream);
     Progress progress;
     while (parser.HandleNextDocument(progress)) {
@@ -156,7 +169,11 @@ absl::StatusOr<std::vector<YAML::Node>> LoadYaml(std::string_view text) {
     }
     return YAML::LoadAll(std::string(text));
   } catch (const YAML::Exception& error) {
-    return InvalidArgument("line " + std::to_string(error.mark.line + 1) + ": not YAML: " + Printable(error.msg));
+    if (error.msg == YAML::ErrorMsg::EOF_IN_SCALAR) {
+      return ErrorAt(LastLineOf(text.substr(0, text.find_last_of("\"'"))),
+                     "not YAML: a quote on this line or above it is not closed");
+    }
+    return ErrorAt(std::min(error.mark.line + 1, LastLineOf(text)), "not YAML: " + Printable(error.msg));
   }
 }
 

@@ -64,7 +64,11 @@ absl::StatusOr<std::vector<policyfile::Document>> ReadDocuments(TextFile& file, 
 
   const absl::StatusOr<config::SettingsFile> settings = config::ParseSettings(file.text, file.path);
   if (!settings.ok() || settings->policy == nullptr) {
-    return documents;
+    if (!file.path.ends_with(".toml") && ("\n" + file.text).find("\npolicy:") == std::string::npos) {
+      return documents;
+    }
+    AURORA_RETURN_IF_ERROR(settings.status());
+    return InvalidArgument("has no documents below `policy`; `policy: []` prunes all that it created");
   }
   AURORA_ASSIGN_OR_RETURN(file.policy, settings->policy->list);
   return policyfile::DocumentsOf(*file.policy);

@@ -10,6 +10,8 @@
 #include "absl/strings/str_split.h"
 #include "shared/base/status.h"
 #include "shared/config/encoding/text_file.h"
+#include "shared/config/registry.h"
+#include "shared/provider/placeholder.h"
 
 namespace aurora::config {
 namespace {
@@ -44,8 +46,32 @@ bool LooksLikeYaml(const std::string& text) {
   return false;
 }
 
+// The policy of the same file resolves references. A setting would take one as the secret itself.
+bool IsReferenceAsSecret(const FileValue& value) {
+  const std::string& text = value.raw.text;
+  if (!absl::StartsWithIgnoreCase(text, "env:") && !text.starts_with("file:") && !provider::NamesVariable(text)) {
+    return false;
+  }
+  const auto is_its_secret = [key = value.Key()](const Setting& s) { return s.key == key && IsSecret(s.rule.kind); };
+  return value.path.back() == "api_key" || std::ranges::any_of(Settings(), is_its_secret);
+}
+
+absl::StatusOr<SettingsFile> WithoutReferences(absl::StatusOr<SettingsFile> file) {
+  AURORA_RETURN_IF_ERROR(file.status());
+  const auto value = std::ranges::find_if(file->values, IsReferenceAsSecret);
+  if (value == file->values.end()) {
+    return file;
+  }
+  return InvalidArgument(absl::StrCat(value->Key(), ": references to secrets work only in `policy`; set ", value->Key(),
+                                      "_file to a path, or remove the line and set this setting's variable (",
+                                      value->raw.source, ")"));
+}
+
 absl::StatusOr<SettingsFile> ParseEitherFormat(std::string_view bytes, std::string_view origin) {
   absl::StatusOr<SettingsFile> toml = ParseTomlSettings(bytes, origin);
+  if (toml.ok() && toml->policy != nullptr) {  // Other TOML files may be from earlier versions, and keep their meaning.
+    return WithoutReferences(std::move(toml));
+  }
   if (toml.ok() || bytes.size() > kMaxConfigBytes) {
     return toml;
   }
@@ -61,7 +87,7 @@ absl::StatusOr<SettingsFile> ParseEitherFormat(std::string_view bytes, std::stri
   if (is_named(".toml")) {
     return InvalidArgument(absl::StrCat(toml.status().message(), "; if it is YAML, end the file's name in .yaml"));
   }
-  return ParseYamlSettings(*text, origin);
+  return WithoutReferences(ParseYamlSettings(*text, origin));
 }
 
 // One message that says what to do serves better than "no such key" for each line.
@@ -125,6 +151,10 @@ bool DeclaresProvider(const FilePolicy& policy, std::string_view name, std::stri
                              (spec != nullptr && spec->Find("credentials") != nullptr);
     return is_provider && ((named != nullptr && named->text == name) || TreeHasReference(document, reference));
   });
+}
+
+bool Mentions(const FilePolicy& policy, const std::string& words) {
+  return policy.list.ok() && TreeHasReference(*policy.list, words);
 }
 
 }  // namespace aurora::config

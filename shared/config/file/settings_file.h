@@ -34,5 +34,7 @@ absl::StatusOr<SettingsFile> ParseYamlSettings(std::string_view utf8, std::strin
 
 // Returns true if the policy has a provider with this name, or one that takes a secret from this variable.
 bool DeclaresProvider(const FilePolicy& policy, std::string_view name, std::string_view variable);
+// Returns true if a value of the policy contains these words.
+bool Mentions(const FilePolicy& policy, const std::string& words);
 
 }  // namespace aurora::config

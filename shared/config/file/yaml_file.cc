@@ -10,7 +10,6 @@
 #include "shared/base/status.h"
 #include "shared/config/file/settings_file.h"
 #include "shared/config/registry.h"
-#include "shared/provider/placeholder.h"
 #include "shared/yaml/spaces.h"
 
 namespace aurora::config {
@@ -30,16 +29,6 @@ bool IsSection(const FileValue& value) {
     return has_keys_below(Settings(), value.Key());
   }
   return value.path.size() < 3 || has_keys_below(ProviderSettings(), value.path.back());
-}
-
-// The policy of the same file resolves references. A setting would take one as the secret itself.
-bool IsReferenceAsSecret(const FileValue& value) {
-  const std::string& text = value.raw.text;
-  if (!text.starts_with("env:") && !text.starts_with("file:") && !provider::NamesVariable(text)) {
-    return false;
-  }
-  const auto is_its_secret = [key = value.Key()](const Setting& s) { return s.key == key && IsSecret(s.rule.kind); };
-  return value.path.back() == "api_key" || std::ranges::any_of(Settings(), is_its_secret);
 }
 
 Raw RawOfNode(const yaml::Node& node, std::string_view origin) {
@@ -92,10 +81,6 @@ class YamlFlattener {
     const std::string key = value.Key();
     if (!keys_.insert(key).second) {
       return ErrorOnLine(member.line, key + " is given twice");
-    }
-    if (IsReferenceAsSecret(value)) {
-      return ErrorOnLine(member.line, key + ": references to secrets work only in `policy`; set " + key +
-                                          "_file to a path, or remove the line and set this setting's variable");
     }
 
     out_.push_back(std::move(value));

@@ -138,7 +138,12 @@ def test_the_file_gives_the_same_result_as_people_save_it(run: Run, home: str) -
         ("server:\n  drain_grace: 5\n", "want a duration.*f:2"),
         ("server:\n  listn: :1\n", "did you mean server.listen.*f:2"),
         ("server:\n  listen:\n", "an empty value.*f:2"),
-        ("admin:\n  master_key: env:KEY\n", "line 2: .*master_key_file"),
+        ("admin:\n  master_key: env:KEY\n", "master_key_file.*f:2"),
+        ("admin:\n  master_key: env.KEY\n", "master_key_file.*f:2"),
+        ("admin:\n  master_key: !env KEY\n", "line 2: YAML tags"),
+        ("policy = []\nadmin.master_key = 'env:KEY'\n", "master_key_file.*f:2"),
+        ("policy:\n- {api_key:sk-1}\n", "line 2: want a space after the colon$"),
+        ('policy:\n- kind: AuthKey\n  name: "a\n- kind: Alias\n', "line 3: .*not closed"),
         ("[aliases.chat]\nmodel = 'a'\n", "kind: Alias.*apply.*f:2"),
         ("model_list:\n- model_name: a\n", "aurora init --from f"),
         ("policy:\n  kind: Alias\n", "line 1: policy: want a list"),
@@ -256,6 +261,8 @@ def test_an_edit_is_reported_until_it_is_applied_and_is_applied_once(service: Sp
     assert aliases(service) == {"b"}
     until(lambda: "was edited" not in warnings(service), "the warning ends", 40)
     service.ctl("undo")
+    restart(service, "")
+    service.toml = alias("b")
     restart(service)
     assert aliases(service) == {"a"}
 
@@ -276,6 +283,11 @@ def test_a_new_secret_is_stored_and_reverts_no_edit(service: SplitNode) -> None:
 
 
 def test_a_rejected_first_policy_stops_the_start(run: Run, home: str) -> None:
+    with_first_key = run()
+    await_ready(with_first_key)
+    with_first_key.process.terminate()
+    with_first_key.process.wait(60)
+
     Path(home, "aurora.yaml").write_text("policy:\n- {kind: Alias, name: a, spec: {}}\n")
     gateway = run("--config", "aurora.yaml")
     assert gateway.process.wait(60) == 2 and "line 2: Alias a" in gateway.errors.read_text()
