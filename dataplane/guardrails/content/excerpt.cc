@@ -121,25 +121,36 @@ void AppendFitted(Json value, size_t room, std::string& out) {
   }
 }
 
-bool IsWrittenByPerson(Json message) {
+// Text after a tool's result is either a person's interruption or an agent's reminder.
+enum class Typed : uint8_t { kNo, kPerhaps, kYes };
+
+Typed WasTyped(Json message) {
   const Json speaker = Find(message, roles::Piece::kSpeaker);
   if (Means(speaker, roles::Piece::kModelSpeaker) || Means(speaker, roles::Piece::kSystemSpeaker)) {
-    return false;
+    return Typed::kNo;
   }
   MessageParts read(kRedactionMargin);
   read.Read(message);
-  return !read.parts().empty() && read.parts().front().kind == MessageParts::Kind::kText;
+  const auto is_text = [](const auto& part) { return part.kind == MessageParts::Kind::kText; };
+  if (std::ranges::none_of(read.parts(), is_text)) {
+    return Typed::kNo;
+  }
+  return is_text(read.parts().front()) ? Typed::kYes : Typed::kPerhaps;
 }
 
-// An agent may have called a hundred tools since the person last wrote, so that message is kept in addition.
+// An agent may have called a hundred tools since the person last wrote, so up to two older messages are kept too.
 std::vector<Json> ChooseMessages(std::span<const Json> messages, size_t room) {
-  const size_t each_max = room / 5;
-  const std::span<const Json> newest = LastThatFit(messages, room - each_max - FrameSize(Json()), each_max);
+  const size_t each_max = room / 6;
+  const std::span<const Json> newest = LastThatFit(messages, room - 2 * (each_max + FrameSize(Json())), each_max);
   std::vector<Json> chosen(newest.begin(), newest.end());
 
-  const auto written = std::find_if(messages.rbegin(), messages.rend(), IsWrittenByPerson);
-  if (written != messages.rend() && written - messages.rbegin() >= std::ssize(newest)) {
-    chosen.insert(chosen.begin(), *written);
+  Typed found = Typed::kNo;
+  for (auto message = messages.rbegin(); message != messages.rend() && found != Typed::kYes; ++message) {
+    const Typed typed = WasTyped(*message);
+    if (typed > found && message - messages.rbegin() >= std::ssize(newest)) {
+      chosen.insert(chosen.begin(), *message);
+    }
+    found = std::max(found, typed);
   }
   return chosen;
 }
