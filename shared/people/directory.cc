@@ -27,6 +27,7 @@ void Directory::AddKey(std::string_view id, const v1::AuthKeyResolved& key, bool
                             .enabled = key.enabled(),
                             .revoked = key.has_deactivated_at()};
 
+  names_owners_ = names_owners_ || !spec.owner().empty();
   Occupy(spec.user_path());
   if (shared) {
     naming_paths_.insert(spec.user_path() == "/" ? "" : spec.user_path());

@@ -42,7 +42,7 @@ class Directory {
   std::string_view KeyName(std::string_view id) const;
 
   // False for a company that uses plain paths, in which any path may be a person's.
-  bool declares_any() const { return !teams_.empty() || !owned_paths_.empty(); }
+  bool declares_any() const { return !teams_.empty() || names_owners_; }
   const StringMap<Key>& keys() const { return keys_; }
   const Teams& teams() const { return teams_; }
   const Blocks& blocks() const { return blocks_; }
@@ -53,6 +53,7 @@ class Directory {
   StringMap<Key> keys_;
   Teams teams_;
   Blocks blocks_;
+  bool names_owners_ = false;
   StringSet owners_;
   StringSet owned_paths_;
   StringSet occupied_paths_;  // a key or a team is at or below each

@@ -34,7 +34,9 @@ admission::Rejected MakeUsageQuery(const admission::Environment& context, const 
                                 "This token names no person, and the usage of its API key includes other people's.");
   }
   out.auth_key_id = admitted.key().id;
-  out.user_path = person;
+  // A key's own secret sees all its usage, also that from before it had this owner.
+  const bool is_owner = admitted.key().owner_hash != 0 && admitted.sign_in().since_ms == INT64_MAX;
+  out.user_path = is_owner ? "" : person;
   return ChooseDays(context, query, out);
 }
 

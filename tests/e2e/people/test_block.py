@@ -76,7 +76,7 @@ def open_ways(company, ways):
 def test_a_block_closes_every_way_in_and_an_unblock_revives_no_secret(company):
     ann, bob = ways_in(company, "ann"), ways_in(company, "bob")
     session, code = company.sign_in("ann"), company.code("ann")
-    key(company, "ann-script", "--team", "eng")
+    key(company, "ann-script", "--team", "eng", "--owner", "Ann Lee")
     assert open_ways(company, ann) == set(ann)
     hers, his = ([open_stream(node, **way) for node in company.nodes for way in of.values()] for of in (ann, bob))
 
@@ -125,15 +125,36 @@ def test_a_teams_administrator_sees_and_blocks_only_under_the_teams_path(company
     for path in (dan, "usage/log?person=dan%40example.com", "usage/summary?person=dan%40example.com&group_by=team"):
         assert lead("GET", path).status == 200 and b"blue" not in lead("GET", path).body
 
+    assert lead("PUT", "teams/red", {}).status == 403
+    company.ctl("teams", "create", "red", "--budget", "5")
+    edits = ({"display_name": "Red"}, {"budget_usd": 4}, {"budget_usd": 6})
+    assert [lead("PUT", "teams/red", edit).status for edit in edits] == [200, 200, 403]
+    assert lead("DELETE", "teams/red").status == 403
+
     assert lead("PUT", f"{dan}/block", {"user_path": "/blue"}).status == 403
     assert lead("PUT", f"{dan}/block", {}).json()["user_paths"] == ["/red"]
     assert (statuses(company.nodes, inside), statuses(company.nodes, outside)) == ({401}, {200})
     assert statuses(company.nodes, company.portal, "dan@example.com") == {200}
 
     company.ctl("people", "block", "dan@example.com")
+    [own] = lead("GET", "auth-keys").json()["auth_keys"]
+    assert lead("PATCH", f"auth-keys/{own['id']}", {"enabled": True, "owner": ""}).status == 403
     assert "still blocked everywhere" in str(lead("DELETE", f"{dan}/block").json()["warnings"])
     assert lead("DELETE", f"{dan}/block").status == 404
     assert statuses(company.nodes, company.portal, "dan@example.com") == {403}
+
+
+@pytest.mark.parametrize("name", ["corp/joe", "x~y@example.com", "z" * 80])
+def test_a_person_is_blocked_by_the_name_that_the_list_shows(company, name):
+    assert statuses(company.nodes[:1], company.portal, name) == {200}
+
+    def listed():
+        return [p["name"] for p in admin(company.nodes[0], "GET", "people?user_path=/apps")["people"]]
+
+    [shown] = until(lambda: [each for each in listed() if each[0] == name[0]], "they are listed")
+    assert "unknown under /aps" in str(company.ctl("people", "block", shown, "--team", "aps")["warnings"])
+    company.ctl("people", "block", shown)
+    assert statuses(company.nodes, company.portal, name) == {403}
 
 
 def test_a_restore_lifts_no_block(company):

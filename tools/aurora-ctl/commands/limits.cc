@@ -34,6 +34,9 @@ std::string Amount(Format format, const v1::LimitState& limit, int64_t value) {
 
 // What is left never falls below 0, so spending beyond the limit is no difference.
 void AddBilled(Format format, BudgetBills& bills, const v1::LimitState& budget, Json& row) {
+  if (budget.user_path().ends_with("/*") && budget.left() == budget.max()) {
+    return;  // It may skip the team's own keys, whose spend is then no difference.
+  }
   if (const std::optional<int64_t> billed = bills.Of(budget); billed.has_value()) {
     const int64_t spent = budget.max() - budget.left() - budget.set_aside();
     row["billed"] = Amount(format, budget, *billed);

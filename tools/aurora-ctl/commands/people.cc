@@ -90,7 +90,7 @@ int PeopleGet(Session& session, const PeopleFlags& flags) {
                {{"PATH", "user_path"},
                 {"KEY", "auth_key_name"},
                 {"PER", "window"},
-                {"MODELS", "models"},
+                {"MODEL-BUDGET", "model_budget"},
                 {"MAX-USD", "max_usd"},
                 {"LEFT-USD", "left_usd"},
                 {"FORECAST-USD", "forecast_usd"}});

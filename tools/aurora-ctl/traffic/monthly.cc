@@ -69,7 +69,10 @@ int ExportMonth(Session& session, const MonthlyFlags& flags) {
   }
   std::string team = flags.team.empty() ? "" : PathOfTeam(flags.team);
   std::ranges::replace(team, '/', '-');
-  const std::string path = flags.file.empty() ? "aurora-usage-" + month + team + ".csv" : flags.file;
+  const auto is_missing = [](const v1::NodePart& node) { return !node.trouble().empty() || node.has_as_of(); };
+  const char* const end =
+      std::any_of(usage.nodes().begin(), usage.nodes().end(), is_missing) ? "-incomplete.csv" : ".csv";
+  const std::string path = flags.file.empty() ? "aurora-usage-" + month + team + end : flags.file;
 
   // Without the byte order mark, Excel misreads names that are not ASCII.
   std::ofstream file(path, std::ios::binary);

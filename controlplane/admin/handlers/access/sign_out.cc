@@ -73,7 +73,7 @@ void AccessCalls::Handle(const Caller& c, const v1::SignOutPersonRequest& r, Rep
     return absl::OkStatus();
   };
   if (!c.actor.starts_with("person:")) {  // People who sign themselves out need no advice.
-    reply = WarningIfUnknown(deps_, c, WarningOfOtherWaysIn(deps_, std::move(reply)));
+    reply = WarningIfUnknown(deps_, PathsOf(c), WarningOfOtherWaysIn(deps_, std::move(reply)));
   }
   ReplyToWrite<v1::SignOutPersonResponse>(deps_, c, SignOutWrite(c, *person, r), r.options(), v1::WAIT_FOR_ALL,
                                           std::move(reply), fill);

@@ -17,6 +17,7 @@
 #include "controlplane/policy/kinds/resolve.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "controlplane/policy/rbac/team_paths.h"
+#include "shared/people/owner.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin::team {
@@ -94,16 +95,13 @@ std::optional<std::string> LooserThan(const store::Entry& limit, const std::stri
 // The limits of the team's own path are what others allow it. So are the defaults of its parent, which they replace.
 absl::Status CheckOwnLimits(const Caller& caller, const store::EditContext& ctx, const replication::Write& write) {
   const store::Entry& before = ctx.current;
-  if (before.kind == schema::kAuthKey || !write.spec.has_value()) {
+  if (before.kind == schema::kAuthKey || before.kind == schema::kTeam || !write.spec.has_value()) {
     return absl::OkStatus();
   }
   const std::string own = kinds::ScopeOf(before.kind, before.resolved.value_or(*write.spec)).value_or("");
   const std::string path = own.starts_with(kPathScope) ? own.substr(kPathScope.size()) : "";
   if (path.empty() || std::ranges::count(access::TeamPaths(caller.user_path), path) == 0) {
     return absl::OkStatus();
-  }
-  if (before.kind == schema::kTeam && !before.resolved.has_value()) {  // It would leave its parent's budget per person.
-    return PermissionDenied("path: a team can declare the teams below " + path + ", not itself; ask an administrator");
   }
   std::optional<std::string> looser;
   if (before.kind == schema::kCredit) {  // a new one loosens, and deleting one tightens
@@ -126,6 +124,17 @@ absl::Status CheckOwnLimits(const Caller& caller, const store::EditContext& ctx,
   return looser ? PermissionDenied(*looser + "a team can tighten the limits of its own path " + path +
                                    ", not loosen or delete them; ask an administrator with the permission \"write\"")
                 : absl::OkStatus();
+}
+
+// Whether a path is declared decides whether its parent's budget per person applies to it.
+absl::Status CheckOwnTeam(const Caller& caller, const store::Entry& before, const replication::Write& write) {
+  const bool is_own =
+      before.kind == schema::kTeam && std::ranges::count(access::TeamPaths(caller.user_path), before.id) > 0;
+  if (is_own && (write.deleted || !before.resolved.has_value())) {
+    return PermissionDenied("path: a team can declare and delete the teams below " + before.id +
+                            ", not itself; ask an administrator");
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Outside(const Caller& caller, std::string_view field, std::string_view path) {
@@ -156,25 +165,48 @@ absl::Status CheckGrantedRights(const store::Entry& before, const std::string& w
                                           "than the default; ask an administrator");
 }
 
+// Another owner would take the key out of a block that the team may not lift.
+absl::Status CheckBlockedOwner(const store::EditContext& ctx, const std::string& written) {
+  AURORA_ASSIGN_OR_RETURN(const auto spec, DecodeStored<v1::AuthKeySpec>(written));
+  AURORA_ASSIGN_OR_RETURN(const auto old, DecodeStored<v1::AuthKeyResolved>(ctx.current.resolved.value_or("")));
+  const std::string owner = people::OwnerOf(old.spec()).name;
+  if (owner.empty() || people::OwnerOf(spec).name == owner) {
+    return absl::OkStatus();
+  }
+
+  const absl::StatusOr<store::Entry> block = ctx.reader.Get(schema::kPersonBlock, owner);
+  if (block.ok() && block->row.facts.Disabled()) {
+    return PermissionDenied("owner: " + kinds::Quote(owner) + " is blocked and knows this secret; create a new key");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckWritten(const Caller& caller, const store::EditContext& ctx, const std::string& written) {
+  const store::Entry& now = ctx.current;
+  if (now.kind == schema::kAuthKey) {
+    AURORA_RETURN_IF_ERROR(CheckGrantedRights(now, written));
+    AURORA_RETURN_IF_ERROR(CheckBlockedOwner(ctx, written));
+  }
+  const std::optional<std::string> path = PathOf(ctx.reader, now.kind, written, true);
+  if (!path.has_value() || !access::Covers(caller.user_path, *path)) {
+    return now.kind == schema::kAuthKey ? Outside(caller, "user_path", path.value_or(""))
+                                        : Outside(caller, "scope", now.id);
+  }
+  return absl::OkStatus();
+}
+
 store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
   return [caller,
           edit = std::move(edit)](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
-    const store::Entry& now = ctx.current;
     AURORA_RETURN_IF_ERROR(CheckCurrent(caller, ctx));
     AURORA_ASSIGN_OR_RETURN(std::optional<replication::Write> write, edit(ctx));
     if (!write.has_value()) {
       return write;
     }
+    AURORA_RETURN_IF_ERROR(CheckOwnTeam(caller, ctx.current, *write));
     AURORA_RETURN_IF_ERROR(CheckOwnLimits(caller, ctx, *write));
     if (write->spec.has_value() && !write->deleted) {
-      if (now.kind == schema::kAuthKey) {
-        AURORA_RETURN_IF_ERROR(CheckGrantedRights(now, *write->spec));
-      }
-      const std::optional<std::string> path = PathOf(ctx.reader, now.kind, *write->spec, true);
-      if (!path.has_value() || !access::Covers(caller.user_path, *path)) {
-        return now.kind == schema::kAuthKey ? Outside(caller, "user_path", path.value_or(""))
-                                            : Outside(caller, "scope", now.id);
-      }
+      AURORA_RETURN_IF_ERROR(CheckWritten(caller, ctx, *write->spec));
     }
     return write;
   };

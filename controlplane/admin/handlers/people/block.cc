@@ -196,7 +196,7 @@ void AccessCalls::Handle(const Caller& c, const v1::BlockPersonRequest& r, Reply
   block.set_reason(r.reason());
   block.set_actor(c.actor);
   SetMillis(deps_.unix_ms(), block.mutable_blocked_at());
-  reply = WarningIfUnknown(deps_, c, std::move(reply));
+  reply = WarningIfUnknown(deps_, target->covered(), std::move(reply));
 
   // A key that they get between this read and the write is not disabled, but the block rejects it all the same.
   WithDirectory(deps_, [=, this](const absl::StatusOr<people::SharedDirectory>& directory) {

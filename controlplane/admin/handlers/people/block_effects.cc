@@ -25,10 +25,10 @@ void AddKeySentence(const char* text, std::vector<std::string> names, std::vecto
                              unnamed > 0 ? absl::StrCat(" and ", unnamed, " more") : ""));
 }
 
-// A key such as "ann-laptop" or one on /eng/ann may be from before there were owners.
+// A key such as "ann-laptop" or one on /eng/ann may be from before there were owners, or spell hers differently.
 bool MentionsPerson(const people::Directory::Key& key, const std::string& person) {
   const std::string word = person.substr(0, person.find('@', 1));
-  const std::string text = Utf8ToLower(" " + key.name + " " + key.user_path + " ");
+  const std::string text = Utf8ToLower(" " + key.name + " " + key.user_path + " " + key.owner.name + " ");
   const auto is_letter = [&text](size_t at) { return absl::ascii_isalpha(static_cast<unsigned char>(text[at])); };
   for (size_t at = text.find(word, 1); at != std::string::npos; at = text.find(word, at + 1)) {
     if (!is_letter(at - 1) && !is_letter(at + word.size())) {
@@ -58,15 +58,14 @@ BlockEffects EffectsOfBlock(const people::Directory& directory, const std::strin
       kept.push_back(kinds::Quote(key.name));
     } else if (key.serves_tokens || key.names_people) {
       (key.serves_tokens ? mapped : shared).push_back(kinds::Quote(key.name));
-    } else if (key.enabled && key.owner.name.empty() && MentionsPerson(key, person)) {
+    } else if (key.enabled && MentionsPerson(key, person)) {
       similar.push_back(kinds::Quote(key.name));
     }
   }
   std::ranges::sort(effects.own_keys);
 
   AddKeySentence("their API keys, which are now disabled", own, effects.ended);
-  AddKeySentence("keys without an owner that may be theirs, and still work; disable those that are", similar,
-                 effects.left_alone);
+  AddKeySentence("other keys that may be theirs, and still work; disable those that are", similar, effects.left_alone);
   AddKeySentence("keys that they own and others depend on; rotate these if they know the secret", kept,
                  effects.left_alone);
   AddKeySentence("keys of shared applications, which serve everybody else", shared, effects.left_alone);

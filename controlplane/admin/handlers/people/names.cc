@@ -1,6 +1,7 @@
 #include "controlplane/admin/handlers/people/names.h"
 
 #include <algorithm>
+#include <array>
 #include <vector>
 
 #include "controlplane/admin/handlers/handlers_impl.h"
@@ -8,6 +9,7 @@
 #include "controlplane/admin/usage_copies/keeper.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "controlplane/policy/rbac/team_paths.h"
 #include "shared/config/value.h"
 #include "shared/signin/person.h"
 
@@ -27,14 +29,28 @@ std::vector<std::string> OwnersUnder(const people::Directory& directory, const s
   return names;
 }
 
-std::string UnknownPersonWarning(const std::string& person, const std::vector<std::string>& known) {
+std::string UnknownPersonWarning(const std::string& person, const std::string& paths,
+                                 const std::vector<std::string>& known) {
   if (std::ranges::count(known, person) > 0) {
     return "";
   }
   const auto address = std::ranges::find_if(known, [&](const auto& name) { return name.starts_with(person + "@"); });
   const std::string meant = address == known.end() ? config::Nearest(person, known) : *address;
-  return kinds::Quote(person) + " is unknown: nobody of this name owns a key or has sent a request in " +
+  const std::string where = paths == "/" ? "" : " under " + access::TeamPathsText(paths);
+  return kinds::Quote(person) + " is unknown" + where + ": nobody of this name owns a key or has sent a request in " +
          std::to_string(kKnownForDays) + " days; " + (meant.empty() ? "check the name" : "did you mean " + meant + "?");
+}
+
+// Whether the name is as lists show it, with an escape or the hash of a long name.
+bool IsEncodedName(std::string_view name) {
+  constexpr std::array kEscapes = {"%0", "%1", "%25", "%2a", "%2e", "%2f", "%7e", "%7f", "%c", "%d", "%e", "%f"};
+  const auto is_escape = [name](const char* start) {
+    const size_t at = name.find(start);
+    return at != std::string_view::npos && name.find_first_of("0123456789abcdef", at + 2) == at + 2;
+  };
+  const bool has_hash = name.size() > 3 * signin::kHashMarkSize && name[name.size() - signin::kHashMarkSize] == '~';
+  return name.size() <= signin::kPersonBytesMax && name.find('/') == std::string_view::npos &&
+         (has_hash || std::ranges::any_of(kEscapes, is_escape));
 }
 
 }  // namespace
@@ -43,7 +59,8 @@ absl::StatusOr<std::string> PersonCalled(std::string_view field, std::string_vie
   AURORA_RETURN_IF_ERROR(kinds::CheckText(field, name, kinds::kDescriptionBytesMax));
 
   // The last segment of a path is already encoded, but a budget may spell it in another case.
-  std::string segment = name.starts_with('/') ? signin::SegmentOfPath(name) : signin::PersonSegment(name);
+  std::string segment =
+      name.starts_with('/') || IsEncodedName(name) ? signin::SegmentOfPath(name) : signin::PersonSegment(name);
   if (segment.empty() || segment.size() > signin::kPersonBytesMax || name.ends_with('*')) {
     return kinds::Bad(field,
                       kinds::Quote(name) + " is not a person, want a name such as ann@example.com, or her user path");
@@ -63,11 +80,11 @@ void WithDirectory(const Deps& deps, const Reply<people::SharedDirectory>& then)
   });
 }
 
-void WarnIfUnknown(const Deps& deps, const Caller& caller, const std::string& person,
+void WarnIfUnknown(const Deps& deps, const std::string& paths, const std::string& person,
                    const std::function<void(const std::string&)>& then) {
   v1::GetUsageSummaryRequest recent;
   recent.set_group_by("user_path");
-  recent.mutable_filter()->set_user_path(PathsOf(caller));
+  recent.mutable_filter()->set_user_path(paths);
   recent.mutable_since()->set_seconds(sums::StartOf(sums::TimeUnit::kDay, deps.unix_ms() / 1000) -
                                       kKnownForDays * sums::kDayS);
 
@@ -86,7 +103,7 @@ void WarnIfUnknown(const Deps& deps, const Caller& caller, const std::string& pe
                        for (const auto& [values, sums] : (*report)->groups) {
                          known.push_back(signin::SegmentOfPath(values.front()));
                        }
-                       then(UnknownPersonWarning(person, known));
+                       then(UnknownPersonWarning(person, recent.filter().user_path(), known));
                      });
   });
 }

@@ -18,19 +18,19 @@ absl::StatusOr<std::string> PersonCalled(std::string_view field, std::string_vie
 std::string PathsOf(const Caller& caller);
 
 void WithDirectory(const Deps& deps, const Reply<people::SharedDirectory>& then);
-// `then` gets a warning if the person owns no key and has sent no recent request, and otherwise "".
-void WarnIfUnknown(const Deps& deps, const Caller& caller, const std::string& person,
+// `then` gets a warning if the person owns no key and has sent no recent request under `paths`, or else "".
+void WarnIfUnknown(const Deps& deps, const std::string& paths, const std::string& person,
                    const std::function<void(const std::string&)>& then);
 
 // Returns a reply that adds this warning to the response. The write comes first, because it must not wait for a report.
 template <class Response>
-Reply<Response> WarningIfUnknown(const Deps& deps, const Caller& caller, Reply<Response> reply) {
-  return [&deps, caller, reply = std::move(reply)](const absl::StatusOr<Response>& response) {
+Reply<Response> WarningIfUnknown(const Deps& deps, const std::string& paths, Reply<Response> reply) {
+  return [&deps, paths, reply = std::move(reply)](const absl::StatusOr<Response>& response) {
     if (!response.ok()) {
       reply(response);
       return;
     }
-    WarnIfUnknown(deps, caller, response->person(), [reply, out = *response](const std::string& warning) mutable {
+    WarnIfUnknown(deps, paths, response->person(), [reply, out = *response](const std::string& warning) mutable {
       if (!warning.empty()) {
         out.add_warnings(warning);
       }

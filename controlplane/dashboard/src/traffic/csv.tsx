@@ -27,7 +27,9 @@ function cell(value: unknown): string {
 function save(name: string, columns: string[], rows: object[]): void {
   const lines = [columns, ...rows.map((row) => columns.map((column) => (row as Record<string, unknown>)[column]))];
   const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob(lines.map((line) => `${line.map(cell).join(",")}\r\n`), { type: "text/csv;charset=utf-8" }));
+  // Without the byte order mark, Excel misreads names that are not ASCII. Scripts know the other files without it.
+  const mark = columns[0] === "month" && columns.includes("person") ? "\ufeff" : "";
+  link.href = URL.createObjectURL(new Blob([mark, ...lines.map((line) => `${line.map(cell).join(",")}\r\n`)], { type: "text/csv;charset=utf-8" }));
   link.download = name;
   link.click();
   // Some browsers read the file only after the click has returned.
