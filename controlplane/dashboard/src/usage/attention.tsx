@@ -92,12 +92,13 @@ export function Attention({ refresh, unused }: { refresh: Refresh; unused: boole
   const nodes = useClusterNodes(refresh, !team);
   const cluster = useClusterStatus(refresh, !team);
   const limits = usePolled<{ limits: LimitState[] }>(["limits", "most used"], `limits?search=micro_usd&sort=-used&page_size=${kBudgetsRead}`, refresh);
-  const people = usePolled<People>(["limits", "people"], `people?state=over_budget&page_size=${kBudgetsRead}`, refresh);
+  // For a whole company this would be the page's most expensive call, and somebody would always be listed.
+  const people = usePolled<People>(["limits", "people"], `people?state=over_budget&page_size=${kBudgetsRead}`, refresh, team);
   const models = useUsage({ group_by: "provider,model", sort: "-unpriced", page_size: "200" }, lastHours(24), refresh);
   const status = useNodeStatus(refresh, !team);
   const requests = useRequests({ page_size: String(kLatestRead) }, lastHours(0.25), refresh);
   const alarms = status.data?.data.alarms ?? [];
-  const checks = Object.entries({ requests, budgets: limits, people, prices: models, ...(team ? {} : { providers, nodes, cluster, alarms: status }) });
+  const checks = Object.entries({ requests, budgets: limits, prices: models, ...(team ? { people } : { providers, nodes, cluster, alarms: status }) });
   const unknown = checks.filter(([, query]) => query.error !== null).map(([name]) => name);
   const busy = checks.some(([, query]) => query.isPending);
   const findings = findingsOf(providers.data?.data.providers ?? [], limits.data?.data.limits ?? [], nodes.data?.data.nodes ?? [], models.data?.data.groups ?? [], team);
