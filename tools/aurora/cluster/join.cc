@@ -105,6 +105,8 @@ absl::Status SetUnusedStateAside(const Site& site, const v1::JoinGrant& grant, c
   if (config::Exists(state_dir + "/aurora.db") || config::Exists(state_dir + "/election.db")) {
     AURORA_RETURN_IF_ERROR(MakeFolder(state_dir + "/" + suffix));
     AURORA_RETURN_IF_ERROR(identity::MoveClusterFiles(state_dir, state_dir + "/" + suffix));
+    // Its next file must count as its first, and not as an edit that the cluster should get.
+    AURORA_RETURN_IF_ERROR(config::DeleteFile(state_dir + "/settings_policy"));
     PrintNote("this gateway had served no request; its policy was moved to " + state_dir + "/" + suffix);
   }
 
