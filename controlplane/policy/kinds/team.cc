@@ -28,8 +28,11 @@ absl::Status TeamRules::Complete(std::string_view name, int64_t /*now_s*/, Spec*
 }
 
 absl::StatusOr<std::optional<std::string>> ResolvePersonBlock(const replication::Row& row) {
+  if (row.Newest() == nullptr) {
+    return std::nullopt;
+  }
   v1::PersonBlockSpec block;
-  if (row.Newest() == nullptr || !block.ParseFromString(row.Newest()->spec)) {
+  if (!block.ParseFromString(row.Newest()->spec)) {
     return InvalidArgument("spec: a block does not parse");
   }
   block.set_active(row.facts.Disabled());
