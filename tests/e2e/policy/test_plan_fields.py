@@ -193,14 +193,18 @@ def test_the_plan_equals_what_the_write_does(served: Node, kind: str) -> None:
 def test_limits_prices_and_the_other_kinds_have_no_exact_effect(served: Node, kind: str) -> None:
     samples = fields.samples(kind, served.host)
     entities = samples + [without(one, steps) for one in samples for steps, _, _ in fields.walk(f"{kind}Spec", one)]
-    assert compare(served, kind, [request_for(served, kind, entity) for entity in entities]) == 0
+    with_effect = compare(served, kind, [request_for(served, kind, entity) for entity in entities])
+    assert (with_effect > 0) == (kind == "Team")  # It brings its budgets.
 
 
 @pytest.mark.parametrize("kind", fields.KINDS)
 def test_the_plan_says_how_it_evaluates_each_field(served: Node, kind: str) -> None:
     for sample in fields.samples(kind, served.host):
         written = document(kind, fields.name_of(kind, sample), **sample)
-        [entity] = admin(served, "POST", "plan/apply", {"documents": [written]})["entities"]
+        entities = admin(served, "POST", "plan/apply", {"documents": [written]})["entities"]
+        amounts = [sample.pop(name) for name in fields.TEAM_BUDGETS if name in sample]
+        assert [each["kind"] for each in entities if each["kind"] != kind] == ["Budget"] * len(amounts)
+        [entity] = [each for each in entities if each["kind"] == kind]
         listed = entity["exact"] + entity["estimated"] + entity["not_evaluated"]
         for steps, field, value in fields.walk(f"{kind}Spec", sample):
             name = ".".join(step for step in steps if isinstance(step, str)).replace("api_key", "redacted_value")

@@ -45,6 +45,8 @@ VALUES: Json = {
     "CapacitySpec.models": ["demo/a*", "demo/b"],
     "PricingSpec.effective_from": "2020-01-01T00:00:00Z",
 }
+# These fields of a team are stored as budgets, which outlast it.
+TEAM_BUDGETS = {"budget_usd": "", "person_budget_usd": "/*"}
 # Fields that exclude each other are in different entities. None leaves a field out.
 VARIANTS: dict[str, list[Json]] = {
     "Provider": [{"type": "azure", "client_credential": None}, {"type": "bedrock"}],
@@ -157,8 +159,9 @@ def clear(node: Node, kind: str) -> None:
     for entity in stored(node, kind):
         name = entity["id"] if kind in ("AuthKey", "Workflow") else name_of(kind, entity)
         admin(node, "DELETE", f"{REST[kind]}/{quote(name, safe='')}")
-    if kind == "Team":
-        clear(node, "Budget")  # They outlast their team.
+        for amount, below in TEAM_BUDGETS.items():
+            if entity.get(amount):
+                admin(node, "DELETE", "budgets/" + quote(f"path:{name}{below}@month", safe=""))
 
 
 def assert_stored(node: Node, kind: str, entity: Json) -> None:

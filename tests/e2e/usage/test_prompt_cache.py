@@ -58,7 +58,7 @@ def test_reports_and_metrics_show_the_hit_rate_and_the_net_savings_by_team_and_m
     for command in (("usage", "teams"), ("usage", "summary", "--group-by", "team")):
         rows = sheet(node, *command, "--sort=prompt_cache_savings_nano_usd", "--no-total")
         assert [(float(r["prompt_cache_hit_rate"]), float(r["prompt_cache_savings_usd"])) for r in rows] == [cold, warm]
-        assert re.search(r"(?m)^TOTAL .* 38\.2% +\$0\.128$", shown(node, "table", *command))
+        assert re.search(r"(?m)^TOTAL .* 38\.2% +\$0\.128( +-)?$", shown(node, "table", *command))
 
     def metrics(team: str) -> list[float]:
         page = node.request(node.dataplane_ops, "GET", "/metrics").body.decode()

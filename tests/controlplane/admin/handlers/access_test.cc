@@ -147,8 +147,8 @@ TEST_CASE("the same bounds hold for files, of which a team applies only keys and
   CHECK(absl::IsNotFound(apply("AuthKey", "b1", R"({"user_path":"/a"})")));
   CHECK(absl::IsPermissionDenied(apply("Alias", "fast", R"({"targets":[{"model":"m"}]})")));
   CHECK(apply("Lamp", "desk", "{}").message() ==
-        R"(the role team has no access to "Lamp", only to keys, budgets, rate limits, model budgets, credits and )"
-        "session caps; ask an administrator");
+        R"(the role team has no access to "Lamp", only to keys, budgets, rate limits, model budgets, credits, )"
+        "session caps and teams; ask an administrator");
   CHECK(absl::IsPermissionDenied(apply("AuthKey", "a1", R"({"user_path":"/a"})", "team-a")));
   CHECK(apply("RateLimit", "path:/a/x", R"({"requests_per_minute":5})").ok());
 }

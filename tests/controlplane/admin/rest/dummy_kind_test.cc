@@ -100,8 +100,8 @@ TEST_CASE("a kind that nobody registered is refused by name, and the known ones 
   rest.backend().handlers().Handle(Caller{"test", "", "", ""}, request,
                                   [&](const auto& answer) { status = answer.status(); });
   CHECK(status.message() ==
-        "kind: \"Lamp\" is unknown here; allowed are Guardrail, Budget, ModelBudget, Credit, SessionCap, McpServer, "
-        "Webhook, Capacity, Catalog, RateLimit, Pricing, Workflow");
+        "kind: \"Lamp\" is unknown here; allowed are Guardrail, Team, Budget, ModelBudget, Credit, SessionCap, "
+        "McpServer, Webhook, Capacity, Catalog, RateLimit, Pricing, Workflow");
 }
 
 }  // namespace

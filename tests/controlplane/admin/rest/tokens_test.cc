@@ -121,6 +121,11 @@ TEST_CASE("a team has its own routes and no others") {
                                       "POST explain",
                                       "POST import/litellm",
                                       "POST rate-limits",
+                                      "GET teams",
+                                      "POST teams",
+                                      "GET people",
+                                      "PUT people/*name/block",
+                                      "DELETE people/*name/block",
                                       "PUT auth-keys/:id"});
 }
 

@@ -75,7 +75,8 @@ TEST_CASE("a team may use what can be bounded by a user path, and names of model
             "GetAlias",     "GetAuthKey",       "GetCatalogModel",   "GetEntity",     "GetModel",     "GetUsageSummary",
             "ListAliases",  "ListAuthKeys",     "ListEntities",      "ListLimits",    "ListModels",   "ListUsage",
             "PutEntity",    "RotateAuthKey",    "UpdateAuthKey",     "WhoAmI",        "ListKeyUsage", "ListTeams",
-            "ListFindings", "ListServedModels", "ListChanges",       "UndoChange",    "PlanChange"});
+            "ListFindings", "ListServedModels", "ListChanges",       "UndoChange",    "PlanChange",   "ListPeople",
+            "GetPerson",    "BlockPerson",      "UnblockPerson"});
 }
 
 TEST_CASE("kept texts are for whoever operates the gateway or administers the team") {

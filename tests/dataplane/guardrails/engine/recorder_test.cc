@@ -76,7 +76,8 @@ TEST_CASE("long texts are cut") {
              R"({"model":"gpt-4o","messages":[{"role":"user","content":")" + std::string(10'000, 'x') + R"("}]})");
   k.rig.h.Respond(Reply(200, R"({"choices":[]})"));
   REQUIRE(k.kept.size() == 1);
-  CHECK(k.kept[0].request.size() == 4096);
+  CHECK((k.kept[0].request.size() > 4000 && k.kept[0].request.size() <= 4096));
+  CHECK(k.kept[0].request.ends_with(R"(xx"}],"aurora_omitted_messages":0})"));
 }
 
 }  // namespace
