@@ -165,6 +165,27 @@ absl::Status AddBudgetsOfTeams(const Deps& deps, Job& job) {
   return absl::OkStatus();
 }
 
+absl::Status PlanDocuments(const Deps& deps, Job& job) {
+  const v1::ApplyRequest& r = job.request;
+  AURORA_RETURN_IF_ERROR(CheckApply(r));
+  job.plans.reserve(static_cast<size_t>(r.documents_size()));
+  for (int i = 0; i < r.documents_size(); ++i) {
+    const v1::ApplyDocument& document = r.documents(i);
+    absl::StatusOr<Plan> plan =
+        PlanOf({deps, job.caller, document.name(), document.spec(), job.now_ms, r.owner(), r.enable_own_keys()},
+               document.kind());
+    AURORA_RETURN_IF_ERROR(AtDocument(i, plan.status()));
+    job.plans.push_back(*std::move(plan));
+    job.documents.push_back(i);
+  }
+
+  const bool is_put_of_team = job.plans.size() == 1 && job.plans.front().kind == schema::kTeam;
+  if (!job.caller.if_match.empty() || (is_put_of_team && !job.caller.if_none_match.empty())) {
+    AURORA_RETURN_IF_ERROR(AddPrecondition(deps, job));
+  }
+  return AddBudgetsOfTeams(deps, job);
+}
+
 // The rows as they would be, with their warnings.
 void Finish(const Deps& deps, const std::shared_ptr<Job>& job, const Reply<v1::ApplyResponse>& reply) {
   if (job->request.dry_run() || !job->last.has_value()) {
@@ -182,25 +203,7 @@ void PolicyCalls::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::A
   job->request = r;
   job->caller = c;
   job->now_ms = deps_.unix_ms();
-  absl::Status status = CheckApply(r);
-  job->plans.reserve(static_cast<size_t>(r.documents_size()));
-  for (int i = 0; i < r.documents_size() && status.ok(); ++i) {
-    const v1::ApplyDocument& document = r.documents(i);
-    absl::StatusOr<Plan> plan =
-        PlanOf({deps_, job->caller, document.name(), document.spec(), job->now_ms, r.owner(), r.enable_own_keys()},
-               document.kind());
-    status = AtDocument(i, plan.status());
-    if (plan.ok()) {
-      job->plans.push_back(*std::move(plan));
-      job->documents.push_back(i);
-    }
-  }
-  const bool is_put_of_team = job->plans.size() == 1 && job->plans.front().kind == schema::kTeam;
-  if (status.ok() && (!c.if_match.empty() || (is_put_of_team && !c.if_none_match.empty()))) {
-    status = AddPrecondition(deps_, *job);
-  }
-  status = status.ok() ? AddBudgetsOfTeams(deps_, *job) : status;
-  if (!status.ok()) {
+  if (absl::Status status = PlanDocuments(deps_, *job); !status.ok()) {
     reply(std::move(status));
     return;
   }
