@@ -93,7 +93,7 @@ def test_parallel_calls_cannot_overspend_a_budget(alone: Node) -> None:
     assert refused.json()["error"]["code"] == "insufficient_quota"
     assert "User path /team has a budget of 2 USD per month" in refused.json()["error"]["message"]
     assert refused.headers["x-should-retry"] == "false"
-    assert ask(alone, new_key(alone, {}, user_path="/teams")).status == 200  # another path
+    assert ask(alone, new_key(alone, {}, user_path="/team2")).status == 200  # another path
 
 
 def test_a_spent_budget_stops_gemini_clients(alone: Node) -> None:

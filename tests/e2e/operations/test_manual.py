@@ -55,7 +55,7 @@ kubectl() { [ "$1" = exec ] && while [ "$1" != -- ]; do shift; done && shift && 
 """
 # Programs that the `bash` blocks may call, besides those in tools/.
 PROGRAMS = {"apt", "aurora", "aurora-ctl", "cd", "docker", "helm", "kubectl", "pip", "ssh", "systemctl"}
-PROGRAMS |= {"base64", "claude", "curl", "jq", "kind", "llama-server", "ollama"}
+PROGRAMS |= {"awk", "base64", "claude", "curl", "echo", "jq", "kind", "llama-server", "ollama", "umask"}
 # The test that runs each page's `bash` blocks, and how many it expects. README's first block is the test run itself.
 RUN_BY = {
     "README.md": ("tests/e2e/operations/soak_manual.py", 2),
@@ -228,6 +228,7 @@ def test_the_cli_reference_is_what_the_program_prints() -> None:
 
 def commands_of(script: str) -> list[list[str]]:
     """The words of each simple command, without leading variables and redirections."""
+    script = re.sub(r"(?m)^(?:[A-Z_]+=\$)?\((.*)\)$", r"\1", script)  # A subshell counts as its commands.
     lines = [shlex.split(line, comments=True) for line in script.replace("\\\n", " ").split("\n")]
     commands: list[list[str]] = []
     for words in filter(None, lines):
