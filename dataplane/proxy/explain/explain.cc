@@ -290,6 +290,25 @@ exchange::Context WithoutSideEffects(exchange::Context context) {
   return context;
 }
 
+// Returns false if the person is blocked.
+bool JudgePerson(const exchange::Context& loop, const model::AuthKey& key, std::string person, dialect::Json body,
+                 Judged& judged, Explanation& out) {
+  if (person.empty() && key.person_from_body) {
+    dialect::AppendUnescaped(person, body["user"].text());
+  }
+  const std::string segment = person.empty() ? key.owner : model::PersonSegment(person);
+  judged.person = model::PersonPath(key.user_path, segment);
+
+  const auto session = signin::Session::WithoutSignIn(signin::StableHash(segment));
+  if (const admission::Rejected blocked = admission::CheckPerson(*loop.snapshot, session, key.user_path)) {
+    out.result = "rejected: the person is blocked";
+    out.status = blocked->error.status;
+    out.code = blocked->error.code;
+    return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 std::shared_ptr<const model::AuthKey> FindKey(const model::Snapshot& snapshot, std::string_view wanted) {
@@ -356,18 +375,8 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
   dialect::JsonTree tree;
   (void)tree.Parse(asked.body);  // else its root is null
   out.model = match.model.empty() ? tree.root()["model"].text() : match.model;
-  std::string person = asked.person;
-  if (person.empty() && key->person_from_body) {
-    dialect::AppendUnescaped(person, tree.root()["user"].text());
-  }
   Judged judged;
-  const std::string segment = person.empty() ? key->owner : model::PersonSegment(person);
-  judged.person = model::PersonPath(key->user_path, segment);
-  const auto session = signin::Session::WithoutSignIn(signin::StableHash(segment));
-  if (const admission::Rejected blocked = admission::CheckPerson(*loop.snapshot, session, key->user_path)) {
-    out.result = "rejected: the person is blocked";
-    out.status = blocked->error.status;
-    out.code = blocked->error.code;
+  if (!JudgePerson(loop, *key, asked.person, tree.root(), judged, out)) {
     return out;
   }
   if (asked.path == "/mcp" || asked.path.starts_with("/mcp/")) {

@@ -47,6 +47,13 @@ void ReportRejected(const model::Credential& credential, int status, health::Hea
   }
 }
 
+void ReportAnswered(const model::Credential& credential, int status, health::Health& health, Instant now) {
+  health.credentials().Answered(credential.slot, status, now);
+  if (status < 300) {
+    health.causes().Accepted(credential);
+  }
+}
+
 std::optional<health::Cause> HealthCauseOf(AttemptFailure failure, int status) {
   switch (failure) {
     case AttemptFailure::kConnect:
@@ -187,10 +194,7 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
     if (latest_->failure == AttemptFailure::kCredentialRejected) [[unlikely]] {
       ReportRejected(*credential(), head.status, health, context_.now);
     } else if ((head.status >= 400 || health.credentials().troubled()) && in_body != llm::FailureClass::kOversized) {
-      health.credentials().Answered(credential()->slot, head.status, context_.now);
-      if (head.status < 300) {
-        health.causes().Accepted(*credential());
-      }
+      ReportAnswered(*credential(), head.status, health, context_.now);
     }
     if (latest_->failure == AttemptFailure::kNone && latest_->choice.in_cooldown) {
       health.WakeCredential(credential()->slot, latest_->target_id);
