@@ -63,6 +63,8 @@ class Calls {
   virtual size_t at_once() const { return kAtOnce; }
   // Fills in the next request, whose parts must stay valid until its reply. False: nothing is left to send now.
   virtual bool Next(Call& call) = 0;
+  // Is called before OnReply. If it returns a job, that runs first, and may read the body of the reply.
+  virtual std::shared_ptr<Job> Prepare(size_t /*id*/, const Reply& /*reply*/) { return nullptr; }
   // Takes the reply to a request; Next is asked again afterwards. False: the other requests are not needed any more.
   virtual bool OnReply(size_t id, const Reply& reply) = 0;
   // Returns how many bytes of the latest reply were not kept. They no longer count as memory of the request.

@@ -98,8 +98,9 @@ class TcpStream {
   StreamObserver* observer_ = nullptr;
   bool connecting_ = false;
   bool reading_ = false;
-  // The last read filled ReadRoom, so nothing more is expected now. Saves a read that would find nothing.
+  // The next read waits for the next iteration: it would find nothing, or this stream has had its share of this one.
   bool room_full_ = false;
+  uint8_t full_reads_ = 0;  // So many reads in a row have filled their buffer.
   bool failed_ = false;  // OnStreamError was reported
 };
 

@@ -60,6 +60,8 @@ class BufferPool {
     spill_above_ = bytes;
     spill_ = spill;
   }
+  // `prepare` gets each new buffer above the largest class, before its first use.
+  void PrepareLargeWith(void (*prepare)(std::span<char> buffer)) { prepare_ = prepare; }
 
  private:
   friend class BodyBuffer;
@@ -94,6 +96,9 @@ class BufferPool {
     }
     char* p = static_cast<char*>(std::malloc(capacity + kPaddingBytes));
     AURORA_CHECK(p != nullptr);
+    if (c == kClasses.size() && prepare_ != nullptr) {
+      prepare_({p, capacity});
+    }
     std::memset(p + capacity, 0, kPaddingBytes);
     return p;
   }
@@ -122,6 +127,7 @@ class BufferPool {
   size_t bytes_in_use_ = 0;
   size_t spill_above_ = 0;
   Spill* spill_ = nullptr;
+  void (*prepare_)(std::span<char> buffer) = nullptr;
   std::vector<char*> spilled_;  // the buffers that came from it
 };
 

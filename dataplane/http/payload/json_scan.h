@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "dataplane/http/payload/json_parser.h"
@@ -54,6 +55,7 @@ struct RequestScan {
   // scan::Skipped::kMarginBytes of a string, finds in it all that it finds in the body. "": search the body. Valid as
   // long as `model`.
   std::string_view abridged;
+  std::span<const std::string_view> middles;  // These parts of the body are what `abridged` lacks.
 };
 
 // Requires: kJsonPadding readable bytes after `text`; text.size() < 4 GiB.

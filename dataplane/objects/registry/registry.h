@@ -7,6 +7,7 @@
 #include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <map>
 #include <memory>
 #include <optional>
@@ -64,6 +65,13 @@ class Registry {
   // Null: there is none. Two providers can be one account, so an object of another one counts if this one has none.
   ObjectPtr Find(std::string_view provider, std::string_view id) const;
 
+  static constexpr size_t kEndBytes = 6;
+  // A quick test. False: the text does not end in an id of at least kEndBytes.
+  bool MayEndInId(std::string_view text) const { return text.size() >= kEndBytes && ends_[SlotOfEnd(text)]; }
+  // Whether an id is shorter than that, and whether one has a character that JSON encoders escape.
+  bool has_short_ids() const { return short_ids_ > 0; }
+  bool has_unusual_ids() const { return unusual_ids_ > 0; }
+
   bool empty() const { return size_ == 0; }
   // The oldest first. None: isolation has not begun.
   std::span<const IdKey> keys() const { return keys_; }
@@ -74,10 +82,23 @@ class Registry {
   friend class RegistryBuilder;
   using Shard = StringMap<absl::InlinedVector<ObjectPtr, 1>>;
   static constexpr size_t kShards = 256;
+  static constexpr int kEndBits = 18;
+
+  static size_t SlotOfEnd(std::string_view text) {
+    uint32_t front = 0;
+    uint16_t back = 0;
+    std::memcpy(&front, text.data() + text.size() - kEndBytes, sizeof front);
+    std::memcpy(&back, text.data() + text.size() - sizeof back, sizeof back);
+    const uint64_t without_case = uint64_t{back} << 32 | front | 0x2020'2020'2020;
+    return without_case * 0x9E37'79B9'7F4A'7C15 >> (64 - kEndBits);
+  }
 
   std::array<std::shared_ptr<Shard>, kShards> shards_;
   std::vector<IdKey> keys_;
+  std::bitset<size_t{1} << kEndBits> ends_;  // The bit of an erased id stays set, which costs only a lookup.
   size_t size_ = 0;
+  size_t short_ids_ = 0;
+  size_t unusual_ids_ = 0;
   bool has_teams_ = false;
 };
 

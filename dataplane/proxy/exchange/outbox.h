@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "dataplane/base/memory/pieces.h"
@@ -59,6 +60,9 @@ struct Outbox {
   std::vector<model::UsageRecord> failed_attempts;
   Pieces upstream;
   ClientPieces client;
+  // A large body that pieces lie in. The driver keeps it instead of a copy, and writes it over several iterations.
+  static constexpr size_t kLentBytesMin = size_t{1} << 20;
+  std::shared_ptr<const memory::SharedBytes> lent;
   // The flags stand side by side, so that clearing them takes few instructions. The driver first gives up connections,
   // then writes, then pauses and resumes, then acts on the other fields.
   bool release_upstream = false;  // the connection can be reused: return it to the pool
@@ -86,6 +90,11 @@ struct Outbox {
   uint8_t parking = 0;
   bool has_headers = false;  // `client` holds the headers of a response, so more can be added
 
+  void Lend(memory::SharedBytes bytes) {
+    if (bytes.view.size() >= kLentBytesMin) {
+      lent = std::make_shared<const memory::SharedBytes>(std::move(bytes));
+    }
+  }
   void Clear() {
     release_upstream = close_upstream = fresh_connection = expect_no_body = false;
     pause_client = resume_client = pause_upstream = resume_upstream = finished = close_client = false;
@@ -94,6 +103,7 @@ struct Outbox {
     dial = nullptr;
     detour = nullptr;
     ask = nullptr;
+    lent = nullptr;
     failed_attempts.clear();
     upstream.Clear();
     client.pieces_.Clear();
