@@ -91,6 +91,9 @@ constexpr Call<Bytes, Bytes> kLeafCall{"LeafCall", Duration::Seconds(600), "0.3.
 constexpr Call<v1::ClaimUsage, v1::LedgerResponse> kClaimUsage{"ClaimUsage", Duration::Seconds(2), "0.3.0"};
 constexpr Call<v1::ReadResponse, v1::LedgerResponse> kReadResponse{"ReadResponse", Duration::Seconds(2), "0.3.0"};
 
+// An encoded RestoredCall and RestoredPage, which only data planes read. A client's response may wait for this call.
+constexpr Call<Bytes, Bytes> kExchangeRestored{"ExchangeRestored", Duration::Millis(500), "0.5.0"};
+
 // The response has the ids of the node's encryption keys, one after the other. It is empty if the node is not ready.
 constexpr Call<Empty, Bytes> kReadyKeyIds{"ReadyKeyIds", Duration::Seconds(2), "0.4.0"};
 

@@ -44,6 +44,7 @@ struct Call {
   std::function<bool(const http::Head& head, std::string_view bytes)> suffices = nullptr;
   Duration timeout = {};                // zero: only that of the question applies
   const aws::Signer* signer = nullptr;  // the driver, which knows the time, adds the signature
+  Duration delay = {};                  // It passes before the call starts, and does not count toward `timeout`.
 };
 
 // Several requests of which the driver keeps at_once() running.
@@ -57,6 +58,7 @@ class Calls {
     std::string_view body = {};
     std::string_view problem = {};  // why none came
     bool connected = false;         // there was a connection, so the server may have got the request
+    Duration elapsed = {};          // since Next has returned the call
   };
 
   virtual ~Calls() = default;

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/memory/shared_buffer.h"
@@ -58,6 +59,7 @@ struct Work {
   llm::ApiError error;
   model::Outcome outcome = model::Outcome::kRejected;  // with kBlock: how the request is counted
   bool is_stream = false;                              // of OnBody: `text` has all events of a stream
+  bool retryable = false;                              // with kBlock: SDKs are told to retry, whatever the status
   std::unique_ptr<Question> question;
 };
 
@@ -80,6 +82,7 @@ struct Request {
   std::string_view read_target = {};  // of a GET; otherwise ""
   std::string_view headers = {};  // the lines that the provider gets
   bool any_model = false;  // it may run any model of the provider, or read what one has written
+  const model::UsageRecord* record = nullptr;  // It names the person and the time. Null: no client has sent this.
 
   const routes::RouteInfo& rules() const { return known_route != nullptr ? *known_route : *route; }
 };
@@ -158,6 +161,8 @@ class RequestFilter {
   virtual void OnRequestReplaced() {}
   // Whether it has put text of another server into the request.
   virtual bool took_foreign_text() const { return false; }
+  // If the request uploads the file of a batch: appends the identity of each guardrail that has checked all of it.
+  virtual void AppendFileChecks(std::vector<uint64_t>& /*guardrails*/) const {}
 
   // A provider has responded with this status. Null: its response needs no filter.
   virtual std::unique_ptr<ResponseFilter> ForAttempt(int /*status*/) const { return nullptr; }

@@ -16,6 +16,7 @@ enum class Service : uint32_t {
   kDataPlane = 1,  // takes a DataPlaneCall
   kLedger = 2,     // takes a LedgerRequest and returns a LedgerResponse (proto/aurora/v1/objects.proto)
   kSignIn = 3,     // takes and returns the records of shared/signin/messages.h
+  kRestored = 4,   // takes a RestoredCall and returns RestoredResponses (proto/aurora/v1/restored.proto)
 };
 
 inline constexpr const char* kDataPlaneSocket = "/dataplane.sock";

@@ -70,7 +70,8 @@ remote_guard::PresidioSettings PresidioSettingsOf(const v1::PresidioConfig& conf
     settings.entities = {"PERSON", "EMAIL_ADDRESS", "PHONE_NUMBER", "CREDIT_CARD", "IBAN_CODE", "US_SSN"};
   }
   settings.language = OrDefault(config.language(), "en");
-  settings.score_threshold = config.score_threshold() > 0 ? config.score_threshold() : 0.5;
+  // Presidio gives a valid phone number 0.4, unless a word such as "phone" stands near it.
+  settings.score_threshold = config.score_threshold() > 0 ? config.score_threshold() : 0.4;
   // Agents name themselves in the reminders that they add to the user's messages, which would all be findings.
   std::vector<std::string> allow = StringsOf(config.allow());
   allow.insert(allow.end(), {"Claude", "Claude Code", "Codex", "Gemini"});

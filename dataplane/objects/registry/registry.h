@@ -46,6 +46,7 @@ struct Object {
   std::shared_ptr<const Job> job = nullptr;  // null: no usage is reported later
   std::string results_of = {};               // the batch whose results this file holds
   bool named_by_path = false;                // see aurora.v1.StoredObjectSpec
+  std::vector<uint64_t> checked_by = {};     // likewise
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 
