@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -31,6 +32,18 @@ class Job {
   std::shared_ptr<const void> input;  // keeps alive the bytes that the job's views refer to
 };
 
+struct Call;
+
+// Decides whether a failed request is repeated, perhaps at another server. Only the last reply is delivered.
+class Retries {
+ public:
+  virtual ~Retries() = default;
+  // The request to send now. Its parts stay valid as long as this object.
+  virtual Call Current() = 0;
+  // Takes each reply, with null if no whole response came. Returns the pause before Current is sent, or nothing.
+  virtual std::optional<Duration> OnReply(const http::Head* head, Duration elapsed) = 0;
+};
+
 // One of several requests to other servers.
 struct Call {
   const model::Provider* server = nullptr;
@@ -44,7 +57,7 @@ struct Call {
   std::function<bool(const http::Head& head, std::string_view bytes)> suffices = nullptr;
   Duration timeout = {};                // zero: only that of the question applies
   const aws::Signer* signer = nullptr;  // the driver, which knows the time, adds the signature
-  Duration delay = {};                  // It passes before the call starts, and does not count toward `timeout`.
+  Retries* retries = nullptr;           // null: the first reply counts
 };
 
 // Several requests of which the driver keeps at_once() running.
@@ -58,7 +71,6 @@ class Calls {
     std::string_view body = {};
     std::string_view problem = {};  // why none came
     bool connected = false;         // there was a connection, so the server may have got the request
-    Duration elapsed = {};          // since Next has returned the call
   };
 
   virtual ~Calls() = default;
@@ -82,7 +94,8 @@ struct Question {
   // Starts something on this loop, which later calls `done` with the status of the reply.
   std::function<void(std::function<void(int status)> done)> start = nullptr;
   std::shared_ptr<Calls> calls = nullptr;
-  const aws::Signer* signer = nullptr;  // of `request`, as in Call
+  const aws::Signer* signer = nullptr;         // of `request`, as in Call
+  std::shared_ptr<Retries> retries = nullptr;  // likewise
 };
 
 // What the driver shares with a PendingCall, until its socket or thread has finished.
