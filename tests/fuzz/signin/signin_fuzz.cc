@@ -33,6 +33,10 @@ struct ScriptedDriver final : Driver {
   }
   void IsKeyMissing(const std::string&, Done<bool>) override { AURORA_CHECK(false); }
   void EndSession(const Access&, int64_t, const std::string&, Done<absl::Status>) override { AURORA_CHECK(false); }
+  void RecordPersonalKey(const std::string&, const PersonalKey&, const std::string&, Done<absl::Status>) override {
+    AURORA_CHECK(false);
+  }
+  void ReadUsage(const std::string&, Done<std::string>) override { AURORA_CHECK(false); }
   void Report(Event, const std::string&, const std::string&) override {}
 
   std::string_view input;
