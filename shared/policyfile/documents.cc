@@ -148,7 +148,7 @@ absl::StatusOr<std::vector<Json>> ParseValues(std::string_view saved) {
   const std::string text = yaml::WithPlainSpaces(saved);
   const std::string_view trimmed = config::Trim(text);
   if (trimmed.size() > kMaxDocumentBytes) {
-    return InvalidArgument("larger than 4 MiB");
+    return InvalidArgument("larger than 64 MiB; split it into several files");
   }
   if (trimmed.starts_with("```")) {
     return InvalidArgument("is a Markdown code block; remove the lines with ```");

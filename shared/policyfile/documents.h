@@ -16,7 +16,7 @@
 
 namespace aurora::policyfile {
 
-inline constexpr size_t kMaxDocumentBytes = 4 << 20;
+inline constexpr size_t kMaxDocumentBytes = 64 << 20;
 
 // NOLINTNEXTLINE(bugprone-exception-escape): moving a value of the JSON library throws nothing
 struct Document {

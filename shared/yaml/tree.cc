@@ -18,7 +18,8 @@ namespace aurora::yaml {
 namespace {
 
 constexpr int kMaxDepth = 32;
-constexpr size_t kMaxNodes = 200'000;
+constexpr size_t kNodesOfAnyText = 200'000;
+constexpr size_t kBytesPerFurtherNode = 8;
 constexpr size_t kMaxExpandedBytes = size_t{64} << 20;
 
 std::string Printable(std::string_view text) {
@@ -58,8 +59,10 @@ absl::Status Merge(Node& merged, std::set<std::string>& names, Node& map) {
 // Counts what it builds, because with aliases a small text can describe a huge tree.
 class TreeBuilder {
  public:
+  explicit TreeBuilder(size_t text_bytes) : max_nodes_(kNodesOfAnyText + text_bytes / kBytesPerFurtherNode) {}
+
   absl::StatusOr<Node> Build(const YAML::Node& from, int depth) {
-    if (depth > kMaxDepth || ++nodes_ > kMaxNodes || bytes_ > kMaxExpandedBytes) {
+    if (depth > kMaxDepth || ++nodes_ > max_nodes_ || bytes_ > kMaxExpandedBytes) {
       return InvalidArgument("nested too deep or too large");
     }
 
@@ -117,6 +120,7 @@ class TreeBuilder {
     return merged.has_value() ? Merge(*merged, names, map) : absl::OkStatus();
   }
 
+  const size_t max_nodes_;
   size_t nodes_ = 0;
   size_t bytes_ = 0;
 };
@@ -233,7 +237,7 @@ absl::StatusOr<std::vector<Node>> Parse(std::string_view saved) {
   AURORA_ASSIGN_OR_RETURN(const std::string spaced, WithoutTabs(text));
   AURORA_ASSIGN_OR_RETURN(const std::vector<YAML::Node> loaded, LoadYaml(spaced));
 
-  TreeBuilder builder;
+  TreeBuilder builder(text.size());
   std::vector<Node> documents;
   for (const YAML::Node& from : loaded) {
     AURORA_ASSIGN_OR_RETURN(Node document, builder.Build(from, 0));

@@ -1,6 +1,7 @@
 // Reads YAML as people save it into a tree with line numbers, for settings and for policy.
 // Source: YAML 1.2 through yaml-cpp, with aliases and merge keys expanded. Thread: pure.
-// Bounds: 32 levels, 200,000 nodes and 64 MiB after expansion. Errors: InvalidArgument, one line such as "line 3: …".
+// Bounds: 32 levels; after expansion 64 MiB, and 200,000 nodes plus one for every 8 bytes of text.
+// Errors: InvalidArgument, one line such as "line 3: …".
 // Always: the members of a map have distinct names.
 #pragma once
 

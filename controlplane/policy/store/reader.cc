@@ -23,6 +23,10 @@ constexpr std::string_view kListLive =
     "SELECT " AURORA_ENTRY_COLUMNS
     " FROM resolved v JOIN row r ON r.kind = v.kind AND r.id = v.id "
     "WHERE v.kind = ?1 AND v.id > ?2 ORDER BY v.id LIMIT ?3";
+constexpr std::string_view kListContaining =
+    "SELECT " AURORA_ENTRY_COLUMNS
+    " FROM resolved v CROSS JOIN row r ON r.kind = v.kind AND r.id = v.id "
+    "WHERE v.kind = ?1 AND v.id > ?2 AND (v.id = ?3 OR instr(v.spec, ?4) > 0) ORDER BY v.id LIMIT ?5";
 constexpr std::string_view kChanges =
     "SELECT " AURORA_ENTRY_COLUMNS
     " FROM change c JOIN row r ON r.kind = c.kind AND r.id = c.id "
@@ -149,6 +153,13 @@ absl::StatusOr<std::vector<Entry>> Reader::List(std::string_view kind, std::stri
                                                                 : Prepared(list_all_, kListAll));
   s->BindText(1, kind).BindText(2, after).Bind(3, Limit(limit));
   return Collect<Entry>(*s, ReadEntry);
+}
+
+absl::StatusOr<std::vector<Entry>> Reader::ListContaining(std::string_view kind, std::string_view bytes,
+                                                          std::string_view after, size_t limit) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_->Prepare(kListContaining));
+  s.BindText(1, kind).BindText(2, after).BindText(3, bytes).BindBlob(4, bytes).Bind(5, Limit(limit));
+  return Collect<Entry>(s, ReadEntry);
 }
 
 absl::StatusOr<int64_t> Reader::CountLive(std::string_view kind) {

@@ -66,6 +66,9 @@ class Reader {
   // Rows with ids > `after`, sorted by id. `live_only`: only those with a value in force.
   absl::StatusOr<std::vector<Entry>> List(std::string_view kind, std::string_view after,
                                           size_t limit, bool live_only = true);
+  // The same for the live rows that have `bytes` as their id or inside their value. It decodes no other row.
+  absl::StatusOr<std::vector<Entry>> ListContaining(std::string_view kind, std::string_view bytes,
+                                                    std::string_view after, size_t limit);
   // The number of rows with a value in force.
   absl::StatusOr<int64_t> CountLive(std::string_view kind);
   // Rows changed after `seq`, ascending by seq.
