@@ -29,6 +29,7 @@ std::optional<Keys> KeysCalled(Session& session, const std::string& text) {
   v1::ListAuthKeysRequest request;
   v1::ListAuthKeysResponse page;
   request.set_page_size(1000);
+  request.set_name(text);  // A node of 0.4.0 lists all keys anyway.
   do {
     page.Clear();
     if (!session.Call(request, &page).ok()) {

@@ -3,6 +3,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
+#include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/access/new_secret.h"
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
@@ -98,13 +99,14 @@ void SetEnabled(bool enabled, const store::EditContext& ctx, replication::Write*
 }
 
 MaybeKeyWrite UpdateEdit(const store::EditContext& ctx, const v1::AuthKey& in,
-                         const google::protobuf::RepeatedPtrField<std::string>& fields, int64_t now_ms) {
+                         const google::protobuf::RepeatedPtrField<std::string>& fields, int64_t now_ms,
+                         SecretsInUse& in_use) {
   AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
   AURORA_RETURN_IF_ERROR(RefuseEnded(resolved));
   v1::AuthKeySpec spec = resolved.spec();
   AURORA_RETURN_IF_ERROR(ApplyFields(in, fields, &spec));
   replication::Write write;
-  AURORA_RETURN_IF_ERROR(TakeDeclaredSecret(ctx, in, now_ms, &spec, &write.facts));
+  AURORA_RETURN_IF_ERROR(TakeDeclaredSecret(ctx, in, now_ms, in_use, &spec, &write.facts));
   AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
   const bool names_enabled = std::find(fields.begin(), fields.end(), "enabled") != fields.end();
   // A PUT replaces every field. But one that leaves out `enabled` must not enable a disabled key.
@@ -148,12 +150,12 @@ absl::Status DecideEnabled(const store::EditContext& ctx, const KeyOwner& owner,
 // The edit of a document. A new key gets no secret, because the answer to an apply is often kept in a log. A key that
 // was ended by hand stays ended, and does not keep the other documents from being applied.
 MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, v1::AuthKey in, const KeyOwner& owner,
-                           int64_t now_ms, PutState& state) {
+                           int64_t now_ms, SecretsInUse& in_use, PutState& state) {
   if (ctx.current.row.empty()) {
     v1::AuthKeySpec spec;
     AURORA_RETURN_IF_ERROR(ApplyFields(in, EveryField(), &spec));
     replication::Write write;
-    AURORA_RETURN_IF_ERROR(TakeDeclaredSecret(ctx, in, now_ms, &spec, &write.facts));
+    AURORA_RETURN_IF_ERROR(TakeDeclaredSecret(ctx, in, now_ms, in_use, &spec, &write.facts));
     SetMillis(now_ms, spec.mutable_created_at());
     *spec.mutable_updated_at() = spec.created_at();
     write.spec = spec.SerializeAsString();
@@ -174,7 +176,7 @@ MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, v1::AuthKey in, const 
   if (DeclaresRetiredSecret(ctx, in, resolved->spec())) {
     state.warnings.emplace_back("value: a rotation has replaced this secret, so it is ignored; supply a new one");
   }
-  return UpdateEdit(ctx, in, EveryField(), now_ms);
+  return UpdateEdit(ctx, in, EveryField(), now_ms, in_use);
 }
 
 // For edits that write the fields of a key.
@@ -198,6 +200,22 @@ auto FillKey(std::string value = "") {
   };
 }
 
+absl::Status ListKeysCalled(const Caller& caller, store::Reader& reader, const std::string& name, const Page& page,
+                            v1::ListAuthKeysResponse* out) {
+  AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> keys, ReadKeysCalled(reader, name));
+  for (const store::Entry& key : keys) {
+    if (key.id <= page.after || !team::MayRead(caller, reader, key)) {
+      continue;
+    }
+    if (static_cast<size_t>(out->auth_keys_size()) == page.size) {
+      out->set_next_page_token(out->auth_keys().rbegin()->id());
+      break;
+    }
+    AURORA_RETURN_IF_ERROR(ToView(key, out->add_auth_keys()));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
@@ -217,12 +235,12 @@ absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
   AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
   auto state = std::make_shared<PutState>();
   store::Edit edit = [key, state, owner = KeyOwner{std::string(in.owner), in.enable_own_keys},
-                      by_team = in.caller.role == "team",
+                      by_team = in.caller.role == "team", in_use = in.secrets_in_use,
                       now = in.now_ms](const store::EditContext& ctx) -> MaybeKeyWrite {
     if (by_team) {
-      AURORA_RETURN_IF_ERROR(CheckSecretOfNewKey(ctx, key));
+      AURORA_RETURN_IF_ERROR(CheckSecretOfNewKey(ctx, key, *in_use));
     }
-    return DocumentEdit(ctx, key, owner, now, *state);
+    return DocumentEdit(ctx, key, owner, now, *in_use, *state);
   };
   edit = Guarded(in.deps, in.caller, std::move(edit));
   return Plan{std::string(schema::kAuthKey), key.id(), Request(in.caller, "put", key.id(), std::move(edit)), state};
@@ -254,7 +272,10 @@ void AccessCalls::Handle(const Caller& c, const v1::ListAuthKeysRequest& r, Repl
   }
   ReplyFromStore<v1::ListAuthKeysResponse>(
       *deps_.store, std::move(reply),
-      [page = *page, c](store::Reader& reader, v1::ListAuthKeysResponse* out) {
+      [page = *page, c, name = r.name()](store::Reader& reader, v1::ListAuthKeysResponse* out) {
+        if (!name.empty()) {
+          return ListKeysCalled(c, reader, name, page, out);
+        }
         return ListInto(
             reader, schema::kAuthKey, page, out,
             [](const store::Entry& e, v1::ListAuthKeysResponse* o) { return ToView(e, o->add_auth_keys()); },
@@ -323,7 +344,8 @@ void AccessCalls::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r, Rep
   v1::AuthKey key = r.auth_key();
   key.clear_sha256();  // of documents only
   store::Edit edit = [key, fields = r.update_fields(), now = deps_.unix_ms()](const store::EditContext& ctx) {
-    return UpdateEdit(ctx, key, fields, now);
+    SecretsInUse in_use;
+    return UpdateEdit(ctx, key, fields, now, in_use);
   };
   edit = Guarded(deps_, c, std::move(edit));
   ReplyToWrite<v1::UpdateAuthKeyResponse>(

@@ -15,17 +15,12 @@ namespace {
 absl::StatusOr<std::vector<schema::NamedKey>> KeysCalled(const Caller& caller, store::Reader& reader,
                                                          const std::string& text) {
   std::vector<schema::NamedKey> keys;
-  std::string after;
-  for (bool more = true; more;) {
-    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> page, reader.List(schema::kAuthKey, after, kPageMax));
-    for (const store::Entry& entry : page) {
-      after = entry.id;
-      AURORA_ASSIGN_OR_RETURN(const auto key, DecodeStored<v1::AuthKeyResolved>(*entry.resolved));
-      if ((entry.id == text || key.spec().name() == text) && team::MayRead(caller, reader, entry)) {
-        keys.push_back({entry.id, key.spec().name(), key.spec().user_path(), key.has_deactivated_at()});
-      }
+  AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> entries, ReadKeysCalled(reader, text));
+  for (const store::Entry& entry : entries) {
+    AURORA_ASSIGN_OR_RETURN(const auto key, DecodeStored<v1::AuthKeyResolved>(entry.resolved.value_or("")));
+    if (team::MayRead(caller, reader, entry)) {
+      keys.push_back({entry.id, key.spec().name(), key.spec().user_path(), key.has_deactivated_at()});
     }
-    more = page.size() == kPageMax;
   }
   return keys;
 }
@@ -49,6 +44,23 @@ absl::StatusOr<std::string> KeyIdOf(const Caller& caller, store::Reader& reader,
 }
 
 }  // namespace
+
+absl::StatusOr<std::vector<store::Entry>> ReadKeysCalled(store::Reader& reader, const std::string& text) {
+  std::vector<store::Entry> keys;
+  std::string after;
+  for (bool more = true; more;) {
+    AURORA_ASSIGN_OR_RETURN(auto page, reader.ListContaining(schema::kAuthKey, text, after, kPageMax));
+    for (store::Entry& entry : page) {
+      after = entry.id;
+      AURORA_ASSIGN_OR_RETURN(const auto key, DecodeStored<v1::AuthKeyResolved>(entry.resolved.value_or("")));
+      if (entry.id == text || key.spec().name() == text) {
+        keys.push_back(std::move(entry));
+      }
+    }
+    more = page.size() == kPageMax;
+  }
+  return keys;
+}
 
 void FindKeyId(store::Store& store, const Caller& caller, const std::string& text, Reply<std::string> done) {
   if (text.empty() || schema::IsGeneratedKeyId(text)) {

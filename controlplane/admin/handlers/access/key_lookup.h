@@ -5,10 +5,14 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "controlplane/admin/handlers/handlers.h"
 
 namespace aurora::admin {
+
+// Returns the keys that have `text` as their name or id, sorted by id. It checks no permission.
+absl::StatusOr<std::vector<store::Entry>> ReadKeysCalled(store::Reader& reader, const std::string& text);
 
 // `done` gets the key's id, or `text` itself if no key fits.
 void FindKeyId(store::Store& store, const Caller& caller, const std::string& text, Reply<std::string> done);

@@ -121,7 +121,8 @@ absl::Status CheckApply(const v1::ApplyRequest& r) {
   AURORA_RETURN_IF_ERROR(CheckOptions(r.options()));
   if (r.documents_size() > kDocumentsMax) {
     return kinds::Bad("documents", "are " + std::to_string(r.documents_size()) + "; at most " +
-                                       std::to_string(kDocumentsMax) + " are written in one step");
+                                       std::to_string(kDocumentsMax) +
+                                       " are written in one step; aurora-ctl apply takes more");
   }
   if (!r.owner().empty()) {
     return kinds::CheckSegment("owner", r.owner());
@@ -168,11 +169,12 @@ absl::Status AddBudgetsOfTeams(const Deps& deps, Job& job) {
 absl::Status PlanDocuments(const Deps& deps, Job& job) {
   const v1::ApplyRequest& r = job.request;
   AURORA_RETURN_IF_ERROR(CheckApply(r));
+  const auto in_use = std::make_shared<SecretsInUse>();
   job.plans.reserve(static_cast<size_t>(r.documents_size()));
   for (int i = 0; i < r.documents_size(); ++i) {
     const v1::ApplyDocument& document = r.documents(i);
     absl::StatusOr<Plan> plan =
-        PlanOf({deps, job.caller, document.name(), document.spec(), job.now_ms, r.owner(), r.enable_own_keys()},
+        PlanOf({deps, job.caller, document.name(), document.spec(), job.now_ms, r.owner(), r.enable_own_keys(), in_use},
                document.kind());
     AURORA_RETURN_IF_ERROR(AtDocument(i, plan.status()));
     job.plans.push_back(*std::move(plan));

@@ -14,24 +14,37 @@ std::string DeclaredHash(const v1::AuthKey& document) {
   return crypto::HexDecode(document.sha256()).value_or("");
 }
 
-// A data plane finds a key by its hash, so only one of two keys with the same secret would work.
-absl::Status CheckSecretUnused(store::Reader& reader, const std::string& hash) {
-  for (std::string after;;) {
-    AURORA_ASSIGN_OR_RETURN(const auto keys, reader.List(schema::kAuthKey, after, store::kListMax));
-    if (keys.empty()) {
-      return absl::OkStatus();
+}  // namespace
+
+absl::Status SecretsInUse::Load(store::Reader& reader) {
+  for (std::string after; !loaded_;) {
+    AURORA_ASSIGN_OR_RETURN(const auto entries, reader.List(schema::kAuthKey, after, store::kListMax));
+    for (const store::Entry& entry : entries) {
+      v1::AuthKeyResolved key;
+      key.ParseFromString(entry.resolved.value_or(""));
+      for (const v1::KeySecret& secret : key.spec().secrets()) {
+        Add(secret.sha256());
+      }
+      after = entry.id;
     }
-    // The 32 bytes cannot occur by chance, so the rows need not be decoded.
-    if (std::ranges::any_of(
-            keys, [&](const auto& key) { return key.resolved.value_or("").find(hash) != std::string::npos; })) {
-      return kinds::Bad("value",
-                        "is the secret of another key, which may be disabled; use a new one, or delete that key");
-    }
-    after = keys.back().id;
+    loaded_ = entries.size() < store::kListMax;
   }
+  return absl::OkStatus();
 }
 
-}  // namespace
+absl::Status SecretsInUse::CheckUnused(store::Reader& reader, const std::string& hash) {
+  AURORA_RETURN_IF_ERROR(Load(reader));
+  if (!hashes_.contains(hash)) {
+    return absl::OkStatus();
+  }
+
+  // An earlier document may have replaced the secret since. Its 32 bytes cannot occur in a row by chance.
+  AURORA_ASSIGN_OR_RETURN(const auto holders, reader.ListContaining(schema::kAuthKey, hash, "", 1));
+  if (holders.empty()) {
+    return absl::OkStatus();
+  }
+  return kinds::Bad("value", "is the secret of another key, which may be disabled; use a new one, or delete that key");
+}
 
 absl::Status CheckDeclaredSecret(const v1::AuthKey& document) {
   if (!document.value().empty()) {
@@ -55,13 +68,13 @@ bool DeclaresRetiredSecret(const store::EditContext& ctx, const v1::AuthKey& doc
          (ctx.current.row.facts.revoked.contains(hash) || std::ranges::any_of(spec.secrets(), expires));
 }
 
-absl::Status CheckSecretOfNewKey(const store::EditContext& ctx, const v1::AuthKey& document) {
-  return ctx.current.row.empty() && document.has_sha256() ? CheckSecretUnused(ctx.reader, DeclaredHash(document))
+absl::Status CheckSecretOfNewKey(const store::EditContext& ctx, const v1::AuthKey& document, SecretsInUse& in_use) {
+  return ctx.current.row.empty() && document.has_sha256() ? in_use.CheckUnused(ctx.reader, DeclaredHash(document))
                                                           : absl::OkStatus();
 }
 
 absl::Status TakeDeclaredSecret(const store::EditContext& ctx, const v1::AuthKey& document, int64_t now_ms,
-                                v1::AuthKeySpec* spec, replication::Facts* facts) {
+                                SecretsInUse& in_use, v1::AuthKeySpec* spec, replication::Facts* facts) {
   v1::KeySecret secret;
   secret.set_sha256(DeclaredHash(document));
   if (!document.has_sha256() || DeclaresRetiredSecret(ctx, document, *spec) ||
@@ -69,16 +82,17 @@ absl::Status TakeDeclaredSecret(const store::EditContext& ctx, const v1::AuthKey
     return absl::OkStatus();
   }
   if (document.has_overlap_seconds()) {
-    AURORA_RETURN_IF_ERROR(CheckSecretUnused(ctx.reader, secret.sha256()));
+    AURORA_RETURN_IF_ERROR(in_use.CheckUnused(ctx.reader, secret.sha256()));
     secret.set_redacted("declared");
     ReplaceSecret(secret, document.overlap_seconds() * 1000, now_ms, spec, facts);
   } else if (spec->secrets().empty()) {
     if (!ctx.current.row.empty()) {
-      AURORA_RETURN_IF_ERROR(CheckSecretUnused(ctx.reader, secret.sha256()));
+      AURORA_RETURN_IF_ERROR(in_use.CheckUnused(ctx.reader, secret.sha256()));
     }
     secret.set_redacted("as before");
     *spec->add_secrets() = secret;
   }
+  in_use.Add(secret.sha256());
   return absl::OkStatus();
 }
 

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/admin/handlers/policy/declared_secret.h"
 #include "controlplane/policy/store/store.h"
 
 namespace aurora::admin {
@@ -28,6 +29,7 @@ struct DocumentIn {
   int64_t now_ms = 0;
   std::string_view owner = {};
   bool enable_own_keys = false;  // a key is enabled if, and only if, the owner has disabled it
+  std::shared_ptr<SecretsInUse> secrets_in_use = std::make_shared<SecretsInUse>();
 };
 
 struct Plan {

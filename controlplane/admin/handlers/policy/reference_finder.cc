@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "aurora/v1/policy.pb.h"
+#include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "shared/base/status.h"
@@ -113,17 +114,14 @@ NameSet IdleScopes(const std::vector<ReferenceFinder::Row>& rows, const config::
 
 absl::StatusOr<KeysByName> FindUsableKeys(store::Reader& reader, const NameSet& names) {
   KeysByName found;
-  AURORA_RETURN_IF_ERROR(ForEachRow(reader, schema::kAuthKey, [&](const store::Entry& entry) {
-    v1::AuthKeyResolved key;
-    if (!key.ParseFromString(*entry.resolved) || key.has_deactivated_at()) {
-      return;
-    }
-    for (const std::string& text : NameSet{entry.id, key.spec().name()}) {
-      if (names.contains(text)) {
-        found[text].push_back(entry.id);
+  for (const std::string& name : names) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> entries, ReadKeysCalled(reader, name));
+    for (const store::Entry& entry : entries) {
+      if (v1::AuthKeyResolved key; key.ParseFromString(entry.resolved.value_or("")) && !key.has_deactivated_at()) {
+        found[name].push_back(entry.id);
       }
     }
-  }));
+  }
   return found;
 }
 
