@@ -2,7 +2,7 @@ if(AURORA_GRPC_FREE)
   return()
 endif()
 aurora_module(ctl PCH messages
-  SOURCES app.cc client.cc completion.cc connect.cc contexts.cc csv.cc entry.cc exit_codes.cc flags.cc help.cc kinds.cc
+  SOURCES app.cc apply_steps.cc client.cc completion.cc connect.cc contexts.cc csv.cc entry.cc exit_codes.cc flags.cc help.cc kinds.cc
        logins.cc mistakes.cc names.cc output.cc price.cc session.cc set.cc sources.cc times.cc access/admin_tokens.cc
        access/login.cc commands/apply.cc commands/audit.cc commands/backup.cc commands/cluster.cc commands/entities.cc
        commands/catalog.cc commands/changes.cc traffic/commands.cc plans/review.cc plans/text.cc

@@ -1,10 +1,11 @@
-// apply and diff: the documents of a file in one step of the node. Documents that are too many or too long for one
-// step, and nodes of version 0.1.0, get one call for each document, after all of them were checked.
+// apply and diff: the documents of a file in one step of the node, or in several if they are too many (apply_steps.h).
+// Nodes of version 0.1.0 get one call for each document, after all of them were checked.
 #include "tools/aurora-ctl/apply.h"
 
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "shared/base/status.h"
 #include "shared/json/parse.h"
 #include "shared/policyfile/form.h"
@@ -12,6 +13,7 @@
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 #include "shared/schema/settings_owner.h"
+#include "tools/aurora-ctl/apply_steps.h"
 #include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/plans/review.h"
 #include "tools/aurora-ctl/plans/text.h"
@@ -20,9 +22,6 @@ namespace aurora::ctl {
 namespace {
 
 using Json = nlohmann::ordered_json;
-
-constexpr size_t kDocumentsMax = 2000;
-constexpr size_t kRequestBytesMax = (size_t{4} << 20) - (size_t{64} << 10);
 
 std::string Title(const policyfile::Document& document) {
   return document.kind + " " + document.name;
@@ -206,31 +205,8 @@ int PrintDiff(Session& session, const v1::ApplyRequest& request, const Json& row
   return code != kOk || rows.empty() ? code : kDiff;
 }
 
-}  // namespace
-
-int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, const WriteFlags& write) {
-  size_t index = 0;
-  if (const absl::Status status = Resolve(session, source, &index); !status.ok()) {
-    return FailAt(session, source, index, status);
-  }
-  const v1::ApplyRequest request = RequestOf(source, flags, write);
-  if (source.documents.size() > kDocumentsMax || request.ByteSizeLong() > kRequestBytesMax) {
-    return IsNew(flags) || session.review.requested()
-               ? session.Fail(kUsage, "more than 2000 documents or 4 MiB are too much for one step; split it")
-               : OneByOne(session, source, write);
-  }
-  if (flags.prune) {
-    WarnOfPrunedDependents(session, request);
-  }
-  session.review.explain_failure = [&](const grpc::Status& status) { return FailCall(session, source, status); };
-  v1::ApplyResponse response;
-  const grpc::Status status = session.Call(request, &response);
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-    return IsNew(flags) ? FailOld(session) : OneByOne(session, source, write);
-  }
-  if (!status.ok()) {
-    return FailCall(session, source, status);
-  }
+int PrintApplied(const Session& session, const Source& source, const v1::ApplyResponse& response,
+                 const WriteFlags& write) {
   Applied applied;
   for (int i = 0; i < response.documents_size(); ++i) {
     const v1::AppliedDocument& document = response.documents(i);
@@ -244,6 +220,131 @@ int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, con
     applied.code = kPartial;
   }
   return applied.Print(session);
+}
+
+// Also prints the warnings.
+Json DifferencesIn(const Session& session, const Source& source, const v1::ApplyResponse& response) {
+  Json rows = Json::array();
+  for (int i = 0; i < response.documents_size(); ++i) {
+    const v1::AppliedDocument& document = response.documents(i);
+    for (const std::string& warning : document.warnings()) {
+      PrintWarning(session, TitleOf(source, response, i), warning);
+    }
+    if (document.result() != "unchanged") {
+      Json row;
+      row["kind"] = document.kind();
+      row["name"] = document.name();
+      row["result"] = document.result();
+      row["changes"] = ChangesIn(document);
+      rows.push_back(std::move(row));
+    }
+  }
+  return rows;
+}
+
+int FailLargeOwner(const Session& session) {
+  return session.Fail(kUsage,
+                      "the files of one owner may have 2000 documents and 4 MiB; divide them among several owners, or "
+                      "apply them without --owner");
+}
+
+int FailLargePlan(const Session& session) {
+  return session.Fail(kUsage,
+                      "a plan covers 2000 changed documents and 4 MiB, so nothing was changed; split the change, or "
+                      "omit --plan and --max-affected");
+}
+
+// A plan needs at least one document, and an unchanged one says that nothing is affected.
+v1::ApplyRequest RequestToPlan(const ApplySteps& steps, const v1::ApplyRequest& whole) {
+  v1::ApplyRequest request = steps.Differences();
+  if (request.documents().empty()) {
+    *request.add_documents() = whole.documents(0);
+  }
+  return request;
+}
+
+int ApplyLarge(Session& session, const Source& source, const v1::ApplyRequest& request, const ApplyFlags& flags,
+               const WriteFlags& write) {
+  if (!request.owner().empty()) {
+    return FailLargeOwner(session);
+  }
+  ApplySteps steps(session, request);
+  const grpc::Status checked = steps.Check();
+  if (checked.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+    return IsNew(flags) || session.review.requested() ? FailOld(session) : OneByOne(session, source, write);
+  }
+  if (!checked.ok()) {
+    return FailCall(session, source, checked);
+  }
+
+  if (const v1::ApplyRequest planned = RequestToPlan(steps, request); FitsOneStep(planned)) {
+    session.review.done = true;
+    if (const std::optional<int> code = ReviewWrite(session, planned); code.has_value()) {
+      return *code;
+    }
+  } else if (session.review.requested()) {
+    return FailLargePlan(session);
+  }
+
+  const grpc::Status sent = steps.Send();
+  if (steps.changes().empty() && !sent.ok()) {
+    return FailCall(session, source, sent);
+  }
+  if (!steps.changes().empty()) {
+    session.Fail(kOk, "written in steps, as the changes " + absl::StrJoin(steps.changes(), " "));
+  }
+  if (!sent.ok()) {
+    session.Fail(kOk, "the next step failed; repeat the command to apply the rest");
+    return session.Fail(sent);
+  }
+  return PrintApplied(session, source, steps.response(), write);
+}
+
+int DiffLarge(Session& session, const Source& source, const v1::ApplyRequest& request) {
+  if (!request.owner().empty()) {
+    return FailLargeOwner(session);
+  }
+  ApplySteps steps(session, request);
+  grpc::Status status = steps.Check();
+  if (status.ok()) {
+    status = steps.Send();
+  }
+  if (!status.ok()) {
+    return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ? FailOld(session)
+                                                                  : FailCall(session, source, status);
+  }
+
+  const v1::ApplyRequest planned = RequestToPlan(steps, request);
+  if (!FitsOneStep(planned) && session.review.requested()) {
+    return FailLargePlan(session);
+  }
+  return PrintDiff(session, planned, DifferencesIn(session, source, steps.response()));
+}
+
+}  // namespace
+
+int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, const WriteFlags& write) {
+  size_t index = 0;
+  if (const absl::Status status = Resolve(session, source, &index); !status.ok()) {
+    return FailAt(session, source, index, status);
+  }
+  const v1::ApplyRequest request = RequestOf(source, flags, write);
+  if (!FitsOneStep(request)) {
+    return ApplyLarge(session, source, request, flags, write);
+  }
+  if (flags.prune) {
+    WarnOfPrunedDependents(session, request);
+  }
+  session.review.explain_failure = [&](const grpc::Status& status) { return FailCall(session, source, status); };
+  v1::ApplyResponse response;
+  const grpc::Status status = session.Call(request, &response);
+  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+    return IsNew(flags) ? FailOld(session) : OneByOne(session, source, write);
+  }
+  if (!status.ok()) {
+    return FailCall(session, source, status);
+  }
+  return PrintApplied(session, source, response, write);
 }
 
 int ApplyFiles(Session& session, const std::string& kind, const std::vector<std::string>& paths,
@@ -271,27 +372,15 @@ int DiffFiles(Session& session, const std::vector<std::string>& paths, const App
   dry.dry_run = true;
   v1::ApplyResponse response;
   const v1::ApplyRequest request = RequestOf(*source, dry, {});
+  if (!FitsOneStep(request)) {
+    return DiffLarge(session, *source, request);
+  }
   const grpc::Status status = session.client->Call(request, &response);
   if (!status.ok()) {
     return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ? FailOld(session)
                                                                   : FailCall(session, *source, status);
   }
-  Json rows = Json::array();
-  for (int i = 0; i < response.documents_size(); ++i) {
-    const v1::AppliedDocument& document = response.documents(i);
-    for (const std::string& warning : document.warnings()) {
-      PrintWarning(session, TitleOf(*source, response, i), warning);
-    }
-    if (document.result() != "unchanged") {
-      Json row;
-      row["kind"] = document.kind();
-      row["name"] = document.name();
-      row["result"] = document.result();
-      row["changes"] = ChangesIn(document);
-      rows.push_back(std::move(row));
-    }
-  }
-  return PrintDiff(session, request, rows);
+  return PrintDiff(session, request, DifferencesIn(session, *source, response));
 }
 
 }  // namespace aurora::ctl
