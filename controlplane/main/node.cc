@@ -100,7 +100,7 @@ class Node::Impl {
   const std::shared_ptr<admin::CallCounts> counts_;
   const std::shared_ptr<logins::LoginWatch> logins_ = std::make_shared<logins::LoginWatch>();
   metrics::Registry registry_;
-  Problems problems_{config_.storage.state_dir};
+  Problems problems_{config_.storage.state_dir, config_.cluster.node_id};
   startup_policy::Keeper startup_{config_};
   std::optional<rolepage::LockFile> lock_;
   uv::Loop loop_;
@@ -292,6 +292,7 @@ cluster::ClusterDeps Node::Impl::HandClusterDeps() {
       Drain();
     }
   };
+  deps.warning = [this] { return problems_.Warning(); };
   deps.local = [this] {
     roster::LocalState local;
     const admin::NodeFacts facts = Facts();

@@ -1,6 +1,7 @@
 #include "controlplane/main/problems.h"
 
 #include <cerrno>
+#include <ctime>
 #include <utility>
 
 #include <unistd.h>
@@ -57,8 +58,35 @@ void Problems::Update(const std::optional<rolepage::DataState>& data, const std:
   } else if (!sums.error.empty()) {
     add("usage_not_summed", "usage is not written to usage_sums.db, so no other node can copy it: " + sums.error);
   }
+  WatchExport(data, store);
   const std::lock_guard lock(mutex_);
   list_ = std::move(list);
+}
+
+// A stalled export is only a warning, so that an outage of the collector does not hold up a rollout.
+void Problems::WatchExport(const std::optional<rolepage::DataState>& data, store::Store& store) {
+  const int64_t now_s = std::time(nullptr);
+  if (!data.has_value()) {
+    export_.Skip(now_s);
+    return;
+  }
+  if (!export_.Update(data->exports ? data->export_oldest_us / 1'000'000 : 0, now_s)) {
+    return;
+  }
+
+  if (export_.stalled()) {
+    store.AppendEvent("warning", "export_stalled", Warning());
+  } else {
+    store.AppendEvent("info", "export_recovered", "the export of " + node_id_ + " has caught up");
+  }
+}
+
+std::string Problems::Warning() const {
+  if (!export_.stalled()) {
+    return "";
+  }
+  return "the export of " + node_id_ +
+         " is stalled: its records wait on its disk; check the collector and the log of that data plane";
 }
 
 std::vector<std::string> Problems::List() const {

@@ -39,6 +39,9 @@ inline constexpr std::array kWebhookEvents = {
     WebhookEvent{"change_reverted", "change", " was reverted", true},
     WebhookEvent{"change_not_reverted", "change", " is not reverted", true},
     WebhookEvent{"concurrent_edits", "edits", " was edited on several nodes", false},
+    WebhookEvent{"export_stalled", "export", " is stalled", true},
+    WebhookEvent{"export_recovered", "export", " has caught up", true},
+    WebhookEvent{"export_records_lost", "records", "", false},
     WebhookEvent{"backup_failed", "backup", "", false},
     WebhookEvent{"audit_log_changed", "audit", "", true},
 };

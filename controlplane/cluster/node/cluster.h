@@ -57,6 +57,8 @@ struct ClusterDeps {
   std::string version;
   uint64_t epoch = 0;
   std::function<roster::LocalState()> local;  // state of the data plane and load; the cluster fills in the keys
+  // Returns a warning about this node for the status of every node, or "".
+  std::function<std::string()> warning = [] { return std::string(); };
   // The last condition for a starting data plane. It is polled once all others hold.
   std::function<bool()> may_serve = [] { return true; };
   // Closes the node and opens it again, which completes a switch to another cluster.

@@ -169,6 +169,9 @@ void AddProviderFindings(const NodeContext& node, const HubRole& role, v1::GetCl
   };
 
   add(node.reach.faults(), node.reach.warnings());
+  if (std::string own = node.deps.warning(); !own.empty()) {
+    warnings.insert(std::move(own));
+  }
   for (const streams::PeerState* const peer : node.links->Peers()) {
     if (peer->up && peer->heartbeat != nullptr) {
       add(peer->heartbeat->provider_faults(), peer->heartbeat->provider_warnings());

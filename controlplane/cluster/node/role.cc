@@ -408,6 +408,10 @@ v1::Heartbeat HubRole::ToFrame() const {
   heartbeat.set_reach(node_.reach.report());
   *heartbeat.mutable_provider_faults() = node_.reach.faults();
   *heartbeat.mutable_provider_warnings() = node_.reach.warnings();
+  // Nodes of 0.4.0 relay and show these warnings too, whatever they are about.
+  if (std::string warning = node_.deps.warning(); !warning.empty()) {
+    heartbeat.add_provider_warnings(std::move(warning));
+  }
   return heartbeat;
 }
 

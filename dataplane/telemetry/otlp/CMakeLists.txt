@@ -7,6 +7,7 @@ else()
   set(grpc_deps gRPC::grpc++)
 endif()
 aurora_module(telemetry_otlp
-              SOURCES counts.cc delivery.cc encode.cc exporter.cc http_sender.cc ${grpc_sources}
+              SOURCES counts.cc delivery.cc encode.cc exporter.cc http_response.cc http_sender.cc ${grpc_sources}
               DEPS aurora::base aurora::metrics aurora::telemetry_tracing aurora::uv Threads::Threads
-              PRIVATE_DEPS aurora::http aurora::httpclient aurora::log aurora::otlp_proto ${grpc_deps})
+              PRIVATE_DEPS absl::strings absl::time aurora::json
+                           aurora::http aurora::httpclient aurora::log aurora::otlp_proto ${grpc_deps})

@@ -1,11 +1,13 @@
 #include <utility>
 
-#include "dataplane/telemetry/otlp/encode.h"
+#include "dataplane/telemetry/otlp/clock.h"
+#include "dataplane/telemetry/otlp/http_response.h"
 #include "dataplane/telemetry/otlp/sender.h"
 #include "shared/http/deflate.h"
 #include "shared/http/encoder.h"
 #include "shared/http/url.h"
 #include "shared/httpclient/connection.h"
+#include "shared/uv/loop.h"
 
 namespace aurora::otlp {
 namespace {
@@ -26,9 +28,11 @@ class HttpSender final : public Sender {
     http::AppendHeader(request, "Content-Length", body.size());
     request += "\r\n";
     request += body;
+    const Instant began = uv::Loop::Now();
     const bool kept = connection_ != nullptr;
     absl::StatusOr<httpclient::Answer> answer = Exchange(request, kBodyMax, timeout, cancel);
-    if (!answer.ok() && kept && !cancel.load()) {  // the collector may have closed the kept connection
+    // The collector may have closed the kept connection. One that is only slow must not get the message twice.
+    if (!answer.ok() && kept && !cancel.load() && uv::Loop::Now() - began < timeout / 2) {
       connection_.reset();
       answer = Exchange(request, kBodyMax, timeout, cancel);
     }
@@ -41,30 +45,10 @@ class HttpSender final : public Sender {
               .rejected = 0,
               .why = std::string(Std(answer.status().message()))};
     }
-    if (answer->status / 100 == 2) {
-      return ReadTaken(answer->body);
-    }
-    return {.kind = telemetry::KindOfStatus(answer->status),
-            .pause = PauseOf(answer->retry_after),
-            .rejected = 0,
-            .why = "it returned " + std::to_string(answer->status),
-            .bad_message = answer->status == 400 || answer->status == 413 || answer->status == 422};
+    return ReadHttpResponse(answer->status, answer->retry_after, answer->body, UnixMicros());
   }
 
  private:
-  // Retry-After in seconds. A date would need this machine's clock to agree with the collector's.
-  static Duration PauseOf(std::string_view retry_after) {
-    constexpr size_t kDigitsMax = 6;
-    int64_t seconds = 0;
-    for (const char c : retry_after) {
-      if (c < '0' || c > '9' || retry_after.size() > kDigitsMax) {
-        return {};
-      }
-      seconds = seconds * 10 + (c - '0');
-    }
-    return Duration::Seconds(seconds);
-  }
-
   absl::StatusOr<httpclient::Answer> Exchange(std::string_view request, size_t body_max, Duration timeout,
                                               const std::atomic<bool>& cancel) {
     if (connection_ == nullptr) {

@@ -9,6 +9,7 @@
 #include "dataplane/telemetry/otlp/clock.h"
 #include "dataplane/telemetry/otlp/delivery.h"
 #include "shared/base/status.h"
+#include "shared/crypto/random.h"
 #include "shared/log/log.h"
 #include "shared/uv/loop.h"
 
@@ -27,7 +28,7 @@ std::chrono::microseconds ToChrono(Duration duration) {
 }  // namespace
 
 Exporter::Exporter(Options options, std::shared_ptr<Counts> counts, std::unique_ptr<otlp::Sender> sender)
-    : options_(std::move(options)), counts_(std::move(counts)), sender_(std::move(sender)) {
+    : options_(std::move(options)), counts_(std::move(counts)), sender_(std::move(sender)), rng_(crypto::RandomU64()) {
   // The cursors must exist before the first request ends. After an error, the thread tries again and logs it.
   OpenBacklog().IgnoreError();
   PublishLag();
@@ -69,12 +70,14 @@ void Exporter::Run() {
       return;
     }
     if (std::exchange(seen, phase_) != phase_) {
-      lanes_ = {};  // a page that was read before the drain may not be the last one
+      for (Lane& lane : lanes_) {
+        lane.shipment.reset();  // a page that was read before the drain may not be the last one
+        lane.retry_at = {};
+      }
     }
-    const Duration interval = seen == Phase::kDraining ? kRetryMin : options_.interval;
     lock.unlock();
-    const Instant next = uv::Loop::Now() + interval;
-    pause = Round(std::max(interval, kRetryMin)) ? Duration() : next - uv::Loop::Now();
+    const Instant next = Round(/*draining=*/seen == Phase::kDraining);
+    pause = next - uv::Loop::Now();
     lock.lock();
     if (seen == Phase::kDraining && counts_->oldest_us == 0) {
       phase_ = Phase::kDrained;
@@ -84,19 +87,27 @@ void Exporter::Run() {
   }
 }
 
-bool Exporter::Round(Duration retry_after) {
+Instant Exporter::Round(bool draining) {
   const Instant now = uv::Loop::Now();
-  bool more = false;
-  for (size_t i = 0; i < lanes_.size() && !cancel_; ++i) {
+  Instant next = now + (draining ? kRetryMin : options_.interval);
+  // The order varies, or the first stream would take all that a throttling collector allows.
+  const size_t first = rng_.Below(lanes_.size());
+  for (size_t turn = 0; turn < lanes_.size() && !cancel_; ++turn) {
+    const size_t i = (first + turn) % lanes_.size();
     Lane& lane = lanes_[i];
     if (now < lane.retry_at) {
+      next = std::min(next, lane.retry_at);
       continue;
     }
+
     const absl::StatusOr<bool> exported = Export(kStreams[i], lane);
-    more = more || exported.value_or(false);
+    next = exported.value_or(false) ? now : next;
     if (!exported.ok()) {
       ++counts_->errors;
-      lane.retry_at = now + retry_after / 2;                                       // in time for the next regular round
+      // A node that stops has no time for a long backoff, and the collector's own pause replaces it.
+      const Duration backoff = draining || uv::Loop::Now() < paused_until_ ? kRetryMin : lane.pace.NextBackoff(rng_);
+      lane.retry_at = std::max(uv::Loop::Now() + backoff, paused_until_);
+      next = std::min(next, lane.retry_at);
       lane.oldest_us = lane.oldest_us == 0 ? otlp::UnixMicros() : lane.oldest_us;  // an unreadable stream lags too
     }
     if (const auto news = exported.ok() ? failures_.End(kSignals[i])
@@ -109,22 +120,24 @@ bool Exporter::Round(Duration retry_after) {
     Drop(counts_->expired, backlog_->TakeExpired().value_or(0), "retention has deleted them");
   }
   std::ranges::for_each(failures_.Look(now), otlp::TellFailures);
-  return more;
+  return next;
 }
 
 absl::StatusOr<bool> Exporter::Export(Stream stream, Lane& lane) {
   AURORA_ASSIGN_OR_RETURN(Backlog* const backlog, OpenBacklog());
-  if (!lane.shipment.has_value() || !lane.shipment->begun()) {
+  const bool resumes = lane.shipment.has_value() && lane.shipment->begun();
+  if (!resumes) {
     absl::StatusOr<Page> page = backlog->Read(stream);
     if (!page.ok()) {
       backlog_.reset();
       return page.status();
     }
     lane.oldest_us = page->oldest_us;
-    lane.shipment.emplace(*std::move(page), options_.backlog.node_id);
+    lane.shipment.emplace(*std::move(page), options_.backlog.node_id, lane.pace, rng_);
   }
   const Page& page = lane.shipment->page();
   if (page.rows.empty()) {
+    lane.pace.ResetBackoff();
     return false;
   }
   PublishLag();
@@ -134,7 +147,7 @@ absl::StatusOr<bool> Exporter::Export(Stream stream, Lane& lane) {
     return saved;
   }
   Drop(counts_->damaged, page.damaged, "traffic.db is damaged");
-  const bool more = page.full();
+  const bool more = page.full() || resumes;  // records have arrived during the pauses
   lane.oldest_us = more ? page.oldest_us : 0;
   lane.shipment.reset();
   return more;
@@ -145,9 +158,13 @@ absl::Status Exporter::Send(Shipment& shipment) {
     if (cancel_ || uv::Loop::Now() < paused_until_) {
       return Unavailable(cancel_ ? "the node is stopping" : "it has asked for a pause");
     }
+
+    const Instant began = uv::Loop::Now();
     const telemetry::Reply reply =
         sender_->Send(otlp::EncodeLogs(options_.resource, shipment.Next()), options_.timeout, cancel_);
-    const Shipment::Progress progress = shipment.OnReply(reply);
+    const auto took_us = static_cast<double>((uv::Loop::Now() - began).micros());
+    const Shipment::Progress progress =
+        shipment.OnReply(reply, took_us / static_cast<double>(options_.timeout.micros()));
     counts_->sent += progress.sent;
     Drop(counts_->rejected, progress.rejected, "the collector has rejected them: " + reply.why);
     if (progress.failed) {

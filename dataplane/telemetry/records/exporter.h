@@ -45,14 +45,15 @@ class Exporter {
 
  private:
   struct Lane {
+    Pace pace;
     std::optional<Shipment> shipment;
     int64_t oldest_us = 0;
     Instant retry_at;  // after a failure
   };
 
   void Run();
-  // Sends at most one page of each stream, so that none holds up the others. True: a further page is ready.
-  bool Round(Duration retry_after);
+  // Sends at most one page of each stream, so that none holds up the others. Returns when the next round is due.
+  Instant Round(bool draining);
   absl::StatusOr<bool> Export(Stream stream, Lane& lane);
   absl::Status Send(Shipment& shipment);
   absl::StatusOr<Backlog*> OpenBacklog();
@@ -63,6 +64,7 @@ class Exporter {
   const std::shared_ptr<Counts> counts_;
   const std::unique_ptr<otlp::Sender> sender_;
   // Used on the thread.
+  Rng rng_;
   std::optional<Backlog> backlog_;
   std::array<Lane, kStreams.size()> lanes_;
   Instant paused_until_;  // at the collector's request

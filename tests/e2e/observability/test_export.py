@@ -14,9 +14,11 @@ from typing import Any
 import pytest
 from support.collector import Collector, attributes
 from support.elastic import elastic, new_key, shut_down
-from support.exporting import EMAIL, MANUAL, agent_turn, export_metric, logging_node, set_price
+from support.exporting import EMAIL, MANUAL, agent_turn, export_metric, export_to, logging_node, set_price
 from support.node import Node, free_address, until
 from support.released import admin
+
+from observability.test_webhooks import SECRET, receiver  # noqa: F401
 
 
 class Rig:
@@ -81,13 +83,14 @@ def test_records_have_the_documented_fields_and_the_values_of_the_log(rig: Rig) 
     assert rig.key.encode() not in rig.sink.raw
 
 
-@pytest.mark.parametrize("status", [400, 401, 503])
+@pytest.mark.parametrize("status", [200, 400, 401, 500, 503])
 def test_an_outage_and_a_crash_lose_nothing_and_status_shows_the_lag(rig: Rig, status: int) -> None:
     rig.sink.answer = lambda _: status
+    rig.sink.page = b"<html>Sign in</html>"
     ids = [rig.chat() for _ in range(3)]
     rig.restart()
     until(lambda: rig.status()["export_lag_seconds"] > 0 < export_metric(rig.node, "errors_total"), "a lag", 30)
-    rig.sink.answer = lambda _: 200
+    rig.sink.answer, rig.sink.page = lambda _: 200, b""
     assert len({rig.record("usage", request_id=one)["id"] for one in ids}) == 3
     until(lambda: rig.status()["export_lag_seconds"] == 0, "no lag", 30)
     assert export_metric(rig.node, "records_dropped_total") == 0
@@ -155,6 +158,36 @@ def test_a_record_that_never_fits_is_reported_and_holds_up_no_other(rig: Rig) ->
     notice = rig.record("rejection", time=rig.record("usage", request_id=large)["time"])
     assert set(notice) == documented("Schema") | documented("Rejection")
     assert export_metric(rig.node, 'records_dropped_total{reason="rejected"}') == 1
+
+
+def test_a_record_that_always_gets_500_is_reported_and_holds_up_no_other(rig: Rig) -> None:
+    rig.sink.poison = b"indigestible"
+    bad, good = rig.chat("indigestible"), rig.chat()
+    rig.record("content", request_id=good)
+    rig.record("rejection", time=rig.record("usage", request_id=bad)["time"])
+    until(lambda: export_metric(rig.node, 'records_dropped_total{reason="rejected"}') == 1, "it is counted", 30)
+
+
+def test_a_stall_and_a_loss_reach_other_nodes_and_webhooks(receiver: Any) -> None:  # noqa: F811
+    sink = Collector(host := free_address(), lambda _: 401)
+    try:
+        with elastic(names=["hub"]) as cluster:
+            [hub] = cluster.nodes
+            admin(hub, "PUT", "webhooks/ops", {"url": receiver.url, "secret": SECRET})
+            leaf = cluster.join("leaf", CLUSTER_HUB="never", OTEL_BSP_SCHEDULE_DELAY="50", **export_to(host))
+            leaf.chat(new_key(leaf, "app")[1])
+
+            def is_reported() -> bool:
+                db.execute("UPDATE usage_batch SET first_id = first_id - 60000000")  # a minute passes
+                return "the export of leaf is stalled" in hub.ctl("status", check=False).stderr
+
+            with closing(sqlite3.connect(f"{leaf.state}/traffic.db", timeout=30, isolation_level=None)) as db:
+                until(is_reported, "the hub warns", 60)
+                db.execute("DELETE FROM usage_batch")
+            until(lambda: receiver.of("export_stalled") and receiver.of("export_records_lost"), "both are sent", 60)
+            sink.answer = lambda _: 200
+    finally:
+        sink.stop()
 
 
 def test_status_warns_of_an_old_backlog_and_reports_its_deletion(rig: Rig) -> None:

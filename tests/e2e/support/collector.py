@@ -47,6 +47,8 @@ class Collector:
         self.records: list[dict[str, Any]] = []
         self.body_max = 20 << 20
         self.retry_after = ""
+        self.poison = b""  # a request that contains it gets 500
+        self.page = b""  # a proxy returns it instead of passing requests on
         self.answer = answer
         self.over = False
         collector = self
@@ -63,13 +65,16 @@ class Collector:
                     collector.headers.append({k.lower(): v for k, v in self.headers.items()})
                     number = len(collector.headers)
                 status = 413 if len(body) > collector.body_max else collector.answer(number)
-                if status == 200:
+                status = 500 if collector.poison and collector.poison in body else status
+                page = collector.page
+                if status == 200 and not page:
                     collector.take(self.path, gzip.decompress(body) if self.headers["content-encoding"] else body)
                 self.send_response(status)
                 if collector.retry_after:
                     self.send_header("retry-after", collector.retry_after)
-                self.send_header("content-length", "0")
+                self.send_header("content-length", str(len(page)))
                 self.end_headers()
+                self.wfile.write(page)
 
             def log_message(self, format: str, *args: object) -> None:
                 pass

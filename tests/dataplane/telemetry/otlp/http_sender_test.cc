@@ -1,4 +1,5 @@
 // What a collector gets over HTTP, and what its answers mean.
+#include "dataplane/telemetry/otlp/http_response.h"
 #include "dataplane/telemetry/otlp/sender.h"
 #include "opentelemetry/proto/common_subset.pb.h"
 #include "tests/dataplane/telemetry/otlp/fake_collector.h"
@@ -78,6 +79,36 @@ TEST_CASE("a collector tells how many spans it rejected") {
   CHECK(reply.kind == Kind::kTaken);
   CHECK(reply.rejected == 3);
   CHECK(reply.why == "too old");
+}
+
+TEST_CASE("a web page or an error with status 200 is no acknowledgement") {
+  const char* const body = GENERATE("<!DOCTYPE html><title>Sign in</title>", "\n<HTML>Blocked</HTML>",
+                                    "\xef\xbb\xbf<h1>It works</h1>", R"({"error":"invalid token"})");
+  const FakeCollector collector([&](size_t, const auto&) { return FakeCollector::Status(200, "", body); });
+  CHECK(SenderTo(collector)->Send("a", Duration::Seconds(10), kNever).kind == Kind::kRefused);
+}
+
+TEST_CASE("the acknowledgements of sinks that bend the protocol count") {
+  const char* const body = GENERATE("", "OK", "{}", "null", R"({"partialSuccess":{}})", R"({"error":null})",
+                                    R"({"text":"<html>","code":0})", "<SendMessageResponse/>");
+  const telemetry::Reply reply = ReadHttpResponse(GENERATE(200, 202), "", body, 0);
+  CHECK(reply.kind == Kind::kTaken);
+  CHECK(reply.rejected == 0);
+}
+
+TEST_CASE("a partial success in JSON is counted") {
+  const char* const body = GENERATE(R"({"partialSuccess":{"rejectedLogRecords":"3","errorMessage":"old"}})",
+                                    R"({"partial_success":{"rejected_spans":3,"error_message":"old"}})");
+  const telemetry::Reply reply = ReadHttpResponse(200, "", body, 0);
+  CHECK(reply.rejected == 3);
+  CHECK(reply.why == "old");
+}
+
+TEST_CASE("Retry-After may be a date") {
+  CHECK(ReadHttpResponse(429, "Thu, 01 Jan 1970 00:01:00 GMT", "", 20'000'000).pause == Duration::Seconds(40));
+  for (const char* useless : {"Thu, 01 Jan 1970 00:00:10 GMT", "-5", "soon", "99999999999999999999"}) {
+    CHECK(ReadHttpResponse(429, useless, "", 20'000'000).pause == Duration());
+  }
 }
 
 TEST_CASE("a silent collector is waited for no longer than the time-out, nor once it is cancelled") {
