@@ -44,6 +44,7 @@ struct Review {
   std::string question = {};                                     // is asked even if the plan shows no harm
   std::function<int(const grpc::Status&)> explain_failure = {};  // instead of Session::Fail
   bool done = false;
+  std::string undoes = {};            // the change whose undo was planned
   std::optional<int> exit_code = {};  // the write was not sent
 
   bool requested() const { return plan_only || max_affected.has_value(); }

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <deque>
 #include <memory_resource>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "shared/base/status.h"
 #include "shared/base/string_map.h"
 #include "shared/schema/replayed_sums.h"
+#include "shared/schema/usage_findings.h"
 #include "shared/uv/core_sharing.h"
 
 namespace aurora::traffic {
@@ -37,6 +39,23 @@ std::string_view RequestedModel(const schema::UsageRow& row, std::string& scratc
     return row.model;
   }
   return scratch.assign(row.provider).append("/").append(row.model);
+}
+
+// Rules and positions are left out, because they would only split the groups.
+std::string_view FindingsOfMonitors(std::string_view findings, std::string& scratch) {
+  std::set<std::pair<std::string_view, std::string_view>> effects;
+  for (schema::UsageFinding finding; schema::TakeFinding(findings, finding);) {
+    if (finding.monitored) {
+      effects.emplace(finding.guardrail, finding.effect);
+    }
+  }
+
+  scratch.clear();
+  for (const auto& [guardrail, effect] : effects) {
+    schema::AppendFinding({.guardrail = guardrail, .rule = {}, .effect = effect, .monitored = true, .position = {}},
+                          scratch);
+  }
+  return scratch;
 }
 
 class Grouper {
@@ -77,6 +96,7 @@ class Grouper {
         omitted_ += group->requests;
       }
     }
+    out_.set_with_findings(true);
     out_.set_omitted_requests(omitted_);
     return std::move(out_);
   }
@@ -86,7 +106,7 @@ class Grouper {
   static constexpr size_t kFlags = 4;         // the bytes of a key before its names
 
   struct Group {
-    std::array<std::string_view, 6> names;  // parts of its key
+    std::array<std::string_view, 7> names;  // parts of its key
     bool served = false;
     bool has_session = false;
     bool client_credential = false;
@@ -113,8 +133,9 @@ class Grouper {
 
   // Null: there are too many groups.
   Group* GroupOf(const schema::UsageRow& row) {
+    const std::string_view findings = row.findings.empty() ? row.findings : FindingsOfMonitors(row.findings, findings_);
     const std::array names = {row.auth_key_id, row.user_path, row.endpoint, RequestedModel(row, scratch_),
-                              row.provider,    row.model};
+                              row.provider,    row.model,     findings};
     const bool served = row.status < 400;
     const bool client_credential = row.cost_source == kCostOfClient;
     SetKey({served, row.session.empty(), client_credential, static_cast<uint8_t>(row.service_tier)}, names);
@@ -149,13 +170,16 @@ class Grouper {
 
   void Encode(const Group& group) {
     v1::RecentTraffic::Group& out = *out_.add_groups();
-    const auto& [key, path, endpoint, requested_model, provider, model] = group.names;
+    const auto& [key, path, endpoint, requested_model, provider, model, findings] = group.names;
     out.set_auth_key_id(IndexOf(key));
     out.set_user_path(IndexOf(path));
     out.set_endpoint(IndexOf(endpoint));
     out.set_requested_model(IndexOf(requested_model));
     out.set_provider(IndexOf(provider));
     out.set_model(IndexOf(model));
+    if (!findings.empty()) {
+      out.set_findings(IndexOf(findings));
+    }
     out.set_served(group.served);
     out.set_has_session(group.has_session);
     out.set_client_credential(group.client_credential);
@@ -175,6 +199,7 @@ class Grouper {
   const StringSet first_keys_;
   std::string key_;
   std::string scratch_;
+  std::string findings_;
   std::deque<Group> groups_;
   std::pmr::monotonic_buffer_resource keys_;  // Each row reads a key, so they lie close together.
   absl::flat_hash_map<std::string_view, Group*, TransparentHash> by_key_;

@@ -134,6 +134,8 @@ void ShowTraffic(const Replayed& replayed, v1::PlanTraffic& out) {
   out.set_repriced(WholeRequests(tally.count(EffectType::kRepriced)));
   out.set_loses_guardrail(WholeRequests(tally.count(EffectType::kLosesGuardrail)));
   out.set_loses_budget(WholeRequests(tally.count(EffectType::kLosesBudget)));
+  out.set_withheld(WholeRequests(tally.count(EffectType::kWithheld)));
+  out.set_redacted(WholeRequests(tally.count(EffectType::kRedacted)));
   out.set_gains_guardrail(WholeRequests(tally.count(EffectType::kGainsGuardrail)));
   out.set_gains_budget(WholeRequests(tally.count(EffectType::kGainsBudget)));
   out.set_cost_before_usd(replayed.nano_usd_before / 1e9);
@@ -166,6 +168,9 @@ void ShowUnknown(const Traffic& traffic, const Replayed& replayed, v1::ReplayRes
       " served requests are rejected with and without this change: the policy has changed since, or their node has "
       "other providers");
   add(replayed.lose_fallback, " requests were served by a fallback that they would no longer have");
+  if (traffic.lacks_findings() && replayed.tally.count(EffectType::kGainsGuardrail) > 0) {
+    out.add_unknown("what monitors have found on the nodes of an older version");
+  }
   if (traffic.read_seconds() > 0) {
     out.add_unknown(absl::StrCat("a busy node had time to read only its last ", traffic.read_seconds(), " s"));
   }

@@ -6,9 +6,21 @@
 #include "dataplane/telemetry/metering/reprice.h"
 #include "shared/base/status.h"
 #include "shared/schema/replayed_sums.h"
+#include "shared/schema/usage_findings.h"
 
 namespace aurora::plan {
 namespace {
+
+std::vector<model::Finding> ReadFindings(std::string_view text) {
+  std::vector<model::Finding> findings;
+  for (schema::UsageFinding finding; schema::TakeFinding(text, finding);) {
+    const auto effect = std::ranges::find(model::kEffectNames, finding.effect) - model::kEffectNames.begin();
+    if (effect < std::ssize(model::kEffectNames)) {
+      findings.push_back({.guardrail = finding.guardrail, .effect = static_cast<model::Effect>(effect)});
+    }
+  }
+  return findings;
+}
 
 Group GroupOf(const v1::RecentTraffic& part, const v1::RecentTraffic::Group& in) {
   const auto name = [&part](uint32_t index) {
@@ -35,7 +47,8 @@ Group GroupOf(const v1::RecentTraffic& part, const v1::RecentTraffic::Group& in)
           .minutes = in.minutes(),
           .per_minute = {in.requests().data(), static_cast<size_t>(in.requests_size())},
           .tokens = metering::TokensOf(mean),
-          .latency_us = mean.latency_us};
+          .latency_us = mean.latency_us,
+          .findings = ReadFindings(in.has_findings() ? name(in.findings()) : "")};
 }
 
 }  // namespace
@@ -49,6 +62,7 @@ absl::Status Traffic::Read(const v1::ReplayRequest& request) {
     for (const v1::RecentTraffic::Group& group : part.groups()) {
       by_region_[part.region()].push_back(GroupOf(part, group));
     }
+    lacks_findings_ |= !part.with_findings();
     omitted_ += part.omitted_requests();
     if (part.read_seconds() > 0 && (read_seconds_ == 0 || part.read_seconds() < read_seconds_)) {
       read_seconds_ = part.read_seconds();

@@ -24,12 +24,15 @@ class Traffic {
   int64_t omitted() const { return omitted_; }
   // The shortest time that a node has read instead of the whole hour; 0: none has.
   int64_t read_seconds() const { return read_seconds_; }
+  // Whether a node has not sent what its monitors have found.
+  bool lacks_findings() const { return lacks_findings_; }
 
  private:
   google::protobuf::Arena arena_;
   std::map<std::string, std::vector<Group>> by_region_;
   int64_t omitted_ = 0;
   int64_t read_seconds_ = 0;
+  bool lacks_findings_ = false;
 };
 
 }  // namespace aurora::plan

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -119,6 +120,59 @@ void CompareProtections(const Shares& before, const Shares& after, EffectType lo
   }
 }
 
+const guard::Guardrail* FindEnforced(const Decision& decision, std::string_view name) {
+  for (const Destination& to : decision.destinations) {
+    if (const auto found = std::ranges::find(to.guardrails, name, &guard::Guardrail::name);
+        found != to.guardrails.end()) {
+      return *found;
+    }
+  }
+  return nullptr;
+}
+
+// A monitor records the effect of its type's default action, but it may be enforced with another one.
+std::optional<EffectType> EffectOfEnforcing(const guard::Guardrail& guardrail, model::Effect found) {
+  switch (found) {
+    case model::Effect::kAllowed:
+      return std::nullopt;
+    case model::Effect::kFailed:
+      return guardrail.block_on_error ? std::optional(EffectType::kNewlyRejected) : std::nullopt;
+    case model::Effect::kWithheld:
+      return EffectType::kWithheld;
+    case model::Effect::kRedacted:
+      if (guardrail.action == guard::Action::kRedact || guardrail.type == guard::Type::kPiiRedact ||
+          guardrail.type == guard::Type::kWebhook) {
+        return EffectType::kRedacted;
+      }
+      break;
+    case model::Effect::kBlocked:
+      break;
+  }
+  return guardrail.action == guard::Action::kBlock ? EffectType::kNewlyRejected : EffectType::kWithheld;
+}
+
+void CompareFindings(const Decision& before, const Decision& after, const Group& group, std::vector<Difference>& out) {
+  std::map<std::string_view, EffectType> strongest;  // by guardrail
+  for (const model::Finding& finding : group.findings) {
+    const guard::Guardrail* const proposed = FindEnforced(after, finding.guardrail);
+    const guard::Guardrail* const present = FindEnforced(before, finding.guardrail);
+    const auto effect = proposed == nullptr ? std::nullopt : EffectOfEnforcing(*proposed, finding.effect);
+    const auto effect_now = present == nullptr ? std::nullopt : EffectOfEnforcing(*present, finding.effect);
+    if (effect.has_value() && (!effect_now.has_value() || *effect < *effect_now)) {
+      EffectType& type = strongest.try_emplace(finding.guardrail, *effect).first->second;
+      type = std::min(type, *effect);
+    }
+  }
+
+  for (const auto& [name, type] : strongest) {
+    std::string reason = "guardrail " + std::string(name) + " has flagged them as a monitor";
+    if (type == EffectType::kWithheld) {
+      reason += "; a match in the user's newest message rejects the request";
+    }
+    out.push_back({.type = type, .reason = std::move(reason), .estimated = true});
+  }
+}
+
 // Addresses are named only if nothing else differs. False: the targets are the same.
 bool CompareTargets(const Decision& before, const Decision& after, std::vector<Difference>& out) {
   for (const bool with_address : {false, true}) {
@@ -190,6 +244,7 @@ void Replay::Compare(const Decision& before, const Decision& after, Compared& ou
                        EffectType::kGainsGuardrail, out.differences);
     CompareProtections(BudgetShares(before), BudgetShares(after), EffectType::kLosesBudget, EffectType::kGainsBudget,
                        out.differences);
+    CompareFindings(before, after, group, out.differences);
     CompareCosts(before, after, out);
   }
 }

@@ -15,10 +15,13 @@
 
 namespace aurora::plan {
 
+// The most harmful one comes first.
 enum class EffectType : uint8_t {
   kNewlyRejected,
   kLosesGuardrail,
   kLosesBudget,
+  kWithheld,
+  kRedacted,
   kNewlyAllowed,
   kRerouted,
   kRepriced,
@@ -26,9 +29,9 @@ enum class EffectType : uint8_t {
   kGainsGuardrail,
   kGainsBudget,
 };
-inline constexpr std::array<std::string_view, 8> kEffectTypeNames = {
-    "newly_rejected", "loses_guardrail", "loses_budget",    "newly_allowed",
-    "rerouted",       "repriced",        "gains_guardrail", "gains_budget"};
+inline constexpr std::array<std::string_view, 10> kEffectTypeNames = {
+    "newly_rejected", "loses_guardrail", "loses_budget", "withheld",        "redacted",
+    "newly_allowed",  "rerouted",        "repriced",     "gains_guardrail", "gains_budget"};
 
 // One way in which the requests of a group change.
 struct Difference {

@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "dataplane/base/types/snapshot.h"
 #include "dataplane/base/types/usage_record.h"
@@ -26,10 +27,11 @@ struct Group {
   bool has_session = false;
   bool client_credential = false;
   int64_t requests = 0;
-  uint64_t minutes = 0;                  // a bit for each minute with requests
-  std::span<const uint32_t> per_minute;  // the requests for each of those bits
-  model::TokenCounts tokens;             // of an average request
-  int64_t latency_us = 0;                // the same
+  uint64_t minutes = 0;                       // a bit for each minute with requests
+  std::span<const uint32_t> per_minute;       // the requests for each of those bits
+  model::TokenCounts tokens;                  // of an average request
+  int64_t latency_us = 0;                     // the same
+  std::vector<model::Finding> findings = {};  // of monitors, in each of the requests
 };
 
 struct Policy {

@@ -97,6 +97,10 @@ def test_a_mistake_is_announced_named_and_undone(browser: Browser, busy: Node) -
     browser.click("nav >> text=History")
     browser.see("[aria-label=Changes] > li:nth-child(2) .badge:has-text('Undone')")
     look(browser, "history")
+    browser.click("[aria-label=Changes] > li:first-child button.undo")
+    browser.see(f"{QUESTION} li:has-text('newly rejected')")
+    browser.click("text=Go back")
+    assert statuses(busy) == {200}
     quiet(browser)
 
 

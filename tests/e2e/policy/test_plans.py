@@ -261,6 +261,49 @@ def test_a_confirmed_change_is_written_unless_somebody_was_faster(hub: Node) -> 
     apply(hub, alias("main/demo"))
 
 
+def test_an_undo_is_planned_and_only_a_terminal_asks(hub: Node) -> None:
+    hub.ctl("keys", "update", "west", "--deny-models", "chat")
+    hub.ctl("undo")
+    repair = admin(hub, "GET", "changes")["changes"][0]["id"]
+    planned = json.loads(hub.ctl("undo", repair[:6], "--plan").stdout)
+    assert (planned["undoes"], planned["traffic"]["newly_rejected"]) == (repair, WEST)
+    code, seen = at_terminal(hub, "undo", repair)
+    assert (code, seen.count(QUESTION)) == (1, 1) and f"{WEST} newly rejected" in seen, seen
+    assert ctl(hub, "undo", repair, "--max-affected", "10").returncode == 10
+    viewer = admin(hub, "POST", "admin-tokens", {"name": "onlooker", "role": "viewer"})["value"]
+    assert rest(hub, "POST", f"plan/changes/{repair}/undo", token=viewer).status == 403
+    assert admin(hub, "GET", "auth-keys/west")["denied_models"] == []
+
+    script = hub.ctl("undo", repair)
+    assert script.stderr == "" and admin(hub, "GET", "auth-keys/west")["denied_models"] == ["chat"]
+    code, seen = at_terminal(hub, "undo", json.loads(script.stdout)["change"]["id"])
+    assert code == 0 and QUESTION not in seen, seen
+
+
+def test_enforcing_a_monitor_is_planned_from_its_findings(node: Node) -> None:
+    def words(action: str) -> Json:
+        return guardrail("regex_block", {"patterns": ["nightjar"]}, action=action)
+
+    def personal(action: str) -> Json:
+        return document("Guardrail", "personal", type="sensitive_data", config={"entities": ["email"]}, action=action)
+
+    def counts(*documents: Json) -> list[int]:
+        planned = plan(node, *documents)
+        names = ("affected", "newly_rejected", "withheld", "redacted")
+        return [*(planned["traffic"][name] for name in names), planned["harmful"]]
+
+    apply(node, words("monitor"), personal("monitor"), key_document("app", "/app"))
+    for text in ("hello", "nightjar", "nightjar", "nightjar for ann@corp.io", "I am ann@corp.io"):
+        assert node.chat(secret_of("app"), text=text).status == 200
+    await_logged(node, 5)
+    assert counts(words("block")) == [3, 3, 0, 0, True]
+    assert counts(words("withhold")) == [3, 0, 3, 0, True]
+    assert counts(personal("redact")) == [2, 0, 0, 2, False]
+    assert counts(words("block"), personal("block")) == [4, 4, 0, 0, True]
+    apply(node, words("block"))
+    assert counts(key_document("other", "/app")) == [0, 0, 0, 0, False]
+
+
 def test_a_script_is_stopped_only_by_max_affected(hub: Node) -> None:
     text = json.dumps(document("ModelOverride", "main/", user_paths=["/east"]))
     stopped = ctl(hub, "apply", "-f", "-", "--max-affected", "33", text=text)

@@ -8,6 +8,7 @@
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/flags.h"
+#include "tools/aurora-ctl/plans/review.h"
 #include "tools/aurora-ctl/times.h"
 
 namespace aurora::ctl {
@@ -69,6 +70,15 @@ int ChangesUndo(Session& session, const ChangeFlags& flags) {
   request.set_partial(flags.partial);
   request.set_force(flags.force);
   Apply(flags.write, request.mutable_options());
+
+  if (const std::optional<int> code = ReviewWrite(session, request)) {
+    return *code;
+  }
+  // Another change may have become the latest one while the question was open.
+  if (!session.review.undoes.empty()) {
+    request.set_id(session.review.undoes);
+  }
+
   v1::UndoChangeResponse response;
   if (const grpc::Status status = session.client->Call(request, &response); !status.ok()) {
     return session.Fail(status);
@@ -106,6 +116,8 @@ void AddChanges(CLI::App& app, std::function<int(Session&)>& action) {
   undo->add_flag("--partial", flags->partial, "Skip the entities that cannot be restored");
   undo->add_flag("--force", flags->force, "Also restore the entities that were edited since");
   AddWaitFlags(undo, flags->write);
+  AddPlanFlags(undo);
+  undo->add_flag("-y,--yes")->description("Do not ask before a harmful change");
 }
 
 }  // namespace aurora::ctl

@@ -133,7 +133,11 @@ std::optional<int> ReviewWrite(Session& session, const google::protobuf::Message
   if (!WantsPlan(session)) {
     return AskFirst(session, *request, plan);
   }
-  const grpc::Status status = session.client->Call(*request, &plan);
+  grpc::Status status = session.client->Call(*request, &plan);
+  if (status.error_message().starts_with("write: is required")) {  // A node of 0.4.0 cannot plan an undo.
+    status = {grpc::StatusCode::UNIMPLEMENTED, status.error_message()};
+  }
+  session.review.undoes = plan.undoes();
   if (status.ok() && review.plan_only) {
     PrintsTables(session) ? PrintPlan(session.out, plan)
                           : PrintEntity(session.out, session.format, protojson::ToJson(plan));

@@ -10,6 +10,7 @@
 #include "controlplane/admin/handlers/changes/undo.h"
 #include "controlplane/admin/handlers/changes/view.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/plans/rehearsal.h"
 #include "controlplane/changes/copies/keeper.h"
 #include "controlplane/changes/watch/failure_watch.h"
 #include "controlplane/policy/rbac/rights.h"
@@ -81,6 +82,11 @@ absl::StatusOr<v1::ChangeRecord> LatestChangeOf(changes::History& history, const
   return latest;
 }
 
+absl::StatusOr<v1::ChangeRecord> ChangeToUndo(changes::History& history, const Caller& caller, const std::string& id,
+                                              const std::vector<v1::FailureAlarm>& alarms) {
+  return id.empty() ? LatestChangeOf(history, caller, alarms) : FindChange(history, caller, id);
+}
+
 bool ChangesPrices(const v1::ChangeRecord& record) {
   return std::any_of(record.rows().begin(), record.rows().end(), [](const v1::ChangedRow& row) {
     return row.kind() == schema::kPricing || row.kind() == schema::kCatalog;
@@ -133,8 +139,7 @@ void ChangeCalls::Handle(const Caller& c, const v1::UndoChangeRequest& r, const 
   const auto earlier_undo = std::make_shared<v1::ChangeRecord>();
   const auto work = [=, alarms = deps_.failures->alarms()](const store::Transaction& tx) -> absl::Status {
     changes::History history(tx.reader.db());
-    AURORA_ASSIGN_OR_RETURN(*change,
-                            r.id().empty() ? LatestChangeOf(history, c, alarms) : FindChange(history, c, r.id()));
+    AURORA_ASSIGN_OR_RETURN(*change, ChangeToUndo(history, c, r.id(), alarms));
     AURORA_ASSIGN_OR_RETURN(*earlier_undo, history.UndoOf(change->id()));
     return undo->Run(tx, *change, /*why_stays=*/nullptr);
   };
@@ -163,6 +168,28 @@ void ChangeCalls::Handle(const Caller& c, const v1::UndoChangeRequest& r, const 
                   WithDependents(deps_, c, record, reply));
   };
   deps_.changes->Fetch([this, work, done](const ChangeKeeper::Hubs& /*hubs*/) { deps_.store->Transact(work, done); });
+}
+
+void RehearseUndo(const Deps& deps, const Caller& caller, const v1::UndoChangeRequest& request,
+                  const Reply<AnyResponse>& reply) {
+  const auto undo = std::make_shared<Undo>(deps, caller, request);
+  const auto work = [=, alarms = deps.failures->alarms()](const store::Transaction& tx) -> absl::Status {
+    changes::History history(tx.reader.db());
+    AURORA_ASSIGN_OR_RETURN(const v1::ChangeRecord change, ChangeToUndo(history, caller, request.id(), alarms));
+    return undo->Run(tx, change, /*why_stays=*/nullptr);
+  };
+
+  const auto done = [undo, reply](const absl::Status& status) {
+    if (!status.ok()) {
+      reply(status);
+      return;
+    }
+    auto response = std::make_unique<v1::UndoChangeResponse>();
+    response->mutable_undone()->set_id(undo->recorder().record().undoes());
+    response->mutable_warnings()->Add(undo->warnings().begin(), undo->warnings().end());
+    reply(AnyResponse(std::move(response)));
+  };
+  deps.changes->Fetch([&deps, work, done](const ChangeKeeper::Hubs& /*hubs*/) { TransactWrites(deps, work, done); });
 }
 
 }  // namespace aurora::admin

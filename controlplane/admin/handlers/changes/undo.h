@@ -43,4 +43,9 @@ class Undo final : public Reversion {
   bool edited_ = false;  // one of blocked_ was
 };
 
+// Makes the writes of an undo for a plan. The response has only the id of the change and the warnings.
+// Requires: the deps of a Rehearsal, which outlive the reply.
+void RehearseUndo(const Deps& deps, const Caller& caller, const v1::UndoChangeRequest& request,
+                  const Reply<AnyResponse>& reply);
+
 }  // namespace aurora::admin

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controlplane/admin/handlers/access/method_table.h"
+#include "controlplane/admin/handlers/changes/undo.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/plans/entities.h"
@@ -55,7 +56,7 @@ bool IsHarmful(const v1::PlanChangeResponse& plan) {
            });
   };
   const v1::PlanTraffic& traffic = plan.traffic();
-  return traffic.newly_rejected() + traffic.loses_guardrail() + traffic.loses_budget() > 0 ||
+  return traffic.newly_rejected() + traffic.withheld() + traffic.loses_guardrail() + traffic.loses_budget() > 0 ||
          std::any_of(plan.problems().begin(), plan.problems().end(), replaces_something);
 }
 
@@ -91,9 +92,15 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
       request_.mutable_apply()->set_dry_run(true);  // Its response then names workflows by their scope.
     }
     replay_.set_probe(caller_.role.empty() || access::Check(caller_.role, method.name, false).ok());
-    method.rehearse(writers_, caller_, *write, [self = shared_from_this()](absl::StatusOr<AnyResponse> response) {
+
+    const auto rehearsed = [self = shared_from_this()](absl::StatusOr<AnyResponse> response) {
       response.ok() ? self->OnRehearsed(*std::move(response)) : self->reply_(response.status());
-    });
+    };
+    if (request_.has_undo_change()) {
+      RehearseUndo(rehearsal_.deps(), caller_, request_.undo_change(), rehearsed);
+    } else {
+      method.rehearse(writers_, caller_, *write, rehearsed);
+    }
     return absl::OkStatus();
   }
 

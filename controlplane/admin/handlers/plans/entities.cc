@@ -118,6 +118,19 @@ std::vector<policyfile::Change> DescribeEntity(const RehearsedRow& row, v1::Plan
   return changes;
 }
 
+void DescribeUndo(std::span<const RehearsedRow> rows, const v1::UndoChangeResponse& undo,
+                  v1::PlanChangeResponse& plan) {
+  plan.set_undoes(undo.undone().id());
+  *plan.mutable_warnings() = undo.warnings();
+
+  const auto is_enabled = [](const RehearsedRow::Version& key) { return ShownVersion(key).value("enabled", false); };
+  for (const RehearsedRow& row : rows) {
+    if (row.kind == schema::kAuthKey && !is_enabled(row.before) && is_enabled(row.after)) {
+      AddPlanProblem(row.kind, row.id, "it would work again; keep it disabled if its secret has leaked", plan);
+    }
+  }
+}
+
 void CheckSizeForUndo(std::span<const RehearsedRow> rows, v1::PlanChangeResponse& plan) {
   size_t bytes = 0;
   for (const RehearsedRow& row : rows) {
@@ -143,7 +156,13 @@ void DescribeEntities(std::span<const RehearsedRow> rows, const google::protobuf
                       v1::PlanChangeResponse& plan) {
   const bool from_file = response.GetDescriptor() == v1::ApplyResponse::descriptor();
   CheckSizeForUndo(rows, plan);
-  WarningsByEntity warnings = WarningsIn(response);
+  WarningsByEntity warnings;
+  if (const auto* const undo = google::protobuf::DynamicCastToGenerated<v1::UndoChangeResponse>(&response)) {
+    DescribeUndo(rows, *undo, plan);
+  } else {
+    warnings = WarningsIn(response);
+  }
+
   for (const RehearsedRow& row : rows) {
     if (row.kind == schema::kWorkflow) {
       continue;  // The row of its scope describes it.
@@ -151,7 +170,7 @@ void DescribeEntities(std::span<const RehearsedRow> rows, const google::protobuf
     v1::PlannedEntity& entity = *plan.add_entities();
     const std::vector<policyfile::Change> changes = DescribeEntity(row, entity);
     if (row.kind == schema::kGuardrail && entity.result() != "deleted" && !entity.not_evaluated().empty()) {
-      plan.add_unknown("Guardrail " + row.id + ": its effect on real prompts, which are not replayed");
+      plan.add_unknown("Guardrail " + row.id + ": its effect on real prompts, beyond what it has found as a monitor");
     }
     for (const std::string& warning : from_file ? warnings[{entity.kind(), row.id}] : warnings[{}]) {
       if (warning == kEnablesDisabledKey || IsAboutNewTarget(warning, changes)) {

@@ -1,12 +1,13 @@
-// Undoes changes of policy with one click, and reports the result in a toast.
+// Undoes changes of policy after a question if that would do harm, and reports the result in a toast.
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 
-import { post, type ApiError } from "../api/client";
+import { kDeclined, type ApiError } from "../api/client";
 import type { Propagation } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Trouble } from "../components/basics";
 import { toast } from "../components/toast";
 import { toastWritten } from "../keys/written";
+import { writeReviewed } from "../plans/review";
 import type { PolicyChange } from "./api";
 
 interface Undone {
@@ -21,11 +22,12 @@ export function UndoButton({ changes, partial = false }: { changes: string[]; pa
   const run = useMutation<void, ApiError>({
     mutationFn: async () => {
       for (const id of [...changes].reverse()) {
-        const { data } = await post<Undone>(`changes/${encodeURIComponent(id)}/undo?partial=${partial}&wait=all&timeout_ms=3000`);
+        const { data } = await writeReviewed<Undone>({ method: "POST", path: `changes/${encodeURIComponent(id)}/undo?partial=${partial}&wait=all&timeout_ms=3000`, body: {} });
         toastWritten(`Undone: ${data.undone.summary}`, data);
       }
     },
     onError: (error) => {
+      if (error.code === kDeclined) return;
       const body = (
         <>
           <Trouble error={error} />

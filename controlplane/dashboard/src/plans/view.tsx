@@ -7,6 +7,7 @@ const kTypes: Record<string, [Tone, string]> = {
   newly_rejected: ["bad", "newly rejected"],
   loses_guardrail: ["warn", "lose a guardrail"],
   loses_budget: ["warn", "lose a budget"],
+  withheld: ["warn", "withheld"],
   newly_allowed: ["info", "newly allowed"],
   gains_guardrail: ["ok", "gain a guardrail"],
   gains_budget: ["ok", "gain a budget"],
