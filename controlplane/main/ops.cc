@@ -40,10 +40,10 @@ void NodeMetrics::CollectAlarms(metrics::Families& families) const {
   // Without an alarm, one series without labels shows that this node watches.
   for (const v1::FailureAlarm& alarm : alarms_.empty() ? std::vector<v1::FailureAlarm>(1) : alarms_) {
     const std::string status = alarm.status() == 0 ? "" : std::to_string(alarm.status());
+    const std::string change = alarm.undoable() ? alarm.change_id() : "";  // The alert advises undoing it.
     families.Gauge("aurora_requests_failing_ratio",
                    "Share of the cluster's requests that fail, for each alarm requests_failing; 0 without one.",
-                   {{"entity", alarm.entity()}, {"status", status}, {"change", alarm.change_id()},
-                    {"actor", alarm.actor()}},
+                   {{"entity", alarm.entity()}, {"status", status}, {"change", change}, {"actor", alarm.actor()}},
                    alarm.ratio());
   }
 }

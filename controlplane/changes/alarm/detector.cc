@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "controlplane/changes/alarm/affected.h"
 #include "controlplane/changes/undo/summary.h"
 
 namespace aurora::changes {
@@ -11,8 +12,8 @@ namespace {
 
 constexpr int64_t kMinute = 60;
 constexpr int64_t kSuspectSeconds = 15 * kMinute;
-constexpr int64_t kAtOnceMs = 3000;  // a change reaches the nodes, and a budget is reconciled, within this time
-constexpr int64_t kSpreadMs = 1000;  // the same without a budget
+constexpr int64_t kMentionedSeconds = kMinute * 60 * 24;  // as the last change of an entity that fails
+constexpr int64_t kRemindAfterSeconds = kMinute * 60 * 8;
 constexpr double kJumpFactor = 3;
 
 // After a change.
@@ -34,22 +35,11 @@ std::string GroupOf(const v1::FailureCause& cause) {
   return (cause.kind() == "AuthKey" ? cause.code() : EntityOf(cause)) + (cause.outage() ? " fails" : " rejects");
 }
 
-Series::Suspect& SuspectIn(const v1::ChangeRecord& change, Series& series) {
-  const auto [found, is_new] = series.suspects.try_emplace(change.id());
-  for (int i = 0; is_new && i < change.rows_size(); ++i) {
-    const Suspicion suspicion = SuspicionOf(change.rows(i), series.cause);
-    if (suspicion > found->second.suspicion) {
-      found->second = {suspicion, i};
-    }
-  }
-  return found->second;
-}
-
 // A change cannot break a key that has never worked, as when somebody tries out a new limit.
 bool MayHaveBroken(const v1::ChangeRecord& change, Series& series) {
   const bool worked = series.first_success_ms < change.at_ms() || series.cause.auth_key_id().empty();
   return (worked || series.cause.outage() || change.watched_until_ms() > 0) &&
-         SuspectIn(change, series).suspicion != Suspicion::kNone;
+         series.SuspectIn(change).suspicion != Suspicion::kNone;
 }
 
 // The failures of an alarm that has ended must neither raise another one nor count as usual.
@@ -78,6 +68,11 @@ const std::vector<Alarm>& Detector::Evaluate(int64_t now_ms, std::span<const Rec
   for (const RecordPtr& change : changes) {
     add(OfChange(change, rest));
   }
+  for (const RecordPtr& change : changes) {
+    if (std::ranges::count(alarms, change->id(), &Alarm::id) == 0) {
+      add(OfCutOff(change, changes, rest));
+    }
+  }
   std::map<std::string, Group> groups;
   for (Series* const series : rest) {
     if (!IsOrdinary(series->cause)) {
@@ -98,6 +93,7 @@ void Detector::Forget(std::span<const RecordPtr> changes) {
   }
   const auto is_gone = [&ids](const auto& entry) { return !ids.contains(entry.first); };
   std::erase_if(baselines_, is_gone);
+  std::erase_if(blamed_s_, is_gone);
   for (auto& [cause, series] : window_.series()) {
     for (const Alarm& alarm : alarms_) {
       if (alarm.caused && !ids.contains(alarm.id) && MayHaveBroken(*alarm.change, series)) {
@@ -113,15 +109,21 @@ const Alarm* Detector::Find(const std::string& id) const {
   return found == alarms_.end() ? nullptr : &*found;
 }
 
+bool Detector::IsRecent(const v1::ChangeRecord& change) const {
+  return now_s_ <= std::max(change.watched_until_ms() / 1000, change.at_ms() / 1000 + kSuspectSeconds);
+}
+
 std::optional<Alarm> Detector::OfChange(const RecordPtr& change, Group& rest) {
-  const bool is_up = Find(change->id()) != nullptr;
+  const Alarm* const earlier = Find(change->id());
+  const bool is_up = earlier != nullptr && earlier->cut_off == 0;
   const bool watched = now_s_ <= change->watched_until_ms() / 1000;
-  const bool recent = watched || now_s_ <= change->at_ms() / 1000 + kSuspectSeconds;
+  const bool recent = IsRecent(*change);
   if (!is_up && !recent) {
     return std::nullopt;
   }
   const auto own = std::partition(rest.begin(), rest.end(), [&](Series* series) {
-    return !MayHaveBroken(*change, *series) || FailsAsBefore(*change, series);
+    const bool is_old = series->seconds.lower_bound(now_s_ - Window::kFailureSeconds) == series->seconds.end();
+    return is_old || !MayHaveBroken(*change, *series) || FailsAsBefore(*change, series);
   });
   const Group group(own, rest.end());
   const double baseline = BaselineOf(*change, group);
@@ -138,9 +140,44 @@ std::optional<Alarm> Detector::OfChange(const RecordPtr& change, Group& rest) {
     return std::nullopt;
   }
   rest.erase(own, rest.end());
+  return Blame(change, group, tally);
+}
+
+std::optional<Alarm> Detector::OfCutOff(const RecordPtr& change, std::span<const RecordPtr> changes, Group& rest) {
+  const Alarm* const earlier = Find(change->id());
+  const Inquiry inquiry{*change, changes, now_s_, IsRecent(*change), earlier != nullptr && earlier->cut_off > 0};
+  // A forgotten job that fails every hour must not raise an alarm every hour.
+  const auto blamed = blamed_s_.find(change->id());
+  const bool is_known = blamed != blamed_s_.end() && now_s_ - blamed->second < kRemindAfterSeconds;
+  if (is_known && !inquiry.is_up && !inquiry.recent) {
+    return std::nullopt;
+  }
+
+  Group group = FindCutOff(inquiry, rest);
+  if (group.empty()) {
+    return std::nullopt;
+  }
+
+  const Tally tally = TallyOf(group, {.begun_from_ms = change->at_ms()});
+  Alarm alarm = Blame(change, group, tally);
+  alarm.cut_off = tally.clients;
+  // Somebody has had the time to see it, so the rejections are what they want.
+  const bool was_seen = inquiry.is_up && !inquiry.recent && now_s_ - alarm.since_ms / 1000 > kSuspectSeconds;
+  if (was_seen && IsByRule(alarm.cause) && alarm.ratio < kHighRatio) {
+    return std::nullopt;
+  }
+
+  std::ranges::sort(group);
+  std::erase_if(rest, [&group](Series* series) { return std::ranges::binary_search(group, series); });
+  return alarm;
+}
+
+Alarm Detector::Blame(const RecordPtr& change, const Group& group, const Tally& tally) {
+  const bool is_up = Find(change->id()) != nullptr;
+  blamed_s_[change->id()] = now_s_;
   Alarm alarm = AlarmOf(change->id(), group, tally);
   alarm.change = change;
-  alarm.row = SuspectIn(*change, *tally.top).row;
+  alarm.row = tally.top->SuspectIn(*change).row;
   alarm.caused = true;
   // A deleted entity decides the requests that still name it, and only the record has the name of a key.
   const v1::ChangedRow& row = change->rows(alarm.row);
@@ -153,8 +190,8 @@ std::optional<Alarm> Detector::OfChange(const RecordPtr& change, Group& rest) {
 // A client that retries in a loop can send most of all requests. In the baseline, its failures would hide any jump.
 bool Detector::FailsAsBefore(const v1::ChangeRecord& change, Series* series) const {
   const std::span<Series* const> alone(&series, 1);
-  double& before = SuspectIn(change, *series).earlier_ratio;
-  if (TallyOf(alone, {.to_s = change.at_ms() / 1000 - 1}).failures >= kFewFailures) {
+  double& before = series->SuspectIn(change).earlier_ratio;
+  if (TallyOf(alone, {now_s_ - Window::kFailureSeconds, change.at_ms() / 1000 - 1}).failures >= kFewFailures) {
     before = RatioBefore(change, alone).value_or(before);
   }
   if (before < kLowRatio) {
@@ -185,7 +222,8 @@ std::optional<double> Detector::RatioBefore(const v1::ChangeRecord& change, std:
 
 bool Detector::Convicts(const v1::ChangeRecord& change, const Group& group, const Tally& tally) const {
   const int64_t settled_ms = change.at_ms() + kAtOnceMs;
-  const Tally at_once = TallyOf(group, {.begun_from_ms = change.at_ms(), .begun_to_ms = settled_ms});
+  const Tally at_once = TallyOf(
+      group, {.from_s = now_s_ - Window::kFailureSeconds, .begun_from_ms = change.at_ms(), .begun_to_ms = settled_ms});
   const bool widespread = at_once.failures - at_once.of_top_client > 2;
   // A success is known only from a later failure, so the failures must have gone on for a while.
   const auto none_after = [&](int64_t unix_ms, int64_t Series::*success_ms) {
@@ -193,7 +231,7 @@ bool Detector::Convicts(const v1::ChangeRecord& change, const Group& group, cons
            std::ranges::all_of(group, [&](const Series* series) { return series->*success_ms <= unix_ms; });
   };
   const int64_t spread_ms = change.at_ms() + kSpreadMs;
-  switch (SuspectIn(change, *tally.top).suspicion) {
+  switch (tally.top->SuspectIn(change).suspicion) {
     case Suspicion::kIfCostsJump:  // the estimate of a single request may exceed the budget, and then nothing is spent
       return CostsJumpAt(change.at_ms() / 1000) || none_after(spread_ms, &Series::last_success_ms);
     case Suspicion::kIfProviderFails:
@@ -247,12 +285,13 @@ std::optional<Alarm> Detector::OfEntity(const std::string& entity, const Group& 
     return std::nullopt;
   }
   Alarm alarm = AlarmOf(entity, group, tally);
-  const auto last = std::ranges::find_if(changes, [&tally](const RecordPtr& change) {
-    return SuspectIn(*change, *tally.top).suspicion != Suspicion::kNone;
+  const auto last = std::ranges::find_if(changes, [&](const RecordPtr& change) {
+    return now_s_ - change->at_ms() / 1000 <= kMentionedSeconds &&
+           tally.top->SuspectIn(*change).suspicion != Suspicion::kNone;
   });
   if (last != changes.end()) {
     alarm.change = *last;
-    alarm.row = SuspectIn(**last, *tally.top).row;
+    alarm.row = tally.top->SuspectIn(**last).row;
   }
   return alarm;
 }

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,8 +13,6 @@
 #include "controlplane/changes/alarm/window.h"
 
 namespace aurora::changes {
-
-using RecordPtr = std::shared_ptr<const v1::ChangeRecord>;
 
 struct Alarm {
   std::string id;      // this and the entity stay the same while it lasts
@@ -27,6 +24,7 @@ struct Alarm {
   RecordPtr change;     // null: none concerns the cause
   int row = 0;          // of the change
   bool caused = false;  // the change is to blame; otherwise it is only the last one
+  size_t cut_off = 0;   // the number of clients, if the alarm is about them and not about their share of the traffic
 };
 
 class Detector {
@@ -43,8 +41,10 @@ class Detector {
   using Group = std::vector<Series*>;
 
   const Alarm* Find(const std::string& id) const;
-  // Takes the series of the alarm that it returns out of `rest`.
+  bool IsRecent(const v1::ChangeRecord& change) const;
+  // These two take the series of the alarm that they return out of `rest`.
   std::optional<Alarm> OfChange(const RecordPtr& change, Group& rest);
+  std::optional<Alarm> OfCutOff(const RecordPtr& change, std::span<const RecordPtr> changes, Group& rest);
   std::optional<Alarm> OfEntity(const std::string& entity, const Group& group, std::span<const RecordPtr> changes);
   bool FailsAsBefore(const v1::ChangeRecord& change, Series* series) const;
   double BaselineOf(const v1::ChangeRecord& change, const Group& group);
@@ -54,11 +54,13 @@ class Detector {
   bool CostsJumpAt(int64_t unix_s) const;
   bool HasStopped(const Tally& tally) const;
   Alarm AlarmOf(const std::string& id, const Group& group, const Tally& tally) const;
+  Alarm Blame(const RecordPtr& change, const Group& group, const Tally& tally);
   void Forget(std::span<const RecordPtr> changes);
 
   Window window_;
   int64_t now_s_ = 0;
   std::map<std::string, double> baselines_;  // by change id: the ratio of such failures before it
+  std::map<std::string, int64_t> blamed_s_;  // by change id: when its alarm was last up
   std::vector<Alarm> alarms_;
 };
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "controlplane/changes/undo/summary.h"
 #include "shared/base/utf8.h"
+#include "shared/schema/kinds.h"
 
 namespace aurora::changes {
 namespace {
@@ -36,6 +37,11 @@ std::string AlarmMessage(const Alarm& alarm, int64_t now_ms) {
     absl::StrAppend(&text, " ", OneLine(alarm.cause.code()));
   }
   absl::StrAppend(&text, alarm.error.empty() ? "." : ": \"" + OneLine(alarm.error) + "\"");
+  if (alarm.cut_off > 0) {
+    const std::string& path = alarm.cause.user_path();
+    absl::StrAppend(&text, " Affected: key ", OneLine(alarm.cause.auth_key_id()), path.empty() ? "" : " in ",
+                    OneLine(path), alarm.cut_off > 1 ? absl::StrCat(" and ", alarm.cut_off - 1, " more.") : ".");
+  }
   if (alarm.change == nullptr) {
     return text + " No recent change concerns it.";
   }
@@ -44,8 +50,33 @@ std::string AlarmMessage(const Alarm& alarm, int64_t now_ms) {
   absl::StrAppend(&text, alarm.caused ? " Cause: " : " Its last change may be unrelated: ",
                   OneLine(change.actor() + " " + SummaryOf(change, row)), " ", AgeText(now_ms - change.at_ms()),
                   " ago. ");
-  return text + (IsUndoable(alarm) ? "Undo: aurora-ctl undo " + change.id()
-                                   : "That cannot be undone: " + row.permanent() + ".");
+  return text + AdviceFor(alarm);
+}
+
+bool WithdrawsAccess(const Alarm& alarm) {
+  if (alarm.change == nullptr) {
+    return false;
+  }
+  const auto& rows = alarm.change->rows();
+  const auto disabled_keys = std::count_if(rows.begin(), rows.end(), [](const auto& row) { return row.has_disable(); });
+  const bool deletes_provider = std::any_of(rows.begin(), rows.end(), [](const v1::ChangedRow& row) {
+    return row.kind() == schema::kProvider && row.action() == "deleted";
+  });
+
+  // A prune with the wrong file removes everything, which is no response to a leak.
+  const bool removes_everything = disabled_keys > 1 && deletes_provider;
+  return !removes_everything && (disabled_keys > 0 || IsLockedOut(alarm.cause));
+}
+
+std::string AdviceFor(const Alarm& alarm) {
+  const std::string& id = alarm.change->id();
+  if (WithdrawsAccess(alarm)) {
+    return (IsLockedOut(alarm.cause) ? "If that was intended, nothing needs to be done."
+                                     : "That change also disables a key, so correct only what fails.") +
+           (" Details: aurora-ctl changes " + id);
+  }
+  return IsUndoable(alarm) ? "Undo: aurora-ctl undo " + id
+                           : "That cannot be undone: " + alarm.change->rows(alarm.row).permanent() + ".";
 }
 
 std::string RecoveryMessage(const Alarm& alarm) {
@@ -53,7 +84,7 @@ std::string RecoveryMessage(const Alarm& alarm) {
 }
 
 bool IsUndoable(const Alarm& alarm) {
-  return alarm.change != nullptr && alarm.change->rows(alarm.row).permanent().empty();
+  return alarm.change != nullptr && alarm.change->rows(alarm.row).permanent().empty() && !WithdrawsAccess(alarm);
 }
 
 }  // namespace aurora::changes

@@ -46,6 +46,20 @@ bool IsSpent(const FailureCause& cause) {
   return IsOneOf(cause.kind(), {schema::kBudget, schema::kModelBudget, schema::kSessionCap});
 }
 
+bool IsPersonLockedOut(const FailureCause& cause) {
+  return IsOneOf(cause.code(), {"signed_out", "person_blocked"});
+}
+
+bool ChangesConnection(const ChangedRow& row, const FailureCause& cause) {
+  const int status = cause.status();
+  const bool is_denied = status == 401 || status == 403 || cause.code() == "provider_authentication_failed";
+  if (is_denied && (row.replaces_secret() || ChangesAny(row, {"credentials", "headers", "role_arn", "external_id"}))) {
+    return true;
+  }
+  const bool may_be_wrong_server = cause.outage() || is_denied || status == 404 || status == 405;
+  return may_be_wrong_server && ChangesAny(row, {"base_url", "type", "api_version", "region", "token_url", "ca_file"});
+}
+
 Suspicion OfKey(const ChangedRow& row, const FailureCause& cause) {
   const std::string& code = cause.code();
   if (code == "invalid_api_key") {
@@ -124,7 +138,7 @@ Suspicion OfWorkflow(const ChangedRow& row, const FailureCause& cause) {
 
 Suspicion SuspicionOf(const ChangedRow& row, const FailureCause& cause) {
   const std::string& kind = row.kind();
-  if (OnlyDescribes(row)) {
+  if (OnlyDescribes(row) || IsPersonLockedOut(cause)) {
     return kNone;
   }
   if (cause.status() == kClientGaveUp) {
@@ -160,8 +174,33 @@ Suspicion SuspicionOf(const ChangedRow& row, const FailureCause& cause) {
   return When(Decides(row, cause) || (kind == schema::kMcpServer && cause.code() == "mcp_server_not_found"), kIfAtOnce);
 }
 
+bool IsDirectSuspect(const ChangedRow& row, const FailureCause& cause) {
+  const std::string& kind = row.kind();
+  const bool is_whole = row.action() != "changed";
+  const bool provider_fails = cause.kind() == schema::kProvider && cause.code() != "provider_capacity";
+  if (kind == schema::kProvider) {
+    return !Decides(row, cause) || ChangesConnection(row, cause);
+  }
+  if (kind == schema::kAlias || kind == schema::kModel) {
+    const bool concerns_route = provider_fails || IsUnrouted(cause) || cause.code() == "model_not_allowed";
+    return concerns_route && (is_whole || ChangesAny(row, {"targets", "enabled", "upstream_id"}));
+  }
+  if (!cause.outage()) {
+    return !provider_fails;
+  }
+
+  if (kind == schema::kWorkflowScope) {
+    return cause.kind() == schema::kGuardrail && (is_whole || HasField(row, "guardrails"));
+  }
+  return Decides(row, cause) && (is_whole || ChangesAny(row, {"config", "action", "enabled", "url", "token_url"}));
+}
+
+bool IsLockedOut(const FailureCause& cause) {
+  return IsPersonLockedOut(cause) || (cause.kind() != schema::kProvider && cause.code().ends_with("_api_key"));
+}
+
 bool IsOrdinary(const FailureCause& cause) {
-  return cause.auth_key_id().empty() || cause.status() == kClientGaveUp ||
+  return cause.auth_key_id().empty() || cause.status() == kClientGaveUp || IsPersonLockedOut(cause) ||
          (cause.status() == 429 && cause.kind() != schema::kProvider);
 }
 

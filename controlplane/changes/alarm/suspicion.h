@@ -21,9 +21,14 @@ enum class Suspicion : uint8_t {
 };
 
 Suspicion SuspicionOf(const v1::ChangedRow& row, const v1::FailureCause& cause);
+// Whether the changed fields decide such failures, so that a few of them are evidence. An edit of a provider's queue
+// is a suspect for its outage, but no direct one. Requires: SuspicionOf is not kNone.
+bool IsDirectSuspect(const v1::ChangedRow& row, const v1::FailureCause& cause);
 
+// Whether the client's key no longer works, or its person is signed out or blocked.
+bool IsLockedOut(const v1::FailureCause& cause);
 // Whether such failures happen on an ordinary day, to any number of clients: a limit that is used up, a key that
-// nobody knows, or a client that stops waiting.
+// nobody knows, a person who is signed out or blocked, or a client that stops waiting.
 bool IsOrdinary(const v1::FailureCause& cause);
 // Whether a guardrail, an access rule or a limit has rejected the request as it is configured to.
 bool IsByRule(const v1::FailureCause& cause);

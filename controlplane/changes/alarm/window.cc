@@ -5,6 +5,35 @@
 #include <vector>
 
 namespace aurora::changes {
+namespace {
+
+void ExpireSeconds(int64_t now_s, size_t sparse_max, std::map<int64_t, Series::Second>& seconds) {
+  while (!seconds.empty()) {
+    const auto [unix_s, oldest] = *seconds.begin();
+    if (now_s - unix_s <= (seconds.size() > sparse_max ? Window::kFailureSeconds : Window::kSparseSeconds)) {
+      return;
+    }
+
+    // Without the successes before it, the rest of a burst of rejections would look like a complete failure.
+    seconds.erase(seconds.begin());
+    if (!seconds.empty()) {
+      seconds.begin()->second.successes += std::max(oldest.successes - oldest.requests, 0.0);
+    }
+  }
+}
+
+}  // namespace
+
+Series::Suspect& Series::SuspectIn(const v1::ChangeRecord& change) {
+  const auto [found, is_new] = suspects.try_emplace(change.id());
+  for (int i = 0; is_new && i < change.rows_size(); ++i) {
+    const Suspicion suspicion = SuspicionOf(change.rows(i), cause);
+    if (suspicion > found->second.suspicion) {
+      found->second = {suspicion, i};
+    }
+  }
+  return found->second;
+}
 
 Tally TallyOf(std::span<Series* const> series, const Interval& interval) {
   Tally tally;
@@ -16,6 +45,7 @@ Tally TallyOf(std::span<Series* const> series, const Interval& interval) {
       if (unix_s >= interval.from_s && unix_s <= interval.to_s && second.latest_ms >= interval.begun_from_ms &&
           second.latest_ms <= interval.begun_to_ms) {
         failures += second.requests;
+        tally.successes += second.successes;
         tally.first_s = std::min(tally.first_s, unix_s);
         tally.last_s = std::max(tally.last_s, unix_s);
       }
@@ -61,7 +91,12 @@ void Window::Add(const v1::FailureSecond& second) {
     }
     series->last_success_ms = std::max(series->last_success_ms, count->last_success_ms());
     series->last_route_success_ms = std::max(series->last_route_success_ms, count->last_route_success_ms());
+    series->last_model_success_ms = std::max(series->last_model_success_ms, count->last_model_success_ms());
+    series->used_since_ms = std::max(series->used_since_ms, count->used_since_ms());
+    series->counts_successes = count->has_successes();
+
     Series::Second& own = series->seconds[second.unix_s()];
+    own.successes += static_cast<double>(count->successes());
     own.requests += static_cast<double>(count->requests()) * weight;
     own.latest_ms = std::max(own.latest_ms, count->latest_ms());
   }
@@ -74,8 +109,12 @@ void Window::Expire(int64_t now_s) {
     seconds.erase(seconds.upper_bound(now_s + kFailureSeconds), seconds.end());
   };
   keep(totals_, kTotalSeconds);
+
+  // Old causes must leave room for new ones.
+  const size_t sparse_max = series_.size() < kSeriesMax / 2 ? 16 : 0;
   for (auto& [cause, series] : series_) {
-    keep(series.seconds, kFailureSeconds);
+    ExpireSeconds(now_s, sparse_max, series.seconds);
+    keep(series.seconds, kSparseSeconds);
   }
   std::erase_if(series_, [](const auto& entry) { return entry.second.seconds.empty(); });
 }

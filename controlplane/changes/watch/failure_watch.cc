@@ -23,6 +23,7 @@ constexpr int64_t kSourceSeconds = 120;
 constexpr int64_t kAlarmsValidMs = 30'000;  // on a leaf that has lost its hubs
 constexpr size_t kRelayedBytesMax = 500'000;
 constexpr size_t kSuspectChangesMax = 200;
+constexpr int64_t kSuspectMsMax = int64_t{7} * 86'400'000;  // of a change that no request has used
 
 struct RecentChanges {
   int64_t head = 0;
@@ -39,13 +40,14 @@ bool OnlyCreatesKeys(const v1::ChangeRecord& record) {
 // Those that are not undone.
 absl::Status ReadRecentChanges(changes::History& history, int64_t now_ms, RecentChanges* out) {
   std::set<std::string> undone;
-  return history.Scan({.since_ms = now_ms - kWatchSecondsMax * 1000}, [&](v1::ChangeRecord& record) {
+  return history.Scan({.since_ms = now_ms - kSuspectMsMax}, [&](v1::ChangeRecord& record) {
+    const bool may_be_watched = record.at_ms() >= now_ms - kWatchSecondsMax * 1000;
     undone.insert(record.undoes());
     const bool has_room = out->records.size() < kSuspectChangesMax || record.watched_until_ms() >= now_ms;
     if (has_room && !undone.contains(record.id()) && !OnlyCreatesKeys(record)) {
       out->records.push_back(std::make_shared<v1::ChangeRecord>(std::move(record)));
     }
-    return true;
+    return has_room || may_be_watched;
   });
 }
 
@@ -214,7 +216,8 @@ void FailureWatch::Evaluate() {
     shown.push_back(ShowAlarm(alarm, now_ms));
     if (std::ranges::count(raised_, alarm.id, &changes::Alarm::id) == 0) {
       log::Warn("requests fail", {{"entity", shown.back().entity()}, {"change", shown.back().change_id()}});
-      deps_.store->AppendEvent("critical", "requests_failing", shown.back().message());
+      const bool may_be_intended = changes::WithdrawsAccess(alarm) && changes::IsLockedOut(alarm.cause);
+      deps_.store->AppendEvent(may_be_intended ? "warning" : "critical", "requests_failing", shown.back().message());
     }
   }
   raised_ = up;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "controlplane/changes/alarm/message.h"
 #include "controlplane/changes/history/history.h"
 #include "controlplane/changes/undo/revert.h"
 #include "controlplane/changes/undo/summary.h"
@@ -50,9 +51,11 @@ absl::Status RevertSafeRows(const store::Transaction& tx, const changes::Alarm& 
 
 std::string RevertedMessage(const changes::Alarm& alarm, bool partly) {
   const v1::ChangeRecord& change = *alarm.change;
+  const std::string advice =
+      changes::WithdrawsAccess(alarm) ? "" : "; to undo them too: aurora-ctl undo " + change.id();
   return "change " + change.id() + " was reverted, because requests failed after " + change.actor() + " " +
          changes::SummaryOf(change, change.rows(alarm.row)) +
-         (partly ? ". Its keys, rules and secrets stay; to undo them too: aurora-ctl undo " + change.id() : "");
+         (partly ? ". Its keys, rules and secrets stay" + advice : "");
 }
 
 }  // namespace
@@ -81,7 +84,7 @@ void Reverter::Attempt(const changes::Alarm& alarm, const ChangeKeeper::Hubs& hu
   }
   found->second.next_ms = now_ms + kRevertAgainAfterMs;
   const std::string why = WhyNotAttempt(alarm, hubs);
-  why.empty() ? Revert(alarm) : Refuse(alarm.id, why);
+  why.empty() ? Revert(alarm) : Refuse(alarm, why);
 }
 
 std::string Reverter::WhyNotAttempt(const changes::Alarm& alarm, const ChangeKeeper::Hubs& hubs) const {
@@ -108,7 +111,7 @@ void Reverter::Revert(const changes::Alarm& alarm) {
   const std::shared_ptr<Reversion> undo = new_reversion_();
   const auto report = [this, alarm, undo](const absl::Status& status) {
     if (!status.ok()) {
-      Refuse(alarm.id, std::string(Std(status.message())));
+      Refuse(alarm, std::string(Std(status.message())));
     } else if (const v1::ChangeRecord* const record = undo->Committed()) {
       log::Warn("a change was reverted, because requests failed", {{"change", alarm.id}});
       deps_.store->AppendEvent("warning", "change_reverted", RevertedMessage(alarm, record->partly()));
@@ -119,11 +122,12 @@ void Reverter::Revert(const changes::Alarm& alarm) {
       [this, report](const absl::Status& status) { worker_.PostOrDrop([report, status] { report(status); }); });
 }
 
-void Reverter::Refuse(const std::string& id, const std::string& why) {
+void Reverter::Refuse(const changes::Alarm& alarm, const std::string& why) {
+  const std::string& id = alarm.id;
   if (const auto found = cases_.find(id); found != cases_.end() && !std::exchange(found->second.refused, true)) {
     deps_.store->AppendEvent(
         "critical", "change_not_reverted",
-        "change " + id + " is not reverted, although requests fail: " + why + ". Undo: aurora-ctl undo " + id);
+        "change " + id + " is not reverted, although requests fail: " + why + ". " + changes::AdviceFor(alarm));
   }
 }
 

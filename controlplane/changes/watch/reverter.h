@@ -32,7 +32,7 @@ class Reverter {
   void Attempt(const changes::Alarm& alarm, const ChangeKeeper::Hubs& hubs);
   std::string WhyNotAttempt(const changes::Alarm& alarm, const ChangeKeeper::Hubs& hubs) const;
   void Revert(const changes::Alarm& alarm);
-  void Refuse(const std::string& id, const std::string& why);
+  void Refuse(const changes::Alarm& alarm, const std::string& why);
 
   const service::Deps& deps_;
   service::Executor& worker_;

@@ -13,9 +13,14 @@ constexpr int64_t kSecondsKept = 30;
 constexpr size_t kCausesMax = 128;
 constexpr int kCausesOfClientMax = 8;
 constexpr size_t kSuccessesMax = 100'000;
+constexpr int64_t kMinuteOfUseUs = 60'000'000;
 
 size_t HashOfKey(const model::UsageRecord& record) {
   return absl::Hash<std::string_view>()(record.auth_key_id.view());
+}
+
+uint64_t HashOfKeyAndModel(const model::UsageRecord& record) {
+  return absl::HashOf(record.auth_key_id.view(), record.requested_model.view());
 }
 
 uint64_t HashOfRoute(const model::UsageRecord& record) {
@@ -52,6 +57,21 @@ std::string EncodeCause(const model::UsageRecord& record) {
 
 }  // namespace
 
+void FailureCounts::Successes::BeginMinute(int64_t unix_us) {
+  first_us = first_us == 0 ? unix_us : first_us;
+  in_previous_minute = unix_us < minute_ends_us + kMinuteOfUseUs ? in_minute : 0;
+  in_minute = 0;
+  minute_ends_us = unix_us + kMinuteOfUseUs;
+
+  std::shift_left(minutes_s.begin(), minutes_s.end(), 1);
+  minutes_s.back() = static_cast<uint32_t>(unix_us / 1'000'000);
+}
+
+int64_t FailureCounts::Successes::TakeRecent(int64_t unix_us) {
+  const int64_t successes = int64_t{std::exchange(in_minute, 0)} + std::exchange(in_previous_minute, 0);
+  return unix_us < minute_ends_us + kMinuteOfUseUs ? successes : 0;
+}
+
 void FailureCounts::Add(const UsageRing& ring, size_t count, int64_t unix_s) {
   const std::lock_guard lock(mutex_);
   if (seconds_.empty() || seconds_.back().unix_s != unix_s) {
@@ -82,11 +102,27 @@ inline void FailureCounts::AddSuccess(const model::UsageRecord& record, Second& 
     last_success_us_.clear();
     keys_.clear();
   }
+
   Successes& key = keys_[HashOfKey(record)];
-  key.first_us = key.first_us == 0 ? record.started_unix_us : key.first_us;
+  if (record.started_unix_us >= key.minute_ends_us) [[unlikely]] {
+    key.BeginMinute(record.started_unix_us);
+  }
+  ++key.in_minute;
+
+  // The length tells "model" from "provider/model".
+  const uint64_t route = HashOfRoute(record);
+  const uint64_t named_route = route ^ (record.requested_model.view().size() << 56U);
+  if (named_route != key.route) [[unlikely]] {
+    if (key.model != 0) {
+      last_success_us_[key.model] = key.last_us;
+    }
+    key.route = named_route;
+    key.model = HashOfKeyAndModel(record);
+  }
+
   key.last_us = record.started_unix_us;
   last_success_us_[record.provider_slot] = record.started_unix_us;
-  last_success_us_[HashOfRoute(record)] = record.started_unix_us;
+  last_success_us_[route] = record.started_unix_us;
 }
 
 void FailureCounts::AddFailure(const model::UsageRecord& record, Second& second) {
@@ -111,17 +147,30 @@ void FailureCounts::AddFailure(const model::UsageRecord& record, Second& second)
   found->second.latest_us = std::max(found->second.latest_us, record.started_unix_us);
 }
 
-FailureCounts::Count FailureCounts::NewCount(const model::UsageRecord& failure) const {
+FailureCounts::Count FailureCounts::NewCount(const model::UsageRecord& failure) {
+  Successes unused;
   const auto found = keys_.find(HashOfKey(failure));
-  const Successes key = found == keys_.end() ? Successes() : found->second;
-  const auto last_success_of = [&](uint64_t target) {
+  Successes& key = found == keys_.end() ? unused : found->second;
+  const auto last_success_of = [this](uint64_t target) {
     const auto last = last_success_us_.find(target);
-    return failure.attempts == 0 ? key.last_us : last == last_success_us_.end() ? 0 : last->second;
+    return last == last_success_us_.end() ? 0 : last->second;
   };
-  return {.first_success_us = key.first_us,
-          .last_success_us = last_success_of(failure.provider_slot),
-          .last_route_success_us = last_success_of(HashOfRoute(failure)),
-          .error = std::string(failure.error.view())};
+
+  const bool was_sent = failure.attempts > 0;
+  const uint64_t model = HashOfKeyAndModel(failure);
+  const bool has_latest_model = model == key.model || failure.requested_model.view().empty();
+  Count count;
+  count.first_success_us = key.first_us;
+  count.last_success_us = was_sent ? last_success_of(failure.provider_slot) : key.last_us;
+  count.last_route_success_us = was_sent ? last_success_of(HashOfRoute(failure)) : key.last_us;
+  count.last_model_success_us = has_latest_model ? key.last_us : last_success_of(model);
+  count.used_since_s = key.minutes_s.front();
+  count.error = failure.error.view();
+
+  if (failure.status == 429 && !was_sent) {
+    count.successes = key.TakeRecent(failure.started_unix_us);
+  }
+  return count;
 }
 
 std::string FailureCounts::Read(int64_t after_s, int64_t before_s) const {
@@ -145,6 +194,11 @@ std::string FailureCounts::Read(int64_t after_s, int64_t before_s) const {
       failure->set_first_success_ms(count.first_success_us / 1000);
       failure->set_last_success_ms(count.last_success_us / 1000);
       failure->set_last_route_success_ms(count.last_route_success_us / 1000);
+      failure->set_last_model_success_ms(count.last_model_success_us / 1000);
+      failure->set_used_since_ms(count.used_since_s * 1000);
+      if (count.successes.has_value()) {
+        failure->set_successes(*count.successes);
+      }
       failure->set_error(count.error);
     }
   }

@@ -85,3 +85,17 @@ def test_it_only_alerts_if_a_revert_would_loosen_a_rule_or_restore_a_secret(comp
     assert change in call(company.nodes[0], "POST", "changes/latest/undo").json()["error"]["message"]
     company.nodes[0].ctl("undo")
     company.await_calm()
+
+
+def test_a_leaked_key_stays_disabled_and_nothing_advises_otherwise(company):
+    [node] = company.nodes
+    change, message = await_event(company, "change_not_reverted", [api_key("mail", enabled=False)])
+    [alarm] = [text for text in events(node, "requests_failing") if change in text]
+    assert "undo" not in (message + alarm).lower()
+    series = b'entity="AuthKey mail",status="401",change=""'
+    until(lambda: series in node.request(node.controlplane_ops, "GET", "/metrics").body, "the alert has no change")
+    plan = admin(node, "POST", f"plan/changes/{change}/undo")
+    assert plan["harmful"] and "leaked" in plan["problems"][0]["message"]
+    assert node.chat(company.keys["mail"], "chat").status == 401
+    node.ctl("undo", change)
+    company.await_working(8)

@@ -149,6 +149,8 @@ MISTAKES = {
     ),
     "price off by 1000": ("Budget path:/co@month", wrong_price),
 }
+# Nothing tells these from the response to a leak, so their alarm names the change without advising its undo.
+LOCKOUTS = {"wrong key disabled", "expiry in the past"}
 
 
 def name_and_undo(company, mistake, seconds):
@@ -162,7 +164,9 @@ def name_and_undo(company, mistake, seconds):
         [alarm] = until(lambda: alarms(second), lambda: f"an alarm; {company.statuses[-20:]}", seconds)
         took = time.monotonic() - began
         assert alarm["entity"].startswith(entity) and alarm["change_id"] == change["id"], alarm
-        assert re.search(rf"Cause: {change['actor']} .* ago\. Undo: aurora-ctl undo {change['id']}$", alarm["message"])
+        advice = "If that was intended, .* aurora-ctl changes" if mistake in LOCKOUTS else "Undo: aurora-ctl undo"
+        assert re.search(rf"Cause: {change['actor']} .* ago\. {advice} {change['id']}$", alarm["message"])
+        assert alarm["undoable"] == (mistake not in LOCKOUTS)
     finally:
         third.ctl("undo", change["id"])
         company.await_calm()

@@ -1,0 +1,25 @@
+// Judges a change by the clients that it affects, however small their share of the traffic is and however late they
+// return. Source: docs/protocols/changes.md#small-teams-and-quiet-hours. Thread: pure. Units: Unix seconds.
+// Always: without the counts that nodes of 0.4.0 lack, only a recent change of a provider is blamed.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "controlplane/changes/alarm/window.h"
+
+namespace aurora::changes {
+
+struct Inquiry {
+  const v1::ChangeRecord& change;
+  std::span<const RecordPtr> changes;  // all that are not undone, this one included
+  int64_t now_s = 0;
+  bool recent = false;  // the change is a few minutes old, or watched
+  bool is_up = false;   // its alarm is, so only the end of the failures is in question
+};
+
+// Returns the series of the clients that the change has cut off, or none if the evidence is too weak.
+std::vector<Series*> FindCutOff(const Inquiry& inquiry, std::span<Series* const> all);
+
+}  // namespace aurora::changes
