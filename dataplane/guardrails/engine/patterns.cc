@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "dataplane/guardrails/engine/injection.h"
 #include "dataplane/guardrails/regex/rewrite.h"
 
 namespace aurora::guard {
@@ -46,7 +47,7 @@ std::unique_ptr<const regex::Prefilter> PrefilterOf(const std::vector<const Guar
   std::vector<regex::Prefilter::Source> all;
   for (const Guardrail* guardrail : guardrails) {
     for (const std::string& pattern : guardrail->patterns) {
-      all.push_back({pattern, guardrail->ignore_case});
+      all.push_back({WithoutNegationCheck(pattern), guardrail->ignore_case});
     }
   }
   return regex::Prefilter::Build(all);
