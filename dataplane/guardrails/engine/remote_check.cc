@@ -11,6 +11,11 @@ bool SendsChunks(const Guardrail& guardrail) {
   return guardrail.service != nullptr && guardrail.service->chunk_bytes > 0;
 }
 
+// A request that passes anyway should not wait long for a detector that is down.
+int RetriesOf(const Guardrail& guardrail) {
+  return guardrail.block_on_error && !guardrail.monitor ? 3 : 1;
+}
+
 std::shared_ptr<const remote_guard::Api> ApiOf(const Guardrail& guardrail) {
   if (guardrail.service != nullptr) {
     return guardrail.service->api;
@@ -46,25 +51,32 @@ class SkippedCheck final : public RemoteCheck {
 class WholeCheck final : public RemoteCheck {
  public:
   WholeCheck(const Guardrail& guardrail, const remote_guard::Context& context, std::span<const std::string> texts)
-      : api_(ApiOf(guardrail)),
-        texts_(texts.begin(), texts.end()),
-        timeout_(guardrail.timeout),
-        request_(api_->Write(context, texts_)) {
-    result_.problem = request_.problem;
+      : api_(ApiOf(guardrail)), texts_(texts.begin(), texts.end()) {
+    remote_guard::Request request = api_->Write(context, texts_);
+    result_.problem = request.problem;
+    if (request.server != nullptr) {
+      const remote_guard::Attempts::Rules rules{.timeout = guardrail.timeout, .retries = RetriesOf(guardrail)};
+      attempts_ = std::make_shared<remote_guard::Attempts>(std::move(request), rules);
+    }
   }
 
   std::optional<steps::Question> Ask() override {
-    if (request_.bytes.empty()) {
+    if (attempts_ == nullptr) {
       return std::nullopt;
     }
-    return steps::Question{.server = request_.server,
-                           .request = std::exchange(request_.bytes, {}),
-                           .timeout = timeout_,
-                           .signer = request_.signer};
+    const remote_guard::Request& first = attempts_->request();
+    return steps::Question{.server = first.server,
+                           .request = first.bytes,
+                           .timeout = attempts_->time_max(),
+                           .signer = first.signer,
+                           .retries = attempts_};
   }
 
   void OnReply(int status, std::string_view body) override {
-    remote_guard::Response response = api_->Read(request_, texts_, status, body);
+    const std::shared_ptr<const remote_guard::Attempts> attempts = std::exchange(attempts_, nullptr);
+    const bool timed_out = status == 0 && body == steps::Calls::kTimedOut;
+    remote_guard::Response response = api_->Read(attempts->request(), texts_, status, timed_out ? "" : body);
+    result_.unavailable = remote_guard::IsTransient(status) || attempts->unavailable();
     result_.message = std::move(response.message);
     result_.problem = std::move(response.problem);
     for (size_t i = 0; i < response.findings.size(); ++i) {
@@ -81,8 +93,7 @@ class WholeCheck final : public RemoteCheck {
  private:
   const std::shared_ptr<const remote_guard::Api> api_;
   const std::vector<std::string_view> texts_;
-  const Duration timeout_;
-  remote_guard::Request request_;
+  std::shared_ptr<remote_guard::Attempts> attempts_;  // null: nothing is left to send
   RemoteResult result_;
 };
 
@@ -99,6 +110,7 @@ class ChunkedCheck final : public RemoteCheck {
     result.blocked = found.blocked;
     result.message = std::move(found.message);
     result.problem = std::move(found.problem);
+    result.unavailable = found.unavailable;
     for (auto& [text, finding] : found.findings) {
       AddRemoteFinding(text, std::move(finding), result);
     }
@@ -134,7 +146,8 @@ std::unique_ptr<RemoteCheck> RemoteCheck::Begin(const Guardrail& guardrail, cons
                          .context = std::move(context),
                          .tenant = std::string(subject.tenant),
                          .timeout = guardrail.timeout,
-                         .stops_at_verdict = guardrail.type == Type::kWebhook && blocks},
+                         .stops_at_verdict = guardrail.type == Type::kWebhook && blocks,
+                         .retries = RetriesOf(guardrail)},
       texts);
 }
 

@@ -32,9 +32,10 @@ struct RemoteResult {
   };
 
   std::vector<OfText> texts;
-  bool blocked = false;  // the texts offend together, and the server does not say which
-  std::string message;   // of the server, for the client
-  std::string problem;   // why some text was not checked, without any of its content; "": all were
+  bool blocked = false;      // the texts offend together, and the server does not say which
+  std::string message;       // of the server, for the client
+  std::string problem;       // why some text was not checked, without any of its content; "": all were
+  bool unavailable = false;  // the problem may be gone at the next attempt
 };
 
 class RemoteCheck {

@@ -99,23 +99,24 @@ bool Batch::Next(steps::Call& call) {
     Fail(std::move(request.problem), true);
     return false;
   }
-  Running& running = running_[++calls_];
-  running = {std::move(waiting_.front()), std::move(request)};
-  waiting_.pop_front();
+
   // A response may repeat the text with every character escaped.
   const size_t response_bytes_max = (size_t{1} << 20) + 6 * task_.service->chunk_bytes;
-  call = {.server = running.request.server,
-          .request = running.request.bytes,
-          .answer_bytes_max = response_bytes_max,
-          .id = calls_,
-          .timeout = task_.timeout,
-          .signer = running.request.signer};
+  const Attempts::Rules rules{task_.timeout, task_.retries, response_bytes_max, target_};
+  Running& running = running_[++calls_];
+  running = {std::move(waiting_.front()), std::make_unique<Attempts>(std::move(request), rules)};
+  waiting_.pop_front();
+
+  call = running.attempts->Current();
+  call.id = calls_;
   return true;
 }
 
 bool Batch::OnReply(size_t id, const Reply& reply) {
   Running running = std::move(running_.extract(id).mapped());
+  const Attempts& attempts = *running.attempts;
   if (reply.head == nullptr) {
+    unavailable_ = true;
     Fail(reply.problem == kTimedOut
              ? "its server did not respond within " + std::to_string(task_.timeout.millis()) + " ms"
              : "the call to its server failed (" + std::string(reply.problem) + ")",
@@ -123,10 +124,12 @@ bool Batch::OnReply(size_t id, const Reply& reply) {
     return true;
   }
   const int status = reply.head->status;
-  Response response = task_.service->api->Read(running.request, TextsOf(running.pack), status, reply.body);
+  Response response = task_.service->api->Read(attempts.request(), TextsOf(running.pack), status, reply.body);
   if (response.findings.empty()) {
-    Fail(std::move(response.problem), status == 429 || ++failures_ >= kFailuresMax);
+    unavailable_ = unavailable_ || attempts.unavailable();
+    Fail(std::move(response.problem), status == 429 || status == 503 || ++failures_ >= kFailuresMax);
   } else {
+    target_ = attempts.target();
     Record(std::move(running.pack), std::move(response));
   }
   return !blocked_;

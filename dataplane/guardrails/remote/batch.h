@@ -15,6 +15,7 @@
 
 #include "dataplane/filter/call.h"
 #include "dataplane/guardrails/remote/api.h"
+#include "dataplane/guardrails/remote/attempts.h"
 #include "dataplane/guardrails/remote/service.h"
 
 namespace aurora::remote_guard {
@@ -25,6 +26,7 @@ struct Task {
   std::string tenant = {};        // "": nothing is remembered
   Duration timeout = {};          // of one call
   bool stops_at_verdict = false;  // the first verdict blocks everything, whichever text has caused it
+  int retries = 0;                // see Attempts::Rules
 };
 
 class Batch final : public steps::Calls {
@@ -40,6 +42,8 @@ class Batch final : public steps::Calls {
   bool blocked() const { return blocked_; }  // only with Task::stops_at_verdict
   const std::string& message() const { return message_; }
   const std::string& problem() const { return problem_; }
+  // Whether the problem may be gone at the next attempt.
+  bool unavailable() const { return unavailable_; }
 
  private:
   struct Chunk {
@@ -50,7 +54,7 @@ class Batch final : public steps::Calls {
   using Pack = std::vector<Chunk>;
   struct Running {
     Pack pack;
-    Request request;
+    std::unique_ptr<Attempts> attempts;
   };
 
   static std::vector<std::string_view> TextsOf(const Pack& pack);
@@ -66,6 +70,8 @@ class Batch final : public steps::Calls {
   std::map<size_t, Running> running_;  // by the id of the call
   size_t calls_ = 0;
   size_t failures_ = 0;
+  size_t target_ = 0;  // The one that has responded last, so that not every call waits for one that is down.
+  bool unavailable_ = false;
   bool blocked_ = false;
   std::string message_;
   size_t chunk_of_message_ = 0;

@@ -1,6 +1,7 @@
 #include "dataplane/guardrails/remote/request.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <span>
 #include <vector>
@@ -55,19 +56,28 @@ FoundModel FindTarget(const model::Catalog& catalog, std::string_view name) {
                                                                 : FoundModel{};
 }
 
-// The model by the name that a client would use. An alias means the first of its targets that a provider serves.
-FoundModel FindModel(const model::Catalog& catalog, std::string_view name) {
+// The models by the name that a client would use. An alias means those of its targets that a provider serves.
+std::vector<FoundModel> FindModels(const model::Catalog& catalog, std::string_view name) {
+  constexpr size_t kTargetsMax = 4;
+  std::vector<FoundModel> models;
   const auto alias = catalog.aliases.find(name);
   if (alias == catalog.aliases.end() || alias->second.targets.empty()) {
-    return FindTarget(catalog, name);
-  }
-  for (const model::AliasTarget& target : alias->second.targets) {
-    const FoundModel found = FindTarget(catalog, target.model);
-    if (found.provider != nullptr && target.role == model::TargetRole::kRegular) {
-      return found;
+    models.push_back(FindTarget(catalog, name));
+  } else {
+    std::multimap<uint32_t, std::string_view> by_order;
+    for (const model::AliasTarget& target : alias->second.targets) {
+      if (target.role == model::TargetRole::kRegular) {
+        by_order.emplace(target.order, target.model);
+      }
+    }
+    for (const auto& [order, target] : by_order) {
+      models.push_back(FindTarget(catalog, target));
     }
   }
-  return {};
+
+  std::erase_if(models, [](const FoundModel& model) { return model.provider == nullptr; });
+  models.resize(std::min(models.size(), kTargetsMax));
+  return models;
 }
 
 Request NotServed(std::string_view name) {
@@ -108,42 +118,15 @@ struct TranslatedChat {
   translation::Translation translation;
 };
 
-}  // namespace
-
-std::string Quoted(std::string_view text) {
-  std::string out = "\"";
-  dialect::AppendEscaped(out, ValidUtf8(text));
-  out += '"';
-  return out;
-}
-
-std::string WithModel(std::string_view name, std::string_view members) {
-  return (R"({"model":)" + Quoted(name)).append(",").append(members).append("}");
-}
-
-Request PostTo(const model::Provider* server, std::string_view operation, std::string_view body) {
-  if (server == nullptr) {
-    return {.problem = "its url is invalid"};
-  }
-  const std::string& base = server->base_path;
-  return PostToPath(*server, base.ends_with(operation) ? base : base + std::string(operation), body);
-}
-
-Request PostModeration(const model::Catalog& catalog, std::string_view name, std::string_view members) {
-  const FoundModel model = FindModel(catalog, name);
-  if (model.provider == nullptr) {
-    return NotServed(name);
-  }
+Request WriteModeration(const model::Catalog& /*catalog*/, const FoundModel& model, std::string_view /*name*/,
+                        std::string_view members) {
   memory::Arena arena(0);
   const routes::RouteInfo& route = *heads::FindEndpoint("/v1/moderations", arena).endpoint;
   return PostToModel(model, route, "", WithModel(model.upstream_id, members));
 }
 
-Request PostChat(const model::Catalog& catalog, std::string_view name, std::string_view members) {
-  const FoundModel model = FindModel(catalog, name);
-  if (model.provider == nullptr) {
-    return NotServed(name);
-  }
+Request WriteChat(const model::Catalog& catalog, const FoundModel& model, std::string_view name,
+                  std::string_view members) {
   const std::string body = WithModel(model.upstream_id, members);
   const translation::Task task{.route = &routes::kChatCompletions,
                                .query = {},
@@ -170,6 +153,53 @@ Request PostChat(const model::Catalog& catalog, std::string_view name, std::stri
     return std::string(replaced ? work.text : response);
   };
   return request;
+}
+
+// Writes the request for the first target from `index` on that can take it.
+Request PostToTarget(decltype(&WriteChat) write, const model::Catalog& catalog, std::string_view name,
+                     std::string_view members, size_t index) {
+  const std::vector<FoundModel> models = FindModels(catalog, name);
+  Request request = NotServed(name);
+  while (request.server == nullptr && index < models.size()) {
+    request = write(catalog, models[index++], name, members);
+  }
+
+  request.fallbacks = models.size() - index;
+  if (request.fallbacks > 0) {
+    request.write_fallback = [write, &catalog, name = std::string(name), members = std::string(members), index] {
+      return PostToTarget(write, catalog, name, members, index);
+    };
+  }
+  return request;
+}
+
+}  // namespace
+
+std::string Quoted(std::string_view text) {
+  std::string out = "\"";
+  dialect::AppendEscaped(out, ValidUtf8(text));
+  out += '"';
+  return out;
+}
+
+std::string WithModel(std::string_view name, std::string_view members) {
+  return (R"({"model":)" + Quoted(name)).append(",").append(members).append("}");
+}
+
+Request PostTo(const model::Provider* server, std::string_view operation, std::string_view body) {
+  if (server == nullptr) {
+    return {.problem = "its url is invalid"};
+  }
+  const std::string& base = server->base_path;
+  return PostToPath(*server, base.ends_with(operation) ? base : base + std::string(operation), body);
+}
+
+Request PostModeration(const model::Catalog& catalog, std::string_view name, std::string_view members) {
+  return PostToTarget(WriteModeration, catalog, name, members, 0);
+}
+
+Request PostChat(const model::Catalog& catalog, std::string_view name, std::string_view members) {
+  return PostToTarget(WriteChat, catalog, name, members, 0);
 }
 
 }  // namespace aurora::remote_guard

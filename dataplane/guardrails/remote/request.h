@@ -1,5 +1,5 @@
 // Request: one HTTP request to a detector, which is a server of its own or a model of a provider.
-// A model is called at its first provider, with the first credential. The call is not metered. Thread: one at a time.
+// A model is called with the first credential of its provider. The call is not metered. Thread: one at a time.
 #pragma once
 
 #include <functional>
@@ -17,6 +17,9 @@ struct Request {
   // Translates the body of a 200 into the protocol that the request was written in. Null: it needs no translation.
   std::function<std::string(std::string_view)> translate = nullptr;
   std::string problem = {};
+  // How many further targets the model has. The function writes the request for the next one, and owns what it reads.
+  size_t fallbacks = 0;
+  std::function<Request()> write_fallback = nullptr;
 };
 
 // Posts JSON to a server. A null server gives a problem. `operation` follows the path of the server's URL, unless that

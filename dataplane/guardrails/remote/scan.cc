@@ -54,6 +54,7 @@ std::optional<steps::Question> Scan::Ask() {
 void Scan::EndBatch() {
   result_.blocked = batch_->blocked();
   result_.problem = batch_->problem();
+  result_.unavailable = batch_->unavailable() || !batch_->finished();
   if (result_.problem.empty() && !batch_->finished()) {
     result_.problem = "its server did not check all texts in time";
   }

@@ -29,6 +29,7 @@ class Scan {
     bool blocked = false;
     std::string message;
     std::string problem;
+    bool unavailable = false;
   };
 
   // `texts` must outlive the scan, but not its questions.

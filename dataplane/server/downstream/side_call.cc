@@ -35,7 +35,11 @@ SideCall::SideCall(loop::LoopState& loop, const steps::Question& question, memor
       start_(question.start),
       owner_(owner),
       done_(std::move(done)),
-      keeps_head_(false) {}
+      keeps_head_(question.retries != nullptr) {
+  if (question.retries != nullptr) {
+    call_ = question.retries->Current();
+  }
+}
 
 SideCall::SideCall(loop::LoopState& loop, const steps::Call& call, memory::BodyLease& lease, Done done)
     : loop_(loop), call_(call), lease_(&lease), done_(std::move(done)), keeps_head_(true) {}
@@ -58,6 +62,7 @@ void SideCall::Start() {
     return;
   }
   if (work_ == nullptr) {
+    began_ = loop_.context.now;
     if (call_.timeout > Duration()) {
       loop_.Arm(*this, loop_.context.now + call_.timeout);
     }
@@ -157,6 +162,10 @@ void SideCall::OnUpstreamBatch() {
 }
 
 void SideCall::OnDeadline() {
+  if (std::exchange(pauses_, false)) {
+    Start();
+    return;
+  }
   if (upstream_ != nullptr) {
     loop_.pool->Close(*std::exchange(upstream_, nullptr));
   }
@@ -168,8 +177,29 @@ void SideCall::Fail(std::string_view problem) {
   Finish(0);
 }
 
+// Returns true if the timer will start another attempt.
+bool SideCall::Retry(int status) {
+  const std::optional<Duration> pause =
+      call_.retries->OnReply(status == 0 ? nullptr : head(), loop_.context.now - began_);
+  if (!pause.has_value()) {
+    return false;
+  }
+
+  call_ = call_.retries->Current();
+  body_.clear();
+  problem_.clear();
+  status_ = 0;
+  reused_ = ended_ = reusable_ = false;
+  pauses_ = true;
+  loop_.Arm(*this, loop_.context.now + *pause);
+  return true;
+}
+
 void SideCall::Finish(int status) {
   loop_.timers.Disarm(*this);
+  if (done_ && call_.retries != nullptr && Retry(status)) {
+    return;
+  }
   if (done_) {
     std::exchange(done_, nullptr)(status, status == 0 ? problem_ : body_);
   }

@@ -51,10 +51,13 @@ class SideCall final : private upstream::UpstreamUser, private loop::TimerEntry 
   void OnDeadline() override;
   void Dial(bool fresh);
   void Fail(std::string_view problem);
+  bool Retry(int status);
   void Finish(int status);
 
   loop::LoopState& loop_;
-  const steps::Call call_;
+  steps::Call call_;
+  Instant began_;       // of the current attempt
+  bool pauses_ = false;  // before the next one
   steps::Job* const work_ = nullptr;  // instead of a request
   const decltype(steps::Question::start) start_;  // instead of both
   std::shared_ptr<SideCall*> self_;               // lets a late reply to `start_` find out that the call is gone
