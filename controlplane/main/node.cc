@@ -27,6 +27,7 @@
 #include "controlplane/main/ops.h"
 #include "controlplane/main/policy_rules.h"
 #include "controlplane/main/problems.h"
+#include "controlplane/main/restored_relay.h"
 #include "controlplane/main/startup.h"
 #include "controlplane/main/stored_objects.h"
 #include "controlplane/main/wiring.h"
@@ -39,7 +40,6 @@
 #include "controlplane/startup_policy/keeper.h"
 #include "controlplane/webhooks/sender/sender.h"
 #include "shared/config/drain.h"
-#include "shared/config/secret_file.h"
 #include "shared/log/log.h"
 #include "shared/rolepage/control_page.h"
 #include "shared/schema/aurora_db.h"
@@ -125,6 +125,7 @@ class Node::Impl {
   std::unique_ptr<enrollment::Service> enrollment_;  // likewise
   channel::Server channel_{loop_};
   std::unique_ptr<StoredObjects> objects_;
+  RestoredRelay restored_{loop_, mailbox_, config_.storage.runtime_dir};
   KeyUsageReader key_usage_{mailbox_};
   std::unique_ptr<webhooks::Sender> webhooks_;
   std::unique_ptr<signin::Service> sign_in_;  // null: developers do not sign in
@@ -244,9 +245,8 @@ absl::Status Node::Impl::OpenState() {
 absl::Status Node::Impl::OpenHandlers() {
   admin::Deps deps = HandlerDeps();
   sign_in_ = config_.server.sign_in.enabled ? std::make_unique<signin::Service>(mailbox_, deps) : nullptr;
-  objects_ = std::make_unique<StoredObjects>(channel_, mailbox_, deps, [this](const auto& read, const auto& respond) {
-    key_usage_.Read(*handlers_, read, respond);
-  });
+  objects_ = std::make_unique<StoredObjects>(channel_, mailbox_, deps,
+                                             [this](auto& read, auto& to) { key_usage_.Read(*handlers_, read, to); });
   webhooks_ = std::make_unique<webhooks::Sender>(mailbox_, deps);
   deps.test_webhook = std::bind_front(&webhooks::Sender::Test, webhooks_.get());
   enrollment_ = cluster_ == nullptr ? nullptr : std::make_unique<enrollment::Service>(loop_, mailbox_, *cluster_, deps);
@@ -254,6 +254,7 @@ absl::Status Node::Impl::OpenHandlers() {
   handlers_ = std::make_unique<admin::Handlers>(std::move(deps));
   webhooks_->HandleCalls(handlers_->peer_calls());
   objects_->HandleCalls(handlers_->peer_calls());
+  restored_.Start(cluster_.get(), channel_, handlers_->peer_calls());
   encryption_->HandleCalls(handlers_->peer_calls());
   if (enrollment_ != nullptr) {
     enrollment_->Start(handlers_->peer_calls());

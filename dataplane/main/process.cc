@@ -224,6 +224,7 @@ Worker::Options Process::WorkerOptions(size_t index, const loop::ServerOptions& 
   role_->Wire(worker);
   bodies_->Wire(worker);
   cache_->Wire(worker);
+  restored_->Wire(worker);
   agents_->Wire(worker);
   failover_->Wire(worker);
   reach_->Wire(worker);
@@ -244,6 +245,7 @@ absl::Status Process::StartWorkers() {
   role_.emplace(config_, *page_, workers_, ops_, limits_->driver(), *mailbox_);
   role_->WatchSync(reach_->AwaitsPeers());
   cache_.emplace(config_, *registry_, *calls_);
+  restored_.emplace(config_, loop_, *calls_);
   agents_.emplace(config_.server, workers_, *metering_, *calls_);
   failover_.emplace(config_.cluster, *page_);
   loop::ServerOptions options = OptionsFrom(config_, std::move(proxy), loops_);
@@ -318,6 +320,7 @@ void Process::Tick() {
   policy_->RetireSnapshots();
   policy_->FollowKeyFiles();
   revocations_->ReleaseStored();
+  restored_->Tick(snapshots_);
   capacity_->ResolvePools();
   ops_.SetDiscovering(policy_->discovering() || jwt_->AwaitsSigningKeys(uv::Loop::Now() - started_));
   limits::Driver& driver = limits_->driver();
@@ -437,6 +440,7 @@ Process::~Process() {
   }
   plans_.reset();
   workers_.Clear();
+  restored_.reset();  // It saves now, because the export may outlast the grace period.
   telemetry_.reset();  // sends what the workers recorded
   if (capacity_ != nullptr) {
     capacity_->Stop();

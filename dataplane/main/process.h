@@ -31,6 +31,7 @@
 #include "dataplane/main/provider_wiring.h"
 #include "dataplane/main/published_snapshots.h"
 #include "dataplane/main/reach_wiring.h"
+#include "dataplane/main/restored_wiring.h"
 #include "dataplane/main/revocation_wiring.h"
 #include "dataplane/main/role_wiring.h"
 #include "dataplane/main/telemetry_wiring.h"
@@ -108,6 +109,7 @@ class Process {
   std::optional<ReachWiring> reach_;
   std::optional<RoleWiring> role_;
   std::optional<CacheWiring> cache_;
+  std::optional<RestoredWiring> restored_;
   std::optional<AgentWiring> agents_;
   std::optional<FailoverWiring> failover_;
   std::optional<TlsWiring> tls_;

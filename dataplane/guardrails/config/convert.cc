@@ -1,12 +1,14 @@
 #include "dataplane/guardrails/config/convert.h"
 
 #include <algorithm>
+#include <cstring>
 #include <vector>
 
 #include "aurora/v1/policy.pb.h"
 #include "dataplane/guardrails/engine/injection.h"
 #include "dataplane/guardrails/pii/pii.h"
 #include "shared/base/status.h"
+#include "shared/crypto/sha256.h"
 #include "shared/fields/guardrail_types.h"
 
 namespace aurora::guardspec {
@@ -161,6 +163,17 @@ guard::Type ConvertConfig(const aurora::v1::GuardrailSpec& proto, guard::Guardra
   return guard::Type::kUnknown;
 }
 
+uint64_t IdentityOf(aurora::v1::GuardrailSpec spec) {
+  spec.clear_direction();
+  spec.clear_enabled();
+  spec.clear_on_error();
+  spec.clear_order();
+  spec.clear_user_path();
+  uint64_t identity = 0;
+  std::memcpy(&identity, crypto::Sha256Of(spec.SerializeAsString()).data(), sizeof identity);
+  return identity;
+}
+
 }  // namespace
 
 absl::StatusOr<guard::Guardrail> ConvertGuardrail(std::string_view spec, const RemoteEnvironment& environment) {
@@ -180,6 +193,7 @@ absl::StatusOr<guard::Guardrail> ConvertGuardrail(std::string_view spec, const R
   ConvertRemote(proto, environment, out);
   out.action = ActionOf(proto);
   out.monitor = proto.action() == aurora::v1::GUARDRAIL_ACTION_MONITOR;
+  out.identity = IdentityOf(proto);
   out.files = FilesOf(proto);
   out.type = ConvertConfig(proto, out);
   return out;

@@ -299,10 +299,27 @@ struct Walk {
     }
   }
 
+  // Mistral's batches name a list of uploaded files.
+  void StoredInput(const Name& name, Json member) const {
+    const bool uploaded = name.Is(Role::kReference) && member.is_array() && member.begin() != member.end();
+    out.stored_input |= !uploaded;
+    for (const Json file : uploaded ? member : Json()) {
+      out.batch_files.push_back(file.text());
+    }
+  }
+
+  void NoteUnread(const Name& name, Json member) const {
+    out.tokens |= HidesPrompt(name, member);
+    out.joined_parts |= name.Is(Role::kUploadParts) && !IsListOfOne(member);
+    if (name.Is(Role::kBatchFile)) {
+      out.batch_files.push_back(member.text());
+    }
+  }
+
   [[gnu::noinline]] void ProtocolMember(const Parent& of, const Name& name, Json member) const {
     const bool stored = name.Is(Role::kStoredInput) || (of.name.Is(Role::kInputConfig) && !name.Is(Role::kInlineInput));
     if (!answer && stored) {
-      out.unreadable = true;
+      StoredInput(name, member);
     } else if ((answer && name.Has(Role::kTokenCopy, of, member)) ||
                (name.Has(Role::kLogprobs, of, member) && (answer || of.type == "output_text"))) {
       out.logprobs.push_back(member.raw());
@@ -318,7 +335,7 @@ struct Walk {
       Body(member, "");
     } else {
       // Below the top level, `context` means other things.
-      out.unreadable |= !answer && !nested && name != "context" && HidesPrompt(name, member);
+      out.tokens |= !answer && !nested && name != "context" && HidesPrompt(name, member);
       (stream != 0 && name.Is(Role::kWhole) ? Whole() : *this).Value(of, name, member);
     }
   }
@@ -408,8 +425,8 @@ struct Walk {
       if (repeats && name.Is(Role::kRepeatedPrompt)) {
         continue;
       }
-      if (!answer && member && (HidesPrompt(name, member) || UsesUncheckedFile(name.text(), !IsListOfOne(member)))) {
-        out.unreadable = true;
+      if (!answer && member) {
+        NoteUnread(name, member);
       }
       const Walk walk{.out = out, .answer = answer, .system = name.Is(Role::kSystemPrompt)};
       walk.BodyMember(top, name, member, failed);
@@ -455,8 +472,8 @@ void FindTextsBeside(Json event, std::string_view except, Texts& out) {
   event.is_object() ? walk.Body(event, except) : walk.Value({}, Name(), event);
 }
 
-bool UsesUncheckedFile(std::string_view name, bool several) {
-  return Name(name).Is(several ? Role::kBatchFile | Role::kUploadParts : Role::kBatchFile);
+bool UsesUncheckedFile(std::string_view name) {
+  return Name(name).Is(Role::kBatchFile | Role::kUploadParts);
 }
 
 // A role may depend on the type of the object that has the list.

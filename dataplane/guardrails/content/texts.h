@@ -22,6 +22,7 @@ struct Traits {
   bool thinking = false;   // what a model thought before its answer
   bool reasoning = false;  // the same in Chat Completions, where its signature stands in another member
   bool keyword = false;    // the id or name of an event that does not look like a text; judges do not get it
+  bool embedded = false;   // the input of an embedding, which no model obeys
 };
 
 struct Text {
@@ -49,10 +50,18 @@ struct Texts {
   std::vector<std::string_view> binaries;  // files that are neither text nor media, such as PDF
   size_t messages = 0;                     // in the longest conversation; a batch has many
   size_t files = 0;                        // in base64, also media
-  bool unreadable = false;                 // a text is given as tokens, as a stored batch or in an ambiguous form
+  bool unreadable = false;                 // a text is given in an ambiguous form
   bool download = false;  // they are those of a file or a plain response, whose tokens may stand anywhere
+  bool batch = false;     // they are those of an uploaded batch
 
-  bool HasUnchecked() const { return unreadable || !binaries.empty(); }
+  // What a request makes the provider read besides its texts.
+  bool tokens = false;
+  bool stored_input = false;
+  bool joined_parts = false;                  // of an upload
+  std::vector<std::string_view> batch_files;  // their ids
+
+  bool HasUnread() const { return unreadable || tokens || stored_input || joined_parts || !batch_files.empty(); }
+  bool HasUnchecked() const { return HasUnread() || !binaries.empty(); }
   // For what the bounds of a JSON document do not limit. Without room the rest is unreadable.
   bool HasRoom() {
     const bool room = list.size() < 2 * dialect::kJsonValuesMax;
@@ -64,12 +73,18 @@ struct Texts {
       list[first].may_be_file = true;
     }
   }
+  void MarkAsEmbedded(size_t first) {
+    for (; first < list.size(); ++first) {
+      list[first].traits.embedded = true;
+    }
+  }
   void Clear() {
+    batch_files.clear();
     list.clear();
     logprobs.clear();
     binaries.clear();
     messages = files = 0;
-    unreadable = download = false;
+    unreadable = download = batch = tokens = stored_input = joined_parts = false;
   }
 };
 
@@ -89,9 +104,9 @@ void FindTextsBelow(dialect::Json value, uint64_t stream, Texts& out);
 // Whether a member of a response spells its text again, as tokens or as timed words. `parent`: the name of its object.
 bool RepeatsText(std::string_view parent, dialect::Json member);
 
-// Whether a request's member or field makes the provider read what no guardrail has read in that form: a stored file as
-// a batch, or the joined parts of an upload. `several`: it may have more than one value.
-bool UsesUncheckedFile(std::string_view name, bool several);
+// Whether the field of a form makes the provider read what no guardrail has read in that form: a stored file as
+// a batch, or the joined parts of an upload.
+bool UsesUncheckedFile(std::string_view name);
 
 // Whether the texts of an object in one of this request's lists depend only on that object and the name of the list.
 bool HasIndependentLists(dialect::Json body);

@@ -53,7 +53,11 @@ void FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
       const dialect::Json root = json.root();
       const bool known = root["body"].is_object() || root["params"].is_object() || root["request"].is_object();
       out.unreadable = out.unreadable || NeedsRespelling(root) || (!known && !answer && HasNestedValues(root));
+      const size_t first = out.list.size();
       answer ? FindJsonFileTexts(root, out) : known ? FindTexts(root, false, out) : FindAllTexts(root, out);
+      if (!answer && root["url"].text() == "/v1/embeddings") {
+        out.MarkAsEmbedded(first);
+      }
     } else {  // a more lenient parser may find files in it, and in a download a match may span such lines
       out.unreadable = out.unreadable || answer || line.find('{') != std::string_view::npos;
       out.list.push_back({.content = line, .plain = true});
@@ -95,12 +99,12 @@ FileKind KindOfPart(const llm::FormPart& part) {
 void FindPartTexts(const llm::FormPart& part, bool batch, Texts& out) {
   const std::string_view content = part.content;
   const FileKind kind = KindOfPart(part);
-  out.unreadable = out.unreadable || part.ambiguous ||
-                   UsesUncheckedFile(part.name.substr(0, part.name.find('[')), true) ||
+  out.unreadable = out.unreadable || part.ambiguous || UsesUncheckedFile(part.name.substr(0, part.name.find('['))) ||
                    (kind != FileKind::kText ? HoldsPart(content) : content.find('\0') != std::string_view::npos);
   if (kind == FileKind::kUnreadable) {
     out.binaries.push_back(content);
   } else if (kind == FileKind::kText && batch && part.file && part.name == "file") {
+    out.batch = true;
     FindBatchTexts(content, false, out);
   } else if (kind == FileKind::kText && !content.empty() && out.HasRoom()) {
     out.list.push_back({.content = content, .plain = true});
@@ -121,7 +125,13 @@ bool FindFormTexts(std::string_view body, Texts& out) {
   if (llm::ForEachFormPart(body, read_purpose) != llm::FormEnd::kClean) {
     return false;
   }
-  llm::ForEachFormPart(body, [&](const llm::FormPart& part) { FindPartTexts(part, batch && !other, out); });
+
+  size_t files = 0;
+  llm::ForEachFormPart(body, [&](const llm::FormPart& part) {
+    files += part.file || http::EqualsIgnoreCase(part.name, "file") ? 1U : 0U;
+    FindPartTexts(part, batch && !other, out);
+  });
+  out.batch = out.batch && files == 1;  // Of several files, the provider may store one that was not read as a batch.
   return true;
 }
 

@@ -21,6 +21,7 @@ struct Rules {
   Credentials credentials = {};
   AllowList allow;
   std::vector<std::unique_ptr<const CustomPattern>> patterns = {};
+  std::vector<std::string> entities = {};  // Those of `personal` and `patterns`.
 };
 
 // The end of the placeholder, such as "[SECRET_3F9A1C2B7D4E]", that `at` is a part of. kNone: there is none.
@@ -158,6 +159,11 @@ class RuleDetector final : public Detector {
     search.Run(at);
   }
 
+  bool Covers(std::string_view entity, std::string_view value) const override {
+    const bool searched = (entity == kSecret && rules_.secrets) || std::ranges::count(rules_.entities, entity) > 0;
+    return searched && !rules_.allow.Has(value);
+  }
+
  private:
   Rules rules_;
 };
@@ -180,7 +186,13 @@ std::unique_ptr<const Detector> Detector::Compile(const Settings& settings) {
   if (personal != 0) {
     rules.personal.emplace(personal);
   }
+  for (const pii::Entity entity : pii::kEntities) {
+    if ((personal & entity) != 0) {
+      rules.entities.emplace_back(pii::NameOf(entity));
+    }
+  }
   for (const Settings::Pattern& pattern : settings.patterns) {
+    rules.entities.push_back(pattern.name);
     if (rules.patterns.emplace_back(CustomPattern::Compile(pattern)) == nullptr) {
       return nullptr;
     }

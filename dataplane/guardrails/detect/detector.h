@@ -47,6 +47,8 @@ class Detector {
   // Appends the matches from `at` on, in order and without overlap. `last`: the text is complete. Otherwise the final
   // one may be kOpen, and the caller then repeats the search from its beginning, with more text.
   virtual void Find(std::string_view text, size_t at, bool last, std::vector<Found>& out) const = 0;
+  // Whether the settings ask for this value, which was found as this entity before, perhaps under other settings.
+  virtual bool Covers(std::string_view entity, std::string_view value) const = 0;
 };
 
 }  // namespace aurora::detect

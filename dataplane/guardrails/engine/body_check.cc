@@ -29,10 +29,11 @@ bool TooManyMessages(const Checks& checks, size_t messages, Report& report) {
 
 // All that the result of a check depends on besides the bytes of the text.
 uint32_t ReadingOf(const Text& text) {
-  const auto [json, system, thinking, reasoning, keyword] = text.traits;  // a new trait must get a bit
+  const auto [json, system, thinking, reasoning, keyword, embedded] = text.traits;  // a new trait must get a bit
   uint32_t form = 0;
 #pragma GCC unroll 8
-  for (const bool bit : {json, system, thinking, reasoning, keyword, text.escaped, text.base64, text.wrapped}) {
+  for (const bool bit :
+       {json, system || embedded, thinking, reasoning, keyword, text.escaped, text.base64, text.wrapped}) {
     form = form << 1 | (bit ? 1 : 0);
   }
   return form;
@@ -83,23 +84,25 @@ class BodyCheck {
         work_(work),
         edits_(edits),
         report_(report),
-        messages_(checks_, report.tenant, work) {}
+        messages_(checks_, report.embeds ? std::string_view() : report.tenant, work) {}
 
   // False: a guardrail blocks the body.
   bool Run(Form form, std::string_view body) {
     if (!FindBodyTexts(form, body)) {
-      return Unreadable(plan_, output_, report_);
+      return Unreadable(plan_, output_, output_ ? cause::kUnknownResponse : cause::kUnknownBody, report_);
     }
     if (respelled_.has_value()) {
       return true;
     }
     // If what cannot be read may pass, the other texts are still checked.
-    if ((work_.texts.unreadable && !Unreadable(plan_, output_, report_)) || !CheckFiles()) {
+    if ((work_.texts.HasUnread() && !CheckUnread(plan_, output_, work_.texts, report_)) || !CheckFiles()) {
       return false;
     }
     if (plan_.numbers && !output_ && ContinuesStoredConversation(root_)) {
       report_.originals.StopNumbering();
     }
+    report_.continues |= plan_.remembers && NamesStoredConversation(root_);
+    report_.uploads_batch = work_.texts.batch;
     report_.checked = true;
     if (!output_ && TooManyMessages(checks_, work_.texts.messages, report_)) {
       return false;
@@ -119,6 +122,7 @@ class BodyCheck {
     messages_.Remember();
     if (!edits_.empty()) {
       edits_.HideLogprobs(work_.texts);
+      report_.originals.shifts().MoveCitations(document_, edits_);
     }
     return true;
   }
@@ -153,11 +157,15 @@ class BodyCheck {
     const bool plain = form == Form::kText || (form == Form::kFile && !output_);
     const dialect::Json root = !plain && messages_.Parse(body) ? AsDocument(work_.json.root()) : dialect::Json();
     root_ = form == Form::kBody && !output_ ? root : dialect::Json();
+    document_ = root;
     respelled_ = Respelled(root, body);
     if (respelled_.has_value()) {
       return true;
     }
     const bool known = FindContentTexts(output_, form, body, root, work_.texts);
+    if (report_.embeds) {
+      work_.texts.MarkAsEmbedded(0);
+    }
     if (root) {
       messages_.CollectNew();
     }
@@ -240,6 +248,7 @@ class BodyCheck {
       return Withhold(text, plain);
     }
     if (work_.checked != plain || encodes) {
+      report_.originals.shifts().AssignToWhole(text.content);
       edits_.Replace(text, plain, work_.checked);
       report_.may_be_reshaped |= encodes || text.MayChangeShape();
     }
@@ -274,6 +283,7 @@ class BodyCheck {
   Workspace& work_;
   Edits& edits_;
   Report& report_;
+  dialect::Json document_;
   dialect::Json root_;  // of a request that may be a conversation
   std::optional<Conversation> conversation_;
   CleanMessages messages_;
@@ -304,7 +314,7 @@ bool CheckList(const Plan& plan, std::string_view body, Workspace& work, std::st
   constexpr std::string_view kBegin = "data: ";
   constexpr std::string_view kEnd = "\n\n";
   if (!work.json.Parse(body) || !work.json.root().is_array()) {
-    const bool passes = Unreadable(plan, true, report);
+    const bool passes = Unreadable(plan, true, cause::kUnknownResponse, report);
     out += passes ? body : "";
     return passes;
   }
@@ -377,7 +387,7 @@ std::string ChangedLines(std::string_view before, std::string_view after) {
 
 // Remaining tokens reveal a redacted text. The output is searched, so it does not matter how the input was parsed.
 bool CheckRemainingTokens(const Plan& plan, std::string_view changed, Report& report) {
-  return !HasTokenList(changed) || Unreadable(plan, true, report);
+  return !HasTokenList(changed) || Unreadable(plan, true, cause::kTokenCopy, report);
 }
 
 // A check of events moves text from one to the next, so the document changes only if a match spans events.

@@ -97,7 +97,7 @@ bool CleanMessages::Parse(std::string_view body) {
 }
 
 void CleanMessages::CollectNew() {
-  if (!remembers_ || work_.texts.unreadable || !work_.texts.logprobs.empty()) {  // the next request must find these too
+  if (!remembers_ || work_.texts.HasUnread() || !work_.texts.logprobs.empty()) {  // the next request must find them
     return;
   }
   for (const dialect::Json list : work_.json.root()) {

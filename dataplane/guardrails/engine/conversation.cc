@@ -62,10 +62,14 @@ bool LiesIn(std::string_view part, std::string_view whole) {
   return !std::less<>()(part.data(), whole.data()) && !EndsBefore(whole, part);
 }
 
+bool NamesStoredConversation(Json body) {
+  return body["previous_response_id"] || body["conversation"] || body["previous_interaction_id"] ||
+         body["cachedContent"] || body["cached_content"];
+}
+
 bool ContinuesStoredConversation(Json body) {
   const std::string_view input = body["input"].raw();
-  return body["previous_response_id"] || body["conversation"] || body["previous_interaction_id"] ||
-         body["cachedContent"] || body["cached_content"] || scan::Contains(input, "\"item_reference\"") ||
+  return NamesStoredConversation(body) || scan::Contains(input, "\"item_reference\"") ||
          scan::Contains(input, "\"compaction\"");
 }
 

@@ -19,6 +19,8 @@ bool LiesIn(std::string_view part, std::string_view whole);
 
 // Whether the provider adds earlier turns that the request does not hold.
 bool ContinuesStoredConversation(dialect::Json body);
+// The same, judging only by the top-level members.
+bool NamesStoredConversation(dialect::Json body);
 
 class Conversation {
  public:

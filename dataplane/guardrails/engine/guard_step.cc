@@ -80,6 +80,21 @@ int64_t ChoicesOf(const steps::Request& request) {
 
 }  // namespace
 
+restored::Caller GuardStep::Caller() const {
+  return {setting_.catalog->placeholder_key, tenant_, record_->user_path.view()};
+}
+
+std::shared_ptr<const Recall> GuardStep::RecallSecrets() const {
+  const LoopMemory& loop = *setting_.memory;
+  if (loop.memory->empty()) {
+    return nullptr;
+  }
+
+  Recall recall{loop, Caller(), nullptr, record_->started_unix_us / 1'000'000};
+  recall.known = loop.memory->Find(recall.caller.id());
+  return recall.known == nullptr ? nullptr : std::make_shared<const Recall>(std::move(recall));
+}
+
 steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
   const Plan& plan = setting_.plan;
   inspection_.report().tenant = tenant_ = request.key->id;
@@ -100,28 +115,59 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
   const UploadPart part = UploadPartOf(request);
   const bool may_split_match = part == UploadPart::kLater && !request.body.empty();
   const bool unreadable = part == UploadPart::kNone ? IsMislabelled(request) : may_split_match;
-  if (unreadable && !Unreadable(plan, false, inspection_.report())) {
+  const std::string_view why = may_split_match ? cause::kUploadInParts : cause::kMislabelled;
+  if (unreadable && !Unreadable(plan, false, why, inspection_.report())) {
     return inspection_.Block(work);
   }
   if (request.body.empty() || (plan.input.empty() && plan.prompts.empty() && plan.prompts_of_models.empty())) {
     return steps::Verdict::kPass;
   }
+
+  inspection_.report().files = setting_.files;
+  if (plan.remembers && setting_.memory != nullptr && request.record != nullptr && !setting_.for_tool) {
+    record_ = request.record;
+    recall_ = RecallSecrets();
+  }
+
   const Form form = request.route->handling == routes::Handling::kMcp ? Form::kMcp : Form::kBody;
   return inspection_.Begin({.form = part == UploadPart::kNone ? form : Form::kFile,
                             .route = &request.rules(),
                             .dialect_there = request.dialect_there,
                             .user_path = setting_.user_path,
-                            .takes_edits = request.takes_edits},
+                            .takes_edits = request.takes_edits,
+                            .recall = recall_},
                            request.body, work);
 }
 
 std::unique_ptr<ResponseGuard> GuardStep::GuardOf(const Plan& plan) const {
+  // In a stored conversation the model knows placeholders that cannot be restored, which the log must show.
+  const bool has_placeholders = plan.numbers || !originals().all().empty() || inspection_.report().continues;
   if (response_text_ == routes::ResponseText::kNotRead || plan.output.empty() ||
-      (plan.only_restores && !plan.numbers && originals().all().empty())) {
+      (plan.only_restores && !has_placeholders)) {
     return nullptr;
   }
   const Form form = response_text_ == routes::ResponseText::kReadIfText ? Form::kStored : Form::kBody;
-  return std::make_unique<ResponseGuard>(setting_.With(plan), download_ ? Form::kFile : form, originals(), tenant_);
+  auto guard =
+      std::make_unique<ResponseGuard>(setting_.With(plan), download_ ? Form::kFile : form, originals(), tenant_);
+  if (record_ != nullptr) {
+    guard->RememberWith([this] {
+      return recall_ != nullptr ? *recall_
+                                : Recall{*setting_.memory, Caller(), nullptr, record_->started_unix_us / 1'000'000};
+    });
+  }
+  return guard;
+}
+
+void GuardStep::AppendFileChecks(std::vector<uint64_t>& guardrails) const {
+  const Report& report = inspection_.report();
+  if (!report.uploads_batch || report.skipped != nullptr || report.blocked != nullptr) {
+    return;
+  }
+  for (const GuardrailPtr& one : setting_.plan.guardrails) {
+    if (one->Reads(false)) {
+      guardrails.push_back(one->identity);
+    }
+  }
 }
 
 std::unique_ptr<steps::ResponseFilter> GuardStep::ForAttempt(int /*status*/) const {
@@ -144,6 +190,10 @@ GuardStep::Around GuardStep::ForRewritten(int status, steps::ResponseFilter& rew
 // Requests that differ only in their personal data are equal once they are redacted, but their responses are not.
 void GuardStep::AppendCacheKey(std::string& key) const {
   originals().AppendTo(key);
+  if (record_ != nullptr && !originals().all().empty()) {
+    // A cached response leaves no fingerprints, so only the caller who has them may get it.
+    key.append(tenant_).append(record_->user_path.view()).push_back('\0');
+  }
   const std::vector<const Guardrail*>& judges = setting_.plan.output.judges;
   if (std::any_of(judges.begin(), judges.end(), [](const Guardrail* one) { return one->type == Type::kWebhook; })) {
     key += setting_.user_path;  // a webhook may decide by it

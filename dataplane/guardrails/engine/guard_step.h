@@ -25,6 +25,7 @@ class GuardStep final : public steps::RequestFilter {
   }
   void OnRequestReplaced() override { inspection_.Release(); }
   bool took_foreign_text() const override { return inspection_.report().rewritten; }
+  void AppendFileChecks(std::vector<uint64_t>& guardrails) const override;
   std::unique_ptr<steps::ResponseFilter> ForAttempt(int status) const override;
   Around ForRewritten(int status, steps::ResponseFilter& rewriter) const override;
   void AppendCacheKey(std::string& key) const override;
@@ -36,11 +37,15 @@ class GuardStep final : public steps::RequestFilter {
 
  private:
   std::unique_ptr<ResponseGuard> GuardOf(const Plan& plan) const;
+  restored::Caller Caller() const;
+  std::shared_ptr<const Recall> RecallSecrets() const;
 
   Setting setting_;
   const routes::ResponseText response_text_;
   bool download_ = false;
   std::string_view tenant_;
+  const model::UsageRecord* record_ = nullptr;  // null: restored secrets are not remembered
+  std::shared_ptr<const Recall> recall_;        // null: the caller has none so far
   Inspection inspection_{setting_, false};
 };
 

@@ -60,13 +60,14 @@ struct Guardrail {
   Action action = Action::kBlock;
   bool monitor = false;  // the action is only recorded
   Files files = Files::kAsOnError;
+  uint64_t identity = 0;  // A hash of the settings that decide what passes it.
 
   std::string text;  // system_prompt: the text; llm_judge: the prompt
   PromptMode mode = PromptMode::kInject;
   std::vector<std::string> patterns;
   std::vector<std::string> rules;  // the name of each pattern; or none
   bool ignore_case = false;
-  bool spares_system = false;  // system prompts are not checked
+  bool spares_system = false;  // system prompts and the inputs of embeddings are not checked
   std::string message;         // for a caller whose text was blocked; "" = the built-in one
   uint8_t entities = pii::kAllEntities;
   std::string replacement;     // "" = the name of the entity: "[EMAIL]"
@@ -81,6 +82,8 @@ struct Guardrail {
   uint8_t roles = kAllAuthors;                           // whose texts in a request a server gets
 
   bool Reads(bool response) const { return type != Type::kSystemPrompt && (response ? output : input); }
+  // Whether the values that it restores stay hidden in later requests.
+  bool Remembers() const { return restore && detector != nullptr && !monitor; }
   bool CallsServer() const { return type == Type::kLlmJudge || type == Type::kWebhook || type == Type::kRemote; }
 };
 

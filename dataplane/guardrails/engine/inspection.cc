@@ -10,12 +10,36 @@ using steps::Verdict;
 
 namespace {
 
-std::string DetailOf(const Report& report) {
+// A file's name and a server's message may hold what the guardrails are there to hide, so only the client gets them.
+enum class Audience : bool { kClient, kLog };
+
+std::string DetailOf(const Report& report, Audience audience) {
+  if (!report.named_cause.empty() && audience == Audience::kClient) {
+    return report.named_cause;
+  }
   if (!report.cause.empty() || report.rule.empty()) {
     return report.cause;
   }
   const Place& place = report.findings.place();
   return "The rule '" + report.rule + "' matched" + (place.member.empty() ? "" : " in " + place.ToString()) + ".";
+}
+
+std::string ErrorOf(const Report& report, bool output, Audience audience) {
+  const Guardrail& by = *report.blocked;
+  const std::string what = output ? "response" : "request";
+  std::string message = report.reason.empty() || audience == Audience::kLog ? by.message : report.reason;
+  if (report.failed) {
+    message = "Guardrail '" + by.name + "' cannot check this " + what + ", and its on_error is block.";
+  } else if (message.empty()) {
+    message = "Guardrail '" + by.name + "' blocked this " + what + ".";
+  } else {
+    message += " (guardrail '" + by.name + "')";
+  }
+
+  if (const std::string detail = DetailOf(report, audience); !detail.empty()) {
+    message += (message.ends_with('.') ? " " : ". ") + detail;
+  }
+  return message;
 }
 
 // The most severe result, and the guardrail that the log names with it.
@@ -63,20 +87,8 @@ class Inspection::Aside final : public steps::Job {
 };
 
 Verdict Inspection::Block(steps::Work& work) const {
-  const Guardrail& by = *report_.blocked;
-  const std::string what = output_ ? "response" : "request";
-  std::string message = report_.reason.empty() ? by.message : report_.reason;
-  if (report_.failed) {
-    message = "Guardrail '" + by.name + "' cannot check this " + what + ", and its on_error is block.";
-  } else if (message.empty()) {
-    message = "Guardrail '" + by.name + "' blocked this " + what + ".";
-  } else {
-    message += " (guardrail '" + by.name + "')";
-  }
-  if (const std::string detail = DetailOf(report_); !detail.empty()) {
-    message += (message.ends_with('.') ? " " : ". ") + detail;
-  }
-  work.error = {400, "guardrail_violation", work.arena.Copy(message), ""};
+  work.error = {400, "guardrail_violation", work.arena.Copy(ErrorOf(report_, output_, Audience::kClient)), ""};
+  work.retryable = report_.retryable;
   return Verdict::kBlock;
 }
 
@@ -179,6 +191,9 @@ void Inspection::Settle(model::UsageRecord& record) const {
                          .index = entry.place.index});
   };
   if (report_.blocked != nullptr) {
+    if (!report_.blocked->monitor && !(report_.reason.empty() && report_.named_cause.empty())) {
+      record.error = ErrorOf(report_, output_, Audience::kLog);
+    }
     const bool located = !report_.rule.empty();
     add({report_.blocked, report_.rule, report_.failed && !located ? model::Effect::kFailed : model::Effect::kBlocked,
          located ? report_.findings.place() : Place()});

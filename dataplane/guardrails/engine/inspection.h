@@ -28,10 +28,14 @@ struct Setting {
   std::string_view user_path;
   Workspace& work;
   bool offloads = false;
-  int64_t choices = 0;    // see Indexes::ExpectChoices
-  bool for_tool = false;  // see Originals::Scope
+  int64_t choices = 0;                 // see Indexes::ExpectChoices
+  bool for_tool = false;               // see Originals::Scope
+  const LoopMemory* memory = nullptr;  // null: restored secrets are not remembered
+  StoredFiles files = {};
 
-  Setting With(const Plan& other) const { return {catalog, other, user_path, work, offloads, choices, for_tool}; }
+  Setting With(const Plan& other) const {
+    return {catalog, other, user_path, work, offloads, choices, for_tool, memory, files};
+  }
 };
 
 class Inspection {

@@ -23,6 +23,7 @@ class MonitorStep final : public steps::RequestFilter {
     return Discard(guard_.OnReply(status, body, work));
   }
   std::unique_ptr<steps::ResponseFilter> ForAttempt(int status) const override;
+  void AppendFileChecks(std::vector<uint64_t>& guardrails) const override { guard_.AppendFileChecks(guardrails); }
   size_t held_bytes() const override { return guard_.held_bytes(); }
   void Settle(model::UsageRecord& record, bool responded) const override { guard_.Settle(record, responded); }
 

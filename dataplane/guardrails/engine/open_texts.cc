@@ -40,7 +40,10 @@ bool OpenText::Push(std::string_view part, bool last, std::string& out, Report& 
   const bool passed = filter->Push(part, last, out, report);
   changed = report.redacted;
   report.redacted = report.redacted || redacted_before;
-  ever_changed = ever_changed || changed;
+  if (changed) {
+    ever_changed = true;
+    report.originals.shifts().AssignToStreamed(id);
+  }
   if (!last && !traits.json) {
     if (arrived.size() > 2 * Seam::kSideBytes) {
       arrived.erase(0, arrived.size() - Seam::kSideBytes);

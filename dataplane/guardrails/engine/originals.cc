@@ -64,6 +64,31 @@ std::string_view Originals::AddSpelling(std::string_view spelling, std::string_v
   return placeholders_.emplace(spelling, placeholder).first->second;
 }
 
+// One large table must not use up the room of the password that follows it.
+bool Originals::TakeRoom(const Original& original) {
+  constexpr size_t kPerMessage = 256;
+  constexpr size_t kLabelsMax = 256;  // A remote detector may name any number of entities.
+  const std::string plain = PlainPlaceholder(original.entity);
+  const std::string_view label = std::string_view(plain).substr(1, plain.size() - 2);
+  const auto index = static_cast<size_t>(std::ranges::find(labels_, label) - labels_.begin());
+  if (index == kLabelsMax) {
+    return false;
+  }
+  if (index == labels_.size()) {
+    labels_.emplace_back(label);
+    quotas_.emplace_back();
+  }
+
+  Quota& quota = quotas_[index];
+  if (std::exchange(quota.message, original.message) != original.message) {
+    quota.in_message = 0;
+  }
+  const bool among_first = ++quota.in_message <= kPerMessage;
+  const bool within_quota = ++quota.values <= kValuesMax && values_.size() < 2 * kValuesMax;
+  const size_t most = (original.entity == kSecret ? 4 : 3) * kValuesMax;
+  return within_quota || (among_first && values_.size() < most);
+}
+
 std::string Originals::Replace(Original original) {
   const auto known = placeholders_.find(original.spelling);
   const auto earlier = known == placeholders_.end() ? values_.end() : values_.find(known->second);
@@ -74,7 +99,7 @@ std::string Originals::Replace(Original original) {
     same->second.message = std::min(same->second.message, original.message);
     return same->second.spelling == original.spelling ? placeholder : PlainPlaceholder(original.entity);
   }
-  if (values_.size() >= kValuesMax) {
+  if (!TakeRoom(original)) {
     return placeholder;
   }
   AddSpelling(original.spelling, placeholder);
@@ -92,7 +117,7 @@ std::string_view Originals::Replace(pii::Entity entity, std::string_view value) 
   if (const auto known = placeholders_.find(value); known != placeholders_.end()) {
     return known->second;
   }
-  if (values_.size() >= kValuesMax) {
+  if (counts_[entity] >= kValuesMax) {
     return pii::PlaceholderOf(entity);
   }
   std::string placeholder(pii::PlaceholderOf(entity));
@@ -109,8 +134,13 @@ const Original* Originals::Restore(std::string_view placeholder) {
   if (found == values_.end() || restored_bytes_ >= kRestoredBytesMax) {
     return nullptr;
   }
-  restored_bytes_ += found->second.spelling.size();
-  return &found->second;
+
+  Original& original = found->second;
+  restored_bytes_ += original.spelling.size();
+  if (!std::exchange(original.restored, true) && original.by != nullptr && original.by->Remembers()) {
+    newly_restored_.push_back(original);
+  }
+  return &original;
 }
 
 pii::Pii Originals::Find(std::string_view text, size_t at, bool last) const {

@@ -8,9 +8,11 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "dataplane/guardrails/engine/guardrail.h"
+#include "dataplane/guardrails/engine/shifts.h"
 #include "dataplane/guardrails/pii/pii.h"
 
 namespace aurora::guard {
@@ -26,6 +28,7 @@ struct Original {
   uint8_t quotes = 0;             // how many strings inside each other it fits into as it is
   uint8_t json_depth = 0;         // of the JSON strings around it
   int message = -1;               // the first one in which it was found; -1: it was found outside of the messages
+  bool restored = false;
 
   // The spelling without that many levels of escapes.
   std::string Unescaped(int levels) const;
@@ -38,8 +41,9 @@ class Originals {
   static constexpr size_t kPlaceholderMax = 48;
   // A shorter value says nothing by itself, because it occurs inside of other words and numbers.
   static constexpr size_t kValueBytesMin = 6;
-  // Further values are not restored.
+  // Further values of an entity are not restored, except for a few in each later message.
   static constexpr size_t kValuesMax = 16384;
+  static constexpr std::string_view kSecret = "secret";
   // Further placeholders of a response stay, because a value can be far longer than its placeholder.
   static constexpr size_t kRestoredBytesMax = size_t{4} << 20;
 
@@ -67,6 +71,14 @@ class Originals {
   // Appends every placeholder with its value. Different originals give different bytes.
   void AppendTo(std::string& out) const;
 
+  bool Has(std::string_view spelling) const { return placeholders_.contains(spelling); }
+  // Returns the values that Restore has returned for the first time since the last call, if they are to be remembered.
+  std::vector<Original> TakeNewlyRestored() { return std::exchange(newly_restored_, {}); }
+  bool has_newly_restored() const { return !newly_restored_.empty(); }
+  // Of the hashed placeholders, such as "EMAIL".
+  const std::vector<std::string>& labels() const { return labels_; }
+  Shifts& shifts() { return shifts_; }
+
   const ByPlaceholder& all() const { return values_; }
   bool for_tool() const { return scope_.for_tool; }
   bool has_pii_redact() const { return !counts_.empty(); }
@@ -76,6 +88,13 @@ class Originals {
   size_t bytes() const { return bytes_; }
 
  private:
+  struct Quota {
+    size_t values = 0;
+    int message = -1;  // The latest one with a value, and how many it has.
+    size_t in_message = 0;
+  };
+
+  bool TakeRoom(const Original& original);
   std::string HashedPlaceholder(std::string_view entity, std::string_view value) const;
   std::string_view AddSpelling(std::string_view spelling, std::string_view placeholder);
 
@@ -86,6 +105,10 @@ class Originals {
   ByPlaceholder values_;
   std::map<pii::Entity, size_t> counts_;
   std::vector<bool> fronts_;  // by a hash of the first bytes of each value
+  std::vector<std::string> labels_;
+  std::vector<Quota> quotas_;  // for each label
+  std::vector<Original> newly_restored_;
+  Shifts shifts_;
   size_t bytes_ = 0;
   size_t restored_bytes_ = 0;
 };

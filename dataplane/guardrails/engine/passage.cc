@@ -14,17 +14,10 @@
 namespace aurora::guard {
 namespace {
 
-// As Report::Fail.
-bool FailWith(const Guardrail& guardrail, const std::string& problem, Report& report) {
-  const bool passes = report.Fail(guardrail);
-  report.cause = passes ? "" : "Cause: " + problem + ".";
-  return passes;
-}
-
 // False: a guardrail must add its prompt, and there is no sure place for it.
 bool AddPromptsTo(const Plan& plan, const Passage::Subject& subject, std::string_view text, dialect::Json body,
                   Edits& edits, Report& report) {
-  const auto may_skip = [&report](const Guardrail* prompt) { return report.Fail(*prompt); };
+  const auto may_skip = [&report](const Guardrail* prompt) { return report.Fail(*prompt, cause::kNoPlaceForPrompt); };
   const routes::RouteInfo& route = *subject.route;
   const bool converses = MayConverse(route, text, body);
   if (converses && !std::ranges::all_of(plan.prompts_of_models, may_skip)) {
@@ -74,11 +67,18 @@ void Passage::ApplyReplacements() {
 }
 
 // An earlier response has put the originals where the model chose, and there they may not be detected.
-bool Passage::HideKnownValues(Workspace& work, Report& report) {
-  if (!report.originals.all().empty() && MayHaveRecurrences(content_, replacements_, report.originals)) {
-    ApplyReplacements();
-    Become(HideRecurrences(form_, content_, work, report));
+bool Passage::HideKnownValues(const Recall* recall, Workspace& work, Report& report) {
+  Recall::Found recalled;
+  if (recall != nullptr && !recall->Find(plan_, form_, content_, work, report, recalled)) {
+    return false;
   }
+
+  ValueSearch::Values values = RecurringValues(report.originals, recalled.values);
+  if (!values.empty() && (recalled.in_file || MayHaveRecurrences(content_, replacements_, values))) {
+    ApplyReplacements();
+    Become(HideRecurrences(form_, content_, ValueSearch(std::move(values)), work, report));
+  }
+
   if (!report.originals.has_pii_redact()) {
     return true;
   }
@@ -101,12 +101,13 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
     form_ = whole_form_ = Form::kText;
   }
   if (subject_.output && out.has_value() && report.may_be_reshaped &&
-      !KeepsShape({true, form_, content_, *out}, checks(), report, work) && !Unreadable(plan_, true, report)) {
+      !KeepsShape({true, form_, content_, *out}, checks(), report, work) &&
+      !Unreadable(plan_, true, cause::kReshaped, report)) {
     return false;
   }
   const std::string_view request = subject_.output ? "" : content_;  // the caller's, which Become does not free
   Become(std::move(out));
-  if (!subject_.output && !HideKnownValues(work, report)) {
+  if (!subject_.output && !HideKnownValues(subject_.recall.get(), work, report)) {
     return false;
   }
   if (report.may_be_reshaped) {
@@ -117,10 +118,13 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
     edits_.push_back({{begin, static_cast<uint32_t>(begin + edit.old.size())}, edit.text});
   }
   return subject_.output || !changed_ || (!report.may_be_reshaped && !request.starts_with("--")) ||
-         KeepsShape({false, form_, request, content_}, checks(), report, work) || Unreadable(plan_, false, report);
+         KeepsShape({false, form_, request, content_}, checks(), report, work) ||
+         Unreadable(plan_, false, cause::kReshaped, report);
 }
 
 Passage::State Passage::Run(Workspace& work, Report& report) {
+  const routes::Action action = subject_.route == nullptr ? routes::Action::kNone : subject_.route->action;
+  report.embeds = action == routes::Action::kEmbed || action == routes::Action::kEmbedOne;
   return BeginRound(subject_.form, work, report);
 }
 
@@ -140,7 +144,8 @@ bool Passage::BeginRemoteCheck(Workspace& work, Report& report) {
     return false;
   }
   if (!all) {
-    return FailWith(judge(), "its texts exceed " + std::to_string(RemoteCheck::BytesMax(judge())) + " bytes", report);
+    const std::string most = std::to_string(RemoteCheck::BytesMax(judge()));
+    return report.Fail(judge(), "its texts exceed " + most + " bytes. Use less text");
   }
   const bool decodes = judge().type == Type::kRemote;
   decoded_.clear();
@@ -197,12 +202,12 @@ bool Passage::TakeTexts(const RemoteResult& result, Workspace& work, Report& rep
   report.rewritten = report.rewritten || !changes.empty();
   if (replaced.has_value() && !changes.empty() &&
       !KeepsShape({subject_.output, form_, content_, *replaced}, changes, work) &&
-      !Unreadable(plan_, subject_.output, report)) {
+      !Unreadable(plan_, subject_.output, cause::kReshaped, report)) {
     return false;
   }
   Become(std::move(replaced));
   if (report.originals.all().size() > known) {
-    return HideKnownValues(work, report);
+    return HideKnownValues(nullptr, work, report);
   }
   // A response is not judged again after its translation in the form that it has now.
   bool all = true;
@@ -223,7 +228,9 @@ bool Passage::TakeResult(const RemoteResult& result, Workspace& work, Report& re
     return true;
   }
   report.problem = judge().name + '\t' + result.problem;
-  return FailWith(judge(), result.problem, report);
+  report.retryable = result.unavailable && judge().block_on_error;
+  return report.Fail(judge(), result.problem + (result.unavailable ? ". The detector is unavailable. Try again"
+                                                                   : ". Have the detector's settings corrected"));
 }
 
 Passage::State Passage::OnReply(int status, std::string_view body, Workspace& work, Report& report) {

@@ -17,6 +17,7 @@
 #include "dataplane/filter/step.h"
 #include "dataplane/guardrails/engine/body_check.h"
 #include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/guardrails/engine/recall.h"
 #include "dataplane/guardrails/engine/remote_check.h"
 #include "dataplane/guardrails/engine/text_pass.h"
 #include "dataplane/http/routes/route_info.h"
@@ -32,7 +33,8 @@ class Passage {
     const routes::RouteInfo* route = nullptr;  // of a request
     model::Dialect dialect_there = model::Dialect::kOpenAi;
     std::string_view user_path = {};
-    bool takes_edits = false;  // as steps::Request
+    bool takes_edits = false;                        // as steps::Request
+    std::shared_ptr<const Recall> recall = nullptr;  // null: the caller has no restored secrets
   };
   enum class State : uint8_t { kAsks, kBlocked, kDone };
 
@@ -66,7 +68,7 @@ class Passage {
   bool CheckTexts(Workspace& work, Report& report);
   State AskNext(Workspace& work, Report& report);
   State Finish(Workspace& work, Report& report);
-  bool HideKnownValues(Workspace& work, Report& report);
+  bool HideKnownValues(const Recall* recall, Workspace& work, Report& report);
   void ApplyReplacements();
   bool BeginRemoteCheck(Workspace& work, Report& report);
   bool TakeResult(const RemoteResult& result, Workspace& work, Report& report);

@@ -23,7 +23,9 @@ class Patterns final : public Stage {
 
   // `streams`: texts may arrive in parts. Null: the patterns are too large together. The guardrails must outlive this.
   static std::unique_ptr<Patterns> Compile(std::vector<const Guardrail*> guardrails, bool streams);
-  bool Spares(const Traits& traits) const override { return traits.system && guardrails_.front()->spares_system; }
+  bool Spares(const Traits& traits) const override {
+    return (traits.system || traits.embedded) && guardrails_.front()->spares_system;
+  }
   bool Passes(WholeText& text) const override { return CheckBothForms(text).result == Result::kPassed; }
   size_t Releases(std::string_view text, size_t from) const override;
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;

@@ -6,6 +6,7 @@
 #include "dataplane/guardrails/engine/redactor.h"
 #include "dataplane/guardrails/engine/restorer.h"
 #include "dataplane/guardrails/engine/scanner.h"
+#include "dataplane/guardrails/engine/unchecked.h"
 
 namespace aurora::guard {
 namespace {
@@ -146,11 +147,16 @@ std::shared_ptr<Plan> Compiler::CompileEnforced(std::vector<GuardrailPtr> guardr
     plan->input.number = ++plans_;
   }
   bool restores = false;
+  const Guardrail* hashes = nullptr;
   for (const GuardrailPtr& guardrail : plan->guardrails) {
     if (guardrail->type == Type::kSystemPrompt) {
       plan->prompts.push_back(guardrail.get());
     }
     restores = restores || (guardrail->restore && guardrail->input);
+    if (hashes == nullptr && guardrail->restore && guardrail->type != Type::kPiiRedact) {
+      hashes = guardrail.get();
+    }
+    plan->remembers = plan->remembers || guardrail->Remembers();
     plan->numbers = plan->numbers || (guardrail->restore && guardrail->type == Type::kPiiRedact);
   }
   plan->only_restores = restores && plan->output.empty();
@@ -158,17 +164,17 @@ std::shared_ptr<Plan> Compiler::CompileEnforced(std::vector<GuardrailPtr> guardr
     plan->before_translation = BeforeTranslation(*plan);
   }
   if (restores && plan->output.judges.empty()) {
-    plan->output.stages.push_back(std::make_shared<Restorer>());
+    plan->output.stages.push_back(std::make_shared<Restorer>(hashes));
   } else if (restores) {  // judges must not read the originals
     auto last = std::make_shared<Plan>();
-    last->output.stages.push_back(std::make_shared<Restorer>());
+    last->output.stages.push_back(std::make_shared<Restorer>(hashes));
     last->output.indexes_corrected = true;
     plan->restoring = std::move(last);
   }
   return plan;
 }
 
-bool Report::Fail(const Guardrail& guardrail) {
+bool Report::Fail(const Guardrail& guardrail, std::string_view why) {
   if (!guardrail.block_on_error) {
     skipped = &guardrail;
     findings.MoveTo({});
@@ -177,6 +183,7 @@ bool Report::Fail(const Guardrail& guardrail) {
   }
   blocked = &guardrail;
   failed = true;
+  cause = "Cause: " + std::string(why) + ", or ask your administrator for 'on_error: allow'.";
   return false;
 }
 
@@ -227,7 +234,7 @@ bool Filter::Push(std::string_view part, bool last, std::string& out, Report& re
         report.changed_reasoning = report.changed_reasoning || traits_.thinking || traits_.reasoning;
         break;
       case Result::kFailed:
-        if (!report.Fail(*finding.by)) {
+        if (!report.Fail(*finding.by, cause::kUnusable)) {
           return false;
         }
         break;

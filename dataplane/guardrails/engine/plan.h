@@ -17,6 +17,10 @@
 #include "dataplane/guardrails/engine/guardrail.h"
 #include "dataplane/guardrails/engine/stage.h"
 
+namespace aurora::objects {
+class Registry;
+}  // namespace aurora::objects
+
 namespace aurora::guard {
 
 using GuardrailPtr = std::shared_ptr<const Guardrail>;
@@ -57,6 +61,7 @@ struct Plan {
   std::vector<std::shared_ptr<const Plan>> monitors;  // one for each guardrail and direction
   bool only_restores = false;                         // `output` does nothing else
   bool numbers = false;                               // it has a pii_redact that restores
+  bool remembers = false;                             // see Guardrail::Remembers
 };
 
 // Compiles plans, which share what they have in common. Thread: one. Lifetime: only while the policy is built.
@@ -83,6 +88,15 @@ class Compiler {
   uint32_t plans_ = 0;
 };
 
+// Where the files that a request names are recorded.
+struct StoredFiles {
+  using WasChecked = bool (*)(const objects::Registry&, std::string_view provider, std::string_view id, uint64_t by);
+
+  WasChecked was_checked = nullptr;
+  const objects::Registry* registry = nullptr;  // of the request's snapshot; null: no file is known
+  std::string_view provider;
+};
+
 // What the guardrails did with a request, for its usage record.
 struct Report {
   bool checked = false;
@@ -92,17 +106,23 @@ struct Report {
   bool plain_text = false;       // the response was read as one text, not as JSON or as its lines
   bool hid_text = false;         // a stage has, which restoring does not
   bool changed_reasoning = false;
-  bool lost_files = false;  // they were withheld
+  bool lost_files = false;     // they were withheld
+  bool embeds = false;         // the request is for embeddings
+  bool uploads_batch = false;  // it uploads a file that was read as a batch
+  bool continues = false;      // it continues a stored conversation, under a plan that remembers
+  bool retryable = false;      // with `failed`: the cause may be gone at the next attempt
   const Guardrail* withheld = nullptr;
   const Guardrail* skipped = nullptr;  // could not check, and lets such texts pass
   const Guardrail* blocked = nullptr;
-  bool failed = false;  // with `blocked`: the text could not be checked
-  std::string reason;   // with `blocked`: what a webhook says to the caller; "" = nothing
-  std::string rule;     // with `blocked`: the one that has matched at findings.place(); "": unknown
-  std::string cause;    // with `blocked`: a sentence about what could not be checked; "": none
-  std::string problem;  // for UsageRecord::guardrail_problem
+  bool failed = false;      // with `blocked`: the text could not be checked
+  std::string reason;       // with `blocked`: what a webhook says to the caller; "" = nothing
+  std::string rule;         // with `blocked`: the one that has matched at findings.place(); "": unknown
+  std::string cause;        // with `blocked`: a sentence about what could not be checked; "": none
+  std::string named_cause;  // the same with the name of a file, which only the client may get
+  std::string problem;      // for UsageRecord::guardrail_problem
   Findings findings;
   Originals originals;
+  StoredFiles files;
   std::shared_ptr<std::set<std::string, std::less<>>>
       judged;               // the texts that passed before a translation; may be null
   std::string_view tenant;  // whose request it is, for CleanTexts; "": its texts are not remembered
@@ -111,8 +131,8 @@ struct Report {
     blocked = &guardrail;
     rule = matched;
   }
-  // A guardrail could not check a text. False: it blocks such texts.
-  bool Fail(const Guardrail& guardrail);
+  // A guardrail could not check a text. `why`: as in dataplane/guardrails/engine/unchecked.h. False: it blocks.
+  bool Fail(const Guardrail& guardrail, std::string_view why);
 };
 
 // Runs the stages over one text that may arrive in parts.

@@ -49,6 +49,7 @@ Policy::Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workf
   StringMap<GuardrailPtr> by_name;
   for (const GuardrailPtr& guardrail : guardrails) {
     by_name.emplace(guardrail->name, guardrail);
+    remembers_ = remembers_ || guardrail->Remembers();
   }
   Compiler compiler(std::move(secret));
   AddPathPlans(guardrails, compiler);

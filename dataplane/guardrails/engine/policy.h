@@ -40,6 +40,8 @@ class Policy {
                                                           std::string_view model) const;
   // Whether a workflow of this path or of one above it switches budgets off, for any target.
   bool MayDisableBudgets(std::string_view user_path) const;
+  // Whether some guardrail needs the fingerprints of restored secrets.
+  bool remembers() const { return remembers_; }
 
  private:
   struct Rule {
@@ -68,6 +70,7 @@ class Policy {
   StringMap<std::shared_ptr<const Plan>> path_plans_;  // by user path
   StringMap<StringMap<Choice>> any_model_;             // by user path and provider
   std::map<PlanKey, std::shared_ptr<const Plan>> joined_plans_;
+  bool remembers_ = false;
 };
 
 // The scope of a workflow as operators write it: "/", "openai/", "openai/gpt-4o#/team".

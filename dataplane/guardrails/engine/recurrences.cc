@@ -5,28 +5,10 @@
 
 #include "dataplane/guardrails/engine/conversation.h"
 #include "dataplane/guardrails/engine/hiding.h"
-#include "dataplane/guardrails/engine/value_search.h"
+#include "dataplane/guardrails/restored/fingerprint.h"
 
 namespace aurora::guard {
 namespace {
-
-// Longer values are keys and tokens that a detector knows anywhere, and searching them would not be linear.
-constexpr size_t kRecurringBytesMax = 512;
-
-ValueSearch::Values RecurringValues(const Originals& originals) {
-  ValueSearch::Values values;
-  for (const auto& [placeholder, original] : originals.all()) {
-    // Between quotes, a backslash of the value is taken for an escape.
-    for (const int levels : {0, std::max<int>(original.escapes, 1)}) {
-      std::string value = original.Unescaped(levels);
-      if (original.by != nullptr && value.size() > 1 && value.size() <= kRecurringBytesMax) {
-        const Original*& first = values[std::move(value)];
-        first = first == nullptr || original.message < first->message ? &original : first;
-      }
-    }
-  }
-  return values;
-}
 
 // The longest part of a value that no JSON library writes with an escape.
 std::string_view LiteralPart(std::string_view value) {
@@ -70,17 +52,14 @@ bool IsJsonName(std::string_view before, std::string_view after) {
 // A password such as "postgres" or "123456" is also an ordinary word. To hide it everywhere would blind the model, and
 // reveal it too. So it counts only as a whole word that the model has written, and not as the name of an argument.
 bool IsRecurrence(std::string_view text, const ValueSearch::Hit& hit, bool by_model) {
-  constexpr size_t kWordBytesMax = 11;
   const std::string_view before = text.substr(0, hit.begin);
   const std::string_view value = text.substr(hit.begin, hit.end - hit.begin);
   const std::string_view after = text.substr(hit.end);
   const bool number = std::ranges::all_of(value, pii::IsDigit);
-  const bool word = value.size() <= kWordBytesMax && (number || IsSpelledAsWord(value));
   if (number && IsInNumber(text, hit.begin, hit.end)) {
     return false;
   }
-  return (!word && value.size() >= Originals::kValueBytesMin) ||
-         (by_model && IsWholeWord(before, after) && !IsJsonName(before, after));
+  return !MayBeOrdinaryText(value) || (by_model && IsWholeWord(before, after) && !IsJsonName(before, after));
 }
 
 bool IsMemberName(const Text& text, std::string_view request) {
@@ -119,9 +98,47 @@ std::string WithoutValues(const Text& text, std::string_view plain, const ValueS
 
 }  // namespace
 
-bool MayHaveRecurrences(std::string_view request, Edits& edits, const Originals& originals) {
+std::vector<std::string> RecurringForms(const Original& original) {
+  std::vector<std::string> forms = {original.spelling};
+  // Between quotes, a backslash of the value is taken for an escape.
+  if (std::string decoded = original.Unescaped(std::max<int>(original.escapes, 1)); decoded != original.spelling) {
+    forms.push_back(std::move(decoded));
+  }
+
+  // Longer values are keys and tokens that a detector knows anywhere, and searching them would not be linear.
+  std::erase_if(forms,
+                [](const std::string& form) { return form.size() <= 1 || form.size() > restored::kValueBytesMax; });
+  return forms;
+}
+
+bool MayBeOrdinaryText(std::string_view value) {
+  static_assert(Originals::kValueBytesMin >= restored::kValueBytesMin);
+  constexpr size_t kWordBytesMax = 11;
+  return value.size() < Originals::kValueBytesMin ||
+         (value.size() <= kWordBytesMax && (std::ranges::all_of(value, pii::IsDigit) || IsSpelledAsWord(value)));
+}
+
+ValueSearch::Values RecurringValues(const Originals& originals, std::span<const Original> recalled) {
+  ValueSearch::Values values;
+  for (const Original& original : recalled) {
+    values.emplace(original.spelling, &original);
+  }
+
+  for (const auto& [placeholder, original] : originals.all()) {
+    if (original.by == nullptr) {
+      continue;
+    }
+    for (std::string& value : RecurringForms(original)) {
+      const Original*& first = values[std::move(value)];
+      first = first == nullptr || original.message < first->message ? &original : first;
+    }
+  }
+  return values;
+}
+
+bool MayHaveRecurrences(std::string_view request, Edits& edits, const ValueSearch::Values& values) {
   ValueSearch::Values parts;
-  for (const auto& [value, original] : RecurringValues(originals)) {
+  for (const auto& [value, original] : values) {
     if (parts.emplace(LiteralPart(value), original).first->first.empty()) {
       return true;
     }
@@ -140,8 +157,8 @@ bool MayHaveRecurrences(std::string_view request, Edits& edits, const Originals&
   return search.FindsIn(request);
 }
 
-std::optional<std::string> HideRecurrences(Form form, std::string_view request, Workspace& work, Report& report) {
-  const ValueSearch search(RecurringValues(report.originals));
+std::optional<std::string> HideRecurrences(Form form, std::string_view request, const ValueSearch& search,
+                                           Workspace& work, Report& report) {
   const dialect::Json body = work.json.Parse(request) ? AsDocument(work.json.root()) : dialect::Json();
   work.texts.Clear();
   FindContentTexts(false, form, request, body, work.texts);

@@ -46,7 +46,29 @@ Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
   return work.Ask({.timeout = kAsideMax, .job = event_});
 }
 
+Verdict ResponseGuard::Remember(Verdict verdict, steps::Work& work) {
+  if (recall_ == nullptr || verdict == Verdict::kAsk || verdict == Verdict::kBlock) {
+    return verdict;
+  }
+  if (memorizer_ == nullptr) {
+    memorizer_ = std::make_unique<Memorizer>(recall_());
+  }
+
+  std::optional<steps::Question> question = memorizer_->Remember(inspection_.report().originals.TakeNewlyRestored());
+  if (!question.has_value()) {
+    return verdict;
+  }
+  delayed_.emplace(verdict, work.text);
+  return work.Ask(*std::move(question));
+}
+
 Verdict ResponseGuard::OnReply(int status, std::string_view body, steps::Work& work) {
+  if (const auto delayed = std::exchange(delayed_, std::nullopt)) {
+    memorizer_->OnReply(status);
+    work.text = delayed->second;
+    return delayed->first;
+  }
+
   const std::shared_ptr<EventCheck> event = std::move(event_);
   if (event == nullptr) {
     return AfterInspection(inspection_.OnReply(status, body, work), work);
@@ -63,15 +85,16 @@ Verdict ResponseGuard::OnReply(int status, std::string_view body, steps::Work& w
 Verdict ResponseGuard::AfterEvent(bool passed, std::string_view raw, steps::Work& work) {
   if (passed && judged_ && text_.size() > kJudgedStreamMax) {
     judged_ = false;
-    passed = std::ranges::all_of(setting_.plan.output.judges,
-                                 [this](const Guardrail* judge) { return inspection_.report().Fail(*judge); });
+    passed = std::ranges::all_of(setting_.plan.output.judges, [this](const Guardrail* judge) {
+      return inspection_.report().Fail(*judge, cause::kLongStream);
+    });
   }
   if (!passed) {
     return inspection_.Block(work);
   }
   InformTranslation();
   work.text = text_;
-  return judged_ ? Verdict::kHold : text_ == raw ? Verdict::kPass : Verdict::kReplace;
+  return judged_ ? Verdict::kHold : text_ == raw ? Verdict::kPass : Release(Verdict::kReplace, work);
 }
 
 Verdict ResponseGuard::OnEnd(steps::Work& work) {
@@ -83,10 +106,10 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
   }
   InformTranslation();
   if (judged_ && !text_.empty()) {
-    return inspection_.BeginStream(std::exchange(text_, {}), work);
+    return Release(inspection_.BeginStream(std::exchange(text_, {}), work), work);
   }
   work.text = text_;
-  return text_.empty() ? Verdict::kPass : Verdict::kReplace;
+  return text_.empty() ? Verdict::kPass : Release(Verdict::kReplace, work);
 }
 
 // It is called before a verdict leaves. So `behind_` starts in time to get the held end of the first text.
@@ -111,12 +134,12 @@ Form ResponseGuard::FormOfError(std::string_view body) const {
 }
 
 // The status of an error tells a client whether to retry, also if its text is blocked.
-Verdict ResponseGuard::AfterInspection(Verdict verdict, steps::Work& work) const {
+Verdict ResponseGuard::AfterInspection(Verdict verdict, steps::Work& work) {
   InformTranslation();
   if (verdict == Verdict::kBlock && status_ >= 400) {
     work.error.status = status_;
   }
-  return verdict;
+  return Release(verdict, work);
 }
 
 Verdict ResponseGuard::OnBody(int status, std::string_view body, steps::Work& work) {
@@ -124,7 +147,7 @@ Verdict ResponseGuard::OnBody(int status, std::string_view body, steps::Work& wo
   if (body.empty() || FailsInTranslation(body) || (status >= 300 && IsOnlyError(body, setting_.work.json))) {
     return Verdict::kPass;
   }
-  if (status == 206 && !Unreadable(setting_.plan, true, inspection_.report())) {  // a match may lie in two ranges
+  if (status == 206 && !Unreadable(setting_.plan, true, cause::kRange, inspection_.report())) {
     return inspection_.Block(work);
   }
   const Form form = status >= 300 ? FormOfError(body) : form_;

@@ -3,7 +3,9 @@
 // Bounds: a stream waits for its judges up to kJudgedStreamMax. Beyond it their `on_error` decides.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -30,6 +32,8 @@ class ResponseGuard final : public steps::ResponseFilter {
   }
   // Its output goes to `translation`, and then to `behind`. Both outlive its calls.
   void Precede(steps::ResponseFilter& translation, ResponseGuard& behind);
+  // `recall` is called when the first secret is restored.
+  void RememberWith(std::function<Recall()> recall) { recall_ = std::move(recall); }
 
   uint8_t sees() const override { return idle_ ? kBody : kEvents | kBody; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
@@ -45,7 +49,11 @@ class ResponseGuard final : public steps::ResponseFilter {
   void InformTranslation() const;
   bool FailsInTranslation(std::string_view body) const;
   Form FormOfError(std::string_view body) const;
-  steps::Verdict AfterInspection(steps::Verdict verdict, steps::Work& work) const;
+  steps::Verdict AfterInspection(steps::Verdict verdict, steps::Work& work);
+  steps::Verdict Release(steps::Verdict verdict, steps::Work& work) {
+    return inspection_.report().originals.has_newly_restored() ? Remember(verdict, work) : verdict;
+  }
+  steps::Verdict Remember(steps::Verdict verdict, steps::Work& work);
   steps::Verdict AfterEvent(bool passed, std::string_view raw, steps::Work& work);
 
   const Setting setting_;
@@ -60,6 +68,11 @@ class ResponseGuard final : public steps::ResponseFilter {
   std::unique_ptr<StreamCheck> stream_;
   std::shared_ptr<EventCheck> event_;  // while another thread checks it; it has `stream_` then
   std::string text_;                   // what the latest event has returned; if `judged_`, the stream so far
+
+  std::function<Recall()> recall_;
+  std::unique_ptr<Memorizer> memorizer_;
+  // The verdict and its text, while other nodes are told of the secrets in it.
+  std::optional<std::pair<steps::Verdict, std::string_view>> delayed_;
 };
 
 }  // namespace aurora::guard

@@ -5,11 +5,10 @@
 
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/guardrails/engine/hiding.h"
+#include "dataplane/guardrails/engine/placeholder_reader.h"
 
 namespace aurora::guard {
 namespace {
-
-constexpr std::string_view kPlaceholderCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
 
 // Follows the quotes of the text, if they matter. Returns the depth of JSON strings at its last byte.
 int Follow(Flow& flow, std::string_view text) {
@@ -53,44 +52,61 @@ std::string SpellingAt(const Flow& flow, int json_depth, const Original& origina
   return flow.json ? JsonEscaped(spelling) : spelling;
 }
 
+// Moves `at` to the next mention, or to the end of the text.
+Mention NextMention(const Flow& flow, bool variants, bool last, size_t& at) {
+  PlaceholderReader reader(flow.text, flow.json, last);
+  for (; at < flow.text.size(); ++at) {
+    Mention mention = variants ? reader.ReadVariant(at, flow.originals->labels()) : Mention();
+    if (mention.match == pii::Match::kNo && flow.text[at] == '[') {
+      mention = reader.ReadExact(at);
+    }
+    if (mention.match != pii::Match::kNo) {
+      return mention;
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
+// Only the originals know with which letters a placeholder without brackets begins.
 size_t Restorer::Releases(std::string_view text, size_t from) const {
-  return text.find('[', from) == std::string_view::npos ? text.size() : kUndecided;
+  return hashes_ == nullptr && text.find('[', from) == std::string_view::npos ? text.size() : kUndecided;
 }
 
 Finding Restorer::Push(Flow& flow, std::string_view part, bool last, std::string& out) const {
   flow.text += part;
   const std::string_view text = flow.text;
   Finding finding;
-  size_t at = 0;
-  size_t followed = 0;
-  while (true) {
-    const size_t open = std::min(text.find('[', at), text.size());
-    out += text.substr(at, open - at);
-    at = open;
-    if (at == text.size()) {
-      break;
-    }
-    const size_t end = text.find_first_not_of(kPlaceholderCharacters, at + 1);
-    if (end == std::string_view::npos && !last && text.size() - at < Originals::kPlaceholderMax) {
-      break;  // more text may complete it
-    }
-    const bool closed = end != std::string_view::npos && text[end] == ']';
-    const Original* const original = closed ? flow.originals->Restore(text.substr(at, end + 1 - at)) : nullptr;
+  size_t at = flow.context;
+  size_t copied = at;
+  for (Mention mention; (mention = NextMention(flow, hashes_ != nullptr, last, at)).match == pii::Match::kYes;
+       at = mention.end) {
+    const Original* const original = flow.originals->Restore(mention.placeholder);
     if (original == nullptr) {
-      out += text[at++];
+      if (mention.hashed && hashes_ != nullptr) {
+        flow.findings->Add(*hashes_, "unrestored_placeholder", model::Effect::kFailed);
+      }
       continue;
     }
-    const int depth = Follow(flow, text.substr(followed, end + 1 - followed));
-    followed = end + 1;
-    out += SpellingAt(flow, depth, *original);
-    finding.result = Result::kChanged;
-    finding.restored = true;
-    at = end + 1;
+
+    const std::string_view read = text.substr(copied, mention.end - copied);
+    const std::string value = SpellingAt(flow, Follow(flow, read), *original);
+    out.append(read, 0, at - copied).append(value);
+    flow.passed.Add(read);
+    if (!flow.json) {
+      flow.originals->shifts().Add(flow.passed, mention.end - at, value);
+    }
+    finding = {.result = Result::kChanged, .restored = true};
+    copied = mention.end;
   }
-  Follow(flow, text.substr(followed, at - followed));
-  flow.text.erase(0, at);
+
+  const std::string_view rest = text.substr(copied, at - copied);
+  Follow(flow, rest);
+  out += rest;
+  flow.passed.Add(rest);
+  flow.context = std::min(at, PlaceholderReader::kContextBytes);
+  flow.text.erase(0, at - flow.context);
   return finding;
 }
 

@@ -90,6 +90,12 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
   if (choice.plan != nullptr) {
     Setting setting{snapshot.catalog, *choice.plan, request.key->user_path, work_, request.offloads};
     setting.for_tool = GetsOriginals(request, choice.workflow);
+    setting.memory = memory_.memory == nullptr ? nullptr : &memory_;
+    const bool may_create_batch = request.rules().endpoint == model::Endpoint::kBatches ||
+                                  request.route->handling == routes::Handling::kPassthrough;
+    if (may_create_batch && was_checked_ != nullptr) {
+      setting.files = {was_checked_, snapshot.objects.get(), request.provider};
+    }
     AddMonitors(monitored, true, setting, response_text, steps);
     const GuardStep& guard = steps.Add<GuardStep>(setting, response_text);
     AddMonitors(monitored, false, setting, response_text, steps);

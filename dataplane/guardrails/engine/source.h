@@ -5,7 +5,7 @@
 
 #include "dataplane/base/types/kept_text.h"
 #include "dataplane/filter/step_list.h"
-#include "dataplane/guardrails/engine/stream_check.h"
+#include "dataplane/guardrails/engine/recall.h"
 
 namespace aurora::guard {
 
@@ -13,6 +13,8 @@ class Source final : public steps::StepSource {
  public:
   // `keeper`: takes the texts of requests whose workflow has `audit`.
   explicit Source(model::TextKeeper keeper = {}) : keeper_(std::move(keeper)) {}
+  void SetMemory(LoopMemory memory) { memory_ = std::move(memory); }
+  void SetFileChecks(StoredFiles::WasChecked was_checked) { was_checked_ = was_checked; }
   void StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) override;
   StepSource::Workflow WorkflowOf(const steps::Request& request, const model::Snapshot& snapshot) const override;
   std::vector<std::string_view> ModelsWithOtherGuardrails(const steps::Request& request,
@@ -21,6 +23,8 @@ class Source final : public steps::StepSource {
 
  private:
   const model::TextKeeper keeper_;
+  LoopMemory memory_;
+  StoredFiles::WasChecked was_checked_ = nullptr;
   Workspace work_;
 };
 

@@ -35,6 +35,7 @@ struct Flow : Window {
   Findings* findings = nullptr;          // gets what the stage redacts
   std::string_view name;                 // of the member that the whole text is the value of; "": none
   bool json = false;                     // the text is JSON itself: the arguments of a tool call
+  TextLength passed;                     // of what a Restorer has read and no longer holds
   std::unique_ptr<Unescaper> unescaper;  // null: not needed so far
   std::unique_ptr<Window> decoded;       // for a stage that searches both forms; null while they are equal
 };

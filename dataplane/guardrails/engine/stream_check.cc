@@ -83,15 +83,6 @@ bool CheckLength(const Checks& checks, std::string_view plain, int64_t& characte
   return true;
 }
 
-bool Unreadable(const Plan& plan, bool output, Report& report) {
-  for (const GuardrailPtr& guardrail : plan.guardrails) {
-    if (guardrail->Reads(output) && !report.Fail(*guardrail)) {
-      return false;
-    }
-  }
-  return true;
-}
-
 // Gives the beginning of what the filter has just released to earlier events.
 void StreamCheck::FillGaps(const OpenText& text, std::string_view content, size_t plain_bytes, bool ends) {
   if (!queues_ || (plain_bytes == 0 && !ends)) {
@@ -140,22 +131,25 @@ bool StreamCheck::CheckPart(CurrentEvent& event, const EventTexts::Part& part, E
   const std::string_view plain = PlainOf(part.text, work_->plain);
   // The end of a finished text has gone out without waiting for more.
   if (!plain.empty() && (texts_.IsFinished(part.text.stream) || texts_.IsAmbiguous(event.read.label)) &&
-      !Unreadable(plan_, true, report)) {
+      !Irregular(report)) {
     return false;
   }
   OpenText* const text = texts_.FindOrOpen(event, part);
   if (text == nullptr) {
-    return Unreadable(plan_, true, report) && CheckWholeText(part.text, true, edits, report);
+    return Irregular(report) && CheckWholeText(part.text, true, edits, report);
   }
   const bool begins = MayEndOthers(event.read, *text, plain, queue_);
   const bool joins = text->seam.Holds(plan_.output, plain) && beginnings_.Holds(plan_.output, part, plain);
-  if ((begins && !texts_.YieldTo(*text, event.read, out, report)) || (!joins && !Unreadable(plan_, true, report))) {
+  if ((begins && !texts_.YieldTo(*text, event.read, out, report)) || (!joins && !Irregular(report))) {
     return false;
   }
   // Google's calls in the format of Chat Completions come whole, and all have the same index or none.
   const bool whole =
       text->bytes == 0 && part.text.traits.json && plain.starts_with('{') && dialect::JsonTree().Parse(plain);
   const bool ends = part.last || whole;
+  if (text->bytes == 0 && !plain.empty() && !report.originals.all().empty()) {
+    report.originals.shifts().BeginText(work_->json.root(), part.text);
+  }
   text->Count(plain);
   work_->checked.clear();
   if (!CheckLength(plan_.output, plain, characters_, report) || !text->Push(plain, ends, work_->checked, report)) {
@@ -187,6 +181,7 @@ bool StreamCheck::CheckWholeText(const Text& text, bool counts, Edits& edits, Re
     return false;
   }
   if (work_->checked != plain) {
+    report.originals.shifts().AssignToWhole(text.content);
     edits.Replace(text, plain, work_->checked);
   }
   return true;
@@ -245,7 +240,7 @@ bool StreamCheck::TakeUnread(std::string_view raw, std::string& out, Report& rep
     out += "data: unreadable\n\n";  // no translation can read this either, so it fails the attempt
     return true;
   }
-  if (!Unreadable(plan_, true, report)) {
+  if (!Irregular(report)) {
     return false;
   }
   out += raw;
@@ -270,7 +265,7 @@ bool StreamCheck::TakeEvent(const steps::Event& event, std::string& out, Report&
     return TakeRepeated(event.raw, content, out, report);
   }
   shape_.Forget();
-  if (event.has_foreign_line && !queues_ && !Unreadable(plan_, true, report)) {  // a translation drops that line
+  if (event.has_foreign_line && !queues_ && !Irregular(report)) {  // a translation drops that line
     return false;
   }
   const std::optional<std::string> kept = WithoutRejectedLines(plan_.output, event);
@@ -396,7 +391,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
 bool StreamCheck::TakeCorrected(std::string_view raw, std::string_view data, std::string& out, Report& report) {
   Edits edits;
   const bool numbered = !queues_ || calls_.Assign(work_->json.root(), edits);
-  if (!(indexes_.Correct(work_->json.root(), edits) && numbered) && !Unreadable(plan_, true, report)) {
+  if (!(indexes_.Correct(work_->json.root(), edits) && numbered) && !Irregular(report)) {
     return false;
   }
   if (edits.empty()) [[likely]] {
@@ -420,7 +415,7 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   const dialect::Json root = work_->json.root();
   ReadEvent(root, frame, items_, read, work_->texts);
   work_->texts.unreadable |= data.find("\\u00") != std::string_view::npos && NeedsRespelling(root);
-  if (source_ == Source::kStream && !IsReadable(root, read) && !Unreadable(plan_, true, report)) {
+  if (source_ == Source::kStream && !IsReadable(root, read) && !Irregular(report)) {
     return false;
   }
   if (source_ == Source::kStream && !CheckResponseFiles(plan_, work_->texts, report)) {
@@ -435,8 +430,12 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   if (!CheckParts(event, edits, out, report) || !CheckWholeTexts(event, edits, report)) {
     return false;
   }
-  LearnShape(raw, read);
-  edits.HideLogprobs(work_->texts);
+  if (!plan_.only_restores || plan_.numbers || !report.originals.all().empty()) {
+    edits.HideLogprobs(work_->texts);
+  }
+  if (!report.originals.shifts().MoveCitations(root, edits)) {
+    LearnShape(raw, read);
+  }
   const size_t event_at = out.size();
   envelope.AppendEdited(raw, data, edits, out);
   const bool in_place = !raw.starts_with('\0') && data.data() >= raw.data() && data.data() < raw.data() + raw.size();

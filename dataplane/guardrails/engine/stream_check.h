@@ -24,6 +24,7 @@
 #include "dataplane/guardrails/engine/plain_chat.h"
 #include "dataplane/guardrails/engine/plan.h"
 #include "dataplane/guardrails/engine/repeats.h"
+#include "dataplane/guardrails/engine/unchecked.h"
 #include "dataplane/http/payload/delta_shape.h"
 
 namespace aurora::guard {
@@ -60,8 +61,6 @@ constexpr uint64_t WorkBytesFor(uint64_t content_bytes) {
 
 // Adds the text to `characters`, those of the texts before it. False: a length limit blocks it, as `report` says.
 bool CheckLength(const Checks& checks, std::string_view plain, int64_t& characters, Report& report);
-// Reports that a text of this direction cannot be read. False: a guardrail blocks such texts.
-bool Unreadable(const Plan& plan, bool output, Report& report);
 // The text without escapes or base64; `memory` holds it if that differs from its content.
 std::string_view PlainOf(const Text& text, std::string& memory);
 
@@ -107,6 +106,7 @@ class StreamCheck {
   bool TakeCorrected(std::string_view raw, std::string_view data, std::string& out, Report& report);
   bool TakeParsed(std::string_view raw, std::string_view data, std::string_view frame, std::string& out,
                   Report& report);
+  bool Irregular(Report& report) const { return Unreadable(plan_, true, cause::kIrregularStream, report); }
   bool IsReadable(dialect::Json event, const EventTexts& read);
   void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;

@@ -82,10 +82,14 @@ bool TextPass::Collect(std::string_view content, size_t bytes_max, std::vector<s
     bytes = 0;
     std::optional<std::string> unused;
     Report own;  // most of it does not concern the request
+    own.embeds = report_.embeds;
+    own.files = report_.files;
     const bool read = Run(std::make_shared<EachText>(take), content, unused, own);
     report_.skipped = own.skipped == nullptr ? report_.skipped : own.skipped;
     report_.blocked = own.blocked;
     report_.failed = own.failed;
+    report_.cause = own.cause;
+    report_.named_cause = own.named_cause;
     return read;
   });
   all = bytes <= bytes_max;

@@ -21,6 +21,11 @@ std::string AsJsonString(std::string_view text) {
   return out + '"';
 }
 
+// The user does not see what a request holds, and can learn of the gap only from the model.
+std::string NoticeOf(const Guardrail& by, const std::string& reason) {
+  return "[Withheld by guardrail '" + by.name + "': " + reason + " Tell the user what was withheld and why.]";
+}
+
 // The element of a list that holds a file, and the object that has the file as its member.
 struct FileSite {
   Json block;
@@ -118,8 +123,9 @@ bool AllowOrBlock(const Guardrail& by, std::string_view file, const FileSite& si
   }
   report.Block(by, kFileRule);
   report.failed = by.files == Files::kAsOnError;
-  report.cause = Describe(file, site, report.findings.place()) +
-                 " cannot be checked. Use its text instead, or ask your administrator for 'files: allow'.";
+  const std::string remedy = " cannot be checked. Use its text instead, or ask your administrator for 'files: allow'.";
+  report.cause = Describe(file, {}, report.findings.place()) + remedy;
+  report.named_cause = Describe(file, site, report.findings.place()) + remedy;
   return false;
 }
 
@@ -139,7 +145,7 @@ bool WithholdText(const Text& text, std::string_view plain, Conversation& conver
   // The provider wrote signed reasoning itself, and rejects any change of it.
   report.findings.Add(by, rule, text.sealed ? model::Effect::kAllowed : model::Effect::kWithheld);
   if (!text.sealed) {
-    const std::string notice = "[Withheld by guardrail '" + by.name + "': this text matched the rule '" + rule + "'.]";
+    const std::string notice = NoticeOf(by, "this text matched the rule '" + rule + "'.");
     edits.Replace(text, plain, text.traits.json ? "{\"withheld\":" + AsJsonString(notice) + "}" : notice);
     report.withheld = &by;
     report.may_be_reshaped |= text.MayChangeShape();
@@ -156,8 +162,7 @@ bool CheckRequestFiles(const Plan& plan, const Texts& texts, Json body, Edits& e
   std::vector<FileSite> sites;
   FindSites(body, {}, texts.binaries, sites);
   sites.resize(texts.binaries.size());
-  const std::string notice =
-      "[Withheld by guardrail '" + by->name + "': this file cannot be checked. Convert it to plain text to read it.]";
+  const std::string notice = NoticeOf(*by, "this file cannot be checked. Convert it to plain text to read it.");
   for (size_t i = 0; i < sites.size(); ++i) {
     const std::string_view file = texts.binaries[i];
     report.findings.MoveTo(conversation.PlaceOf(file));

@@ -20,6 +20,7 @@ void ToSpec(const Object& object, v1::StoredObjectSpec* spec) {
   spec->set_owner(object.owner);
   spec->set_results_of(object.results_of);
   spec->set_named_by_path(object.named_by_path);
+  spec->mutable_checked_by()->Add(object.checked_by.begin(), object.checked_by.end());
   if (const Job* const job = object.job.get(); job != nullptr) {
     v1::ObjectJob* const to = spec->mutable_job();
     to->set_auth_key_id(job->auth_key_id);

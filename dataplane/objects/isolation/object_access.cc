@@ -281,8 +281,13 @@ void ObjectAccess::AddFilters(const Scope& scope, steps::StepList& filters) {
   }
   record_.required = isolates_ || scope.latest->counts;
   if (record_.prepares || record_.deletes || record_.reads) {
-    ObjectStep& step = filters.Add<ObjectStep>(
-        [this, scope](int status) { return status < 300 ? std::make_unique<RecordFilter>(scope, record_) : nullptr; });
+    ObjectStep& step = filters.Add<ObjectStep>([this, scope, &filters](int status) {
+      RecordFilter::Task task = record_;
+      for (const auto& filter : filters.filters) {
+        filter->AppendFileChecks(task.checked_by);
+      }
+      return status < 300 ? std::make_unique<RecordFilter>(scope, std::move(task)) : nullptr;
+    });
     step.ledger = record_.prepares ? &scope.ledger : nullptr;
     step.required = record_.required;
   }

@@ -50,6 +50,9 @@ void RecordFilter::AddCreated(Json root) {
     object->job = std::make_shared<const Job>(scope_.NewJob(true));
     starts_job_ = true;
   }
+  if (object != nullptr && task_.location.in("files")) {
+    object->checked_by = task_.checked_by;
+  }
   if (task_.location.in("threads")) {
     Add(IdIn(root["thread_id"]), owner);  // a run has created its thread
   }

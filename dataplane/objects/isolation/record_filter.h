@@ -31,6 +31,7 @@ class RecordFilter final : public steps::ResponseFilter {
     bool runs_code = false;   // its tools may create containers and files
     bool required = false;    // the request fails if an owner cannot be recorded
     StringSet named_containers;
+    std::vector<uint64_t> checked_by;  // of the object that it creates
   };
   RecordFilter(const Scope& scope, Task task) : scope_(scope), task_(std::move(task)) {}
 

@@ -14,7 +14,8 @@ namespace {
 admission::Rejection RejectionOf(const steps::Work& work) {
   const llm::ApiError& error = work.error;
   return {{error.status, work.arena.Copy(error.code), work.arena.Copy(error.message), work.arena.Copy(error.param)},
-          work.outcome};
+          work.outcome,
+          work.retryable ? std::string_view("x-should-retry: true\r\n") : std::string_view()};
 }
 
 RequestFilters::Result ResultOf(Verdict verdict, steps::Work& work) {

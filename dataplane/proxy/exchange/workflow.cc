@@ -26,7 +26,8 @@ steps::Request Workflow::FilterInput(const routing::Candidate& target) const {
           .read_target = s_.request.method() == http::Method::kGet ? s_.request.target() : "",
           .headers = s_.request.headers(),
           .any_model =
-              s_.request.any_model() && (of_job.empty() || s_.request.rules().endpoint != model::Endpoint::kResponses)};
+              s_.request.any_model() && (of_job.empty() || s_.request.rules().endpoint != model::Endpoint::kResponses),
+          .record = &s_.record()};
 }
 
 Ended Workflow::Begin(Outbox& out) {

@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <pthread.h>
 
+#include "dataplane/objects/registry/checked_files.h"
 #include "dataplane/base/types/unlisted.h"
 #include "dataplane/limits/remote/client.h"
 #include "dataplane/routing/capacity/pacer.h"
@@ -40,6 +41,8 @@ Worker::Worker(Options options)
     });
   };
   state_.context.post = post;
+  guards_.SetMemory({options_.restored, post});
+  guards_.SetFileChecks(objects::WasCheckedAtUpload);
   state_.context.capacity = options_.capacity;
   state_.health.set_outliers(options_.capacity == nullptr ? nullptr : &options_.capacity->outliers());
   if (options_.words != nullptr) {

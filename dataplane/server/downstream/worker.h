@@ -82,6 +82,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
     charges::Keeper* keeper = nullptr;
     capacity::Scheduler* capacity = nullptr;  // of all loops; lives longer than the worker. Null: nothing is paced
     cache::Answers* cache = nullptr;  // of all loops; lives longer than the worker. Null: none
+    restored::Memory* restored = nullptr;  // likewise
     const telemetry::Recorder* recorder = nullptr;  // of this loop; lives longer than the worker. Null: none
     policy::JwtReader* jwt = nullptr;  // of this loop; lives longer than the worker. Null: clients send API keys only
     Duration park;  // charges::Charges::Options

@@ -28,7 +28,7 @@ void ApplyStoredObject(std::string_view id, std::optional<std::string_view> reso
   v1::StoredObjectSpec spec;
   if (resolved.has_value() && spec.ParseFromArray(resolved->data(), static_cast<int>(resolved->size()))) {
     to.Put({spec.provider(), spec.id(), spec.owner(), spec.has_job() ? JobOf(spec.job()) : nullptr, spec.results_of(),
-            spec.named_by_path()});
+            spec.named_by_path(), std::vector<uint64_t>(spec.checked_by().begin(), spec.checked_by().end())});
   } else if (const size_t slash = id.find('/'); slash != std::string_view::npos) {
     to.Erase(id.substr(0, slash), id.substr(slash + 1));
   }

@@ -73,6 +73,18 @@ def compare_recall(node: Node, server: Detectors, samples: list[Json]) -> None:
     assert through >= alone > 0
 
 
+def hide_phone_numbers(node: Node, server: Detectors) -> None:
+    key = node.create_key("phones")[1]
+    numbers = ["(415) 555-2671", "212-555-0198", "+1 646 555 0143", "+44 20 7946 0958"]
+    numbers += ["+49 30 901820", "+33 1 42 68 53 00", "312.555.0177", "+91 98765 43210"]
+    hidden = 0
+    for number in numbers:
+        chat(node, key, [{"role": "user", "content": f"You can reach us at {number} tomorrow."}])
+        hidden += "[PHONE_NUMBER_" in server.prompts[-1][0]["content"]
+    print(f"phone numbers hidden: {hidden} of {len(numbers)}")
+    assert hidden == len(numbers)
+
+
 def converse(node: Node, server: CountingProxy) -> None:
     path = Path(node.dir, "counted.yaml")
     path.write_text(f'kind: Guardrail\nname: names\nspec: {{type: presidio, config: {{url: "{server.url}"}}}}\n')
@@ -115,6 +127,7 @@ def run_isolated(serve: str, samples: Path | None) -> None:
                 compare_recall(node, server, [json.loads(line) for line in samples.read_text().splitlines()])
             else:
                 compare_recall(node, server, generated_samples())
+                hide_phone_numbers(node, server)
                 converse(node, server)
         finally:
             presidio.terminate()

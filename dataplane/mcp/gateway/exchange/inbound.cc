@@ -79,7 +79,8 @@ steps::Request Inbound::FilterInput(const Target& target, std::string_view texts
           .key = &admission.key(),
           .provider = target.server->address.name,
           .model_there = target.tool,
-          .offloads = context.options.offloads};
+          .offloads = context.options.offloads,
+          .record = &record};
 }
 
 bool Inbound::HasGuardrailsByTool(const Target& target) const {

@@ -139,7 +139,8 @@ steps::Request RealtimeSession::FilterInput(const admission::Admission& present,
           .key = &present.key(),
           .provider = record().provider.view(),
           .model_there = record().model.view(),
-          .offloads = context().options.offloads};
+          .offloads = context().options.offloads,
+          .record = &record()};
 }
 
 void RealtimeSession::OnChecked(exchange::RequestFilters::Result filtered, Outbox& out) {

@@ -57,7 +57,9 @@ std::vector<Talker> Talkers() {
 }
 
 TEST_CASE("a tool result or an earlier message is withheld, and the newest message is rejected") {
-  const std::string notice = "[Withheld by guardrail 'no-secrets': this text matched the rule 'plans'.]";
+  const std::string notice =
+      "[Withheld by guardrail 'no-secrets': this text matched the rule 'plans'. Tell the user what was withheld and "
+      "why.]";
   for (const Talker& talker : Talkers()) {
     INFO(talker.path);
     const std::string merged = WithText(talker.user, talker.text + "," + WithText(talker.text, "Sorry"));
@@ -76,7 +78,8 @@ TEST_CASE("a tool result or an earlier message is withheld, and the newest messa
 
 TEST_CASE("an earlier file becomes a text of its protocol, and the error for a new one names it") {
   const std::string notice =
-      "[Withheld by guardrail 'no-secrets': this file cannot be checked. Convert it to plain text to read it.]";
+      "[Withheld by guardrail 'no-secrets': this file cannot be checked. Convert it to plain text to read it. Tell the "
+      "user what was withheld and why.]";
   for (const Talker& talker : Talkers()) {
     INFO(talker.path);
     const std::string without =
