@@ -6,6 +6,7 @@
 
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/http/payload/text_find.h"
 #include "shared/http/inflate.h"
 
 namespace aurora::llm {
@@ -58,6 +59,11 @@ std::optional<bool> InflatesToEvents(std::string_view start, bool complete) {
 
 void JsonBalance::Read(std::string_view bytes) {
   for (size_t i = 0; i < bytes.size() && kind_ != Kind::kOther; ++i) {
+    if (depth_ > 0 && !escaped_) {
+      const char* const last = &bytes.back();
+      const char* const next = in_string_ ? FindQuoteOrEscape(&bytes[i], last) : FindStructure(&bytes[i], last);
+      i = static_cast<size_t>(next - bytes.data());
+    }
     const char c = bytes[i];
     if (in_string_) {
       in_string_ = escaped_ || c != '"';

@@ -35,6 +35,16 @@ void Skeleton::AddToString(std::string_view& bytes) {
   string_bytes_ += literal ? part.size() : 0;
 }
 
+// Below the levels that are kept, only strings, brackets and the colon of a comment matter. It leaves at least one
+// byte.
+void Skeleton::SkipScalars(std::string_view& bytes) {
+  const std::string_view skipped(bytes.data(), FindStructure</*kColons=*/true>(bytes.data(), &bytes.back()));
+  if (!skipped.empty()) {
+    line_begun_ = skipped.back() != '\n' && skipped.back() != '\r';
+    bytes.remove_prefix(skipped.size());
+  }
+}
+
 void Skeleton::AddToJson(char c) {
   depth_ -= c == '}' || c == ']' ? 1 : 0;
   if (depth_ == 1 && c == ']' && text_.size() > list_begin_ + kBytesMax / 2) {
@@ -56,6 +66,9 @@ bool Skeleton::AddDocument(std::string_view& bytes) {
     if (in_string_) {
       AddToString(bytes);
       continue;
+    }
+    if (depth_ > kSkeletonDepth && !in_comment_) {
+      SkipScalars(bytes);
     }
     const char c = bytes.front();
     bytes.remove_prefix(1);

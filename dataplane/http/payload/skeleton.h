@@ -28,6 +28,7 @@ class Skeleton {
 
  private:
   void AddToString(std::string_view& bytes);
+  void SkipScalars(std::string_view& bytes);
   void AddToJson(char c);
   void Keep(std::string_view bytes);
 

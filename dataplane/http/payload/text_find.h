@@ -65,6 +65,7 @@ inline const char* FindQuotedS(const char* at, [[maybe_unused]] const char* end)
 }
 
 // The next quote, brace or bracket. Other characters may be returned too, so the caller looks at what it got.
+template <bool kColons = false>
 inline const char* FindStructure(const char* at, const char* end) {
 #if defined(__SSE2__)
   // Braces and brackets are the characters that become 0x7f with these bits set, besides '_', 'y' and 'Y', which do
@@ -74,15 +75,16 @@ inline const char* FindStructure(const char* at, const char* end) {
   const __m128i quote = _mm_set1_epi8('"');
   while (end - at >= 16) {
     const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(at));
-    const auto hits = static_cast<uint32_t>(_mm_movemask_epi8(
-        _mm_or_si128(_mm_cmpeq_epi8(_mm_or_si128(bytes, bits), bracket), _mm_cmpeq_epi8(bytes, quote))));
+    const __m128i colons = kColons ? _mm_cmpeq_epi8(bytes, _mm_set1_epi8(':')) : _mm_setzero_si128();
+    const auto hits = static_cast<uint32_t>(_mm_movemask_epi8(_mm_or_si128(
+        _mm_or_si128(_mm_cmpeq_epi8(_mm_or_si128(bytes, bits), bracket), _mm_cmpeq_epi8(bytes, quote)), colons)));
     if (hits != 0) {
       return at + std::countr_zero(hits);
     }
     at += 16;
   }
 #endif
-  while (at != end && *at != '"' && (*at | 0x26) != 0x7f) {
+  while (at != end && *at != '"' && (*at | 0x26) != 0x7f && !(kColons && *at == ':')) {
     ++at;
   }
   return at;

@@ -85,4 +85,18 @@ TEST_CASE("the skeleton of a long event has its facts, however it is divided") {
   CHECK(skeleton.ReadEvent().error == R"({"code":"c"})");
 }
 
+TEST_CASE("a skeleton drops deep numbers, and notices a comment between them") {
+  std::string numbers;
+  for (int i = 0; i < 50; ++i) {
+    numbers += "\n  -0.0123456,";
+  }
+  const std::string json = R"({"data":[{"v":[)" + numbers + "\n: ]\"\n" + numbers + R"({"a"  :"]"}]}],"model":"m"})";
+  const size_t piece = GENERATE(1U, 17U, 10'000U);
+  Skeleton skeleton;
+  for (size_t at = 0; at < json.size(); at += piece) {
+    skeleton.Add(std::string_view(json).substr(at, piece));
+  }
+  CHECK(skeleton.text() == R"({"data":[{"v":[]}],"model":"m"})");
+}
+
 }  // namespace aurora::llm
