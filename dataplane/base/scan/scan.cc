@@ -2,6 +2,7 @@
 
 #include <cstring>
 
+#include "dataplane/base/scan/escapes.h"
 #include "dataplane/base/scan/hex.h"
 #include "dataplane/base/scan/kernels.h"
 
@@ -67,6 +68,18 @@ size_t EndOfJsonString(std::string_view text, size_t from) {
     }
   }
   return at < text.size() ? at : kNone;
+}
+
+bool MayHideAscii(std::string_view opened) {
+  const auto skip_plain = KernelsFor(opened.size()).skip_plain_json;
+  for (size_t at = skip_plain(opened, 1); at < opened.size();) {
+    const size_t escape = EscapeBytes(opened.substr(at));
+    if (escape == 0 || (opened[at + 1] == 'u' && ValueOfHex4(&opened[at + 2]) < 0x80)) {
+      return true;
+    }
+    at = skip_plain(opened, at + escape);
+  }
+  return false;
 }
 
 size_t UnescapeShort(std::string_view content, size_t from, char*& out) {

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/base/scan/hex.h"
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/text_find.h"
 
@@ -55,6 +56,14 @@ class MemberReader {
   std::string_view name_;
   std::string_view value_;
 };
+
+// Source code has escapes of its own, whose backslashes JSON doubles. A long run of them proves nothing, because the
+// text may be abridged there.
+bool EndsInOpenEscape(std::string_view json) {
+  constexpr size_t kRunMax = 8;
+  const size_t run = json.size() - (json.find_last_not_of('\\') + 1);
+  return run < kRunMax && run % 2 == 1;
+}
 
 struct DefaultMember {
   std::string_view name;
@@ -116,7 +125,9 @@ std::string MergeDefaults(std::string_view object, std::string_view defaults) {
 bool HasEscapedLetter(std::string_view json) {
   constexpr std::string_view kEscape = "\\u00";
   for (size_t at = scan::Find(json, kEscape); at != scan::kNone; at = scan::Find(json, kEscape, at + 1)) {
-    if (const size_t digit = at + kEscape.size(); digit < json.size() && json[digit] >= '4' && json[digit] <= '7') {
+    const int code = json.size() - at >= kEscape.size() + 2 ? scan::ValueOfHex4(&json[at + 2]) : 0;
+    const bool is_letter = code == '_' || ((code | 0x20) >= 'a' && (code | 0x20) <= 'z');
+    if (is_letter && !EndsInOpenEscape(json.substr(0, at))) {
       return true;
     }
   }

@@ -33,6 +33,7 @@ class JsonOutline {
   std::string_view Abridge(std::string_view body);
   // Hands over its own string if `abridged` views that, and otherwise a copy.
   std::string TakeAbridged(std::string_view abridged);
+  const std::vector<std::string_view>& middles() const { return middles_; }
   size_t held_bytes() const { return abridged_.capacity() + middles_.capacity() * sizeof(std::string_view); }
 
  private:

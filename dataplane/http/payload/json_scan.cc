@@ -292,6 +292,7 @@ bool ScanOutline(JsonParser& parser, std::string_view text, RequestScan& out) {
     *range = {outline.InBody(range->begin), outline.InBody(range->end)};
   }
   out.abridged = outline.Abridge(text);
+  out.middles = outline.middles();
   return true;
 }
 

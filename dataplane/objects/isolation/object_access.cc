@@ -8,6 +8,7 @@
 #include "dataplane/objects/billing/results_filter.h"
 #include "dataplane/objects/billing/status_filter.h"
 #include "dataplane/objects/isolation/list_filter.h"
+#include "dataplane/objects/isolation/prefilter.h"
 #include "dataplane/objects/isolation/references.h"
 #include "dataplane/objects/isolation/seal_filter.h"
 #include "dataplane/objects/isolation/sealed_id.h"
@@ -24,6 +25,10 @@ template <class Test>
 bool AnyProvider(const model::Catalog& catalog, const routing::Route& route, Test test) {
   return std::any_of(route.candidates.begin(), route.candidates.begin() + route.count,
                      [&](const routing::Candidate& one) { return test(catalog.providers[one.provider]); });
+}
+
+bool DeniesUnowned(const model::Provider& provider) {
+  return provider.deny_unowned_objects;
 }
 
 bool InPath(const Call& call) {
@@ -141,18 +146,26 @@ bool MayConcernObjects(const Registry& registry, const model::Catalog& catalog, 
   if (objects == Objects::kNone || InPath(call)) {
     return objects != Objects::kNone;
   }
-  const auto denies = [](const model::Provider& provider) { return provider.deny_unowned_objects; };
-  if (!IsRootPath(call.key.user_path) && (!registry.empty() || AnyProvider(catalog, route, denies))) {
+  if (!IsRootPath(call.key.user_path) && (!registry.empty() || AnyProvider(catalog, route, DeniesUnowned))) {
     return true;
   }
   if (objects == Objects::kStoresByDefault) {
-    return registry.has_teams() || MayName(call.abridged, "\"background\"") || Contains(call.body, kSealMark);
+    return registry.has_teams() || MayName(call.abridged, "\"background\"") || Contains(call.abridged, kSealMark);
   }
   if (objects == Objects::kInBody) {
-    return !registry.keys().empty() && Contains(call.body, kSealMark);
+    return !registry.keys().empty() && Contains(call.abridged, kSealMark);
   }
   return registry.has_teams() &&
          MayName(call.abridged, objects == Objects::kStoresOnRequest ? "\"store\"" : "\"code_execution");
+}
+
+bool NeedsSearch(const Registry& registry, const model::Catalog& catalog, const routing::Route& route,
+                 const Call& call) {
+  if (call.needs_search.has_value()) {
+    return *call.needs_search;
+  }
+  return call.form || InPath(call) ||
+         MayNameObjects(registry, call.body, call.middles, AnyProvider(catalog, route, DeniesUnowned));
 }
 
 Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& catalog, const Call& call,
@@ -175,7 +188,7 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
   }
   References named(registry, call.key.user_path);
   unsealed.target = named.ReadTarget(call.target, record_.location.id);
-  if (isolates_ || Contains(call.body, kSealMark)) {
+  if (NeedsSearch(registry, catalog, route, call) && (isolates_ || Contains(call.body, kSealMark))) {
     unsealed.body = named.ReadBody(call.body, call.form);
   }
   if (named.too_many()) {
@@ -241,18 +254,18 @@ void ObjectAccess::PlanGeneration(const Registry& registry, const Call& call, bo
   const Objects objects = call.rules.objects;
   const bool by_default = objects == Objects::kStoresByDefault;
   bool stored = by_default;
-  if ((by_default || objects == Objects::kStoresOnRequest) &&
-      (MayName(call.body, "\"store\"") || MayName(call.body, "\"background\""))) {
-    dialect::JsonTree tree;
-    tree.Parse(call.body);
-    record_.background = reads_status_ = by_default && tree.root()["background"].is_true();
-    stored = record_.background || (by_default ? !tree.root()["store"].is_false() : tree.root()["store"].is_true());
+  if (by_default || objects == Objects::kStoresOnRequest) {
+    const auto member = [&call](const std::string& name) {
+      return Contains(call.abridged, '"' + name + '"') ? llm::FindMember(call.body, name) : std::string_view();
+    };
+    record_.background = reads_status_ = by_default && member("background") == "true";
+    stored = record_.background || (by_default ? member("store") != "false" : member("store") == "true");
   }
   if (stored && isolates_) {
     seal_for_ = call.key.user_path;
   }
   if (call.rules.endpoint == model::Endpoint::kInteractions) {
-    runs_code = MayName(call.body, "\"environment\"") || MayName(call.body, "\"agent\"");
+    runs_code = MayName(call.abridged, "\"environment\"") || MayName(call.abridged, "\"agent\"");
   }
   record_.runs_code = runs_code && isolates_ && (by_default || objects == Objects::kToolsCreate);
   record_.prepares = record_.background || record_.runs_code || (seal_for_.has_value() && registry.keys().empty());

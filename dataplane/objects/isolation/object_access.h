@@ -27,11 +27,17 @@ struct Call {
   bool form = false;
   const model::AuthKey& key;
   std::string_view abridged = body;  // see llm::RequestScan
+  std::span<const llm::ByteRange> middles = {};
+  std::optional<bool> needs_search = {};  // This is the result of NeedsSearch, if it is known.
 };
 
 // A quick check that spares most requests an ObjectAccess.
 bool MayConcernObjects(const Registry& registry, const model::Catalog& catalog, const routing::Route& route,
                        const Call& call);
+
+// False: the body names no object, and ObjectAccess::Check takes little time. This is as fast as a scan of the body.
+bool NeedsSearch(const Registry& registry, const model::Catalog& catalog, const routing::Route& route,
+                 const Call& call);
 
 class ObjectAccess {
  public:

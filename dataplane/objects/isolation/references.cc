@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/objects/isolation/id_spelling.h"
 #include "dataplane/objects/isolation/item_references.h"
 #include "dataplane/objects/isolation/sealed_id.h"
 #include "dataplane/objects/isolation/string_scanner.h"
@@ -14,38 +15,24 @@
 namespace aurora::objects {
 namespace {
 
-constexpr size_t kEscapedBytesMax = 6 * kSealedBytesMax;  // each character may be written as \uXXXX
-// A shorter id is looked for only where an id is expected, because it could be an ordinary word.
-constexpr size_t kDistinctIdBytes = 6;
 constexpr size_t kContainersMax = 1000;
 
 bool IsIdCharacter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
 }
 
-// A proxy in front of Google may put its own host into the URI of a file.
-bool IsGoogleUri(std::string_view path) {
-  if (!http::StartsWithIgnoreCase(path, "http")) {
-    return false;
-  }
-  const std::string_view host = path.substr(path.find(':') + 1);
-  return http::StartsWithIgnoreCase(host, "//generativelanguage.googleapis.com") ||
-         path.find("/v1beta/files/") != std::string_view::npos;
-}
-
 // Returns the id in "files/ID", or in the URI of such a file. "": the path is neither.
 // `may_be_text`: a longer path, such as "files/report/q1.txt", is then the client's own.
 std::string GoogleFileIn(std::string_view path, bool may_be_text) {
-  constexpr std::string_view kFiles = "files/";
   const bool is_uri = IsGoogleUri(path);
-  if (!is_uri && !path.starts_with(kFiles)) {
+  if (!is_uri && !path.starts_with(kGoogleFiles)) {
     return {};
   }
 
   std::string decoded;
   path = http::PercentDecode(path, decoded) ? decoded : path;
-  const size_t at = path.find(kFiles);
-  path.remove_prefix(at == std::string_view::npos ? path.size() : at + kFiles.size());
+  const size_t at = path.find(kGoogleFiles);
+  path.remove_prefix(at == std::string_view::npos ? path.size() : at + kGoogleFiles.size());
   const std::string_view id = path.substr(0, path.find_first_of("/: "));
   return may_be_text && !is_uri && id != path ? std::string() : std::string(id);
 }
@@ -99,7 +86,7 @@ std::optional<std::string> References::Note(std::string_view text, Place place, 
   }
 
   // Google names an object by a path or a URL that ends in its id.
-  const std::string_view path = text.substr(0, text.find_first_of("?#"));
+  const std::string_view path = WithoutQuery(text);
   const std::string file = GoogleFileIn(path, place == Place::kAny);
   std::string_view id = file.empty() ? path.substr(path.rfind('/') + 1) : file;
   const bool may_be_word = place == Place::kAny && file.empty();
@@ -153,7 +140,7 @@ std::optional<std::string> References::ReadTarget(std::string_view target, std::
 std::optional<std::string> References::NoteMember(const roles::Name& name, std::string_view value, bool form) {
   const bool own_id = name == "id" && in_reference_;
   if (name == "type") {
-    runs_code_ = runs_code_ || value == "code_interpreter" || value == "shell" || value.starts_with("code_execution");
+    runs_code_ = runs_code_ || RunsCode(value);
     in_reference_ = value == "item_reference";
     if (in_reference_ && !previous_id_.empty()) {
       Note(previous_id_, Place::kItem, false);

@@ -19,6 +19,10 @@ std::string_view Lower(std::string_view id, IdBuffer& buffer) {
   return {buffer.data(), id.size()};
 }
 
+bool IsUnusualId(std::string_view id) {
+  return std::ranges::any_of(id, [](char c) { return c < ' ' || c > '~' || c == '"' || c == '\\'; });
+}
+
 uint8_t ShardOf(std::string_view lower_id) {
   return static_cast<uint8_t>(std::hash<std::string_view>()(lower_id));
 }
@@ -64,6 +68,11 @@ void RegistryBuilder::Put(Object object) {
   // Sorted, so that all nodes choose the same one whatever the order in which the rows arrived.
   const auto place = std::find_if(same_id.begin(), same_id.end(),
                                   [&object](const ObjectPtr& one) { return one->provider > object.provider; });
+  if (lower.size() >= Registry::kEndBytes) {
+    next_.ends_.set(Registry::SlotOfEnd(lower));
+  }
+  next_.short_ids_ += lower.size() < Registry::kEndBytes ? 1U : 0U;
+  next_.unusual_ids_ += IsUnusualId(lower) ? 1U : 0U;
   same_id.insert(place, std::make_shared<const Object>(std::move(object)));
   ++next_.size_;
 }
@@ -82,6 +91,8 @@ void RegistryBuilder::Erase(std::string_view provider, std::string_view id) {
   if (object != same_id.end()) {
     same_id.erase(object);
     --next_.size_;
+    next_.short_ids_ -= lower.size() < Registry::kEndBytes ? 1U : 0U;
+    next_.unusual_ids_ -= IsUnusualId(lower) ? 1U : 0U;
   }
   if (same_id.empty()) {
     shard.erase(found);

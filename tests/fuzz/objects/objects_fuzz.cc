@@ -4,6 +4,7 @@
 
 #include "dataplane/base/json/json.h"
 #include "dataplane/objects/isolation/collections.h"
+#include "dataplane/objects/isolation/prefilter.h"
 #include "dataplane/objects/isolation/references.h"
 #include "dataplane/objects/isolation/sealed_id.h"
 #include "shared/base/check.h"
@@ -29,6 +30,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   form.ReadBody(input + "\n{\"file_id\":\"file-abc123\"}", true);
   AURORA_CHECK(!form.Forbidden(provider).empty());
   if (aurora::dialect::JsonTree().Parse(input)) {
+    References plain(*registry, "/b");
+    const bool found = plain.ReadBody(input, false) || plain.runs_code() || !plain.Forbidden(provider).empty();
+    AURORA_CHECK(!found || aurora::objects::MayNameObjects(*registry, input, {}, /*denies_unowned=*/false));
+
     References json(*registry, "/b");
     json.ReadBody("[" + input + ",\"file-abc123\"]", false);
     AURORA_CHECK(!json.Forbidden(provider).empty());

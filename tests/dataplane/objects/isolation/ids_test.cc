@@ -1,12 +1,18 @@
 // The registry, sealed ids, collections, and the search for references.
 #include <string>
 
+#include "dataplane/base/scan/scan.h"
+#include "dataplane/http/payload/json_members.h"
+#include "dataplane/http/roles/table.h"
 #include "dataplane/http/routes/route_info.h"
 #include "dataplane/objects/isolation/collections.h"
 #include "dataplane/objects/isolation/item_references.h"
+#include "dataplane/objects/isolation/prefilter.h"
 #include "dataplane/objects/isolation/references.h"
 #include "dataplane/objects/isolation/sealed_id.h"
 #include "dataplane/routing/auth/access.h"
+#include "shared/base/rng.h"
+#include "shared/crypto/encoding.h"
 #include "tests/support/test.h"
 
 namespace aurora::objects {
@@ -166,6 +172,123 @@ TEST_CASE("sealed ids are opened in references, and left alone in the client's o
   CHECK(references.ReadTarget("/v1/responses/" + sealed + "/input_items?after=" + sealed, sealed) ==
         "/v1/responses/resp_1/input_items?after=resp_1");
   CHECK(references.Forbidden(Named("openai", true)).empty());
+}
+
+bool PassesPrefilter(const Registry& registry, std::string_view json, bool denies_unowned) {
+  std::vector<std::string_view> parts;
+  scan::Skipped skipped{.middles = &parts};
+  REQUIRE(scan::SkipJsonValue(json, 0, skipped) == json.size());
+  std::vector<llm::ByteRange> middles;
+  for (const std::string_view part : parts) {
+    const auto begin = static_cast<uint32_t>(part.data() - json.data());
+    middles.push_back({begin, begin + static_cast<uint32_t>(part.size())});
+  }
+  return MayNameObjects(registry, json, middles, denies_unowned);
+}
+
+// Writes JSON from parts of ids, in all the spellings that a provider may accept.
+class RandomRequests {
+ public:
+  std::string Object(int depth = 0) {
+    std::string json = "{";
+    for (size_t left = 1 + Below(2); left > 0; --left) {
+      json += Quoted(Below(4) == 0 ? Any(places_) : Any(names_)) + (Below(4) == 0 ? " : " : ":");
+      const size_t kind = depth < 2 ? Below(6) : 2;
+      json += kind == 0 ? Object(depth + 1) : "";
+      json += kind == 1 ? "[" + Object(depth + 1) + "]" : "";
+      json += kind > 1 ? Quoted(Sometimes(before_) + Any(words_) + Sometimes(after_)) : "";
+      json += left > 1 ? "," : "}";
+    }
+    return json;
+  }
+
+ private:
+  using Words = std::vector<std::string>;
+
+  size_t Below(size_t count) { return rng_.Next() % count; }
+  std::string Any(const auto& words) { return std::string(words[Below(words.size())]); }
+  std::string Sometimes(const Words& words) { return Below(3) == 0 ? Any(words) : ""; }
+
+  std::string Quoted(const std::string& text) {
+    const size_t escaped = Below(4 * text.size());
+    std::string json = "\"";
+    for (size_t i = 0; i < text.size(); ++i) {
+      if (i == escaped && Below(2) == 0) {
+        json += "\\u00" + crypto::HexLower(text.substr(i, 1));
+      } else {
+        json += i == escaped || text[i] == '"' || text[i] == '\\' ? "\\" : "";
+        json += text[i];
+      }
+    }
+    return json + '"';
+  }
+
+  Rng rng_{1};
+  const std::string long_ = std::string(300, 'x');
+  const std::vector<std::string_view> places_ =
+      roles::NamesWith(roles::kReference | roles::kContainer | roles::kFileUri | roles::kSealable);
+  const Words names_ = {"id", "id", "type", "input", "text", "conversation", "FILE_ID", "x"};
+  const Words words_ = {"file-abc123",
+                        "FILE-ABC123",
+                        "batch-file-abc123",
+                        "file-other",
+                        "doc",
+                        "%64oc",
+                        "shell",
+                        "code_execution_1",
+                        "item_reference",
+                        "word",
+                        SealId(KeyOf('k'), "resp_1", "/a")};
+  const Words before_ = {"files/", "a/", "\"\\/", long_ + "/", "HTTPS://h/" + long_ + "/v1beta/files/", "?"};
+  const Words after_ = {"?", "#" + long_, "?\"" + long_ + "\\", ":download", "/" + long_, "\\"};
+};
+
+TEST_CASE("the prefilter passes every body in which the search finds something") {
+  RegistryBuilder builder;
+  builder.SetKey("k", KeyOf('k'));
+  builder.Put({"google", "file-abc123", "/a"});
+  if (GENERATE(false, true)) {
+    builder.Put({.provider = "google", .id = "doc", .owner = "/a", .named_by_path = true});
+  }
+  const auto registry = builder.Build();
+  model::Provider provider = Named("google", GENERATE(false, true));
+  provider.dialect = GENERATE(model::Dialect::kGemini, model::Dialect::kOpenAi);
+
+  RandomRequests requests;
+  int found = 0;
+  for (int i = 0; i < 10'000; ++i) {
+    const std::string json = requests.Object();
+    References named(*registry, "/b");
+    const bool unsealed = named.ReadBody(json, /*form=*/false).has_value();
+    if (unsealed || named.runs_code() || !named.containers().empty() || !named.Forbidden(provider).empty()) {
+      INFO(json);
+      REQUIRE(PassesPrefilter(*registry, json, provider.deny_unowned_objects));
+      ++found;
+    }
+  }
+  CHECK(found > 1000);
+}
+
+TEST_CASE("the prefilter spares an agent's turn the search, unless an id has a character that is escaped") {
+  const std::string turn = R"({"tools":[{"name":"shell","input_schema":{"properties":{"uri":{"type":"string"}}}}],)"
+                           R"("messages":[{"id":"toolu_01","content":"# \"file_id\": \\u005c \u003c file-abc123?)" +
+                           std::string(3000, 'x') + R"(","url":"https://example.com/a%20b"}]})";
+  CHECK_FALSE(PassesPrefilter(*OneFileOfA(), turn, /*denies_unowned=*/true));
+
+  RegistryBuilder builder;
+  builder.Put({"openai", "größe-1", "/a"});
+  CHECK(PassesPrefilter(*builder.Build(), R"(["gr\u00f6\u00dfe-1"])", /*denies_unowned=*/false));
+  builder.Erase("openai", "größe-1");
+  CHECK_FALSE(PassesPrefilter(*builder.Build(), turn, /*denies_unowned=*/false));
+}
+
+TEST_CASE("an escaped letter may hide a name, but an escape in source code does not") {
+  for (const char* json : {R"("st\u006Fre")", R"("file\u005fid")", R"("\\\u0041")", R"("\\u0041 \u007a")"}) {
+    CHECK(llm::HasEscapedLetter(json));
+  }
+  for (const char* json : {R"("\u005c")", R"("\\u0041")", R"("\u0060\u007b\u0040")", R"("\u006)"}) {
+    CHECK_FALSE(llm::HasEscapedLetter(json));
+  }
 }
 
 }  // namespace
