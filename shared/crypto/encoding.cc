@@ -27,23 +27,24 @@ constexpr std::array<uint8_t, 256> kFromStandard = Reverse(kStandard);
 constexpr std::array<uint8_t, 256> kFromUrl = Reverse(kUrl);
 
 std::string Encode(std::string_view bytes, std::string_view alphabet, bool pad) {
-  std::string out;
-  out.reserve((bytes.size() + 2) / 3 * 4);
-  uint32_t bits = 0;
-  int held = 0;
-  for (const char c : bytes) {
-    bits = (bits << 8) | static_cast<uint8_t>(c);
-    held += 8;
-    while (held >= 6) {
-      held -= 6;
-      out.push_back(alphabet[(bits >> held) & 0x3f]);
-    }
+  std::string out((bytes.size() + 2) / 3 * 4, '=');
+  char* to = out.data();
+  const auto byte = [bytes](size_t at) { return uint32_t{static_cast<uint8_t>(bytes[at])}; };
+  const auto write = [&to, digits = alphabet.data()](uint32_t bits) {
+    *to++ = digits[bits >> 18];
+    *to++ = digits[(bits >> 12) & 0x3f];
+    *to++ = digits[(bits >> 6) & 0x3f];
+    *to++ = digits[bits & 0x3f];
+  };
+  size_t at = 0;
+  for (; at + 3 <= bytes.size(); at += 3) {
+    write(byte(at) << 16 | byte(at + 1) << 8 | byte(at + 2));
   }
-  if (held > 0) {
-    out.push_back(alphabet[(bits << (6 - held)) & 0x3f]);
-  }
-  while (pad && out.size() % 4 != 0) {
-    out.push_back('=');
+
+  if (const size_t rest = bytes.size() - at; rest > 0) {
+    write(byte(at) << 16 | (rest == 2 ? byte(at + 1) << 8 : 0));
+    out.resize(out.size() - (3 - rest));
+    out.append(pad ? 3 - rest : 0, '=');
   }
   return out;
 }

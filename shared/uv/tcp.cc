@@ -136,7 +136,11 @@ void TcpStream::OnRead(uv_stream_t* handle, ssize_t count, const uv_buf_t* buffe
     return;
   }
   if (count > 0) {
-    self->room_full_ = static_cast<size_t>(count) == buffer->len && buffer->base != self->loop_.read_buffer();
+    // libuv would read 32 times, and a fast sender would keep all other connections waiting for as long.
+    constexpr uint8_t kReadsMax = 4;
+    const bool full = static_cast<size_t>(count) == buffer->len;
+    self->full_reads_ = full ? static_cast<uint8_t>((self->full_reads_ + 1) % kReadsMax) : uint8_t{0};
+    self->room_full_ = full && (buffer->base != self->loop_.read_buffer() || self->full_reads_ == 0);
     self->observer_->OnData({buffer->base, static_cast<size_t>(count)});
     return;  // the callback may have destroyed this object
   }

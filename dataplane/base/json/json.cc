@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "dataplane/base/json/digits.h"
 #include "dataplane/base/json/json_limits.h"
 #include "dataplane/base/memory/poison.h"
 #include "dataplane/base/scan/scan.h"
@@ -165,9 +166,18 @@ class JsonReader {
     return nullptr;
   }
 
+  const char* NumberInList(const char* at) const {
+    if (end_ - at >= Fraction::kReadBytes && *at <= '0' && *at >= '-') {
+      if (const Fraction fraction(at); fraction.valid()) {
+        return fraction.end();
+      }
+    }
+    return Number(at);
+  }
+
   // Null: the array is not one of numbers alone.
   const char* Numbers(const char* at) const {
-    while ((at = Number(at)) != nullptr) {
+    while ((at = NumberInList(at)) != nullptr) {
       at = Space(at);
       if (!Is(at, ',')) {
         return Is(at, ']') ? at + 1 : nullptr;

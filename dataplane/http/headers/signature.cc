@@ -22,6 +22,14 @@ std::string_view ValueIn(std::string_view head, std::string_view name_and_colon)
 
 void AppendSignature(const aws::Signer& signer, std::string_view host, std::span<const std::string_view> body,
                      int64_t unix_s, crypto::Sha256& sha256, http::Buffer& head) {
+  for (const std::string_view piece : body) {
+    sha256.Update(piece);
+  }
+  AppendSignature(signer, host, sha256.Finish(), unix_s, head);
+}
+
+void AppendSignature(const aws::Signer& signer, std::string_view host, const crypto::Digest& body, int64_t unix_s,
+                     http::Buffer& head) {
   const std::string_view text = head.view();
   aws::Request request;
   request.method = text.substr(0, text.find(' '));
@@ -29,10 +37,7 @@ void AppendSignature(const aws::Signer& signer, std::string_view host, std::span
   request.target = request.target.substr(0, request.target.find(' '));
   request.host = host;
   request.content_type = ValueIn(text, "content-type:");
-  for (const std::string_view piece : body) {
-    sha256.Update(piece);
-  }
-  request.body = sha256.Finish();
+  request.body = body;
   signer.Sign(request, unix_s, head);
 }
 

@@ -15,5 +15,8 @@ namespace aurora::heads {
 // signer.BytesMax() more. `host` is the value of its Host header. The body, in its final form, is read once.
 void AppendSignature(const aws::Signer& signer, std::string_view host, std::span<const std::string_view> body,
                      int64_t unix_s, crypto::Sha256& sha256, http::Buffer& head);
+// The same for a body whose SHA-256 is known.
+void AppendSignature(const aws::Signer& signer, std::string_view host, const crypto::Digest& body, int64_t unix_s,
+                     http::Buffer& head);
 
 }  // namespace aurora::heads

@@ -7,7 +7,6 @@
 #include "dataplane/http/payload/text_find.h"
 #include "dataplane/http/payload/usage_report.h"
 #include "dataplane/http/payload/usage_scan.h"
-#include "shared/http/inflate.h"
 
 namespace aurora::llm {
 namespace {
@@ -221,20 +220,6 @@ void UsageMeter::End(memory::BodyBuffer& keep, model::TokenCounts& tokens) {
     }
   }
   keep.Release();
-}
-
-bool UsageMeter::ReadPacked(std::string_view bytes, http::Inflater& inflater, std::span<char> room,
-                            memory::BodyBuffer& keep, memory::BufferPool& pool, model::TokenCounts& tokens) {
-  size_t size = 0;
-  do {
-    const absl::StatusOr<size_t> written = inflater.Next(bytes, room);
-    if (!written.ok() || inflater.bytes_written() > kUnpackedBytesMax) {
-      return false;
-    }
-    size = *written;
-    ReadPart({room.data(), size}, keep, pool, tokens);
-  } while (!bytes.empty() || size == room.size());
-  return true;
 }
 
 void UsageMeter::ScanPart(std::string_view bytes, memory::BodyBuffer& keep, memory::BufferPool& pool,

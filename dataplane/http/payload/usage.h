@@ -15,14 +15,7 @@
 #include "dataplane/base/memory/buffer_pool.h"
 #include "dataplane/base/types/usage_record.h"
 
-namespace aurora::http {
-class Inflater;
-}
-
 namespace aurora::llm {
-
-// A packed answer is read up to this size, because a small one may unpack to any size.
-inline constexpr size_t kUnpackedBytesMax = 64 << 20;
 
 // Whether the data of a stream event is the chunk that include_usage adds: usage with `"choices":[]`.
 bool IsUsageOnlyChunk(std::string_view data);
@@ -40,11 +33,6 @@ class UsageMeter {
   void ReadPart(std::string_view bytes, memory::BodyBuffer& keep, memory::BufferPool& pool,
                 model::TokenCounts& tokens);
   void End(memory::BodyBuffer& keep, model::TokenCounts& tokens);
-
-  // Unpacks the next bytes of a packed answer into `room`, and reads them like ReadPart. False: they are malformed, or
-  // more than kUnpackedBytesMax.
-  bool ReadPacked(std::string_view bytes, http::Inflater& inflater, std::span<char> room, memory::BodyBuffer& keep,
-                  memory::BufferPool& pool, model::TokenCounts& tokens);
 
   // Whether a report has been read.
   bool reported() const { return reported_; }

@@ -353,8 +353,8 @@ Ended Delivery::OnFailure(UpstreamFailure failure, std::string_view detail, Outb
   }
   s_.attempts.Disconnected();
   ResponseRelay& relay = s_.lane->attempt->relay;
-  return relay.has_last_event() || relay.filters().waiting() ? OnRelayed(relay.OnEnd(true, out), out)
-                                                             : Broken(late, detail);
+  const bool may_be_complete = relay.has_last_event() || relay.filters().waiting() || relay.yielded();
+  return may_be_complete ? OnRelayed(relay.OnEnd(true, out), out) : Broken(late, detail);
 }
 
 Ended Delivery::OnTimeout(Outbox& out) {
@@ -368,6 +368,9 @@ Ended Delivery::OnTimeout(Outbox& out) {
   }
   if (s_.client.blocked()) {
     return EndReason::kClientGone;
+  }
+  if (relay.yielded() && (time_left || relay.has_last_event())) {
+    return OnRelayed(relay.Continue(out), out);
   }
   if (relay.has_last_event()) {
     s_.attempts.Drop(out);

@@ -17,6 +17,30 @@
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
+namespace {
+
+Ended DeliverTexts(State& s, TextCalls& calls, bool timed_out, Outbox& out) {
+  const TextCalls::Joined joined = timed_out ? TextCalls::Joined{AttemptFailure::kFirstByteTimeout} : calls.Join();
+  if (calls.added_vectors()) {
+    Fallback(s.attempts).RenewRetries();
+  }
+
+  Delivery delivery(s);
+  if (joined.failure != AttemptFailure::kNone) {
+    s.attempts.Disconnected();
+    return delivery.Failed(joined.failure, joined.detail);
+  }
+
+  s.lane->phase = Phase::kAwaitHead;
+  out.Lend(joined.body);
+  const bool is_lent = joined.body.view.size() >= Outbox::kLentBytesMin;
+  const std::string_view body = is_lent ? joined.body.view : s.context.arena->Copy(joined.body.view);
+  Ended ended = delivery.OnHead(joined.head, out);
+  ended = ended ? ended : delivery.OnBody(body, out);
+  return ended ? ended : delivery.OnEnd(false, out);
+}
+
+}  // namespace
 
 Destination Dispatch::destination() const {
   std::string_view location = s_.attempts.location();
@@ -176,6 +200,7 @@ Ended Dispatch::Translate(Outbox& out) {
   task.unknown_names = s_.context.options.unknown_names.get();
   task.betas = heads::AnthropicBetas(s_.request.headers());
   task.extra_body = defaults == nullptr ? "" : defaults->extra_body;
+  task.offloads = s_.context.options.offloads;
   task.random = s_.context.rng.Next();
   task.node_tag = task.route->response_store == routes::ResponseStore::kUsed ? NodeTag(s_.context.options.node_id) : 0;
   task.files = s_.context.options.fetches_files ? &s_.request.files() : nullptr;
@@ -185,6 +210,9 @@ Ended Dispatch::Translate(Outbox& out) {
     return OnTranslated(out);
   }
   const auto job = std::make_shared<TranslateJob>(task, with_defaults, workspace);
+  if (s_.attempts.credential() != nullptr && s_.attempts.credential()->signer != nullptr) {
+    job->finish = [](translation::Translation& result) { result.body_sha256 = crypto::Sha256Of(result.body()); };
+  }
   const auto then = [&s = s_, job](Outbox& later) {
     s.lane->attempt->translation = job->Take();
     return Dispatch(s).OnTranslated(later);
@@ -256,21 +284,14 @@ Ended Dispatch::SendTexts(Outbox& out) {
   const auto calls =
       std::make_shared<TextCalls>(*s_.attempts.provider(), s_.attempts.timeouts().first_byte(), texts, parts, render);
   const auto then = [&s = s_, calls](int status, std::string_view /*body*/, Outbox& later) -> Ended {
-    const TextCalls::Joined joined =
-        status == 0 ? TextCalls::Joined{AttemptFailure::kFirstByteTimeout} : calls->Join(s.request.model());
-    if (calls->added_vectors()) {
-      Fallback(s.attempts).RenewRetries();
+    const std::shared_ptr<steps::Job> job = status == 0 ? nullptr : calls->PrepareJoin(s.request.model());
+    const auto deliver = [&s, calls](int result, std::string_view /*body*/, Outbox& last) {
+      return DeliverTexts(s, *calls, /*timed_out=*/result == 0, last);
+    };
+    if (job == nullptr) {
+      return deliver(status, "", later);
     }
-
-    Delivery delivery(s);
-    if (joined.failure != AttemptFailure::kNone) {
-      s.attempts.Disconnected();
-      return delivery.Failed(joined.failure, joined.detail);
-    }
-    s.lane->phase = Phase::kAwaitHead;
-    Ended ended = delivery.OnHead(joined.head, later);
-    ended = ended ? ended : delivery.OnBody(s.context.arena->Copy(joined.body), later);
-    return ended ? ended : delivery.OnEnd(false, later);
+    return s.Await(Phase::kCalls, {.timeout = s.total_deadline() - s.context.now, .job = job}, deliver, later);
   };
   Written();
   return s_.Await(Phase::kCalls, {.timeout = s_.total_deadline() - s_.context.now, .calls = calls}, then, out);
@@ -290,6 +311,11 @@ Ended Dispatch::OnReady(bool reused, Outbox& out) {
   }
   s_.attempts.Connected(reused);
   s_.lane->attempt->relay.set_hides_usage(upstream().Write(out.upstream));
+  if (out.upstream.bytes() >= Outbox::kLentBytesMin) [[unlikely]] {
+    translation::Translation* const translation = s_.lane->attempt->translation.get();
+    out.Lend(translation != nullptr ? translation->ShareBody()
+                                    : memory::SharedBytes{s_.request.all(), s_.request.buffer().Share()});
+  }
   if (s_.objects != nullptr && s_.objects->lists()) [[unlikely]] {
     s_.objects->SetSent(upstream().WithBody(""));
   }

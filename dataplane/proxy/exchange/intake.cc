@@ -259,7 +259,7 @@ Rejected Intake::RouteByPath() {
   if (by_account) {
     const bool google = s_.request.route().relayed_by == routes::RelayedBy::kGoogle;
     const model::Dialect dialect = google ? model::Dialect::kVertex : s_.request.dialect();
-    rejected = s_.admission.RouteToAccounts(dialect, s_.request.HasObjectId(), route, s_.record());
+    rejected = s_.admission.RouteToAccounts(dialect, HasObjectId(s_.request), route, s_.record());
   } else {
     const size_t name_end = path.size() - s_.request.upstream_path().size();
     rejected = s_.admission.RouteToProvider(path.substr(3, name_end - 3), route, s_.record());

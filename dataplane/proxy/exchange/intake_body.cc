@@ -86,7 +86,7 @@ Ended Intake::Scan(std::function<Ended(Outbox&)> then, Outbox& out) {
   const auto job = std::make_shared<ScanJob>(s_.request.body());
   const auto take = [&s = s_, job, then = std::move(then)](Outbox& later) {
     s.context.tools->scanned = &job->scan();
-    s.request.SetOtherModels(std::move(job->other_models));
+    s.request.SetScanned(std::move(job->other_models), job->prompt_bytes);
     const Ended ended = then(later);
     s.context.tools->scanned = nullptr;
     return ended;

@@ -35,21 +35,30 @@ Ended OnObjectsChecked(State& s, objects::ObjectCheck& check, Outbox& out) {
 Ended Intake::CheckObjects(Outbox& out) {
   const std::shared_ptr<const objects::Registry>& registry = s_.context.snapshot->objects;
   const bool by_model = s_.request.by_model();
-  const objects::Call call{.rules = s_.request.rules(),
-                           .method = s_.request.method(),
-                           .target = by_model ? std::string_view() : s_.request.target(),
-                           .path = by_model ? std::string_view() : s_.request.upstream_path(),
-                           .headers = s_.request.headers(),
-                           .body = s_.request.body(),
-                           .form = s_.request.form() || s_.request.is_upload_part(),
-                           .key = s_.admission.key(),
-                           .abridged = s_.request.abridged()};
+  objects::Call call{.rules = s_.request.rules(),
+                     .method = s_.request.method(),
+                     .target = by_model ? std::string_view() : s_.request.target(),
+                     .path = by_model ? std::string_view() : s_.request.upstream_path(),
+                     .headers = s_.request.headers(),
+                     .body = s_.request.body(),
+                     .form = s_.request.form() || s_.request.is_upload_part(),
+                     .key = s_.admission.key(),
+                     .abridged = s_.request.abridged(),
+                     .middles = s_.request.middles()};
   if (!objects::MayConcernObjects(*registry, s_.admission.catalog(), s_.attempts.route(), call)) [[likely]] {
     return Workflow(s_).Begin(out);
   }
+
+  // Up to these sizes the quick test takes a few milliseconds at worst, and as a rule little more than a job's start.
+  constexpr size_t kQuickAbridgedBytesMax = size_t{1} << 20;
+  constexpr size_t kQuickBytesMax = size_t{5} << 20;
+  if (call.abridged.size() <= kQuickAbridgedBytesMax && call.body.size() <= kQuickBytesMax) {
+    call.needs_search = objects::NeedsSearch(*registry, s_.admission.catalog(), s_.attempts.route(), call);
+  }
+  const bool takes_long = call.needs_search.value_or(true) && call.body.size() > objects::kInlineCheckBytesMax;
   const auto check =
       std::make_shared<objects::ObjectCheck>(registry, s_.admission.catalog(), call, s_.attempts.route());
-  if (s_.context.options.offloads && call.body.size() > objects::kInlineCheckBytesMax) {
+  if (s_.context.options.offloads && takes_long) {
     return s_.Offload(
         check, [&s = s_, check](Outbox& later) { return OnObjectsChecked(s, *check, later); }, out);
   }

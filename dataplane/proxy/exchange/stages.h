@@ -85,6 +85,7 @@ class Workflow {
   Ended Run(Outbox& out);
   Ended Continue(Outbox& out);
   Ended OnFiltered(RequestFilters::Result result, Outbox& out);
+  Ended EditAsJob(std::span<const steps::Edit> edits, Outbox& out);
   Ended Proceed(Outbox& out);
   admission::Demand Demand(bool cached) const;
   void AddLimitHeaders();

@@ -1,6 +1,8 @@
 // From the request's targets to the point where it may be sent: the workflow, the cache and the limits.
 #include <utility>
 
+#include "dataplane/proxy/exchange/request/body_edits.h"
+#include "dataplane/proxy/exchange/request/body_jobs.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/exchange/uploads.h"
 #include "shared/http/url.h"
@@ -104,12 +106,16 @@ Ended Workflow::Switch(Outbox& out) {
 }
 
 Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
+  constexpr size_t kInlineEditBytesMax = size_t{5} << 20;  // Moving this much takes about a millisecond.
   if (result.verdict == steps::Verdict::kBlock) {
     return result.rejection;
   }
   const bool replaces = result.verdict == steps::Verdict::kReplace;
   if (Rejected rejected = replaces && s_.request.is_upload_part() ? KeepPartSize(s_, result.text) : std::nullopt) {
     return rejected;
+  }
+  if (!result.edits.empty() && s_.context.options.offloads && s_.request.body().size() > kInlineEditBytesMax) {
+    return EditAsJob(result.edits, out);
   }
   if (replaces && s_.may_hand_over() && s_.workflows == nullptr) {
     s_.KeepRequest(&State::Workflows::body);
@@ -135,6 +141,30 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
   }
   return replaces ? OnFiltered(s_.filters.Continue(FilterInput(s_.attempts.target()), *s_.context.arena), out)
                   : Proceed(out);
+}
+
+Ended Workflow::EditAsJob(std::span<const steps::Edit> edits, Outbox& out) {
+  const auto job = std::make_shared<EditJob>(s_.request.all(), s_.request.body(), edits);
+  const uint32_t size = PositionAfter(edits, static_cast<uint32_t>(s_.request.all().size()));
+  job->output.Reserve(*s_.context.buffers, size + ClientRequest::kModelNameMax);
+  if (s_.may_hand_over() && s_.workflows == nullptr) {
+    job->original.Reserve(*s_.context.buffers, s_.request.body().size());
+  }
+  s_.filters.OnRequestReplaced();
+
+  const auto then = [&s = s_, job](Outbox& later) -> Ended {
+    s.request.EditBody(job->edits(), &job->output);
+    if (!job->original.empty()) {
+      s.workflows = std::make_unique<State::Workflows>();
+      s.workflows->body.Swap(job->original);
+    }
+    if (Rejected rejected = s.FitMemory(0)) {
+      return rejected;
+    }
+    const steps::Request input = Workflow(s).FilterInput(s.attempts.target());
+    return Workflow(s).OnFiltered(s.filters.Continue(input, *s.context.arena), later);
+  };
+  return s_.Offload(job, then, out);
 }
 
 // The filters have let the request pass.

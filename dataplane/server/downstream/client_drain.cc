@@ -121,10 +121,10 @@ ClientConnection::Delivery ClientConnection::Deliver() {
     if (out.expect_no_body) {
       upstream_->ExpectNoBody();
     }
-    delivery.upstream_lost = !upstream_->Write(out.upstream);
+    delivery.upstream_lost = !upstream_->Write(out.upstream, out.lent.get());
   }
   if (!out.client.empty()) {
-    delivery.client_lost = !wire_.Write(out.client.pieces());
+    delivery.client_lost = !wire_.Write(out.client.pieces(), out.lent.get());
   }
   // Thousands of clients that stop reading would exceed the budget even with one read's worth each.
   if (wire_.blocked() && !out.finished && wire_.charge().overdrawn()) [[unlikely]] {

@@ -1,5 +1,6 @@
 #include "dataplane/server/downstream/side_call.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "dataplane/http/headers/signature.h"
@@ -129,6 +130,7 @@ void SideCall::OnUpstreamFailed(exchange::UpstreamFailure, std::string_view deta
 
 void SideCall::OnUpstreamHead(const http::Head& head) {
   status_ = head.status;
+  body_.reserve(std::min<uint64_t>(head.content_length, call_.answer_bytes_max));  // Only its use takes memory.
   if (keeps_head_) {
     head_ = std::make_unique<http::KeptHead>(head);
   }

@@ -3,16 +3,24 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/server/downstream/running_call.h"
+
 namespace aurora::server {
+
+SideCalls::SideCalls(loop::LoopState& loop, steps::Calls& calls, memory::Owner owner, std::function<void()> done)
+    : loop_(loop), calls_(calls), owner_(owner), done_(std::move(done)) {
+  lease_.Open(loop.context.bodies, owner);
+}
+
+SideCalls::~SideCalls() = default;
 
 void SideCalls::Fill() {
   filling_ = true;
   steps::Call call;
   while (!enough_ && running_.size() < calls_.at_once() && calls_.Next(call)) {
     const size_t id = call.id;
-    running_.push_back(
-        {id, std::make_unique<SideCall>(loop_, call, lease_,
-                                        [this, id](int status, std::string_view body) { OnReply(id, status, body); })});
+    const auto on_reply = [this, id](int status, std::string_view body) { OnReply(id, status, body); };
+    running_.push_back({id, std::make_shared<SideCall>(loop_, call, lease_, on_reply), nullptr});
     running_.back().call->Start();
     call = {};
   }
@@ -25,12 +33,29 @@ void SideCalls::Fill() {
 }
 
 void SideCalls::OnReply(size_t id, int status, std::string_view body) {
-  const auto at = std::find_if(running_.begin(), running_.end(), [id](const Running& one) { return one.id == id; });
-  std::unique_ptr<SideCall> call = std::move(at->call);
-  running_.erase(at);
+  Running& running = *std::ranges::find(running_, id, &Running::id);
+  const SideCall& call = *running.call;
   const bool whole = status != 0;
-  enough_ =
-      !calls_.OnReply(id, {whole ? call->head() : nullptr, whole ? body : "", call->problem(), call->connected()});
+  const steps::Calls::Reply reply{whole ? call.head() : nullptr, whole ? body : "", call.problem(), call.connected()};
+  std::shared_ptr<steps::Job> job = calls_.Prepare(id, reply);
+  if (job == nullptr) {
+    Deliver(id, reply);
+    return;
+  }
+
+  job->input = running.call;
+  const auto data = std::make_shared<steps::CallData>();
+  data->job = std::move(job);
+  running.job = std::make_unique<RunningCall>(loop_, data, owner_,
+                                              [this, id, reply](int, std::string_view) { Deliver(id, reply); });
+  running.job->Start();
+}
+
+void SideCalls::Deliver(size_t id, const steps::Calls::Reply& reply) {
+  const auto at = std::ranges::find(running_, id, &Running::id);
+  auto call = std::make_unique<Running>(std::move(*at));
+  running_.erase(at);
+  enough_ = !calls_.OnReply(id, reply);
   if (const uint64_t freed = SideCall::kCopies * calls_.freed_bytes(); freed > 0) {
     (void)lease_.Resize(lease_.bytes() - std::min<uint64_t>(lease_.bytes(), freed));
   }

@@ -12,27 +12,30 @@
 
 namespace aurora::server {
 
+class RunningCall;
+
 class SideCalls {
  public:
   // The responses count for the bodies in flight of `owner` until all have arrived.
-  SideCalls(loop::LoopState& loop, steps::Calls& calls, memory::Owner owner, std::function<void()> done)
-      : loop_(loop), calls_(calls), done_(std::move(done)) {
-    lease_.Open(loop.context.bodies, owner);
-  }
+  SideCalls(loop::LoopState& loop, steps::Calls& calls, memory::Owner owner, std::function<void()> done);
+  ~SideCalls();
   // All calls may end within this one.
   void Start() { Fill(); }
 
  private:
   void Fill();
   void OnReply(size_t id, int status, std::string_view body);
+  void Deliver(size_t id, const steps::Calls::Reply& reply);
 
   loop::LoopState& loop_;
   steps::Calls& calls_;
+  const memory::Owner owner_;
   std::function<void()> done_;
   memory::BodyLease lease_;
   struct Running {
     size_t id = 0;
-    std::unique_ptr<SideCall> call;
+    std::shared_ptr<SideCall> call;
+    std::unique_ptr<RunningCall> job;  // It prepares the reply, and shares `call` for its body.
   };
   std::vector<Running> running_;
   bool filling_ = false;  // Fill is on the stack

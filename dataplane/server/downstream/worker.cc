@@ -11,6 +11,7 @@
 #include "dataplane/base/types/unlisted.h"
 #include "dataplane/limits/remote/client.h"
 #include "dataplane/routing/capacity/pacer.h"
+#include "dataplane/server/loop/huge_pages.h"
 #include "shared/log/log.h"
 
 namespace aurora::server {
@@ -108,6 +109,7 @@ absl::Status Worker::ListenForPeers(Fd fd) {
 }
 
 void Worker::Start() {
+  state_.buffers.PrepareLargeWith(loop::PreferHugePages);
   tick_due_ = uv::Loop::Now() + tick_every_;
   tick_.StartRepeating(tick_every_);
   thread_ = std::thread([this] {

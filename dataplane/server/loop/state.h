@@ -121,6 +121,10 @@ struct LoopState {
 
   // Starts the requests that wait for their turn, for one slice of time.
   void EndIteration() {
+    if (std::exchange(timer_deferred, false)) [[unlikely]] {
+      iteration.KeepAwake(false);
+      timer.StartAt(timer_at);
+    }
     turns.EndIteration();
     if (turns.idle()) [[likely]] {
       return;
@@ -153,12 +157,17 @@ struct LoopState {
 
   void RunTimers() {
     Refresh();
-    timer_at = Instant::Never();
+    timer_at = context.now - Duration::Micros(1);  // So Arm leaves the timer alone.
     while (TimerEntry* entry = timers.PopDue(context.now)) {
       entry->OnDeadline();
     }
-    if (timers.Next() < timer_at) {
-      timer_at = timers.Next();
+
+    // libuv would run a timer that is due already before it looks at any socket.
+    timer_at = timers.Next();
+    if (timer_at <= uv::Loop::Now()) {
+      timer_deferred = true;
+      iteration.KeepAwake(true);
+    } else {
       timer.StartAt(timer_at);
     }
   }
@@ -213,6 +222,7 @@ struct LoopState {
   std::vector<std::unique_ptr<exchange::Exchange>> exchanges;  // unused ones, to be reused
   TimerHeap timers;
   Instant timer_at = Instant::Never();
+  bool timer_deferred = false;  // EndIteration starts it.
   uv::Timer timer;
   Turns turns;
   Duration cpu_time;  // of the thread, at the latest ChargeStall

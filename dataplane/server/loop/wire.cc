@@ -12,6 +12,7 @@ using exchange::UpstreamFailure;
 
 namespace {
 constexpr size_t kTlsSliceBytes = 256 * 1024;  // of one read or write
+constexpr size_t kPlainSliceBytes = size_t{512} * 1024;
 
 iovec Slice(std::string_view bytes) {
   return {const_cast<char*>(bytes.data()), bytes.size()};  // iovec has no const form
@@ -52,20 +53,47 @@ void Wire::StartTls(std::unique_ptr<tls::Session> session) {
 }
 
 bool Wire::Write(std::string_view bytes) {
-  if (stream_ == nullptr) {
-    return false;
-  }
-  if (session_ != nullptr) {
-    return Encrypt(bytes) && FlushCiphertext();
-  }
-  const iovec slice = Slice(bytes);
-  return WritePlain({&slice, 1}, bytes.size());
+  exchange::Pieces pieces;
+  pieces.Add(bytes);
+  return Write(pieces);
 }
 
-bool Wire::Write(const exchange::Pieces& pieces) {
+bool Wire::Write(const exchange::Pieces& pieces, const memory::SharedBytes* lent) {
   if (stream_ == nullptr) {
     return false;
   }
+  return lent == nullptr && backlog_ == nullptr ? WriteNow(pieces) : WriteInSlices(pieces, lent);
+}
+
+[[gnu::noinline]] bool Wire::WriteInSlices(const exchange::Pieces& pieces, const memory::SharedBytes* lent) {
+  const bool begins = backlog_ == nullptr;
+  if (begins) {
+    backlog_ = std::make_unique<WriteBacklog>();
+  }
+  for (size_t i = 0; i < pieces.count(); ++i) {
+    backlog_->Add(pieces[i], lent);
+  }
+  Recount();
+  return !begins || WriteSlice();
+}
+
+bool Wire::WriteSlice() {
+  const exchange::Pieces slice = backlog_->Front(session_ == nullptr ? kPlainSliceBytes : kTlsSliceBytes);
+  if (!WriteNow(slice)) {
+    return false;
+  }
+
+  backlog_->Drop(slice.bytes());
+  if (backlog_->bytes() == 0) {
+    backlog_.reset();
+  } else if (queued_writes_ == 0) {
+    Enqueue({});  // An empty write ends in the next iteration.
+  }
+  Recount();
+  return true;
+}
+
+bool Wire::WriteNow(const exchange::Pieces& pieces) {
   if (session_ != nullptr) {
     return WriteTls(pieces);
   }
@@ -132,19 +160,27 @@ bool Wire::WritePlain(std::span<const iovec> slices, size_t bytes) {
     rest.append(static_cast<const char*>(slice.iov_base) + skip, slice.iov_len - skip);
     skip = 0;
   }
-  queue_memory_ += rest.size();
-  ++queued_writes_;
-  stream_->Write(
-      std::move(rest), [](void* self, int error) { static_cast<Wire*>(self)->OnWritten(error); }, this);
-  Recount();
-  blocked_ = blocked_ || queued_bytes() > scratch_.high_watermark_bytes || charge_.tight();
+  Enqueue(std::move(rest));
   return true;
 }
 
+void Wire::Enqueue(std::string bytes) {
+  queue_memory_ += bytes.size();
+  ++queued_writes_;
+  stream_->Write(
+      std::move(bytes), [](void* self, int error) { static_cast<Wire*>(self)->OnWritten(error); }, this);
+  Recount();
+  blocked_ = blocked_ || queued_bytes() > scratch_.high_watermark_bytes || charge_.tight();
+}
+
 void Wire::OnWritten(int error) {
-  queue_memory_ = queued_bytes();
+  queue_memory_ = stream_->write_queue_bytes();
   --queued_writes_;
   Recount();
+  if (error == 0 && backlog_ != nullptr && queued_writes_ == 0 && !WriteSlice()) {
+    FailAfterRead();
+    return;
+  }
   if (error == 0 && blocked_ && queued_bytes() <= (charge_.tight() ? 0 : scratch_.low_watermark_bytes)) {
     blocked_ = false;
     observer_.OnWireDrained();
@@ -153,7 +189,8 @@ void Wire::OnWritten(int error) {
 
 void Wire::Recount() {
   constexpr size_t kBytesPerWrite = 256;  // libuv's request, which is larger than most events
-  charge_.Set((session_ == nullptr ? 0 : session_->memory_bytes()) + queue_memory_ + queued_writes_ * kBytesPerWrite);
+  const size_t unsent = queue_memory_ + (backlog_ == nullptr ? 0 : backlog_->held_bytes());
+  charge_.Set((session_ == nullptr ? 0 : session_->memory_bytes()) + unsent + queued_writes_ * kBytesPerWrite);
 }
 
 bool Wire::FlushCiphertext() {
@@ -205,6 +242,7 @@ void Wire::Abort() {
 void Wire::Close() {
   stream_.reset();
   session_.reset();
+  backlog_.reset();
   queue_memory_ = queued_writes_ = 0;
   Recount();
   blocked_ = false;
@@ -312,11 +350,11 @@ void Wire::OnStreamError(int error) {
 }
 
 void Wire::OnDrained() {
-  if (blocked_) {
+  if (blocked_ && backlog_ == nullptr) {
     blocked_ = false;
     observer_.OnWireDrained();
   }
-  if (stream_ != nullptr && stream_->write_queue_bytes() == 0) {
+  if (stream_ != nullptr && queued_bytes() == 0) {
     observer_.OnWireFlushed();
   }
 }

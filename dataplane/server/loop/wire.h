@@ -16,6 +16,7 @@
 #include "dataplane/base/memory/body_budget.h"
 #include "dataplane/proxy/exchange/exchange.h"
 #include "dataplane/proxy/exchange/outbox.h"
+#include "dataplane/server/loop/write_backlog.h"
 #include "shared/tls/session.h"
 #include "shared/uv/tcp.h"
 
@@ -58,19 +59,22 @@ class Wire final : private uv::StreamObserver {
   // On a connected wire: OnWireOpen or OnWireFailed(kTls) follows.
   void StartTls(std::unique_ptr<tls::Session> session);
 
-  // False: the stream is broken. Nothing more is reported about it.
-  [[nodiscard]] bool Write(const exchange::Pieces& pieces);
+  // False: the stream is broken. Nothing more is reported about it. With `lent` (Outbox::lent), each iteration of the
+  // loop writes a slice.
+  [[nodiscard]] bool Write(const exchange::Pieces& pieces, const memory::SharedBytes* lent = nullptr);
   [[nodiscard]] bool Write(std::string_view bytes);
   // After Write has returned false: what the peer said before it closed is reported, then OnWireEof or OnWireFailed.
   void FailAfterRead();
   // The queue is above the high watermark, or memory is tight. OnWireDrained will follow.
   bool blocked() const { return blocked_; }
-  size_t queued_bytes() const { return stream_ == nullptr ? 0 : stream_->write_queue_bytes(); }
+  size_t queued_bytes() const {
+    return stream_ == nullptr ? 0 : stream_->write_queue_bytes() + (backlog_ == nullptr ? 0 : backlog_->bytes());
+  }
   memory::ConnectionCharge& charge() { return charge_; }
 
   void Pause();
   void Resume();
-  void Shutdown();  // sends FIN (and close_notify) after the queued bytes
+  void Shutdown();  // sends FIN (and close_notify); no bytes may be queued
   void Abort();     // sends RST
   void Close();
   bool open() const { return stream_ != nullptr; }
@@ -91,6 +95,10 @@ class Wire final : private uv::StreamObserver {
   std::span<char> CiphertextRoom();
   bool ContinueHandshake();
   void OnCiphertext(std::span<char> bytes);
+  bool WriteNow(const exchange::Pieces& pieces);
+  bool WriteInSlices(const exchange::Pieces& pieces, const memory::SharedBytes* lent);
+  bool WriteSlice();
+  void Enqueue(std::string bytes);
   bool WriteTls(const exchange::Pieces& pieces);
   bool WritePlain(std::span<const iovec> slices, size_t bytes);
   bool Encrypt(std::string_view bytes);
@@ -103,6 +111,7 @@ class Wire final : private uv::StreamObserver {
   WireObserver& observer_;
   std::unique_ptr<uv::TcpStream> stream_;
   std::unique_ptr<tls::Session> session_;
+  std::unique_ptr<WriteBacklog> backlog_;  // While it exists, a write is queued whose end continues it.
   memory::ConnectionCharge charge_;
   size_t queue_memory_ = 0;  // a queued write keeps all its bytes until the last one is sent
   uint32_t queued_writes_ = 0;

@@ -187,7 +187,7 @@ void UpstreamConnection::CheckSend() {
   }
 
   const SendProgress progress = ProgressOfSend(wire_.fd());
-  awaits_ack_ = progress != SendProgress::kAcknowledged;
+  awaits_ack_ = progress != SendProgress::kAcknowledged || wire_.queued_bytes() > 0;
   const bool was_stalled = std::exchange(stalled_, progress == SendProgress::kStalled);
   if (progress == SendProgress::kDead || (stalled_ && !was_stalled)) {
     pool_.OnSilence(*this);
@@ -218,12 +218,12 @@ void UpstreamConnection::Idle() {
   wire_.Resume();
 }
 
-bool UpstreamConnection::Write(const exchange::Pieces& pieces) {
+bool UpstreamConnection::Write(const exchange::Pieces& pieces, const memory::SharedBytes* lent) {
   awaits_ack_ = true;
   if (absolute_ != nullptr && absolute_->at_start) [[unlikely]] {
     return WriteAbsolute(pieces);
   }
-  if (wire_.Write(pieces)) [[likely]] {
+  if (wire_.Write(pieces, lent)) [[likely]] {
     return true;
   }
   if (to_peer_) {

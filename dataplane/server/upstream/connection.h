@@ -54,7 +54,7 @@ class UpstreamConnection final : private loop::WireObserver, private loop::Timer
   void Idle();
 
   // False: the connection is broken.
-  [[nodiscard]] bool Write(const exchange::Pieces& pieces);
+  [[nodiscard]] bool Write(const exchange::Pieces& pieces, const memory::SharedBytes* lent = nullptr);
   void ExpectNoBody() {
     expect_no_body_ = true;
     decoder_.ExpectNoBody();

@@ -3,7 +3,9 @@
 
 #include <bit>
 #include <charconv>
+#include <optional>
 
+#include "dataplane/base/json/digits.h"
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/openai/chat.h"
 #include "shared/crypto/encoding.h"
@@ -65,25 +67,50 @@ Embeddings ReadOpenAiVectors(Json document) {
   return out;
 }
 
+// Returns nothing if the first sixteen places do not decide which float is the nearest.
+std::optional<float> NearestFloat(const Fraction& fraction) {
+  const uint64_t second = static_cast<uint64_t>(fraction.count >= 8) * EightDigits(fraction.places + 8).padded_value();
+  const auto places = static_cast<int64_t>(EightDigits(fraction.places).padded_value() * 100'000'000 + second);
+
+  // The margin covers further places and the rounding of doubles.
+  constexpr int64_t kMargin = 8;
+  const auto below = static_cast<float>(static_cast<double>(places - kMargin) * 1e-16);
+  const auto above = static_cast<float>(static_cast<double>(places + kMargin) * 1e-16);
+  if (below < above) {
+    return std::nullopt;
+  }
+  return std::bit_cast<float>(std::bit_cast<uint32_t>(below) | static_cast<uint32_t>(fraction.negative) << 31);
+}
+
+// Appends the number that begins at `at`, if one does. Returns where the next one may begin.
+const char* ReadFloat(const char* at, const char* end, std::vector<float>& values) {
+  if (end - at >= Fraction::kReadBytes) {
+    const Fraction fraction(at);
+    if (const std::optional<float> value = fraction.valid() ? NearestFloat(fraction) : std::nullopt) {
+      values.push_back(*value);
+      return fraction.end() + 1;
+    }
+  }
+
+  float value = 0;  // It stays if the number is out of range, which in an embedding means too small.
+  const char* const next = std::from_chars(at, end, value).ptr;
+  if (next == at) {
+    return at + 1;
+  }
+  values.push_back(value);
+  return next;
+}
+
 // The numbers of a JSON array as base64 of little-endian floats.
 std::string PackFloats(std::string_view array) {
-  std::string bytes;
-  const char* at = array.data() + 1;
+  constexpr size_t kShortNumberBytes = 8;
+  std::vector<float> values;
+  values.reserve(array.size() / kShortNumberBytes);
   const char* const end = array.data() + array.size();
-  while (at < end) {
-    float value = 0;
-    const auto [next, error] = std::from_chars(at, end, value);
-    if (error != std::errc()) {
-      ++at;  // a comma, white space or the bracket
-      continue;
-    }
-    const auto bits = std::bit_cast<uint32_t>(value);
-    for (int shift = 0; shift < 32; shift += 8) {
-      bytes += static_cast<char>((bits >> shift) & 0xff);
-    }
-    at = next;
+  for (const char* at = array.data(); at != end;) {
+    at = *at <= ' ' ? at + 1 : ReadFloat(at, end, values);
   }
-  return crypto::Base64Encode(bytes);
+  return crypto::Base64Encode({reinterpret_cast<const char*>(values.data()), values.size() * sizeof(float)});
 }
 
 void BeginOpenAiVectors(const EmbeddingPlan& /*plan*/, JsonWriter& writer) {

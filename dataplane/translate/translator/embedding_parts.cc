@@ -7,25 +7,37 @@
 
 namespace aurora::dialect {
 
-EmbeddingParts::Added EmbeddingParts::Add(size_t part, std::string_view body, uint32_t header_tokens) {
+EmbeddingParts::Translated EmbeddingParts::Translate(size_t part, std::string_view body) const {
   JsonTree tree;
   const Embeddings vectors = tree.Parse(body) ? ReadEmbeddings(plan_.provider, tree.root()) : Embeddings();
   const auto is_list = [](std::string_view values) { return values.starts_with('['); };
-  const Added added{.complete = vectors.values.size() == at(part).count && std::ranges::all_of(vectors.values, is_list),
-                    .tokens = vectors.tokens > 0 ? vectors.tokens : header_tokens};
-  if (!added.complete) {
-    return added;
+  if (vectors.values.size() != at(part).count || !std::ranges::all_of(vectors.values, is_list)) {
+    return {"", vectors.tokens};
   }
 
-  std::string& out = written_[part];
+  std::string out;
+  out.reserve(plan_.base64 ? body.size() / 2 : body.size());
   JsonWriter writer(out);
   InfoOf(client_).embedding_client->write(vectors, at(part).first, plan_, writer);
-  std::erase_if(out, [](char c) { return c == ' ' || c == '\n'; });  // Google indents each number on its own line.
+  if (!plan_.base64) {
+    std::erase_if(out, [](char c) { return c == ' ' || c == '\n'; });  // Google indents each number on its own line.
+  }
   out.shrink_to_fit();
+  return {std::move(out), vectors.tokens};
+}
 
-  bytes_ += out.size();
-  plan_.tokens += added.tokens;
-  return added;
+void EmbeddingParts::Add(size_t part, Translated translated) {
+  bytes_ += translated.vectors.size();
+  tokens_ += translated.tokens;
+  written_[part] = std::move(translated.vectors);
+}
+
+EmbeddingParts EmbeddingParts::Take() {
+  EmbeddingParts taken(target_, client_, plan_);
+  taken.written_.swap(written_);
+  taken.bytes_ = std::exchange(bytes_, 0);
+  taken.tokens_ = std::exchange(tokens_, 0);
+  return taken;
 }
 
 std::string EmbeddingParts::Join(std::string_view model) {
@@ -41,8 +53,9 @@ std::string EmbeddingParts::Join(std::string_view model) {
   for (std::string& part : written_) {
     writer.Raw(std::exchange(part, {}));
   }
-  format.end(plan_, name, writer);
-  plan_.tokens = 0;
+  EmbeddingPlan counted = plan_;
+  counted.tokens = std::exchange(tokens_, 0);
+  format.end(counted, name, writer);
   return out;
 }
 

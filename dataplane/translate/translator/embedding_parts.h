@@ -16,16 +16,19 @@ namespace aurora::dialect {
 
 class EmbeddingParts {
  public:
-  struct Added {
-    bool complete = false;  // The response has a vector for each of its texts.
-    int64_t tokens = 0;     // 0: it reports none.
+  struct Translated {
+    std::string vectors;  // "": the response lacks a vector for one of its texts.
+    int64_t tokens = 0;   // 0: it reports none.
   };
 
   EmbeddingParts(uint64_t target, Protocol client, EmbeddingPlan plan)
       : target_(target), client_(client), plan_(std::move(plan)), written_(plan_.parts.size()) {}
 
-  // Takes the successful response to a call. `header_tokens` counts if its body reports none.
-  Added Add(size_t part, std::string_view body, uint32_t header_tokens);
+  // Reads the successful response to a call. Any thread may do so, also during the other methods.
+  Translated Translate(size_t part, std::string_view body) const;
+  void Add(size_t part, Translated translated);
+  // Moves the parts that have been added into a new object.
+  EmbeddingParts Take();
   // Returns the client's response and frees the parts, all of which must have been added.
   std::string Join(std::string_view model);
 
@@ -38,9 +41,10 @@ class EmbeddingParts {
  private:
   const uint64_t target_;
   const Protocol client_;
-  EmbeddingPlan plan_;
+  const EmbeddingPlan plan_;
   std::vector<std::string> written_;
   size_t bytes_ = 0;
+  int64_t tokens_ = 0;
 };
 
 }  // namespace aurora::dialect

@@ -42,6 +42,9 @@ class TranslateJob final : public steps::Job {
     own.Pause();
     translation_ = std::make_unique<translation::Translation>(own, task_);
     translation_->MoveTo(workspace_);
+    if (finish != nullptr && !cancelled()) {
+      finish(*translation_);
+    }
   }
   // The tree of values, the neutral message, and the output while its string grows.
   uint64_t work_bytes() const override {
@@ -54,6 +57,8 @@ class TranslateJob final : public steps::Job {
     }
     return std::move(translation_);
   }
+
+  void (*finish)(translation::Translation& result) = nullptr;  // It does further work on the job's thread.
 
  private:
   std::string other_body_;  // with padding

@@ -8,6 +8,7 @@
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/translate/clouds/bedrock_request.h"
 #include "dataplane/translate/translator/correct.h"
+#include "dataplane/translate/translator/embedding_jobs.h"
 #include "dataplane/translate/translator/fit.h"
 #include "dataplane/translate/translator/google_requests.h"
 #include "shared/http/query.h"
@@ -260,7 +261,8 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
       provider_name_(task.provider->name),
       embeddings_(IsEmbedding(task)),
       counts_(IsCount(task)),
-      array_(WantsArray(task)) {
+      array_(WantsArray(task)),
+      offloads_(task.offloads) {
   Translate(task);
   ApplyCorrections(task, protocol_, request_);
   // Only OpenAI's errors have a member for the name of the field.
@@ -424,6 +426,10 @@ steps::Verdict Translation::OnBody(int status, std::string_view body, steps::Wor
   if (native_error_.has_value() && !counts_) {
     return OnNativeError(status, body, work);
   }
+  if (embeddings_ && offloads_ && status < 300 && body.size() > kInlineVectorBytesMax) {
+    job_ = std::make_shared<EmbeddingsJob>(client_, plan_, model_, work.Keep(body));
+    return work.Ask({.timeout = Duration::Seconds(60), .job = job_});
+  }
   status_ = counts_       ? dialect::TranslateCountAnswer(*workspace_, client_, count_, status, body, text_)
             : embeddings_ ? dialect::TranslateEmbeddingsAnswer(*workspace_, client_, plan_, model_, status, body, text_)
                           : answer_->ReadWhole(*workspace_, status, body, text_);
@@ -432,8 +438,37 @@ steps::Verdict Translation::OnBody(int status, std::string_view body, steps::Wor
     text_.insert(0, 1, '[');
     text_ += ']';
   }
-  work.text = work.arena.Copy(text_);
+  return TakeWhole(work);
+}
+
+steps::Verdict Translation::OnReply(int status, std::string_view /*body*/, steps::Work& work) {
+  const std::shared_ptr<EmbeddingsJob> job = std::move(job_);
+  if (status == 0) {  // The other threads are busy, and the provider has billed these vectors.
+    offloads_ = false;
+    return OnBody(200, job->body, work);
+  }
+
+  status_ = job->status;
+  plan_.tokens = job->plan.tokens;
+  text_ = std::move(job->text);
+  return TakeWhole(work);
+}
+
+steps::Verdict Translation::TakeWhole(steps::Work& work) {
+  if (constexpr size_t kCopiedBytesMax = size_t{64} << 10; text_.size() <= kCopiedBytesMax) {
+    work.text = work.arena.Copy(text_);
+  } else {
+    long_response_ = ShareWithPadding(std::exchange(text_, {}));
+    work.text = long_response_.view;
+  }
   return steps::Verdict::kReplace;
+}
+
+memory::SharedBytes Translation::ShareBody() {
+  if (shared_body_ == nullptr) {
+    shared_body_ = std::make_shared<const std::string>(std::exchange(request_.body, {}));
+  }
+  return {*shared_body_, shared_body_};
 }
 
 std::string_view Translation::Estimate() {

@@ -5,6 +5,7 @@
 // Always: a stream that breaks off ends with an error in the client's protocol.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -63,6 +64,7 @@ struct Task {
   std::string guardrail_config = {};  // for Converse, in place of the headers that only the native routes read
   std::vector<dialect::Correction> corrections = {};  // of values that the target has rejected
   bool rejected = false;  // The target has rejected this very request, and this is its only retry.
+  bool offloads = false;  // Many embeddings are translated as a job.
 };
 
 // Whether a request for this endpoint must be translated for this provider. The body decides too: thinking that another
@@ -93,6 +95,8 @@ class ErrorRewording final : public steps::ResponseFilter {
   const dialect::Protocol client_;
 };
 
+struct EmbeddingsJob;  // embedding_jobs.h
+
 class Translation final : public steps::ResponseFilter {
  public:
   // `workspace` is the loop's, and must outlive the object.
@@ -105,7 +109,12 @@ class Translation final : public steps::ResponseFilter {
   // See dialect::TranslatedRequest for these two.
   bool lacks_search() const { return request_.lacks_search; }
   const std::optional<std::string>& betas() const { return request_.betas; }
-  std::string_view body() const { return request_.body; }
+  std::string_view body() const { return shared_body_ != nullptr ? *shared_body_ : request_.body; }
+  // Keeps a long body() valid after ReleaseBody.
+  memory::SharedBytes ShareBody();
+  // The result of OnBody, if it is long. Otherwise that lies in the arena.
+  const memory::SharedBytes& long_response() const { return long_response_; }
+  bool offloads() const { return offloads_; }
   dialect::Protocol protocol() const { return protocol_; }  // of body()
   std::string_view operation() const { return request_.operation; }
   std::string_view dropped() const { return request_.dropped; }
@@ -123,8 +132,9 @@ class Translation final : public steps::ResponseFilter {
   };
   Paid& paid() { return paid_; }
   // Of body() and more().
-  size_t request_bytes() const { return dialect::BytesOf(request_); }
+  size_t request_bytes() const { return dialect::BytesOf(request_) + (shared_body_ != nullptr ? body().size() : 0); }
   void ReleaseBody() {
+    shared_body_.reset();
     std::string().swap(request_.body);
     std::vector<std::string>().swap(request_.more);
   }
@@ -173,8 +183,11 @@ class Translation final : public steps::ResponseFilter {
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
+  steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
   bool keeps_single_texts() const override { return answer_.has_value() && answer_->KeepsSingleTexts(); }
   void OnReasoningChanged() override;
+
+  std::optional<std::array<uint8_t, 32>> body_sha256;  // A job may have computed it for a signature.
 
  private:
   void Translate(const Task& task);
@@ -187,6 +200,7 @@ class Translation final : public steps::ResponseFilter {
   steps::Verdict OnNativeError(int status, std::string_view body, steps::Work& work);
   void TranslateGeneration(const Task& task, const dialect::RequestFacts& facts);
   steps::Verdict Take(dialect::AnswerTranslator::State state, steps::Work& work);
+  steps::Verdict TakeWhole(steps::Work& work);
 
   dialect::Workspace* workspace_;
   const dialect::Protocol client_;
@@ -199,6 +213,9 @@ class Translation final : public steps::ResponseFilter {
   std::string model_;  // the name that the client used
   std::string provider_name_;
   std::string text_;  // memory that the calls reuse
+  std::shared_ptr<const std::string> shared_body_;
+  memory::SharedBytes long_response_;
+  std::shared_ptr<EmbeddingsJob> job_;
   std::unique_ptr<clouds::InvokeStreamDecoder> invoke_stream_;
   std::optional<std::string> native_error_;  // the header x-amzn-ErrorType
   std::optional<dialect::Protocol> native_;
@@ -206,6 +223,7 @@ class Translation final : public steps::ResponseFilter {
   bool embeddings_ = false;
   bool counts_ = false;
   bool array_ = false;  // see WantsArray
+  bool offloads_ = false;
   bool served_ = false;
 };
 

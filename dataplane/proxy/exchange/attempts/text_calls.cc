@@ -40,23 +40,34 @@ void TextCalls::Fail(AttemptFailure failure, std::string_view problem) {
   }
 }
 
+std::shared_ptr<steps::Job> TextCalls::Prepare(size_t id, const Reply& reply) {
+  const bool has_vectors = reply.head != nullptr && reply.head->status / 100 == 2;
+  if (!has_vectors || !texts_.offloads() || reply.body.size() <= translation::kInlineVectorBytesMax) {
+    return nullptr;
+  }
+  return jobs_[id] = std::make_shared<translation::EmbeddingPartJob>(parts_, id, reply.body);
+}
+
 void TextCalls::OnVectors(size_t id, const Reply& reply) {
   const std::string_view header = reply.head->Value("x-amzn-bedrock-input-token-count");
   uint32_t header_tokens = 0;
   std::from_chars(header.data(), header.data() + header.size(), header_tokens);
 
-  const size_t before = parts_->bytes();
-  const dialect::EmbeddingParts::Added added = parts_->Add(id, reply.body, header_tokens);
-  freed_bytes_ = reply.body.size() - std::min(reply.body.size(), parts_->bytes() - before);
+  const auto job = jobs_.extract(id);
+  dialect::EmbeddingParts::Translated part = job ? std::move(job.mapped()->result) : parts_->Translate(id, reply.body);
+  part.tokens = part.tokens > 0 ? part.tokens : header_tokens;
+  freed_bytes_ = reply.body.size() - std::min(reply.body.size(), part.vectors.size());
 
-  if (added.tokens > 0) {
-    texts_.paid().reported_tokens += added.tokens;
+  if (part.tokens > 0) {
+    texts_.paid().reported_tokens += part.tokens;
     texts_.paid().estimated_tokens -= parts_->at(id).estimated_tokens;
   }
-  added_vectors_ = added_vectors_ || added.complete;
-  if (!added.complete) {
+  if (part.vectors.empty()) {
     Fail(AttemptFailure::kBadResponse, "it did not return an embedding for each text");
+    return;
   }
+  added_vectors_ = true;
+  parts_->Add(id, std::move(part));
 }
 
 bool TextCalls::OnReply(size_t id, const Reply& reply) {
@@ -88,14 +99,28 @@ bool TextCalls::OnReply(size_t id, const Reply& reply) {
   return true;
 }
 
-TextCalls::Joined TextCalls::Join(std::string_view model) {
+std::shared_ptr<steps::Job> TextCalls::PrepareJoin(std::string_view model) {
+  constexpr size_t kInlineBytesMax = size_t{1} << 20;
+  if (failed_ || head_ == nullptr) {
+    return nullptr;
+  }
+
+  join_ = std::make_shared<translation::JoinEmbeddingsJob>(parts_->Take(), model);
+  if (texts_.offloads() && join_->parts.bytes() > kInlineBytesMax) {
+    return join_;
+  }
+  join_->Run();
+  return nullptr;
+}
+
+TextCalls::Joined TextCalls::Join() {
   if (failure_ != AttemptFailure::kNone || head_ == nullptr) {
     return {.failure = failed_ ? failure_ : AttemptFailure::kConnect, .detail = problem_};
   }
 
   Joined joined{.head = head_->head()};
   if (failed_) {
-    joined.body = std::move(problem_);
+    joined.body = translation::ShareWithPadding(std::move(problem_));
   } else {
     // The other headers describe a single call.
     const std::string_view id_header = provider::InfoOf(provider_.type).request_id_header;
@@ -104,12 +129,12 @@ TextCalls::Joined TextCalls::Join(std::string_view model) {
     if (const http::Header* const id = head_->head().Find(id_header.empty() ? "x-request-id" : id_header)) {
       joined.head.headers[joined.head.header_count++] = *id;
     }
-    joined.body = parts_->Join(model);
+    joined.body = std::move(join_->response);
     texts_.OnJoined();
   }
 
   joined.head.body = http::Head::Body::kLength;
-  joined.head.content_length = joined.body.size();
+  joined.head.content_length = joined.body.view.size();
   return joined;
 }
 

@@ -11,7 +11,7 @@
 
 #include "dataplane/filter/step.h"
 #include "dataplane/routing/retries/retry.h"
-#include "dataplane/translate/translator/embedding_parts.h"
+#include "dataplane/translate/translator/embedding_jobs.h"
 #include "dataplane/translate/translator/translation.h"
 #include "shared/http/kept_head.h"
 
@@ -26,7 +26,7 @@ class TextCalls final : public steps::Calls {
     AttemptFailure failure = AttemptFailure::kNone;
     std::string_view detail = {};
     http::Head head = {};  // refers to this object
-    std::string body = {};
+    memory::SharedBytes body = {};
   };
 
   // `timeout` applies to each call. `parts` may have the vectors of an earlier attempt.
@@ -36,11 +36,14 @@ class TextCalls final : public steps::Calls {
 
   size_t at_once() const override;
   bool Next(steps::Call& call) override;
+  std::shared_ptr<steps::Job> Prepare(size_t id, const Reply& reply) override;
   bool OnReply(size_t id, const Reply& reply) override;
   size_t freed_bytes() const override { return freed_bytes_; }
   bool added_vectors() const { return added_vectors_; }
-  // Is called after the last reply. `model` is the name that the client has used.
-  Joined Join(std::string_view model);
+  // Is called after the last reply. `model` is the name that the client has used. If it returns a job, that must
+  // run before Join.
+  std::shared_ptr<steps::Job> PrepareJoin(std::string_view model);
+  Joined Join();
 
  private:
   void OnVectors(size_t id, const Reply& reply);
@@ -52,6 +55,8 @@ class TextCalls final : public steps::Calls {
   const std::shared_ptr<dialect::EmbeddingParts> parts_;
   const Render render_;
   std::map<size_t, std::string> running_;
+  std::map<size_t, std::shared_ptr<translation::EmbeddingPartJob>> jobs_;
+  std::shared_ptr<translation::JoinEmbeddingsJob> join_;
   std::unique_ptr<http::KeptHead> head_;  // It is that of the first error, or else of the first response.
   std::string problem_;                   // It is the body of that error, or the detail of `failure_`.
   AttemptFailure failure_ = AttemptFailure::kNone;

@@ -48,6 +48,10 @@ std::span<const std::string_view> UpstreamRequest::BodyPieces(bool asks_usage,
 
 // A translation has the default parameters already.
 std::string_view UpstreamRequest::WithDefaults(std::span<const std::string_view> pieces) const {
+  if (translation_ != nullptr && to_.defaults->extra_body.empty()) {
+    return pieces.front();
+  }
+
   std::string body;
   for (const std::string_view piece : pieces) {
     body += piece;
@@ -152,8 +156,13 @@ std::string_view UpstreamRequest::Render(std::span<const std::string_view> body,
   head.Append(" HTTP/1.1\r\n");
   AppendHeaders(head);
   if (signer != nullptr) [[unlikely]] {
-    heads::AppendSignature(*signer, to_.provider.authority, body, context_.unix_us / 1'000'000, context_.tools->sha256,
-                           head);
+    const int64_t unix_s = context_.unix_us / 1'000'000;
+    const bool is_translation = translation_ != nullptr && body.front().data() == translation_->body().data();
+    if (is_translation && translation_->body_sha256.has_value()) {
+      heads::AppendSignature(*signer, to_.provider.authority, *translation_->body_sha256, unix_s, head);
+    } else {
+      heads::AppendSignature(*signer, to_.provider.authority, body, unix_s, context_.tools->sha256, head);
+    }
   }
   if (body_size > 0 || method == http::Method::kPost || method == http::Method::kPut ||
       method == http::Method::kPatch) {

@@ -180,6 +180,8 @@ void ClientRequest::ReplaceBody(std::string_view body) {
   if (extras_ != nullptr) {
     extras_->other_models.reset();
     extras_->abridged.clear();
+    extras_->middles.clear();
+    extras_->media_bytes.reset();
   }
   Edit().Reserve(*context_.buffers, buffer_.size() + body.size() + kModelNameMax);
   Edit().Append(*context_.buffers, body);
@@ -199,14 +201,20 @@ void ClientRequest::MoveToRoute(const routes::RouteInfo& route, const std::strin
   ReplaceBody(body);
 }
 
-void ClientRequest::EditBody(std::span<const steps::Edit> edits) {
+void ClientRequest::EditBody(std::span<const steps::Edit> edits, memory::BodyBuffer* edited) {
   const uint32_t body_size = PositionAfter(edits, body_size_);
-  const size_t size = body_begin() + body_size + model_size_;
-  Edit().Reserve(*context_.buffers, size);
-  Edit().Shorten(buffer_.size());  // its bytes stay, and become the room
-  char* const bytes = Edit().Room().data();
-  EditInPlace(edits, bytes + body_begin(), body_size_ + model_size_);
-  Edit().Append(*context_.buffers, {bytes, size});
+  if (edited != nullptr) {
+    buffer_.Release();
+    Edit().Swap(*edited);
+  } else {
+    const size_t size = body_begin() + body_size + model_size_;
+    Edit().Reserve(*context_.buffers, size);
+    Edit().Shorten(buffer_.size());  // its bytes stay, and become the room
+    char* const bytes = Edit().Room().data();
+    EditInPlace(edits, bytes + body_begin(), body_size_ + model_size_);
+    Edit().Append(*context_.buffers, {bytes, size});
+  }
+
   body_size_ = body_size;
   expected_body_ = 0;
   for (llm::ByteRange* range : {&model_at_, &usage_at_}) {
@@ -214,6 +222,7 @@ void ClientRequest::EditBody(std::span<const steps::Edit> edits) {
   }
   if (extras_ != nullptr) {
     extras_->other_models.reset();
+    extras_->middles.clear();
     AddToAbridged(edits, body(), extras_->abridged);
   }
 }

@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "dataplane/filter/model_name.h"
 #include "dataplane/proxy/admission/admission.h"
@@ -68,15 +69,14 @@ class ClientRequest : public ReceivedRequest {
   // The headers must have anthropic-version.
   void MoveToRoute(const routes::RouteInfo& route, const std::string& headers, const std::string& body);
   bool moved() const { return moved_; }
-  // Applies steps::Work::edits in place. What the scan has found stays valid.
-  void EditBody(std::span<const steps::Edit> edits);
+  // Applies steps::Work::edits in place. What the scan has found stays valid. `edited`: the output of an EditJob
+  // that has applied them.
+  void EditBody(std::span<const steps::Edit> edits, memory::BodyBuffer* edited = nullptr);
   // Whether ReplaceBody may have changed the `instructions` of a Responses request.
   bool instructions_changed() const { return instructions_changed_; }
 
   // Whether this status may only mean that the request names an object of another account at the provider.
   bool MayBelongToOtherAccount(int status) const;
-  // Whether the path continues after a collection: "/v1/files/{id}", but not "/v1/files".
-  bool HasObjectId() const;
 
   // Frees the request. While `lent`, the driver is about to write it, so it is freed by the next ReleaseIfDue.
   void Release(bool lent);
@@ -131,6 +131,10 @@ class ClientRequest : public ReceivedRequest {
   std::string_view abridged() const {
     return extras_ == nullptr || extras_->abridged.empty() ? body() : std::string_view(extras_->abridged);
   }
+  // Where the body has llm::RequestScan::middles, as far as that is known.
+  std::span<const llm::ByteRange> middles() const {
+    return extras_ == nullptr ? std::span<const llm::ByteRange>() : extras_->middles;
+  }
   // The body, if it is a turn of a conversation.
   std::string_view conversation() const {
     return route_->affinity == routes::Affinity::kByConversation && !multipart_ ? body() : std::string_view();
@@ -145,8 +149,9 @@ class ClientRequest : public ReceivedRequest {
             hides_model_};
   }
   // What a job has found in the present body.
-  void SetOtherModels(std::unique_ptr<const admission::OtherModels> models) {
+  void SetScanned(std::unique_ptr<const admission::OtherModels> models, uint64_t prompt_bytes) {
     extras().other_models = std::move(models);
+    extras_->media_bytes = body_size_ - prompt_bytes;
   }
   // The size of the text that would have as many tokens.
   uint64_t PromptBytes() const;
@@ -172,6 +177,8 @@ class ClientRequest : public ReceivedRequest {
     std::string_view person_header;
     std::optional<std::string> user;  // absent: it is not wanted
     std::string abridged;
+    std::vector<llm::ByteRange> middles;
+    std::optional<uint64_t> media_bytes;  // The body is so much larger than PromptBytes.
     std::string second_model;
     std::string credential;
     std::unique_ptr<Upload> upload;
@@ -209,5 +216,8 @@ class ClientRequest : public ReceivedRequest {
   bool moved_ : 1 = false;
   bool may_mix_protocols_ : 1 = false;
 };
+
+// Whether the path continues after a collection: "/v1/files/{id}", but not "/v1/files".
+bool HasObjectId(const ClientRequest& request);
 
 }  // namespace aurora::exchange

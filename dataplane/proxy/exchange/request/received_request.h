@@ -23,6 +23,8 @@ class DecompressJob;  // dataplane/proxy/exchange/request/body_jobs.h
 
 class ReceivedRequest {
  public:
+  static constexpr size_t kModelNameMax = 256;
+
   explicit ReceivedRequest(Context& context) : context_(context) {}
 
   // Whether receiving the body costs more than the checks that can be made without it.
@@ -79,7 +81,6 @@ class ReceivedRequest {
   memory::SharedBuffer& buffer() { return buffer_; }
 
  protected:
-  static constexpr size_t kModelNameMax = 256;
   enum class Encoding : uint8_t { kIdentity, kGzip, kZstd, kUnknown };
   enum class Stage : uint8_t { kReceived, kMeasured, kDecompressed };
 

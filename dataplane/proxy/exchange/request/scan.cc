@@ -29,6 +29,15 @@ bool RefersToStoredObject(std::string_view body, std::string_view abridged) {
          !objects::FindItemReferences(body.substr(0, objects::kInlineCheckBytesMax)).empty();
 }
 
+std::vector<llm::ByteRange> RangesIn(std::string_view body, std::span<const std::string_view> parts) {
+  std::vector<llm::ByteRange> ranges(parts.size());
+  std::ranges::transform(parts, ranges.begin(), [body](std::string_view part) {
+    const auto begin = static_cast<uint32_t>(part.data() - body.data());
+    return llm::ByteRange{begin, begin + static_cast<uint32_t>(part.size())};
+  });
+  return ranges;
+}
+
 }  // namespace
 
 Rejected ClientRequest::Scan(model::UsageRecord& record) {
@@ -82,6 +91,9 @@ void ClientRequest::TakeScan(const llm::RequestScan& scan) {
   if (!scan.abridged.empty()) [[unlikely]] {
     extras().abridged = llm::TakeAbridged(context_.tools->json, scan.abridged);
   }
+  if (!scan.middles.empty() && context_.snapshot->objects->has_teams()) [[unlikely]] {
+    extras().middles = RangesIn(body(), scan.middles);
+  }
   may_mix_protocols_ = (scan.has_input_or_system || scan.has_tools) &&
                        route_->endpoint == model::Endpoint::kChatCompletions &&
                        (scan.has_input_or_system || dialect::MayHaveFlatTools(abridged()));
@@ -92,6 +104,9 @@ void ClientRequest::TakeScan(const llm::RequestScan& scan) {
 }
 
 uint64_t ClientRequest::PromptBytes() const {
+  if (extras_ != nullptr && json_ && extras_->media_bytes.has_value() && *extras_->media_bytes < body_size_) {
+    return body_size_ - *extras_->media_bytes;
+  }
   return json_ ? llm::PromptQuarters(body()) : llm::MediaQuarters(body_size_);
 }
 
@@ -204,8 +219,9 @@ std::string_view ClientRequest::upstream_path() const {
   return route_->handling == routes::Handling::kPassthrough ? heads::ProviderPath(path) : path;
 }
 
-bool ClientRequest::HasObjectId() const {
-  return http::PathOf(target()).size() > route_->path.size() + (route_->path.back() == '/' ? 0 : 1);
+bool HasObjectId(const ClientRequest& request) {
+  const std::string_view collection = request.route().path;
+  return http::PathOf(request.target()).size() > collection.size() + (collection.back() == '/' ? 0 : 1);
 }
 
 bool ClientRequest::MayBelongToOtherAccount(int status) const {
@@ -216,7 +232,7 @@ bool ClientRequest::MayBelongToOtherAccount(int status) const {
   }
   switch (route_->objects) {
     case routes::Objects::kInPathOrBody:
-      return (status == 404 && HasObjectId()) || RefersToStoredObject(body(), abridged());
+      return (status == 404 && HasObjectId(*this)) || RefersToStoredObject(body(), abridged());
     case routes::Objects::kInBody:
     case routes::Objects::kStoresOnRequest:
     case routes::Objects::kStoresByDefault:

@@ -27,6 +27,11 @@ answer::Passes PassesOf(bool decompressed, bool limited, const model::Provider& 
                       : (limited ? heads::ToCountedClient : heads::ToClient);
 }
 
+// Providers are asked for identity, so a client gets that even if they ignore it. A range is one of compressed bytes.
+bool CanDecompress(const http::Head& head) {
+  return head.status != 206 && http::Inflater::Knows(head.Value(http::HeaderId::kContentEncoding));
+}
+
 bool RejectsBody(int status) {
   return status == 400 || status == 422;
 }
@@ -75,21 +80,16 @@ ResponseRelay::Held& ResponseRelay::held() {
 }
 
 void ResponseRelay::Pace(Outbox& out) {
-  const bool pause = !provider_done_ && (client_.blocked() || filters_.waiting());
+  const bool pause = !provider_done_ && (client_.blocked() || filters_.waiting() || yielded());
   if (pause != paused_) {
     paused_ = out.pause_upstream = pause;
     out.resume_upstream = !pause;
   }
   // While the client is blocked, it is the one that must make progress.
   deadline_ = context_.now + (client_.blocked() ? context_.options.body_timeout : *idle_);
-}
-
-bool ResponseRelay::StartInflater(const http::Head& head) {
-  if (!http::Inflater::Knows(head.Value(http::HeaderId::kContentEncoding))) {
-    return false;
+  if (yielded() && !client_.blocked()) {
+    deadline_ = context_.now + Duration::Micros(1);
   }
-  held().inflater.emplace();
-  return true;
 }
 
 // Called while the request is still held.
@@ -122,8 +122,8 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   deadline_ = context_.now + provider_->timeouts.first_byte;
   const bool identity = answer::IsIdentity(head);
   ResponseFilter* rewriter = translates() ? translation_ : nullptr;
-  if (rewriter == nullptr && MayReword(head.status, request_, *provider_) &&
-      (identity || http::Inflater::Knows(head.Value(http::HeaderId::kContentEncoding)))) [[unlikely]] {
+  if (rewriter == nullptr && MayReword(head.status, request_, *provider_) && (identity || CanDecompress(head)))
+      [[unlikely]] {
     rewriter = &held().rewording.emplace(request_.route().dialect);
   }
   filters_.Begin(context_, source.workflow, source.snapshot, head.status, rewriter);
@@ -133,10 +133,10 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   if (accepted() && (request_.rules().endpoint != model::Endpoint::kChatCompletions || translation_ != nullptr)) {
     BeginUnits(source.listed);
   }
-  decompresses_ = !identity &&
-                  (answer::HasEvents(head) || client_.provisional() || client_.bedrock_form() ||
-                   filters_.sees(ResponseFilter::kBytes | ResponseFilter::kBody)) &&
-                  StartInflater(head);
+  decompresses_ = !identity && CanDecompress(head);
+  if (decompresses_) {
+    held().inflater.emplace();
+  }
   if (cache != nullptr && (identity || decompresses_)) {
     fill_ = cache->Fill(head);
   }
@@ -193,8 +193,6 @@ void ResponseRelay::RelayHeaders(const http::Head& head, const Source& source, s
     client_.provisional() ? client_.Confirm() : client_.BeginRelayed(head, passes, added, events || decompresses_, out);
     if (!events && accepted() && (decompresses_ || answer::IsIdentity(head))) {
       reading_ = Reading::kJson;
-    } else if (!events && accepted() && StartInflater(head)) {
-      reading_ = Reading::kCompressed;
     }
   }
   // Otherwise the request may be sent again, or be quoted in the error.
@@ -232,21 +230,26 @@ ResponseRelay::Result ResponseRelay::OnBody(std::string_view bytes, Outbox& out)
 }
 
 ResponseRelay::Result ResponseRelay::Decompress(std::string_view bytes, Outbox& out) {
-  Result result;
-  size_t size = 0;
-  do {
-    char* const room = context_.arena->Allocate(kInflateRoom);
-    const absl::StatusOr<size_t> written = held_->inflater->Next(bytes, {room, kInflateRoom});
-    if (!written.ok()) {
-      return {Result::kIncomplete, "its response cannot be decompressed"};
+  while (const std::optional<std::string_view> plain = held_->inflater->Next(bytes, *context_.arena)) {
+    if (plain->empty()) {
+      if (yielded()) {
+        Pace(out);
+      }
+      return {};
     }
-    size = *written;
-    context_.arena->ShrinkTo(room + size);
-    if (size > 0) {
-      result = Read({room, size}, out);
+    if (const Result result = Read(*plain, out); result.kind != Result::kRunning) {
+      return result;
     }
-  } while (result.kind == Result::kRunning && (!bytes.empty() || size == kInflateRoom));
-  return result;
+  }
+  return {Result::kIncomplete, "its response cannot be decompressed"};
+}
+
+ResponseRelay::Result ResponseRelay::Continue(Outbox& out) {
+  const bool done = std::exchange(provider_done_, false);  // These bytes have arrived before the end.
+  const Result result = Decompress(held_->inflater->Resume(), out);
+  provider_done_ = done;
+  Pace(out);
+  return result.kind == Result::kRunning && provider_done_ ? OnEnd(lost_, out) : result;
 }
 
 ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
@@ -256,7 +259,7 @@ ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
   if (held_ != nullptr && held_->units.has_value()) [[unlikely]] {
     held_->units->Read(bytes);
   }
-  if (tracer_.active() && reading_ != Reading::kCompressed && accepted()) [[unlikely]] {
+  if (tracer_.active() && accepted()) [[unlikely]] {
     tracer_.OnChunk(reads_events() || reading_ == Reading::kBytes ? std::string_view() : bytes, request_.age());
   }
   if (status_ >= 400) [[unlikely]] {
@@ -297,14 +300,7 @@ ResponseRelay::Result ResponseRelay::Hold(std::string_view bytes) {
 }
 
 void ResponseRelay::ReadUsage(std::string_view bytes) {
-  if (reading_ == Reading::kCompressed) [[unlikely]] {
-    char* const room = context_.arena->Allocate(kInflateRoom);
-    if (!meter_.ReadPacked(bytes, *held_->inflater, {room, kInflateRoom}, carry_, *context_.buffers, tokens_)) {
-      meter_.End(carry_, tokens_);
-      reading_ = Reading::kBytes;
-    }
-    context_.arena->ShrinkTo(room);
-  } else if (client_.framing() == answer::Framing::kLength && carry_.empty() && bytes.size() == content_length_) {
+  if (client_.framing() == answer::Framing::kLength && carry_.empty() && bytes.size() == content_length_) {
     meter_.ReadWhole(bytes, tokens_);  // in place, because it arrived in one read
   } else {
     meter_.ReadPart(bytes, carry_, *context_.buffers, tokens_);
@@ -319,7 +315,7 @@ void ResponseRelay::Skip(std::string_view bytes) {
 }
 
 void ResponseRelay::Report(model::UsageRecord& record, settlement::Ending& ending) {
-  if (reading_ == Reading::kJson || reading_ == Reading::kCompressed) {
+  if (reading_ == Reading::kJson) {
     meter_.End(carry_, tokens_);
   }
   if (held_ != nullptr && held_->units.has_value()) [[unlikely]] {
@@ -385,12 +381,11 @@ ResponseRelay::Result ResponseRelay::OnEnd(bool lost, Outbox& out) {
   if (paused_) [[unlikely]] {
     Pace(out);  // the connection returns to the pool unpaused
   }
-  return filters_.waiting() ? Result() : reads_events() ? EndStream(out) : Complete(out);
+  return filters_.waiting() || yielded() ? Result() : reads_events() ? EndStream(out) : Complete(out);
 }
 
 ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
-  if ((decompresses_ || (until_close_ && reading_ == Reading::kCompressed)) && !held_->inflater->between_members())
-      [[unlikely]] {
+  if (decompresses_ && (lost_ || !held_->inflater->between_members())) [[unlikely]] {
     return {Result::kIncomplete, "its compressed response is incomplete"};
   }
   if (!balance_.ignored() && !balance_.closed()) [[unlikely]] {
@@ -430,7 +425,7 @@ ResponseRelay::Result ResponseRelay::OnReply(int status, std::string_view body, 
     result = ReadEvents(later, out);
   }
   Pace(out);
-  return result.kind == Result::kRunning && !filters_.waiting() && provider_done_ ? EndStream(out) : result;
+  return result.kind == Result::kRunning && provider_done_ ? OnEnd(lost_, out) : result;
 }
 
 ResponseRelay::Result ResponseRelay::OnWhole(const Filtered& filtered, Outbox& out) {
@@ -447,6 +442,10 @@ ResponseRelay::Result ResponseRelay::OnWhole(const Filtered& filtered, Outbox& o
   }
   if (fill_ != nullptr) {
     fill_->Add(filtered.output);
+  }
+  if (filtered.output.bytes().size() >= Outbox::kLentBytesMin) {
+    out.Lend(translates() ? translation_->long_response()
+                          : memory::SharedBytes{held_->body.view(), held_->body.Share()});
   }
   if (translates()) {
     SendTranslated(filtered.output, out);

@@ -25,9 +25,9 @@
 #include "dataplane/proxy/exchange/filter_chain.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/response/cache_lookup.h"
+#include "dataplane/proxy/exchange/response/paced_inflater.h"
 #include "dataplane/proxy/settlement/settlement.h"
 #include "dataplane/telemetry/tracing/tracer.h"
-#include "shared/http/inflate.h"
 
 namespace aurora::exchange {
 
@@ -82,7 +82,10 @@ class ResponseRelay {
   Result OnEnd(bool lost, Outbox& out);
   // The reply to a filter's question. Status 0: none came in time.
   Result OnReply(int status, std::string_view body, Outbox& out);
-  // The provider is paused exactly while the client is blocked or a filter waits.
+  // Decompression has had its share of an iteration of the loop. Call Continue at the deadline.
+  bool yielded() const { return decompresses_ && held_->inflater->paused(); }
+  Result Continue(Outbox& out);
+  // The provider is paused exactly while the client is blocked, a filter waits, or decompression has yielded.
   void Pace(Outbox& out);
   // Ends a stream that the client has begun to receive, with an error in its protocol.
   void Break(const llm::ApiError& error, Outbox& out);
@@ -123,15 +126,13 @@ class ResponseRelay {
  private:
   // An event longer than this is forwarded in parts, unless a filter must see it.
   static constexpr size_t kEventBytesMax = 64 * 1024;
-  static constexpr size_t kInflateRoom = 16 * 1024;
 
   enum class Reading : uint8_t {
-    kBytes,       // not read: an error, or an unknown encoding
-    kJson,        // read for usage
-    kCompressed,  // decompressed for usage; the client gets it as it is
-    kEvents,      // read event by event
-    kLongEvent,   // inside an event above kEventBytesMax; read for its usage and its facts only
-    kWhole,       // collected for the filters; the client has no headers yet
+    kBytes,      // not read: an error, or an unknown encoding
+    kJson,       // read for usage
+    kEvents,     // read event by event
+    kLongEvent,  // inside an event above kEventBytesMax; read for its usage and its facts only
+    kWhole,      // collected for the filters; the client has no headers yet
   };
   // What most responses do not need.
   struct Held {
@@ -140,7 +141,7 @@ class ResponseRelay {
     model::FixedString<64> upstream_id;
     std::string error;
     llm::Skeleton long_event;
-    std::optional<http::Inflater> inflater;
+    std::optional<PacedInflater> inflater;
     std::optional<translation::ErrorRewording> rewording;
     std::optional<llm::UnitCounter> units;  // empty: the response has none that its usage omits
   };
@@ -150,7 +151,6 @@ class ResponseRelay {
   void RelayHeaders(const http::Head& head, const Source& source, std::string_view id, Outbox& out);
   void BeginTranslated(const http::Head& head, Duration pause);
   void BeginUnits(const model::Model* listed);
-  bool StartInflater(const http::Head& head);
   Result Decompress(std::string_view bytes, Outbox& out);
   Result Read(std::string_view bytes, Outbox& out);
   Result Hold(std::string_view bytes);

@@ -302,5 +302,33 @@ TEST_CASE("a budget with reject_unpriced skips a fallback without a price") {
   CHECK_FALSE(Has(h.log, "dial second"));
 }
 
+TEST_CASE("a compressed response expands in portions, and only while its client takes them") {
+  const bool stream = GENERATE(false, true);
+  const std::string usage = R"("usage":{"prompt_tokens":3,"completion_tokens":5}})";
+  const std::string chunk = R"({"choices":[{"delta":{"content":")" + std::string(3 * kMiB, 'x') + R"("}}],)" + usage;
+  const std::string text = stream ? "data: " + chunk + "\n\ndata: [DONE]\n\n" : chunk;
+  Bounded h;
+  h.Send(Post(kChatPath, stream ? R"({"model":"gpt-4o","stream":true})" : ChatOf(1)));
+  h.Ready();
+  h.Respond(std::string("HTTP/1.1 200 OK\r\nContent-Type: ") + (stream ? "text/event-stream" : "application/json") +
+            "\r\nContent-Encoding: gzip\r\nTransfer-Encoding: chunked\r\n\r\n" + Chunk(aurora::testing::Gzip(text)));
+  if (stream) {  // Its last event has arrived, although it is not decompressed yet.
+    h.exchange->UpstreamFailed(UpstreamFailure::kReset, "", h.out);
+  } else {
+    h.Respond("0\r\n\r\n");
+  }
+
+  h.exchange->ClientBlocked(h.out);
+  CHECK(h.exchange->NextDeadline() > h.context.now + Duration::Seconds(1));
+  h.exchange->ClientDrained(h.out);
+  h.Drain();
+  for (size_t before = 0; !h.exchange->finished(); h.AdvanceToDeadline()) {
+    CHECK(h.client.size() - std::exchange(before, h.client.size()) < 300'000);
+  }
+  CHECK((BodyOf(h.client) == text));
+  CHECK(h.exchange->record().tokens.output == 5);
+  CHECK(h.exchange->record().outcome == model::Outcome::kSuccess);
+}
+
 }  // namespace
 }  // namespace aurora::exchange

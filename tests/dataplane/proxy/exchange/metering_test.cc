@@ -226,7 +226,7 @@ TEST_CASE("the tokens of every type of provider are counted, whole and streamed,
   }
 }
 
-TEST_CASE("a packed answer is counted, and reaches the client as it came") {
+TEST_CASE("a compressed response is counted, and reaches the client decompressed") {
   for (const provider::TypeInfo& info : provider::kTypes) {
     INFO(info.name);
     const Recorded& recorded = RecordedAnswers().at(info.type);
@@ -236,7 +236,8 @@ TEST_CASE("a packed answer is counted, and reaches the client as it came") {
         Metered h(info.type);
         h.Respond(Reply(200, packed, "Content-Encoding: gzip\r\n"), piece);
         CHECK(h.tokens() == recorded.tokens);
-        CHECK(BodyOf(h.client) == packed);
+        CHECK(BodyOf(h.client) == text);
+        CHECK_FALSE(Has(h.client, "gzip"));
       }
     }
   }

@@ -205,4 +205,41 @@ TEST_CASE("peers show each other certificates of the cluster's CA, and nobody el
   CHECK(Eventually([&] { return active.gateway().Records().size() == 2; }));
 }
 
+TEST_CASE("a body that is encrypted in slices arrives intact, also after the response has begun", "[server][tls]") {
+  std::string body = R"({"model":"m","text":")";
+  while (body.size() < 9'000'000) {
+    body += std::to_string(body.size());
+  }
+  body += "\"}";
+
+  const Certificate certificate;
+  const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
+  SSL_CTX_use_certificate_chain_file(context.get(), certificate.certificate_file.c_str());
+  SSL_CTX_use_PrivateKey_file(context.get(), certificate.key_file.c_str(), SSL_FILETYPE_PEM);
+  const Provider provider([&](Socket& socket, int) {
+    const std::shared_ptr<SSL> ssl(SSL_new(context.get()), SSL_free);
+    SSL_set_fd(ssl.get(), socket.fd());
+    SSL_accept(ssl.get());
+    const std::string_view head = "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n";
+    std::string seen;
+    char bytes[16384];
+    for (size_t size = 0; !seen.ends_with("\"}") && SSL_read_ex(ssl.get(), bytes, sizeof bytes, &size) == 1;) {
+      if (seen.empty()) {  // The exchange now frees the request.
+        SSL_write(ssl.get(), head.data(), static_cast<int>(head.size()));
+      }
+      seen.append(bytes, size);
+    }
+    SSL_write(ssl.get(), seen.ends_with("\r\n\r\n" + body) ? "y" : "n", 1);
+  });
+
+  GatewayOptions options;
+  options.provider_tls = true;
+  options.ca_file = certificate.certificate_file;
+  const Gateway gateway(provider.port(), options);
+  Socket client = Socket::Connect(gateway.port());
+  REQUIRE(client.Send("POST /v1/chat/completions HTTP/1.1\r\nHost: g\r\nx-api-key: " + std::string(kKey) +
+                      "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body));
+  CHECK(client.ReadResponse().body == "y");
+}
+
 }  // namespace aurora::server::testing

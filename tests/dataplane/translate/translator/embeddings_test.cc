@@ -1,6 +1,13 @@
 #include "dataplane/translate/translator/embeddings.h"
 
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <cstdlib>
+
 #include "dataplane/translate/translator/embedding_parts.h"
+#include "shared/base/rng.h"
+#include "shared/crypto/encoding.h"
 #include "tests/support/test.h"
 
 namespace aurora::dialect {
@@ -102,10 +109,11 @@ TEST_CASE("an OpenAI client gets embeddings of Amazon's models, each in its make
   plan.tokens = 0;
   EmbeddingParts parts(0, Protocol::kChat, plan);
   const std::string huge = R"({"embedding":[ 1],"inputTextTokenCount":9223372036854775807})";
-  CHECK(parts.Add(2, R"({"embedding":[2]})", 7).tokens == 7);
-  CHECK_FALSE(parts.Add(1, "{}", 0).complete);
-  CHECK_FALSE(parts.Add(1, R"({"embeddings":[[1],[2]]})", 0).complete);
-  CHECK((parts.Add(1, huge, 0).complete && parts.Add(0, huge, 0).complete));
+  parts.Add(2, parts.Translate(2, R"({"embedding":[2],"inputTextTokenCount":7})"));
+  CHECK(parts.Translate(1, "{}").vectors.empty());
+  CHECK(parts.Translate(1, R"({"embeddings":[[1],[2]]})").vectors.empty());
+  parts.Add(1, parts.Translate(1, huge));
+  parts.Add(0, parts.Translate(0, huge));
   CHECK(parts.Join("x") == R"({"object":"list","data":[{"object":"embedding","index":0,"embedding":[1]},)"
                            R"({"object":"embedding","index":1,"embedding":[1]},)"
                            R"({"object":"embedding","index":2,"embedding":[2]}],"model":"x",)"
@@ -163,6 +171,36 @@ TEST_CASE("what a provider lacks of Vertex AI's options is listed, and media are
   plan.provider = Protocol::kGemini;
   REQUIRE(TranslateEmbeddings(workspace, Protocol::kGemini, "{" + picture + "}", {}, plan, sent));
   CHECK(sent.body.find(picture) != std::string::npos);
+}
+
+TEST_CASE("base64 has the nearest float of each number, also halfway between two", "[dialect]") {
+  std::vector<std::string> numbers = {"0", "-0.0", "0.0", "1e-60", "0.5e1", "-0.25E-3", "12.5", "0.99999999999999999"};
+  Rng rng(1);
+  for (int i = 0; i < 30'000; ++i) {
+    const float value = std::ldexp(static_cast<float>(rng.Next() % 2'000'001) / 1e6F - 1, -(i % 23));
+    const double halfway = (double{value} + double{std::nextafter(value, 2.0F)}) / 2;
+    std::array<char, 64> text{};
+    numbers.emplace_back(text.data(),
+                         std::to_chars(text.begin(), text.end(), halfway, std::chars_format::fixed, 1 + i % 30).ptr);
+  }
+
+  std::string list;
+  std::string floats;
+  for (const std::string& number : numbers) {
+    list += (rng.Next() % 2 == 0 ? "," : " ,\n  ") + number;
+    const float nearest = std::strtof(number.c_str(), nullptr);
+    floats.append(reinterpret_cast<const char*>(&nearest), sizeof nearest);
+  }
+  Workspace workspace;
+  EmbeddingPlan plan{.base64 = true};
+  std::string out;
+  const std::string response = R"({"embeddings":[{"values":[)" + list.substr(list.find('0')) + "]}]}";
+  REQUIRE(TranslateEmbeddingsAnswer(workspace, Protocol::kChat, plan, "x", 200, response, out) == 200);
+  CHECK(out.find('"' + crypto::Base64Encode(floats) + '"') != std::string::npos);
+
+  for (const std::string number : {"0.", "-0.e1", "0.1.2", "00.1", "-.5", "0.5e", "0.5:", "0.12345678/"}) {
+    CHECK_FALSE(JsonTree().Parse("[" + number + std::string(40, ' ') + "]"));
+  }
 }
 
 }  // namespace

@@ -1,0 +1,75 @@
+"""Bodies that are edited, signed and translated on other threads, and written in slices, arrive intact."""
+
+import gzip
+import json
+import random
+from collections.abc import Iterator
+from typing import Any
+
+import openai
+import pytest
+from support import converse
+from support.billed_cluster import ProviderlessNode
+from support.node import request, until
+from support.strict.google import Call, Json, JsonServer, require
+
+FILLER = " ".join(random.Random(1).choices(["red", "green", "blue", "grey"], k=1_300_000))
+
+
+def vector(text: str) -> list[float]:
+    return [int(text) / 1024, -0.25] * 768
+
+
+class Echo(JsonServer):
+    def respond(self, call: Call) -> Json | bytes:
+        require(call.method == "POST", "No such path", 404)
+        body = call.json()
+        if "requests" in body:
+            return {"embeddings": [{"values": vector(one["content"]["parts"][0]["text"])} for one in body["requests"]]}
+
+        message = {**body["messages"][0], "role": "assistant"}
+        if call.path.endswith("/converse"):
+            require(not converse.signature_fault(call.head, call.body), "Forbidden", 403)
+            return {"output": {"message": message}, "stopReason": "end_turn"}
+        call.reply_headers["content-encoding"] = "gzip"
+        return gzip.compress(json.dumps({"choices": [{"message": message, "finish_reason": "stop"}]}).encode(), 1)
+
+
+@pytest.fixture(scope="module")
+def node() -> Iterator[Any]:
+    provider = Echo()
+    own = ProviderlessNode(
+        f'[providers.gemini]\nbase_url = "{provider.url}"\napi_key = "k"\n'
+        f'[providers.openai]\nbase_url = "{provider.url}/v1"\napi_key = "k"\n'
+        f'[providers.bedrock]\nbase_url = "{provider.url}"\nregion = "{converse.REGION}"\n'
+        f'api_key = "{converse.KEY_ID}:{converse.SECRET}:{converse.TOKEN}"\n'
+    )
+    try:
+        yield own.start()
+    finally:
+        own.stop()
+        provider.close()
+
+
+@pytest.mark.parametrize("model", ["openai/gpt-4o", "bedrock/amazon.nova-pro-v1:0"])
+def test_a_redacted_request_of_6_mb_and_its_response_arrive_intact(node, model, tmp_path):
+    (tmp_path / "pii.yaml").write_text("{kind: Guardrail, name: pii, spec: {type: pii_redact}}")
+    node.ctl("apply", "-f", str(tmp_path / "pii.yaml"))
+    headers = {"x-api-key": node.create_key(model[:6])[1], "accept-encoding": "identity"}
+
+    def echo(text: str) -> str:
+        body = json.dumps({"messages": [{"role": "user", "content": text}], "model": model}).encode()
+        response = request(node.proxy, "POST", "/v1/chat/completions", body, headers)
+        assert response.status == 200, response.body[:500]
+        return str(response.json()["choices"][0]["message"]["content"])
+
+    until(lambda: echo("ann@example.org") == "[EMAIL]", "the guardrail applies")
+    assert echo(f"ann@example.org {FILLER} b@c.de end").split(FILLER) == ["[EMAIL] ", " [EMAIL] end"]
+
+
+@pytest.mark.parametrize("count", [100, 350])
+def test_many_embeddings_keep_their_values_and_their_order_in_base64(node, count):
+    client = openai.OpenAI(base_url=f"{node.url}/v1", api_key=node.create_key(f"embeds-{count}")[1], max_retries=0)
+    texts = [str(number) for number in range(count)]
+    data = client.embeddings.create(model="gemini/gemini-embedding-001", input=texts).data
+    assert [one.index for one, text in zip(data, texts, strict=True) if one.embedding == vector(text)] == [*range(count)]
