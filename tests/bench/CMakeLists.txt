@@ -4,6 +4,8 @@ if(NOT AURORA_SANITIZE)
     aurora_binary(${name} SOURCES ${name}.cc DEPS PkgConfig::UV)
     set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)
   endforeach()
+  add_library(loop_hold MODULE loop_hold.cc)
+  set_target_properties(loop_hold PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)
 endif()
 
 if(NOT AURORA_SANITIZE)

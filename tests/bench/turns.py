@@ -150,8 +150,8 @@ class Rig:
         self.pids[name] = self.bench.spawn(name, command, self.cores).pid
         self.bench.wait_port(port, name)
 
-    def start_aurora(self):
-        bench, providers = self.bench, ""
+    def start_aurora(self, settings=""):
+        bench, providers = self.bench, settings
         self.ports["held"] = self.held.getsockname()[1]
         for way in ("gap", "burst", "brief", "tls", "held"):
             for protocol, kind in (("messages", "anthropic"), ("chat", "openai")):
