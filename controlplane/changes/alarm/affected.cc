@@ -57,6 +57,18 @@ bool HasBetterSuspect(const Inquiry& inquiry, Series& series) {
   });
 }
 
+// Whether these clients may not have used the change yet. This spares a search in the rows of a week's changes.
+bool MayBeUnused(const v1::ChangeRecord& change, const Series& series) {
+  if (series.first_success_ms >= change.at_ms()) {
+    return false;
+  }
+  if (series.counts_successes) {
+    return series.used_since_ms <= change.at_ms();
+  }
+  const int64_t last_ms = series.last_model_success_ms > 0 ? series.last_model_success_ms : series.last_success_ms;
+  return last_ms <= change.at_ms() + kAtOnceMs;
+}
+
 bool IsCutOff(const Inquiry& inquiry, Series& series) {
   const v1::ChangeRecord& change = inquiry.change;
   // This also shows that a node remembers the time before the change. After a restart, nothing has succeeded since.
@@ -141,6 +153,11 @@ bool HasGoneQuiet(const Tally& tally, int64_t now_s) {
 
 std::vector<Series*> FindCutOff(const Inquiry& inquiry, std::span<Series* const> all) {
   const v1::ChangeRecord& change = inquiry.change;
+  const auto may_be_unused = [&change](const Series* series) { return MayBeUnused(change, *series); };
+  if (!inquiry.recent && !inquiry.is_up && std::ranges::none_of(all, may_be_unused)) {
+    return {};
+  }
+
   std::vector<Series*> related;
   std::ranges::copy_if(all, std::back_inserter(related), [&change](Series* series) {
     return !IsLockedOut(series->cause) && series->SuspectIn(change).suspicion != Suspicion::kNone &&
