@@ -10,7 +10,7 @@ import shutil
 import statistics
 import time
 
-from turns import interval
+from regressions import interval
 
 STARTS = 6
 # Each returns the number of requests or events.

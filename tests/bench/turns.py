@@ -3,12 +3,12 @@
 The client, the provider and the proxy share one core. A figure is the CPU of all threads of the proxy for a turn, and a
 ratio is the median of the ratios of interleaved rounds, with its 95 % confidence interval. The part `targets` has the
 ratios that have a target, and adds rounds until their intervals are within 5 % or --minutes have passed.
-Exit 1: a median misses its target.
+Exit 1: a median misses its target; with --release, only if a figure of `targets` is worse than the release's.
 """
 
 import contextlib
+import copy
 import json
-import math
 import multiprocessing
 import os
 import re
@@ -20,6 +20,7 @@ import threading
 import time
 
 import workload
+from regressions import Regressions, interval, options_of_release
 
 PARTS = ["targets", "unseen", "sizes", "tls", "delay", "memory", "validator", "sensitive"]
 # The provider, whether the key is guarded, and the bound of CPU per turn of 400 KB, relative to nginx.
@@ -30,6 +31,7 @@ CASES = {
     "translated and guarded": ("chat", True, 1.4),
 }
 SENSITIVE = "sensitive_data"  # As "guarded", under the recommended guardrails.
+RELEASED = "released: "  # before a case, it selects the programs of --release
 KB = 1000
 INTERVAL_MAX = 0.05  # on either side of a median, relative to it
 NGINX = """
@@ -43,16 +45,6 @@ http {{
   {servers}
 }}
 """
-
-
-def interval(values):
-    """The 95 % confidence interval of the median, from the ranks alone (sign test). It takes six values to have one."""
-    count, outside, ways = len(values), 0, 1
-    while 40 * ways <= 2**count:
-        outside += 1
-        ways += math.comb(count, outside)
-    ordered = sorted(values)
-    return (ordered[outside - 1], ordered[-outside]) if outside else (0, math.inf)
 
 
 def is_precise(values):
@@ -102,7 +94,7 @@ class Rig:
 
     def __init__(self, tool, args, cores="0", load_cores="0", prefix=()):
         """`prefix`: the command that runs the data plane."""
-        self.prefix = prefix
+        self.prefix, self.released = prefix, None
         self.tool, self.bench, self.cores, self.load_cores = tool, tool.Bench(args), cores, load_cores
         self.ports, self.keys, self.pids = self.bench.ports, {}, {}
         self.held = socket.create_server(("127.0.0.1", 0), backlog=256)  # a provider that never responds
@@ -117,6 +109,8 @@ class Rig:
         return self
 
     def __exit__(self, *_):
+        if self.released:
+            self.released.__exit__()
         self.held.close()
         self.bench.stop()
         shutil.rmtree(self.bench.dir, ignore_errors=True)
@@ -170,6 +164,19 @@ class Rig:
             self.keys[guarded] = json.loads(made)["value"]
         self.await_guardrails()
 
+    def start_release(self):
+        """Adds a second gateway with the same policy in front of the same providers."""
+        other = copy.copy(self)
+        other.bench = self.tool.Bench(options_of_release(self.bench.args))
+        other.ports, other.keys, other.pids = other.bench.ports, {}, {}
+        other.ports.update(self.ports)
+        self.released = other
+        shutil.copy(f"{self.bench.dir}/cert.pem", other.bench.dir)
+        other.start_aurora()
+
+    def with_released(self, cases):
+        return [prefix + case for case in cases for prefix in (("", RELEASED) if self.released else ("",))]
+
     @staticmethod
     def model(protocol):
         return "claude-sonnet-4-5" if protocol == "messages" else "gpt-4o"
@@ -190,6 +197,8 @@ class Rig:
 
     def agent(self, case, size, way="gap", unseen=False):
         """A client and its conversation. The case "nginx" sends what "relayed" does."""
+        if case.startswith(RELEASED):
+            return self.released.agent(case.removeprefix(RELEASED), size, way, unseen)
         protocol, guarded, _ = CASES.get(case, CASES["relayed"])
         conversation = workload.Conversation(f"{protocol}-{way}/{self.model(protocol)}", size, unseen)
         if case == "nginx":
@@ -198,6 +207,8 @@ class Rig:
 
     def cpu_of(self, case, work):
         """Microseconds."""
+        if case.startswith(RELEASED):
+            return self.released.cpu_of("", work)
         pids = self.tool.children(self.pids["nginx" if case == "nginx" else "aurora"])
         before = self.tool.cpu_us(pids)
         work()
@@ -206,7 +217,7 @@ class Rig:
     @contextlib.contextmanager
     def turns(self, cases, count, size, **how):
         """Yields a function that measures the CPU per turn of nginx or of a case, over `count` turns."""
-        agents = {case: self.agent(case, size, **how) for case in ["nginx", *cases]}
+        agents = {case: self.agent(case, size, **how) for case in ["nginx", *self.with_released(cases)]}
 
         def measure(case):
             client, conversation = agents[case]
@@ -226,7 +237,10 @@ class Rig:
         for ending in ("", ".aurora"):
             with open(f"{bench.dir}/body-chat.json{ending}", "wb") as file:
                 file.write(workload.chat(f"json/{self.tool.MODEL}"))
-        yield lambda case: {"cpu": bench.wrk("nginx" if case == "nginx" else "aurora", "chat", 64, 1)["cpu_us"]}
+        if self.released:
+            bench.add_released(self.released.bench)
+        targets = {"nginx": "nginx", "relayed": "aurora", f"{RELEASED}relayed": "released"}
+        yield lambda case: {"cpu": bench.wrk(targets[case], "chat", 64, 1)["cpu_us"]}
 
     def rounds(self, rounds, turns, size, **how):
         """CPU per turn of nginx and of each case, in each round."""
@@ -238,6 +252,7 @@ class Report:
     def __init__(self, tool, args):
         self.tool, self.args, self.figures, self.missed = tool, args, {}, False
         self.rounds = 12 if args.quick else 21
+        self.regressions = Regressions(args.release)
 
     def row(self, title, name, value, bound=None, at_least=False, note=""):
         self.figures.setdefault(title, {})[name] = round(value, 3)
@@ -274,6 +289,8 @@ class Report:
         deadline = time.monotonic() + 60 * (self.args.minutes or (1 if self.args.quick else 10))
         both, table = "translated and guarded", {case: bound for case, (_, _, bound) in CASES.items()}
         with Rig(self.tool, self.args) as rig:
+            if self.args.release:
+                rig.start_release()
             groups = [
                 ("400 KB, text never seen", {both: 1.8}, rig.turns([both], 2, 400 * KB, unseen=True)),
                 ("2 MB, text never seen", {both: 2.5}, rig.turns([both], 2, 2000 * KB, unseen=True)),
@@ -284,7 +301,11 @@ class Report:
             for title, bounds, load in groups:
                 with load as measure:
                     seconds = (deadline - time.monotonic()) * len(bounds) / rows_left
-                    self.ratios(f"{title} (target)", self.until_precise(bounds, measure, seconds), bounds)
+                    results = self.until_precise(rig.with_released(bounds), measure, seconds)
+                self.ratios(f"{title} (target)", results, bounds)
+                for case in bounds if rig.released else ():
+                    ours, released = ratios_of(results, case), ratios_of(results, RELEASED + case)
+                    self.regressions.add(f"{title}: {case}", ours, released)
                 rows_left -= len(bounds)
 
     def unseen(self):
@@ -438,4 +459,4 @@ def run(tool, args):
     if args.json:
         with open(args.json, "w") as file:
             json.dump(report.figures, file, indent=1)
-    return 1 if report.missed else 0
+    return report.regressions.report() if report.regressions.ratios else int(report.missed)

@@ -1,7 +1,7 @@
 """Earlier releases: their programs, nodes that run them, and policy of every kind that the oldest knows.
 
 tests/e2e/script released.py RELEASE FILE: archives what a node of that release leaves on its disk.
-test_upgrade.py starts from these archives. Without FILE, it only builds the programs of the release.
+test_upgrade.py starts from these archives. Without FILE, it builds the release and prints its folder.
 """
 
 from __future__ import annotations
@@ -238,6 +238,6 @@ def keep(version: str, target: Path) -> None:
 
 if __name__ == "__main__":
     if len(sys.argv) == 2:
-        programs(sys.argv[1])
+        print(programs(sys.argv[1]))
     else:
         keep(sys.argv[1], Path(sys.argv[2]))
