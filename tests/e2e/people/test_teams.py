@@ -35,9 +35,13 @@ def wait_for_requests(node, path, count):
     until(lambda: ctl(node, "usage", "summary", "--user-path", path)["total"]["requests"] == count, "all is logged")
 
 
-def spend_all(node, key):
+def spend_all(node, key, path):
     """Returns the number of requests, of which the last one is rejected."""
-    return next(n for n in range(1, 500) if node.chat(key, max_tokens=5).status == 429)
+    for sent in range(1, 500):
+        if node.chat(key, max_tokens=5).status == 429:
+            return sent
+        wait_for_requests(node, path, sent)  # Until it is settled, its estimate could cause an early rejection.
+    pytest.fail("the budget rejects nothing")
 
 
 def test_a_teams_budgets_are_ordinary_budgets(node, tmp_path):
@@ -83,7 +87,7 @@ def test_the_budget_per_person_names_who_is_out_and_spares_subteams(node):
     subteam = new_key(node, "trainer", "--team", "eng/ml")
     bot = new_key(node, "ci", "--user-path", "/eng/ci")
 
-    sent = spend_all(node, laptop)
+    sent = spend_all(node, laptop, "/eng")
     assert [node.chat(key, max_tokens=5).status for key in (desktop, colleague, bot)] == [429, 200, 200]
     for key in (subteam, new_key(node, "unowned", "--team", "eng")):
         assert {node.chat(key, max_tokens=5).status for _ in range(2 * sent)} == {200}

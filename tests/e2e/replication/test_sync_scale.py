@@ -2,6 +2,7 @@
 import json, os, re, signal, threading, time
 
 from drills.kills import quantile
+import pytest
 from support.node import Node, free_address, request, until
 from cluster.test_cluster_idle import pss_mb
 from policy.test_scale import KEYS, multiply, secret_of, served
@@ -24,6 +25,7 @@ def member(name, host, seed, expect):
                 CLUSTER_SEED_NODES=f"{seed}:7946", CLUSTER_BOOTSTRAP_EXPECT=expect)
 
 
+@pytest.mark.long
 def test_a_fresh_node_has_100_000_keys_in_ten_seconds():
     hosts = [free_address(), free_address()]
     n1, n2 = member("n1", hosts[0], hosts[0], "1"), member("n2", hosts[1], hosts[0], "3")
@@ -112,7 +114,7 @@ def test_a_peer_that_reads_nothing_costs_bounded_memory_and_delays_no_revocation
         writer.start()
         begin, ms, peak = time.monotonic(), [], 0
         try:
-            while time.monotonic() - begin < seconds:
+            while time.monotonic() - begin < seconds or (len(done) <= 100 and writer.is_alive()):
                 ms.append(revoke())
                 peak = max(peak, pss_mb(pid))
         finally:
