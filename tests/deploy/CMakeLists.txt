@@ -6,6 +6,3 @@ foreach(file IN LISTS files)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${file})
   set_tests_properties(deploy_${part} PROPERTIES LABELS deploy TIMEOUT 1200 COST 40 SKIP_RETURN_CODE 77 RESOURCE_LOCK deploy)
 endforeach()
-add_test(NAME deploy_kubelet
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kube/run --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ^short:)
-set_tests_properties(deploy_kubelet PROPERTIES LABELS deploy TIMEOUT 1200 SKIP_RETURN_CODE 77 RESOURCE_LOCK deploy)

@@ -15,6 +15,10 @@ LONG_FILES = ["test_cluster_netns.py", "test_dashboard.py", "test_failover.py", 
               "test_sync.py", "test_settings.py", "test_rotation.py"]
 
 
+def pytest_configure(config):
+    config.addinivalue_line("markers", "long: too slow for CI; the soak row e2e-long runs it")
+
+
 def pytest_collection():
     gc.disable()
 

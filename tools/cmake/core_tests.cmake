@@ -1,5 +1,5 @@
-# The tests that tools/test --all runs under a sanitizer: label `core`, target `core_tests`. tools/test --soak runs all
-# tests under each sanitizer, so a test that is not selected here still runs there.
+# The tests of the soak rows asan-core and tsan-core: label `core`, target `core_tests`. The rows asan and tsan run all
+# tests, so a test that is not selected here still runs there.
 include_guard()
 
 # ASan and UBSan: the code that reads bytes from clients, providers and peers, and the pure cores.

@@ -61,6 +61,7 @@ def aider() -> str:
 
 
 @pytest.mark.parametrize("maker", MAKERS)
+@pytest.mark.long
 def test_aider_edits_a_file_until_its_tests_pass(place: tuple[LoopbackNode, str], aider: str, maker: str) -> None:
     """The tests want 1, then 2, then 3 in the file."""
     node, key = place

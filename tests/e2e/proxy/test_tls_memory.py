@@ -12,6 +12,7 @@ from support.tls_streams import CHAT, MESSAGES, MIB, OPENING, REJECTIONS, delta,
 STREAM_BYTES_MAX = 64_000
 
 
+@pytest.mark.long
 def test_a_running_stream_keeps_at_most_64_kb_whatever_has_passed_through() -> None:
     count = 60
     with tls_node(512 * MIB) as node:
