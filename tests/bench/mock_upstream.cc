@@ -180,6 +180,13 @@ void Answer(Connection* c, bool stream) {
   }
 }
 
+void SendModels(Connection* c) {
+  const std::string list =
+      R"({"object":"list","data":[{"id":"gpt-4o-mini","object":"model"},{"id":"claude-sonnet-4-5","object":"model"}]})";
+  Send(c, "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: " + std::to_string(list.size()) +
+              "\r\n\r\n" + list);
+}
+
 size_t ContentLength(const std::string& head) {
   const char* at = ::strcasestr(head.c_str(), "\ncontent-length:");
   return at == nullptr ? 0 : std::strtoul(at + 16, nullptr, 10);
@@ -206,8 +213,15 @@ void Process(Connection* c) {
     c->turn = line.find(" /turn/") == std::string_view::npos     ? nullptr
               : line.find("/messages ") == std::string_view::npos ? &g_settings.chat_turn
                                                                   : &g_settings.messages_turn;
+    // Other gateways move the flag of a turn, and ask for the models.
+    const bool moved = !stream && c->turn != nullptr && body.find("\"stream\":") != std::string_view::npos;
+    const bool lists_models = line.starts_with("GET ") && line.find("/models") != std::string_view::npos;
     c->input.erase(0, head + length);
-    Answer(c, stream);
+    if (lists_models) {
+      SendModels(c);
+    } else {
+      Answer(c, stream || moved);
+    }
   }
 }
 

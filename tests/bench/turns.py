@@ -92,9 +92,9 @@ class Client:
 class Rig:
     """Mock providers, nginx, and a data plane with one loop and two keys that have limits and a budget."""
 
-    def __init__(self, tool, args, cores="0", load_cores="0", prefix=()):
+    def __init__(self, tool, args, cores="0", load_cores="0", prefix=(), nginx=True):
         """`prefix`: the command that runs the data plane."""
-        self.prefix, self.released = prefix, None
+        self.prefix, self.nginx, self.released = prefix, nginx, None
         self.tool, self.bench, self.cores, self.load_cores = tool, tool.Bench(args), cores, load_cores
         self.ports, self.keys, self.pids = self.bench.ports, {}, {}
         self.held = socket.create_server(("127.0.0.1", 0), backlog=256)  # a provider that never responds
@@ -126,6 +126,9 @@ class Rig:
         certificate = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem"
         names = "-subj /CN=mock -addext subjectAltName=IP:127.0.0.1"
         subprocess.run(f"openssl {certificate} {names}".split(), cwd=bench.dir, check=True, capture_output=True)
+        if not self.nginx:
+            self.ports["tls"] = self.tool.free_port()
+            return
         self.start_nginx("front", [("tls", "ssl", "http", "gap")])  # the provider's side of TLS
         self.start_nginx("nginx", [(f"nginx {to}", "", "https" if to == "tls" else "http", to) for to in self.ports])
 
