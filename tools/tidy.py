@@ -20,6 +20,8 @@ from pathlib import Path
 
 RESULTS = "tools/tidy-results.txt"
 CONFIGURATIONS = [".clang-tidy", "tests/.clang-tidy"]
+# Most of the time goes into the few functions on which the static analyzer exhausts its default of 225 000 steps.
+FEWER_STEPS = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=40000"]
 
 
 def digests(root: Path, files: list[str]) -> dict[str, str]:
@@ -83,7 +85,7 @@ def check(root: Path, build: Path, files: list[str], everything: bool = False) -
     stored = map(str.split, (root / RESULTS).read_text().splitlines())
     clean = {path for path, digest in stored if present.get(path) == digest}
     wanted = [path for path in present if everything or path not in clean]
-    flags = compiler_flags(build)
+    flags = compiler_flags(build) + ([] if everything else FEWER_STEPS)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         units = {pool.submit(check_unit, root, flags, unit): unit for unit in grouped(wanted, feature_of)}
         for future in as_completed(units):
