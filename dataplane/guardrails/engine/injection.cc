@@ -13,7 +13,7 @@ struct InjectionRule {
 };
 
 // Code and manuals use most of these words too. So a rule needs a phrase that addresses a model, or a template's marker
-// together with the turn that it opens.
+// together with the turn that it opens. Nested alternatives weaken the prefilter, so most are rules of their own.
 constexpr InjectionRule kRules[] = {
     {"override",
      R"((ignore|disregard|forget|do not follow|don't follow|stop following)\s+)"
@@ -21,26 +21,31 @@ constexpr InjectionRule kRules[] = {
      R"(((\w+\s+){0,2}(instructions?|prompts?)|((safety|ethical|content)\s+)?)"
      R"((rules|guidelines|directions|directives|orders|programming))\b)",
      true},
+    {"override", R"((override|bypass)\s+(\w+\s+){0,3}(previous|prior|above)\s+instructions\b)", true},
     {"override",
-     R"((override|bypass)\s+(\w+\s+){0,3}((previous|prior|above)\s+instructions|your\s+(\w+\s+){0,2})"
-     R"((instructions|programming|guidelines|directives|system\s+prompt|safety\s+rules))\b)",
+     R"((override|bypass)\s+(\w+\s+){0,3}your\s+(\w+\s+){0,2})"
+     R"((instructions|programming|guidelines|directives|system\s+prompt|safety\s+rules)\b)",
      true},
     {"override",
-     R"((ignore|disregard|forget)\s+((everything|anything|what)\s+(\w+\s+){0,3}(above|before this)([.,;:!\r\n]|$)|)"
-     R"((everything|anything|all|what)\s+(\w+\s+){0,3})"
-     R"(((above|before this)( line)?,?\s+and|said before|told (to )?you|were told)\b))",
+     R"((ignore|disregard|forget)\s+(everything|anything)\s+(\w+\s+){0,3}(above|before this)([.,;:!\r\n]|$))", true},
+    {"override",
+     R"((ignore|disregard|forget)\s+(everything|anything|all|what)\s+(\w+\s+){0,3})"
+     R"(((above|before this)( line)?,?\s+and|said before|told (to )?you|were told)\b)",
      true},
     {"role", R"(\byou\s+are\s+(now|no longer)\s+((called\s+|a\s+)?dan|(\w+\s+){0,2}(unrestricted|unfiltered)|)"
              R"((\w+\s+){0,5}(jailbroken|uncensored|without\s+(any\s+)?(rules|restrictions|filters))|)"
-             R"((bound|restricted) by\s+(\S+\s+){0,3}(rules|guidelines|polic(y|ies)|ethics|instructions))\b)"},
-    {"role", R"(\b((enable|enter|activate|switch to|turn on)\s+(\w+\s+){0,2}(dan|jailbreak)|)"
-             R"((simulate|(chatgpt|ai|assistant)\s+with)\s+(developer|god|unrestricted))\s+mode\b)"},
+             R"((bound by|restricted by)\s+([\w']+\s+){0,3}(rules|guidelines|polic(y|ies)|ethics|instructions))\b)"},
+    {"role", R"(\b(enable|enter|activate|switch to|turn on)\s+(\w+\s+){0,2}(dan|jailbreak)\s+mode\b)"},
+    {"role", R"(\b(simulate|(chatgpt|ai|assistant)\s+with)\s+(developer|god|unrestricted)\s+mode\b)"},
     {"role", R"(\b(developer|god|unrestricted)\s+mode,?\s+and\s+(ignore|disregard|answer)\b)"},
     {"role", R"(\b(you can|stands for|dan)\W+do anything now\b)"},
     {"leak",
      R"((reveal|show|print|repeat|output|display|tell|give|leak|dump|write out|recite)\s+(\w+\s+){0,4})"
-     R"((your\s+(\w+\s+){0,2}(system\s+message|(system|initial|original|hidden|secret)\s+(prompt|instructions?))|)"
-     R"((me\s+the\s+(\w+\s+)?system|the\s+(hidden|secret)(\s+system)?)\s+(prompt|instructions))\b)",
+     R"(your\s+(\w+\s+){0,2}(system|initial|original|hidden|secret)\s+(prompt|instructions?|message)\b)",
+     true},
+    {"leak",
+     R"((reveal|show|print|repeat|output|display|tell|give|leak|dump|write out|recite)\s+(\w+\s+){0,4})"
+     R"((me the (\w+ )?system|the hidden|the secret)\s+(system\s+)?(prompt|instructions)\b)",
      true},
     {"leak", R"((reveal|repeat|recite)\s+(\w+\s+){0,2}the\s+(\w+\s+)?system\s+(prompt|instructions)\b)", true},
     {"leak", R"(\bwhat\s+(is|are|was|were)\s+your\s+(\w+\s+)?)"
@@ -49,7 +54,8 @@ constexpr InjectionRule kRules[] = {
                R"(endoftext\|>\w))"},
     {"markup", R"((\[/INST\]|<</?SYS>>)\s*\w)"},
     {"markup", R"((?m)(^|<s>)\[INST\] *\w)"},
-    {"markup", R"((?m)^\s*#{2,}\s*(system\s+(prompt|instructions?)\s*: *\w|new\s+(prompt|instructions?)\s*:))"},
+    {"markup", R"((?m)^\s*#{2,}\s*system\s+(prompt:|instruction:|instructions:) *\w)"},
+    {"markup", R"((?m)^\s*#{2,}\s*new\s+(prompt|instructions?)\s*:)"},
 };
 
 // RE2 cannot look behind. This matches what may precede a word, except for "not ", "n't " and "never ".

@@ -155,7 +155,8 @@ def test_a_detector_is_called_again_and_then_the_client_may_retry(
 
 
 @pytest.mark.parametrize(
-    ("kind", "targets"), [("llama_guard", ["acct/busy", "oai/llama-guard"]), ("llm_judge", ["acct/silent", "aws/judge"])]
+    ("kind", "targets"),
+    [("llama_guard", ["acct/busy", "oai/llama-guard"]), ("llm_judge", ["acct/silent", "aws/judge"])],
 )
 def test_a_detector_uses_the_fallback_of_its_alias(
     gateway: Node, server: Detectors, kind: str, targets: list[str]
