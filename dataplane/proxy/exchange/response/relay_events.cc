@@ -63,8 +63,16 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
     raw.remove_prefix(llm::kByteOrderMark.size());  // SDKs would lose the event, as would any client after a keep-alive
   }
   const llm::SseEvent event = steps::ParseFields(raw, *context_.arena);
-  const llm::EventFacts facts = llm::ReadFacts(event);
-  Note(facts);
+  if (deltas_ == nullptr) [[unlikely]] {
+    deltas_ = std::make_unique<llm::RepeatedDeltas>();
+  }
+  llm::EventFacts facts{.quarters = deltas_->QuartersOf(raw)};
+  if (facts.quarters == 0) {
+    facts = llm::ReadFacts(event);
+    Note(facts);
+    deltas_->Learn(raw, event.data, facts);
+  }
+
   unreported_ += static_cast<uint32_t>(facts.quarters);
   streamed_ += static_cast<uint32_t>(facts.quarters);
   if (facts.has_usage) {
@@ -171,6 +179,7 @@ ResponseRelay::Result ResponseRelay::HoldPart(std::string_view part, Outbox& out
 }
 
 void ResponseRelay::ReadLongEvent(std::string_view part, bool last) {
+  deltas_.reset();
   reading_ = last ? Reading::kEvents : Reading::kLongEvent;
   held().long_event.Add(part);
   meter_.ReadPart(part, carry_, *context_.buffers, tokens_);

@@ -116,7 +116,7 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   translation_ = source.translation;
   model_ = source.model;
   idle_ = source.idle == nullptr ? &provider_->timeouts.idle : source.idle;
-  content_length_ = head.content_length;
+  content_length_ = static_cast<uint32_t>(std::min<uint64_t>(head.content_length, UINT32_MAX));
   status_ = static_cast<uint16_t>(head.status);
   until_close_ = head.body == http::Head::Body::kUntilClose;
   deadline_ = context_.now + provider_->timeouts.first_byte;

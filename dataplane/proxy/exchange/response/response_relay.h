@@ -17,6 +17,7 @@
 
 #include "dataplane/http/payload/completion.h"
 #include "dataplane/http/payload/echoes.h"
+#include "dataplane/http/payload/repeated_deltas.h"
 #include "dataplane/http/payload/skeleton.h"
 #include "dataplane/http/payload/sse.h"
 #include "dataplane/http/payload/token_estimate.h"
@@ -190,15 +191,16 @@ class ResponseRelay {
   const ModelName* model_ = nullptr;
   const Duration* idle_ = nullptr;
   Instant deadline_;
-  uint64_t content_length_ = 0;
   uint32_t unreported_ = 0;  // quarters of a token that have passed since the provider last reported any
   uint32_t streamed_ = 0;    // the same of all events
   int64_t first_byte_us_ = 0;
   model::TokenCounts tokens_;
   memory::BodyBuffer carry_;  // the start of an event, or the meter's
   std::unique_ptr<Held> held_;
+  std::unique_ptr<llm::RepeatedDeltas> deltas_;
   ResponseFilters filters_;
   std::unique_ptr<CacheFill> fill_;
+  uint32_t content_length_ = 0;  // It saturates, because no longer body is held or arrives in one read.
   llm::SseSplitter splitter_;
   llm::JsonBalance balance_;
   llm::UsageMeter meter_;

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "dataplane/http/payload/completion.h"
+#include "dataplane/http/payload/repeated_deltas.h"
 #include "dataplane/http/payload/skeleton.h"
 #include "tests/support/test.h"
 
@@ -97,6 +98,29 @@ TEST_CASE("a skeleton drops deep numbers, and notices a comment between them") {
     skeleton.Add(std::string_view(json).substr(at, piece));
   }
   CHECK(skeleton.text() == R"({"data":[{"v":[]}],"model":"m"})");
+}
+
+TEST_CASE("an event is skipped only if it continues the single text of the one before it") {
+  RepeatedDeltas deltas;
+  const auto skips = [&deltas](const std::string& delta, const std::string& rest = "") {
+    const std::string event = R"(data: {"choices":[{"delta":{)" + delta + "}" + rest + "}]}\n\n";
+    std::string scratch = event;
+    const SseEvent parsed = ParseSseEvent(event, scratch.data());
+    if (const uint64_t quarters = deltas.QuartersOf(event); quarters > 0) {
+      CHECK(quarters == ReadFacts(parsed).quarters);
+      return true;
+    }
+    deltas.Learn(event, parsed.data, ReadFacts(parsed));
+    return false;
+  };
+  CHECK_FALSE(skips(R"("content":"first")"));
+  CHECK(skips(R"("content":"a")"));
+  CHECK(skips(R"("content":"\"finish_reason\":\"stop\" \u4e2d")"));
+
+  const std::string rest = GENERATE(R"(,"finish_reason":"stop")", R"(,"usage":{})", R"(,"text":"second")");
+  CHECK_FALSE(skips(R"("content":"b")", rest));
+  CHECK_FALSE(skips(R"("content":"c")", rest));
+  CHECK_FALSE(skips(R"("content":"d")"));
 }
 
 }  // namespace aurora::llm
