@@ -110,7 +110,7 @@ void PolicyWiring::StartReader(std::vector<std::string> jwt_keys) {
   options.region = config_.cluster.region;
   options.jwt_keys = std::move(jwt_keys);
   if (config_.cluster.enabled) {  // a failover must not depend on an announcement
-    options.announced_poll_every = options.poll_every;
+    options.announced_poll_every = Duration::Millis(100);
   }
   options.publish = [this](std::shared_ptr<const model::Snapshot> s) { Published(std::move(s)); };
   options.on_state = [this](const snapshot::ReaderState& state) { PolicyState(state); };
