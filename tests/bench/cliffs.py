@@ -102,7 +102,7 @@ def screenshots(model: str, text: bytes, scale: int) -> bytes:
     images = [base64.b64encode(b"\x89PNG\r\n\x1a\n" + rng.randbytes(375_000)).decode() for _ in range(4 * scale)]
     blocks = [{"type": "image", "source": {"type": "base64", "media_type": "image/png", "data": d}} for d in images]
     messages = [{"role": "user", "content": [{"type": "text", "text": text.decode()}, block]} for block in blocks]
-    return json.dumps({"model": model, "stream": True, "max_tokens": 100, "messages": messages}).encode()
+    return str(workload.encode({"model": model, "stream": True, "max_tokens": 100, "messages": messages})).encode()
 
 
 @dataclasses.dataclass

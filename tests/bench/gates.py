@@ -3,7 +3,7 @@
 Counts, not times, so a loaded machine gives the same answer. Uses the set-up of tools/bench.
   python3 tests/bench/gates.py --bin BUILD/bin instructions|syscalls|translation|turn
 `translation`: user instructions of a request with its response, and of an event, for each pair of protocols.
-`turn`: user instructions of all threads for a guarded and translated turn of 400 KB (turns.py).
+`turn`: user instructions of the loop and its jobs for a guarded and translated turn of 400 KB (turns.py).
 Exit 0 within the bound, 1 above it, 77 where the tool is refused here (CTest shows that as skipped).
 """
 import argparse
@@ -133,7 +133,7 @@ def turn(bench_module, args):
     if not shutil.which("valgrind") or not shutil.which("nginx"):
         return skip("valgrind or nginx is not installed (tools/install-deps test)")
     turns, count, within = bench_module.turns, 10, True
-    valgrind = ["valgrind", "--tool=callgrind", "--callgrind-out-file=turn", "--vgdb-prefix=./vgdb"]
+    valgrind = ["valgrind", "--tool=callgrind", "--separate-threads=yes", "--callgrind-out-file=turn", "--vgdb-prefix=./vgdb"]
     with turns.Rig(bench_module, args, cores="0,1", prefix=valgrind) as rig:
         for dump, (unseen, bound) in enumerate(TURN_INSTRUCTIONS_MAX.items(), 1):
             client, conversation = rig.agent("translated and guarded", 400 * turns.KB, "burst", unseen)
@@ -142,7 +142,10 @@ def turn(bench_module, args):
                     client.turn(conversation.next())
                 subprocess.run(["vgdb", f"--vgdb-prefix={rig.bench.dir}/vgdb", f"--pid={rig.pids['aurora']}", command],
                                check=True, capture_output=True)
-            value = dumped_total(f"{rig.bench.dir}/turn.{dump}") / count
+            # The other threads work by the clock, so they would count more on a busy host.
+            threads = [path for path in glob.glob(f"{rig.bench.dir}/turn.{dump}-*") if b"SideThread" in open(path, "rb").read()]
+            assert len(threads) >= 2, f"the loop and the threads of its jobs were not found: {threads}"
+            value = sum(map(dumped_total, threads)) / count
             print(f"user instructions per turn, {'text never seen' if unseen else 'continuing'}: {value:.0f} (bound {bound})")
             within = within and value <= bound
     return 0 if within else 1
