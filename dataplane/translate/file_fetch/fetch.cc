@@ -95,7 +95,7 @@ Fetch::Fetch(dialect::Files& files, const Rules& rules) : files_(files), rules_(
 }
 
 // Writes the next request for the file. False: its address is malformed.
-bool Fetch::Prepare(Task& task) {
+bool Fetch::PrepareCall(Task& task) {
   const absl::StatusOr<http::Url> url = http::ParseBaseUrl(OriginOf(task.address));
   if (!url.ok()) {
     files_[task.file].problem = Problem(files_[task.file], "the URL is not http or https");
@@ -119,7 +119,7 @@ bool Fetch::Next(steps::Call& call) {
     const size_t id = waiting_.back();
     waiting_.pop_back();
     Task& task = tasks_[id];
-    if (Prepare(task)) {
+    if (PrepareCall(task)) {
       call = {.server = &task.server,
               .request = task.request,
               .answer_bytes_max = static_cast<size_t>(std::min<uint64_t>(kFileBytesMax, rules_.bytes_max)),

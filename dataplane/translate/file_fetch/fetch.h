@@ -48,7 +48,7 @@ class Fetch final : public steps::Calls {
     std::string request;
   };
 
-  bool Prepare(Task& task);
+  bool PrepareCall(Task& task);
   void Redirect(size_t id, std::string_view location);
   void Keep(dialect::File& file, std::string_view type, std::string_view body);
 
