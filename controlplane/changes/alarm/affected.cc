@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 
 #include "controlplane/changes/undo/restore.h"
 #include "shared/schema/kinds.h"
@@ -97,7 +98,7 @@ bool IsCutOff(const Inquiry& inquiry, Series& series) {
   return false;
 }
 
-// One client that has worked with the change, and now fails in the same way as the others, clears it for all.
+// One client that has worked with the change, and now fails in the same way as the others, clears its row for all.
 bool Clears(const Inquiry& inquiry, Series& series) {
   const v1::ChangeRecord& change = inquiry.change;
   if (IsThrottled(change, series)) {
@@ -163,11 +164,17 @@ std::vector<Series*> FindCutOff(const Inquiry& inquiry, std::span<Series* const>
     return !IsLockedOut(series->cause) && series->SuspectIn(change).suspicion != Suspicion::kNone &&
            IsDirectSuspect(SuspectRow(change, *series), series->cause);
   });
-  if (std::ranges::any_of(related, [&inquiry](Series* series) { return Clears(inquiry, *series); })) {
-    return {};
-  }
 
-  std::erase_if(related, [&inquiry](Series* series) { return !IsCutOff(inquiry, *series); });
+  std::set<int> cleared_rows;
+  for (Series* const series : related) {
+    if (Clears(inquiry, *series)) {
+      cleared_rows.insert(series->SuspectIn(change).row);
+    }
+  }
+  std::erase_if(related, [&](Series* series) {
+    return cleared_rows.contains(series->SuspectIn(change).row) || !IsCutOff(inquiry, *series);
+  });
+
   const Tally tally = TallyOf(related, {.begun_from_ms = change.at_ms()});
   if (tally.failures == 0 || HasGoneQuiet(tally, inquiry.now_s)) {
     return {};

@@ -23,6 +23,7 @@ constexpr int64_t kSourceSeconds = 120;
 constexpr int64_t kAlarmsValidMs = 30'000;  // on a leaf that has lost its hubs
 constexpr size_t kRelayedBytesMax = 500'000;
 constexpr size_t kSuspectChangesMax = 200;
+constexpr int kLockedOutKeysMax = 10;                       // more of them are an emergency, intended or not
 constexpr int64_t kSuspectMsMax = int64_t{7} * 86'400'000;  // of a change that no request has used
 
 struct RecentChanges {
@@ -216,7 +217,8 @@ void FailureWatch::Evaluate() {
     shown.push_back(ShowAlarm(alarm, now_ms));
     if (std::ranges::count(raised_, alarm.id, &changes::Alarm::id) == 0) {
       log::Warn("requests fail", {{"entity", shown.back().entity()}, {"change", shown.back().change_id()}});
-      const bool may_be_intended = changes::WithdrawsAccess(alarm) && changes::IsLockedOut(alarm.cause);
+      const bool may_be_intended = changes::WithdrawsAccess(alarm) && changes::IsLockedOut(alarm.cause) &&
+                                   alarm.change->rows_size() <= kLockedOutKeysMax;
       deps_.store->AppendEvent(may_be_intended ? "warning" : "critical", "requests_failing", shown.back().message());
     }
   }

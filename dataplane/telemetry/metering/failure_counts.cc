@@ -113,7 +113,9 @@ inline void FailureCounts::AddSuccess(const model::UsageRecord& record, Second& 
   const uint64_t route = HashOfRoute(record);
   const uint64_t named_route = route ^ (record.requested_model.view().size() << 56U);
   if (named_route != key.route) [[unlikely]] {
-    if (key.model != 0) {
+    // Many keys with many models must not make the node forget everything.
+    const bool has_room = last_success_us_.size() < kSuccessesMax / 2 || last_success_us_.contains(key.model);
+    if (key.model != 0 && has_room) {
       last_success_us_[key.model] = key.last_us;
     }
     key.route = named_route;
