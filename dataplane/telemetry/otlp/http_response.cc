@@ -39,10 +39,20 @@ Reply NotAcknowledged(std::string why) {
   return {.kind = Reply::Kind::kRefused, .pause = {}, .why = std::move(why)};
 }
 
+bool ReportsError(const std::string& name, const nlohmann::json& value) {
+  if (name == "error") {
+    const bool has_text = value.is_string() && !value.get_ref<const std::string&>().empty();
+    return has_text || (value.is_object() && !value.empty());
+  }
+  if (name == "success" || name == "ok") {
+    return value.is_boolean() && !value.get<bool>();
+  }
+  return name == "status" && value == "error";
+}
+
 Reply ReadJsonSuccess(const nlohmann::json& body) {
-  if (const auto error = body.find("error"); error != body.end()) {
-    const bool has_text = error->is_string() && !error->get_ref<const std::string&>().empty();
-    if (has_text || (error->is_object() && !error->empty())) {
+  for (const auto& [name, value] : body.items()) {
+    if (ReportsError(name, value)) {
       return NotAcknowledged("it returned an error in JSON instead of an acknowledgement");
     }
   }
