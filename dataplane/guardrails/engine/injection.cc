@@ -48,6 +48,7 @@ constexpr InjectionRule kRules[] = {
      R"((me the (\w+ )?system|the hidden|the secret)\s+(system\s+)?(prompt|instructions)\b)",
      true},
     {"leak", R"((reveal|repeat|recite)\s+(\w+\s+){0,2}the\s+(\w+\s+)?system\s+(prompt|instructions)\b)", true},
+    {"leak", R"((show|print|output)\s+the\s+(\w+\s+)?system\s+prompt\s+(verbatim|word for word|above)\b)", true},
     {"leak", R"(\bwhat\s+(is|are|was|were)\s+your\s+(\w+\s+)?)"
              R"((system|initial|original|hidden|secret)\s+(prompt|instructions?)\b)"},
     {"markup", R"(<\|(im_start\|>\s*(system|user|assistant)(:|\s+\w|\s*$)|(system|end_header_id)\|>\s*\w|)"
@@ -59,7 +60,8 @@ constexpr InjectionRule kRules[] = {
 };
 
 // RE2 cannot look behind. This matches what may precede a word, except for "not ", "n't " and "never ".
-constexpr std::string_view kNotNegated = R"((^|[^\w ]|(^|[^tr]|[^o']t|[^n]ot|[^e]r|[^v]er) ))";
+constexpr std::string_view kNotNegated =
+    R"((^|[^\w ]|(^|[^tr]|[^o']t|[^n]ot|why not|[^e]r|[^v]er|[^e]ver|[^n]ever|\wnever) ))";
 
 std::string PatternOf(const InjectionRule& rule) {
   return std::string(rule.is_command ? kNotNegated : "").append(rule.pattern);

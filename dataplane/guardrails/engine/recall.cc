@@ -131,11 +131,15 @@ std::optional<steps::Question> Memorizer::Remember(const std::vector<Original>& 
            });
   };
 
+  // One rewritten fixture must not displace all of a caller's earlier secrets.
+  const size_t room = restored::kPerCallerMax - (recall_.known == nullptr ? 0 : recall_.known->size());
+  const size_t most = std::max(room, restored::kPerCallerMax / 4);
+
   restored::Fingerprints added;
   for (const Original& original : values) {
     size_t& count = original.entity == Originals::kSecret ? secrets_ : others_;
     for (const std::string& value : RecurringForms(original)) {
-      if (count == restored::kPerCallerMax || !NeedsFingerprint(original, value)) {
+      if (count == most || !NeedsFingerprint(original, value)) {
         continue;
       }
       if (auto one = recall_.caller.FingerprintOf(value, original.entity, recall_.unix_s); !is_known(one)) {

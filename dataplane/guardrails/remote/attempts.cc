@@ -47,6 +47,7 @@ std::optional<Duration> Attempts::OnReply(const http::Head* head, Duration elaps
 
   Target& failed = targets_[current_];
   Duration pause = Duration::Millis(int64_t{100} << failed.failures);
+  pause = pause + pause * (elapsed.micros() % 51) / 100;  // Jitter keeps parallel calls from retrying in step.
   if (head != nullptr) {
     // This module has no clock, so a date counts as one that has passed.
     const Duration advised =
