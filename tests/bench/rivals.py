@@ -26,6 +26,7 @@ MASTER_KEY = "sk-bench-0123456789abcdef0123456789abcdef"
 SMALL, RELAYED, TRANSLATED = "1 KB request", "turn of 400 KB, relayed", "turn of 400 KB, translated"
 MODELS = {SMALL: "gpt-4o-mini", RELAYED: "claude-sonnet-4-5", TRANSLATED: "gpt-4o"}
 AIM = 0.2
+ROUND_SECONDS = 1.5
 WORK = {
     "Aurora": "checks a key, a rate limit and a budget, routes, prices the usage, and stores it in SQLite",
     "SMG": "checks one shared key, routes, and updates its metrics; it stores no usage, and is not set up to translate",
@@ -146,13 +147,14 @@ def measure(rig: Any, gateways: dict[str, Gateway], load: str, rounds: int) -> d
 
     def one_round(name: str) -> dict[str, float]:
         route = routes[name]
-        bodies = [sources[name]() for _ in range(200 if load == SMALL else 5)]
         connection = http.client.HTTPConnection("127.0.0.1", route.port, timeout=120)
         pids = rig.tool.children(route.pid)
         before = rig.tool.cpu_us(pids)
-        times = [send(connection, route, load, body) for body in bodies]
+        times, end = [], time.monotonic() + ROUND_SECONDS
+        while time.monotonic() < end:
+            times.append(send(connection, route, load, sources[name]()))
         time.sleep(0.3)  # Usage is priced and stored after the response, and that counts too.
-        cpu_ms = (rig.tool.cpu_us(pids) - before) / len(bodies) / 1000
+        cpu_ms = (rig.tool.cpu_us(pids) - before) / len(times) / 1000
         connection.close()
         return {"cpu": cpu_ms, "latency": statistics.median(times)}
 
@@ -184,7 +186,7 @@ def run(tool: Any, args: argparse.Namespace) -> int:
         direct = {SMALL: Route(rig.pids["json"], rig.ports["json"], MODELS[SMALL]), RELAYED: turn, TRANSLATED: turn}
         gateways = {"Aurora": routes_of_aurora(rig), "SMG": start_smg(rig, venv), "LiteLLM": start_litellm(rig, venv)}
         for load in MODELS:
-            print_load(tool, load, measure(rig, gateways | {"direct": direct}, load, 2 if args.quick else 7))
+            print_load(tool, load, measure(rig, gateways | {"direct": direct}, load, 2 if args.quick else 5))
 
         print("\nresident memory after the turns, and the work for each request")
         sidecar = [p.pid for p in rig.bench.processes if any("aurora-controlplane" in word for word in p.args)]
