@@ -164,6 +164,8 @@ guard::Type ConvertConfig(const aurora::v1::GuardrailSpec& proto, guard::Guardra
 }
 
 uint64_t IdentityOf(aurora::v1::GuardrailSpec spec) {
+  spec.clear_created_at();
+  spec.clear_updated_at();
   spec.clear_direction();
   spec.clear_enabled();
   spec.clear_on_error();
