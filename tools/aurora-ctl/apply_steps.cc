@@ -65,6 +65,15 @@ std::string ClaimOf(const v1::ApplyDocument& document) {
   return absl::AsciiStrToLower(path);
 }
 
+// Traffic continues between the steps. A workflow fails without its guardrails, and a key must not work before the
+// rules of its path do. A team may limit only a key that exists, so such limits keep their place among the keys.
+int PhaseOf(const v1::ApplyDocument& document) {
+  if (document.kind() == schema::kAuthKey || document.name().starts_with("key:")) {
+    return 2;
+  }
+  return document.kind() == schema::kWorkflow ? 1 : 0;
+}
+
 bool Differs(const v1::AppliedDocument& document) {
   return document.result() != "unchanged";
 }
@@ -190,6 +199,7 @@ void ApplySteps::TakeResults(const Indexes& step, const v1::ApplyResponse& respo
 }
 
 grpc::Status ApplySteps::SendInSteps() {
+  std::ranges::stable_sort(differing_, {}, [this](int index) { return PhaseOf(whole_.documents(index)); });
   ProgressLine progress(session_, whole_.dry_run() ? "Compared" : "Applied", differing_.size());
   for (const Indexes& step : Split(differing_)) {
     const std::string previous_change = session_.client->change_id();

@@ -59,19 +59,20 @@ def test_an_invalid_last_document_changes_nothing(shared, tmp_path, last, messag
 
 
 def test_an_interrupted_apply_is_repeated_and_its_export_applies(shared, tmp_path):
-    path = write(tmp_path / "policy.json", map(key, range(KEYS)))
+    budget = {"kind": "Budget", "name": "path:/t0@month", "spec": {"limit_usd": 1}}
+    path = write(tmp_path / "policy.json", [*map(key, range(KEYS)), budget])
     screen, terminal = pty.openpty()
     with subprocess.Popen(command(shared, "apply", "-f", path), stdout=subprocess.DEVNULL, stderr=terminal) as first:
         os.close(terminal)
         shown = b""
-        while f"Applied 500 of {KEYS} documents".encode() not in shown:
+        while f"Applied 500 of {KEYS + 1} documents".encode() not in shown:
             shown += os.read(screen, 4096)
         first.kill()
     os.close(screen)
 
     rows = json.loads(ctl(shared, "apply", "-f", path, "-o", "json").stdout)["applied"]
-    assert [row["name"] for row in rows] == [f"k{number}" for number in range(KEYS)]
-    assert rows[0]["result"] == "unchanged"
+    assert [row["name"] for row in rows[:-1]] == [f"k{number}" for number in range(KEYS)]
+    assert rows[0]["result"] == rows[-1]["result"] == "unchanged", "the budget is written before its keys"
     assert shared.models(secret(KEYS - 1)).status == 200
 
     exported = tmp_path / "export.yaml"

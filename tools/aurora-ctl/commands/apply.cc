@@ -291,7 +291,8 @@ int ApplyLarge(Session& session, const Source& source, const v1::ApplyRequest& r
     return FailCall(session, source, sent);
   }
   if (!steps.changes().empty()) {
-    session.Fail(kOk, "written in steps, as the changes " + absl::StrJoin(steps.changes(), " "));
+    session.Fail(kOk, "written in steps, as the changes " + absl::StrJoin(steps.changes(), " ") +
+                          "; aurora-ctl status has the warnings about new entities");
   }
   if (!sent.ok()) {
     session.Fail(kOk, "the next step failed; repeat the command to apply the rest");
