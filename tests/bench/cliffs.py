@@ -1,7 +1,7 @@
 """tools/bench --cliffs: large requests and responses, at their usual size and at ten times it.
 
-The gateway is set up as a company has it: tracing, export of usage, the recommended guardrails, a file that another team
-has stored, and 10 000 keys. Two more gateways lack only tracing and export, or only the file. With --against, a fourth
+The gateway is set up as a company has it: tracing, export of usage, the recommended guardrails, a file of another
+team, and 10 000 keys. Two more gateways lack only tracing and export, or only the file. With --against, a fourth
 runs another data plane. CPU is that of all threads, and a ratio is the median of the ratios of interleaved rounds.
 "Held" is the most CPU that the loop used between two looks at its sockets (loop_hold.cc), as a median over requests.
 Exit 1: a target is missed.
@@ -89,7 +89,9 @@ class Provider(http.server.BaseHTTPRequestHandler):
 
 
 def texts(model: str, encoding: str, scale: int) -> bytes:
-    return json.dumps({"model": model, "encoding_format": encoding, "input": ["a text to embed"] * 100 * scale}).encode()
+    return json.dumps(
+        {"model": model, "encoding_format": encoding, "input": ["a text to embed"] * 100 * scale}
+    ).encode()
 
 
 def conversation(scale: int) -> bytes:
@@ -217,7 +219,9 @@ def measure(report: turns.Report, gateways: dict[str, Company], name: str) -> No
         ours, theirs = cpu["aurora", scale][1:], cpu[base][1:]
         ratios = [a / b for a, b in zip(ours, theirs, strict=True)]
         low, high = turns.interval(ratios)
-        note = f"95 %: {low:.2f} to {high:.2f}; {statistics.median(ours):.1f} ms against {statistics.median(theirs):.1f}"
+        note = (
+            f"95 %: {low:.2f} to {high:.2f}; {statistics.median(ours):.1f} ms against {statistics.median(theirs):.1f}"
+        )
         missed = report.missed
         report.row(title, row, statistics.median(ratios), bound, note=note)
         report.missed = missed or (bound is not None and low > bound)  # A miss within the noise does not fail the run.
@@ -239,7 +243,11 @@ def run(tool: Any, args: argparse.Namespace) -> int | str:
     if not shutil.which("nginx"):
         return "bench: nginx is missing; run tools/install-deps test"
     names = args.cliffs or list(LOADS)
-    variants = ["aurora", *(key for name in names for key in LOADS[name].relative_to), *([OTHER] if args.against else [])]
+    variants = [
+        "aurora",
+        *(key for name in names for key in LOADS[name].relative_to),
+        *([OTHER] if args.against else []),
+    ]
     provider = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Provider)
     threading.Thread(target=provider.serve_forever, daemon=True).start()
 

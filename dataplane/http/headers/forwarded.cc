@@ -116,7 +116,9 @@ bool ToClient(const http::Header& header) {
 }
 
 bool ToClientUnpacked(const http::Header& header) {
-  return header.id != http::HeaderId::kContentEncoding && ToClient(header);
+  const auto is = [&header](std::string_view name) { return http::EqualsIgnoreCase(header.name, name); };
+  const bool is_checksum = is("content-md5") || is("content-digest") || is("repr-digest") || is("x-goog-hash");
+  return header.id != http::HeaderId::kContentEncoding && !is_checksum && ToClient(header);
 }
 
 // The limits that count for the caller are this node's, not those of the provider's account.
@@ -126,7 +128,7 @@ bool ToCountedClient(const http::Header& header) {
 }
 
 bool ToCountedClientUnpacked(const http::Header& header) {
-  return header.id != http::HeaderId::kContentEncoding && ToCountedClient(header);
+  return ToClientUnpacked(header) && ToCountedClient(header);
 }
 
 std::string_view QueryToProvider(std::string_view query, bool api_version, memory::Arena& arena) {

@@ -8,6 +8,18 @@
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
+namespace {
+
+// Moving bytes within their buffer is several times as fast as copying them to new memory.
+bool EditsTakeLong(State& s, std::span<const steps::Edit> edits) {
+  constexpr size_t kMovedBytesMax = size_t{5} << 20;
+  constexpr size_t kCopiedBytesMax = size_t{2} << 20;
+  const uint32_t size = PositionAfter(edits, static_cast<uint32_t>(s.request.all().size()));
+  const bool copies = size > s.request.buffer().capacity() || (s.may_hand_over() && s.workflows == nullptr);
+  return s.context.options.offloads && size > (copies ? kCopiedBytesMax : kMovedBytesMax);
+}
+
+}  // namespace
 
 steps::Request Workflow::FilterInput(const routing::Candidate& target) const {
   const model::Catalog& catalog = s_.admission.catalog();
@@ -106,7 +118,6 @@ Ended Workflow::Switch(Outbox& out) {
 }
 
 Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
-  constexpr size_t kInlineEditBytesMax = size_t{5} << 20;  // Moving this much takes about a millisecond.
   if (result.verdict == steps::Verdict::kBlock) {
     return result.rejection;
   }
@@ -114,7 +125,7 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
   if (Rejected rejected = replaces && s_.request.is_upload_part() ? KeepPartSize(s_, result.text) : std::nullopt) {
     return rejected;
   }
-  if (!result.edits.empty() && s_.context.options.offloads && s_.request.body().size() > kInlineEditBytesMax) {
+  if (!result.edits.empty() && EditsTakeLong(s_, result.edits)) {
     return EditAsJob(result.edits, out);
   }
   if (replaces && s_.may_hand_over() && s_.workflows == nullptr) {

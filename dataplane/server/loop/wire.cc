@@ -74,6 +74,7 @@ bool Wire::Write(const exchange::Pieces& pieces, const memory::SharedBytes* lent
     backlog_->Add(pieces[i], lent);
   }
   Recount();
+  blocked_ = blocked_ || (!begins && queued_bytes() > scratch_.high_watermark_bytes);
   return !begins || WriteSlice();
 }
 

@@ -55,7 +55,12 @@ void ResponseSummary::Add(const llm::EventFacts& facts) {
 
 void ResponseSummary::Read(std::string_view bytes) {
   while (document.text().size() < llm::Skeleton::kBytesMax && !bytes.empty()) {
-    const bool ended = document.AddDocument(bytes);
+    // Reading stops soon after the skeleton is full, also in a response that is passed at once.
+    constexpr size_t kPartBytes = size_t{1} << 20;
+    std::string_view part = bytes.substr(0, kPartBytes);
+    const size_t size = part.size();
+    const bool ended = document.AddDocument(part);
+    bytes.remove_prefix(size - part.size());
     if (ended || document.text().size() == llm::Skeleton::kBytesMax) {
       Add(llm::ReadFactsOfDocument(document.text()));
     }

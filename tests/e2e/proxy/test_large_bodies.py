@@ -48,12 +48,12 @@ def node() -> Iterator[Any]:
         yield own.start()
     finally:
         own.stop()
-        provider.close()
+        provider.stop()
 
 
 @pytest.mark.parametrize("model", ["openai/gpt-4o", "bedrock/amazon.nova-pro-v1:0"])
 def test_a_redacted_request_of_6_mb_and_its_response_arrive_intact(node, model, tmp_path):
-    (tmp_path / "pii.yaml").write_text("{kind: Guardrail, name: pii, spec: {type: pii_redact}}")
+    (tmp_path / "pii.yaml").write_text("kind: Guardrail\nname: pii\nspec: {type: pii_redact}")
     node.ctl("apply", "-f", str(tmp_path / "pii.yaml"))
     headers = {"x-api-key": node.create_key(model[:6])[1], "accept-encoding": "identity"}
 
@@ -72,4 +72,6 @@ def test_many_embeddings_keep_their_values_and_their_order_in_base64(node, count
     client = openai.OpenAI(base_url=f"{node.url}/v1", api_key=node.create_key(f"embeds-{count}")[1], max_retries=0)
     texts = [str(number) for number in range(count)]
     data = client.embeddings.create(model="gemini/gemini-embedding-001", input=texts).data
-    assert [one.index for one, text in zip(data, texts, strict=True) if one.embedding == vector(text)] == [*range(count)]
+    assert [one.index for one, text in zip(data, texts, strict=True) if one.embedding == vector(text)] == [
+        *range(count)
+    ]

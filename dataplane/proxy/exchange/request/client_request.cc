@@ -116,6 +116,13 @@ void ClientRequest::SaveHeaders(const http::Head& head, const heads::Match& matc
   headers_size_ = static_cast<uint32_t>(buffer_.size()) - target_size_;
 }
 
+// Placeholders are longer than most values that they replace. Without room for them, the whole body would be copied.
+void ReceivedRequest::Reserve() {
+  constexpr size_t kBytesPerSpareByte = 256;
+  const size_t spare = expected_body_ > memory::BufferPool::kClasses.back() ? expected_body_ / kBytesPerSpareByte : 0;
+  Edit().Reserve(*context_.buffers, body_begin() + expected_body_ + kModelNameMax + spare);
+}
+
 std::span<char> ReceivedRequest::Room(uint64_t left) {
   constexpr size_t kWorthIt = 8 * 1024;
   constexpr uint64_t kReadMax = 1U << 20;  // a connection reads once in an iteration, and others wait meanwhile

@@ -38,7 +38,7 @@ class ReceivedRequest {
   // The size of the request once its body has arrived, or has been decompressed, as far as that is known.
   uint64_t expected_bytes() const { return std::max<uint64_t>(buffer_.size(), body_begin() + expected_body_); }
   // Allocates expected_bytes(). Accept has done so only for a small body.
-  void Reserve() { Edit().Reserve(*context_.buffers, body_begin() + expected_body_ + kModelNameMax); }
+  void Reserve();
   // See Exchange::BodyRoom.
   std::span<char> Room(uint64_t left);
   Rejected Append(std::string_view bytes);

@@ -91,7 +91,7 @@ void ClientRequest::TakeScan(const llm::RequestScan& scan) {
   if (!scan.abridged.empty()) [[unlikely]] {
     extras().abridged = llm::TakeAbridged(context_.tools->json, scan.abridged);
   }
-  if (!scan.middles.empty() && context_.snapshot->objects->has_teams()) [[unlikely]] {
+  if (!scan.middles.empty()) [[unlikely]] {
     extras().middles = RangesIn(body(), scan.middles);
   }
   may_mix_protocols_ = (scan.has_input_or_system || scan.has_tools) &&

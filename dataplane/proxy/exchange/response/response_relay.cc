@@ -127,7 +127,8 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
     rewriter = &held().rewording.emplace(request_.route().dialect);
   }
   filters_.Begin(context_, source.workflow, source.snapshot, head.status, rewriter);
-  if (source.priced_by_tier) {
+  const bool is_joined = translation_ != nullptr && !translation_->more().empty() && accepted();  // It names no tier.
+  if (source.priced_by_tier && !is_joined) {
     meter_.WatchTier();
   }
   if (accepted() && (request_.rules().endpoint != model::Endpoint::kChatCompletions || translation_ != nullptr)) {
