@@ -18,7 +18,7 @@ from clients.test_clients import TEXT
 from support import released
 from support.elastic import PLANES, elastic, new_key, shut_down
 from support.node import Node, until
-from support.polyglot import Asked, Polyglot, Said
+from support.polyglot import THOUGHT, Asked, Polyglot, Said
 from support.recommended import GUARDRAILS
 from support.round_robin import RoundRobin
 from support.suites import install_npm
@@ -42,14 +42,14 @@ class QuotingModel(Polyglot):
         self.requests.append(json.dumps(body))
         super().serve_one(connection, protocol, path, body)
 
-    def next_step(self, _asked: Asked) -> Said:
+    def next_step(self, asked: Asked) -> Said:
         found = re.search(rf"\[SECRET_\w+\]|{PASSWORD}", self.requests[-1])
         value = found[0] if found else ""
         step = json.dumps(self.steps.pop(0) if self.steps else "Nothing is left.")
         filled = json.loads(step.replace("BARE_VALUE", value.strip("[]")).replace("VALUE", value))
         if isinstance(filled, str):
             return Said("", filled, [])
-        return Said("", "", [(f"call_{len(self.requests)}", *filled)])
+        return Said(THOUGHT * asked.thinks, "", [(f"call_{len(self.requests)}", *filled)])
 
 
 def test_claude_code_compacts_starts_a_subagent_and_rewrites_the_file(
