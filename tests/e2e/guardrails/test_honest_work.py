@@ -85,7 +85,11 @@ class Team:
         return bool(response.status == 200)
 
     def row(self) -> Any:
-        return until(lambda: admin(self.node, "GET", f"usage/log?user_path=/{self.name}")["entries"], "a row")[0]
+        def rows() -> list[Any]:
+            entries = admin(self.node, "GET", f"usage/log?user_path=/{self.name}")["entries"]
+            return [row for row in entries if row["endpoint"] == "responses"]
+
+        return until(rows, "the request is logged")[0]
 
 
 def test_a_batch_starts_only_if_the_present_guardrails_have_checked_all_of_its_file(gateway: Node) -> None:
