@@ -45,6 +45,7 @@ void Causes::Review() {
 
   v1::Heartbeat news;
   node_.add_to_heartbeat(news);
+  news.add_provider_warnings(node_.deps.warning());
   if (std::string encoded = news.SerializeAsString(); encoded != announced_) {
     announced_ = std::move(encoded);
     node_.links->Broadcast(role_.ToFrame());

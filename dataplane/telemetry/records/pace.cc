@@ -10,10 +10,16 @@ void Pace::OnReply(const telemetry::Reply& reply, size_t records, double time_us
   constexpr double kTimeUsedMax = 0.75;
 
   if (reply.kind == Kind::kTaken) {
-    const double growth_max = std::exchange(failures_, 0) > 0 ? 1.125 : 2;
+    const bool was_paused = std::exchange(failures_, 0) > 0;
+    accepted_ = records;
+    if (was_paused && steady_ > 0) {
+      --steady_;
+      return;
+    }
+
+    const double growth_max = was_paused || steady_ > 0 ? 1.125 : 2;
     const double growth = std::clamp(kTimeUsedMax / std::max(time_used, 0.01), 1.0, growth_max);
     records_max_ = std::max(records_max_, static_cast<size_t>(static_cast<double>(records) * growth) + 1);
-    accepted_ = records;
     return;
   }
 
@@ -28,9 +34,15 @@ void Pace::OnReply(const telemetry::Reply& reply, size_t records, double time_us
   // A collector may limit requests and not records. So a size near the last accepted one first gets a few pauses.
   constexpr int64_t kPausesFirst = 3;
   const bool is_near_accepted = half <= accepted_;
-  if (failures_ > (is_near_accepted ? kPausesFirst : 1)) {
-    records_max_ = half;
+  if (failures_ <= (is_near_accepted ? kPausesFirst : 1)) {
+    return;
   }
+
+  constexpr int kSteadyMessages = 30;
+  const bool has_outgrown = is_near_accepted && records > accepted_;
+  const size_t smaller = is_near_accepted ? half : std::max<size_t>(records / 4, 1);
+  records_max_ = has_outgrown ? accepted_ : smaller;
+  steady_ = has_outgrown ? kSteadyMessages : 0;
 }
 
 Duration Pace::NextBackoff(Rng& rng) {

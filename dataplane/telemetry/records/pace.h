@@ -25,6 +25,7 @@ class Pace {
   size_t records_max_ = SIZE_MAX;
   size_t accepted_ = 0;   // the records of the last message that the collector has taken
   int64_t failures_ = 0;  // since then
+  int steady_ = 0;        // the messages for which the size stays, because a larger one has failed
   int backoffs_ = 0;
 };
 

@@ -69,7 +69,8 @@ Shipment::Progress Shipment::BeginTrial(const telemetry::Reply& reply) {
   }
 
   // A record that is alone holds up no other. The witness is random, because the next records may be at fault too.
-  if (const size_t size = page_.records.size(); size > 1) {
+  // So is the start, or the witness could take every turn of the only server that works.
+  if (const size_t size = page_.records.size(); size > 1 && !rng_.OneIn(3)) {
     witness_ = accepted_.value_or((next_ + 1 + rng_.Below(size - 1)) % size);
     trial_ = kTrialOfUnexplained;
   }

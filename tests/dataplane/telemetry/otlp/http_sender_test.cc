@@ -82,9 +82,9 @@ TEST_CASE("a collector tells how many spans it rejected") {
 }
 
 TEST_CASE("a web page or an error with status 200 is no acknowledgement") {
-  const char* const body = GENERATE("<!DOCTYPE html><title>Sign in</title>", "\n<HTML>Blocked</HTML>",
-                                    "\xef\xbb\xbf<h1>It works</h1>", R"({"error":"invalid token"})",
-                                    R"({"success":false})", R"({"status":"error"})");
+  const char* const body =
+      GENERATE("<!DOCTYPE html><title>Sign in</title>", "\n<HTML>Blocked</HTML>", "\xef\xbb\xbf<h1>It works</h1>",
+               R"({"error":"invalid token"})", R"({"success":false})", R"({"status":"error"})");
   const FakeCollector collector([&](size_t, const auto&) { return FakeCollector::Status(200, "", body); });
   CHECK(SenderTo(collector)->Send("a", Duration::Seconds(10), kNever).kind == Kind::kRefused);
 }
