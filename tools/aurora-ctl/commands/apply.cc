@@ -1,4 +1,4 @@
-// apply and diff: the documents of a file in one step of the node, or in several if they are too many (apply_steps.h).
+// apply and diff: the documents of a file in one step of the node, or in several if they are too many.
 // Nodes of version 0.1.0 get one call for each document, after all of them were checked.
 #include "tools/aurora-ctl/apply.h"
 
