@@ -34,6 +34,7 @@ class QuoteReader {
       for (; !middles_.empty() && middles_.front().begin <= block_; middles_ = middles_.subspan(1)) {
         block_ = std::max<size_t>(block_, middles_.front().end);
         marked_ = 1;
+        PrefetchAfterNextMiddle();
       }
       if (block_ >= json_.size()) {
         return scan::kNone;
@@ -54,6 +55,15 @@ class QuoteReader {
 
  private:
   static constexpr size_t kBlockBytes = 64;
+
+  // The processor cannot foresee these jumps, and a long body is not in its caches.
+  void PrefetchAfterNextMiddle() const {
+    constexpr size_t kUsualGapBytes = 10 * kBlockBytes;
+    const std::string_view gap = middles_.size() > 1 ? json_.substr(middles_[1].end, kUsualGapBytes) : "";
+    for (size_t at = 0; at < gap.size(); at += kBlockBytes) {
+      __builtin_prefetch(&gap[at]);
+    }
+  }
 
   void Load() {
     quotes_ = marks_ = 0;
