@@ -208,7 +208,7 @@ def measure(report: turns.Report, gateways: dict[str, Company], name: str) -> No
     bodies = {scale: load.body(scale) for scale in (1, 10)}
 
     # Only many rounds can show a difference of 5 %. The first one warms the gateways up.
-    rounds = (6 if report.args.quick else 11) * (6 if NO_FILE in load.relative_to else 1)
+    rounds = (6 if report.args.quick else 11) * (6 if load.relative_to else 1)
     cases = [(key, scale) for scale in bodies for key in proxies]
     cpu: dict[tuple[str, int], list[float]] = {case: [] for case in cases}
     for _ in range(1 + rounds):

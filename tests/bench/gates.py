@@ -24,7 +24,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 # in software and about 1 000 simdjson's AVX2 kernel.
 INSTRUCTIONS_MAX = 21500
 # Of a conversation that continues, and of text that was never seen.
-TURN_INSTRUCTIONS_MAX = {False: 4_500_000, True: 9_000_000}
+TURN_INSTRUCTIONS_MAX = {False: 4_430_000, True: 8_900_000}
 TRANSLATION_INSTRUCTIONS_MAX = {"request and response": 68_000, "event": 7_500}
 SYSCALLS_MAX = 4.5
 CONNECTIONS = 64
