@@ -43,7 +43,6 @@
 #include "shared/log/log.h"
 #include "shared/rolepage/control_page.h"
 #include "shared/schema/aurora_db.h"
-#include "shared/schema/kinds.h"
 
 namespace aurora::node {
 namespace {

@@ -7,9 +7,9 @@
 #include <poll.h>
 #include <pthread.h>
 
-#include "dataplane/objects/registry/checked_files.h"
 #include "dataplane/base/types/unlisted.h"
 #include "dataplane/limits/remote/client.h"
+#include "dataplane/objects/registry/checked_files.h"
 #include "dataplane/routing/capacity/pacer.h"
 #include "dataplane/server/loop/huge_pages.h"
 #include "shared/log/log.h"
@@ -35,13 +35,12 @@ Worker::Worker(Options options)
   state_.context.recorder = options_.recorder;
   state_.tools.jwt = options_.jwt;
   pool_.SetPeerTrust(options_.peer_trust);
-  const auto post = [this](std::function<void()> task) {
+  const auto& post = state_.context.post = [this](std::function<void()> task) {
     (void)verdicts_.Post([this, task = std::move(task)] {
       state_.Refresh();
       task();
     });
   };
-  state_.context.post = post;
   guards_.SetMemory({options_.restored, post});
   guards_.SetFileChecks(objects::WasCheckedAtUpload);
   state_.context.capacity = options_.capacity;
