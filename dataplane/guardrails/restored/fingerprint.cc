@@ -73,9 +73,10 @@ Search::Search(const Caller& caller, const Fingerprints& known) : caller_(caller
 bool Search::CompareAt(std::string_view rest, std::vector<Hit>& hits) {
   std::string_view value;
   uint64_t digest = 0;
-  for (const auto* const one :
-       std::ranges::equal_range(sorted_, caller_.FrontAt(rest.data()), {}, &Fingerprint::front)) {
-    if (one->size > rest.size()) {
+  const uint16_t front = caller_.FrontAt(rest.data());
+  for (auto at = std::ranges::lower_bound(sorted_, front, {}, &Fingerprint::front); at != sorted_.end(); ++at) {
+    const Fingerprint* const one = *at;
+    if (one->front != front || one->size > rest.size()) {
       break;
     }
     if (one->size != value.size()) {

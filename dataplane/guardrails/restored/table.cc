@@ -23,7 +23,8 @@ void Normalize(Fingerprints& all) {
     return std::tuple(one.entity == "secret", one.used_unix_s, one.digest, std::string_view(one.entity));
   };
   std::ranges::sort(all, std::greater(), [&](const Fingerprint& one) { return std::pair(one.digest, rank(one)); });
-  all.erase(std::ranges::unique(all, {}, &Fingerprint::digest).begin(), all.end());
+  const auto same_value = [](const Fingerprint& a, const Fingerprint& b) { return a.digest == b.digest; };
+  all.erase(std::unique(all.begin(), all.end(), same_value), all.end());
 
   std::ranges::sort(all, std::greater(), rank);
   all.resize(std::min(all.size(), kPerCallerMax));
