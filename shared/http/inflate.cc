@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
+#include <utility>
 
 #include <zlib.h>
 
@@ -13,15 +14,21 @@ namespace aurora::http {
 namespace {
 
 constexpr int kAutoDetect = 15 + 32;  // largest window, gzip or zlib header
+constexpr int kRaw = -15;
+
+// As the start of a raw stream, these would be a reserved block type, or padding that is not zero.
+bool BeginsHeader(char first) { return first == '\x1f' || (first & 0x0f) == Z_DEFLATED; }
 
 }  // namespace
 
 struct Inflater::Stream {
   z_stream z{};
   bool begun = false;  // inside a member
+  bool may_be_raw = false;
 };
 
-Inflater::Inflater() : stream_(std::make_unique<Stream>()) {
+Inflater::Inflater(std::string_view encoding) : stream_(std::make_unique<Stream>()) {
+  stream_->may_be_raw = EqualsIgnoreCase(encoding, "deflate");
   AURORA_CHECK(inflateInit2(&stream_->z, kAutoDetect) == Z_OK);
 }
 
@@ -36,6 +43,9 @@ bool Inflater::Knows(std::string_view encoding) {
 
 absl::StatusOr<size_t> Inflater::Next(std::string_view& in, std::span<char> room) {
   z_stream& z = stream_->z;
+  if (!in.empty() && std::exchange(stream_->may_be_raw, false) && !BeginsHeader(in.front())) {
+    AURORA_CHECK(inflateReset2(&z, kRaw) == Z_OK);
+  }
   z.next_out = reinterpret_cast<Bytef*>(room.data());
   z.avail_out = static_cast<uInt>(std::min<size_t>(room.size(), std::numeric_limits<uInt>::max()));
   const uInt room_size = z.avail_out;

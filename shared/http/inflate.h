@@ -17,7 +17,8 @@ namespace aurora::http {
 // Unpacks a body that arrives in parts. It holds about 40 KiB until it is destroyed.
 class Inflater {
  public:
-  Inflater();
+  // Some servers send "deflate" without its zlib header (RFC 9110, 8.4.1.2), which only that `encoding` allows.
+  explicit Inflater(std::string_view encoding = "");
   ~Inflater();
   Inflater(const Inflater&) = delete;
   Inflater& operator=(const Inflater&) = delete;

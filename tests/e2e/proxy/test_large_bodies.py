@@ -1,8 +1,8 @@
 """Bodies that are edited, signed and translated on other threads, and written in slices, arrive intact."""
 
-import gzip
 import json
 import random
+import zlib
 from collections.abc import Iterator
 from typing import Any
 
@@ -13,6 +13,7 @@ from support.billed_cluster import ProviderlessNode
 from support.node import request, until
 from support.strict.google import Call, Json, JsonServer, require
 
+ENCODINGS = {"zlib": ("deflate", 15), "raw": ("deflate", -15)}  # by model, with the window that selects the format
 FILLER = " ".join(random.Random(1).choices(["red", "green", "blue", "grey"], k=1_300_000))
 
 
@@ -31,8 +32,9 @@ class Echo(JsonServer):
         if call.path.endswith("/converse"):
             require(not converse.signature_fault(call.head, call.body), "Forbidden", 403)
             return {"output": {"message": message}, "stopReason": "end_turn"}
-        call.reply_headers["content-encoding"] = "gzip"
-        return gzip.compress(json.dumps({"choices": [{"message": message, "finish_reason": "stop"}]}).encode(), 1)
+        call.reply_headers["content-encoding"], window = ENCODINGS.get(body["model"], ("gzip", 31))
+        response = json.dumps({"choices": [{"message": message, "finish_reason": "stop"}]})
+        return zlib.compress(response.encode(), 1, window)
 
 
 @pytest.fixture(scope="module")
@@ -65,6 +67,12 @@ def test_a_redacted_request_of_6_mb_and_its_response_arrive_intact(node, model, 
 
     until(lambda: echo("ann@example.org") == "[EMAIL]", "the guardrail applies")
     assert echo(f"ann@example.org {FILLER} b@c.de end").split(FILLER) == ["[EMAIL] ", " [EMAIL] end"]
+
+
+@pytest.mark.parametrize("model", ENCODINGS)
+def test_deflate_is_read_with_and_without_its_header(node, model):
+    response = node.chat(node.create_key(model)[1], f"openai/{model}", text=FILLER[:5000])
+    assert response.json()["choices"][0]["message"]["content"] == FILLER[:5000]
 
 
 @pytest.mark.parametrize("count", [100, 350])

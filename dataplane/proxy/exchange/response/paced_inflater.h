@@ -18,6 +18,8 @@ class PacedInflater {
   // A portion takes about a millisecond. It counts both input and output.
   static constexpr size_t kPortionBytes = size_t{256} << 10;
 
+  explicit PacedInflater(std::string_view encoding) : inflater_(encoding) {}
+
   // Takes input from `bytes`, and returns the next output. "": it needs more input, or is paused. Absent: the input is
   // malformed.
   std::optional<std::string_view> Next(std::string_view& bytes, memory::Arena& arena) {

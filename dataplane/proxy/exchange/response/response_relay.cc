@@ -136,7 +136,7 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   }
   decompresses_ = !identity && CanDecompress(head);
   if (decompresses_) {
-    held().inflater.emplace();
+    held().inflater.emplace(head.Value(http::HeaderId::kContentEncoding));
   }
   if (cache != nullptr && (identity || decompresses_)) {
     fill_ = cache->Fill(head);
