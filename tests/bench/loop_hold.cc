@@ -47,6 +47,7 @@ int64_t ThreadNanos() {
 // NOLINTBEGIN(readability-identifier-naming): these replace functions of the C library
 extern "C" [[gnu::visibility("default")]] int epoll_pwait(int fd, void* events, int count, int timeout, void* mask) {
   constexpr size_t kMaskBytes = 8;
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables): a replaced function of libc has no object
   thread_local Page* const page = MapPage();
   thread_local int64_t woke_ns = 0;
   if (woke_ns != 0 && page != nullptr) {
