@@ -1,8 +1,12 @@
 #include "tools/aurora-ctl/reference.h"
 
 #include <algorithm>
+#include <set>
+#include <string>
 #include <string_view>
 #include <vector>
+
+#include "absl/strings/str_join.h"
 
 namespace aurora::ctl {
 namespace {
@@ -34,19 +38,59 @@ std::string OptionRow(const CLI::Option& option) {
          (option.get_default_str().empty() ? "" : " (default `" + option.get_default_str() + "`)") + " |\n";
 }
 
-// A table of the flags and documented arguments.
-std::string OptionTable(const CLI::App& command) {
-  std::string rows;
-  for (const CLI::Option* option : command.get_options()) {
+using Options = std::vector<const CLI::Option*>;
+
+// The flags and documented arguments.
+Options OptionsOf(const CLI::App& command) {
+  return command.get_options([&command](const CLI::Option* option) {
     const bool in_heading = option->get_positional() && option->get_description().empty();
-    if (option != command.get_help_ptr() && (!in_heading || !AllowedValues(*option).empty())) {
-      rows += OptionRow(*option);
-    }
-  }
-  return rows.empty() ? "" : "\n| argument | meaning |\n|---|---|\n" + rows;
+    return option != command.get_help_ptr() && (!in_heading || !AllowedValues(*option).empty());
+  });
 }
 
-std::string CommandSection(const CLI::App& command, const std::string& heading) {
+std::string OptionTable(const Options& options) {
+  std::string table = options.empty() ? "" : "\n| argument | meaning |\n|---|---|\n";
+  for (const CLI::Option* option : options) {
+    table += OptionRow(*option);
+  }
+  return table;
+}
+
+// Flags that many commands have, and that the reference describes once.
+struct FlagSet {
+  std::string name;
+  std::set<std::string> flags;
+  std::string table = {};  // It comes from the first command that has them all.
+};
+
+std::vector<FlagSet> CommonFlagSets() {
+  return {{"lists", {"--search", "--sort", "--limit"}},
+          {"filters",
+           {"--user-path", "--tag", "--session", "--provider", "--node", "--model", "--key", "--errors", "--alias"}},
+          {"files", {"--file", "--owner", "--prune", "--keep-disabled", "--dry-run"}},
+          {"waiting", {"--wait", "--wait-timeout-ms", "--strict"}},
+          {"planning", {"--plan", "--max-affected", "--yes"}},
+          {"reverting", {"--revert-on-errors", "--no-history"}}};
+}
+
+// Removes the set from `options` if they have all of its flags with the same meaning.
+bool TakeFlagSet(FlagSet& set, Options& options) {
+  Options members;
+  Options others;
+  for (const CLI::Option* option : options) {
+    (set.flags.contains(option->get_name()) ? members : others).push_back(option);
+  }
+
+  const std::string table = OptionTable(members);
+  if (members.size() < set.flags.size() || (!set.table.empty() && set.table != table)) {
+    return false;
+  }
+  set.table = table;
+  options = others;
+  return true;
+}
+
+std::string CommandSection(const CLI::App& command, const std::string& heading, std::vector<FlagSet>& sets) {
   std::string out = "\n" + heading;
   for (const CLI::Option* option : command.get_options()) {
     if (option->get_positional()) {
@@ -57,7 +101,18 @@ std::string CommandSection(const CLI::App& command, const std::string& heading) 
   for (const std::string& alias : command.get_aliases()) {
     out += " Alias: `" + alias + "`.";
   }
-  return out + "\n" + OptionTable(command);
+
+  Options options = OptionsOf(command);
+  std::vector<std::string> links;
+  for (FlagSet& set : sets) {
+    if (TakeFlagSet(set, options)) {
+      links.push_back("[" + set.name + "](#flags-for-" + set.name + ")");
+    }
+  }
+  if (!links.empty()) {
+    out += " Common flags: " + absl::StrJoin(links, ", ") + ".";
+  }
+  return out + "\n" + OptionTable(options);
 }
 
 }  // namespace
@@ -74,20 +129,26 @@ CommandTree TreeOf(const CLI::App& app) {
 }
 
 std::string Reference(const CLI::App& app) {
-  std::string out = std::string(kReferenceHead) + OptionTable(app);
+  std::string out;
+  std::vector<FlagSet> sets = CommonFlagSets();
   std::vector<const CLI::App*> groups = SubcommandsOf(app);
   std::sort(groups.begin(), groups.end(), [](const auto* a, const auto* b) { return a->get_name() < b->get_name(); });
   for (const CLI::App* group : groups) {
-    out += CommandSection(*group, "## " + group->get_name());
+    out += CommandSection(*group, "## " + group->get_name(), sets);
     for (const CLI::App* verb : SubcommandsOf(*group)) {
       const std::string name = group->get_name() + " " + verb->get_name();
-      out += CommandSection(*verb, "### " + name);
+      out += CommandSection(*verb, "### " + name, sets);
       for (const CLI::App* nested : SubcommandsOf(*verb)) {
-        out += CommandSection(*nested, "### " + name + " " + nested->get_name());
+        out += CommandSection(*nested, "### " + name + " " + nested->get_name(), sets);
       }
     }
   }
-  return out;
+
+  std::string head = std::string(kReferenceHead) + OptionTable(OptionsOf(app)) + "\n## Common flags\n";
+  for (const FlagSet& set : sets) {
+    head += "\n### Flags for " + set.name + "\n" + set.table;
+  }
+  return head + out;
 }
 
 }  // namespace aurora::ctl
