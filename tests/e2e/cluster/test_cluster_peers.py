@@ -3,6 +3,7 @@ import random, shutil, socket, time
 
 import grpc
 import pytest
+from support.flood import flood
 from support.member import linked, whole
 from support.node import until
 from support.syncpeer import Stream, hello, sync_pb2
@@ -113,11 +114,9 @@ def test_a_peer_that_says_nothing_is_let_go_and_many_take_no_place_from_a_real_o
 def test_a_peer_that_floods_is_let_go(members):
     solo = members("solo", CLUSTER_ADMIT_UNPROVEN="true").start()
     until(lambda: solo.get("status").get("cluster_id"), "founds alone", 40)
-    with Stream(solo.host) as peer:
-        peer.send(hello("flood"))
-        for k in range(3000):
-            peer.send(sync_pb2().ControlFrame(heartbeat=sync_pb2().Heartbeat(sequence=k)))
-        assert peer.bye().reason == sync_pb2().Bye.REASON_BAD_FRAME
+    heartbeats = [sync_pb2().ControlFrame(heartbeat=sync_pb2().Heartbeat(sequence=k)) for k in range(3000)]
+    bye = flood(solo.host, [hello("flood"), *heartbeats])
+    assert bye.reason == sync_pb2().Bye.REASON_BAD_FRAME
     assert solo.process.poll() is None
 
 
