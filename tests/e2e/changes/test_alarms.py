@@ -1,6 +1,7 @@
 """A jump in failures is named with its change, on every node. soak_mistakes.py has all mistakes and their times."""
 
 import json
+import time
 
 import pytest
 from observability.test_webhooks import SECRET, receiver  # noqa: F401
@@ -44,12 +45,14 @@ def test_a_dead_guardrail_shows_in_status_log_metrics_and_webhooks_also_through_
     admin(hub, "PUT", "webhooks/ops?wait=all", {"url": receiver.url, "secret": SECRET})
     company.nodes = [leaf]
     company.await_working()
+    began = time.monotonic()
     apply(leaf, [dead_webhook(company)])
     command = f"aurora-ctl undo {changes(leaf)[0]['id']}"
     for node in (*company.cluster.nodes, leaf):
         until(lambda node=node: command in node.ctl("status", check=False).stderr, "the status names it", 60)
     assert "connection refused" in alarms(hub)[0]["message"]
-    [line] = [line for line in leaf.log("dataplane").splitlines() if "a guardrail cannot check" in line]
+    line, *reminders = [line for line in leaf.log("dataplane").splitlines() if "a guardrail cannot check" in line]
+    assert len(reminders) <= (time.monotonic() - began) // 60
     assert "dlp" in line and "connection refused" in line
     series = f'entity="Guardrail dlp",status="400",change="{command.split()[-1]}"'
     until(lambda: series in request(hub.controlplane_ops, "GET", "/metrics").body.decode(), "the metric has it")
