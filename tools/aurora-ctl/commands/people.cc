@@ -8,6 +8,7 @@
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/flags.h"
+#include "tools/aurora-ctl/traffic/log_pages.h"
 #include "tools/aurora-ctl/traffic/report.h"
 
 namespace aurora::ctl {
