@@ -51,6 +51,8 @@ def company(shared: Node) -> Node:
     assert shared.chat(secret_of("laptop-1")).status == 429
     assert shared.chat(secret_of("laptop-2"), "demo/demo-tool").status == 200
     assert shared.chat(secret_of("chat-app"), user=ANN).status == 200
+    # Requests that two loops log in one batch can change places, and the next one must be the newest.
+    until(lambda: call(shared, "GET", "usage/summary")["total"]["requests"] == len(keys) + 3, "these are logged")
     messages = [{"role": "system", "content": "Be careful. " * 3000}, {"role": "user", "content": f"Ship it {MARKUP}"}]
     assert shared.chat(secret_of("script-0"), messages=messages).status == 200
     until(lambda: call(shared, "GET", "usage/summary")["total"]["requests"] == len(keys) + 4, "all are counted")
