@@ -102,7 +102,8 @@ def test_the_dashboard_leads_from_findings_to_requests_and_enforces(
     browser.click("text=Enforce…")
     browser.select(named("action"), "withhold")
     look(browser, "findings-enforce")
-    save(browser)
+    browser.click("dialog button[type=submit]")
+    browser.click("text=Change it anyway")  # The plan counts the requests that the monitor has flagged.
     browser.gone("[data-monitor]")
     assert admin(watched, "GET", "guardrails/data")["action"] == "withhold"
     watched.ctl("guardrails", "set", "data", "--action", "monitor", "--wait", "all")
