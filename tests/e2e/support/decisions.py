@@ -35,11 +35,12 @@ NEED_REASONS = ("ignored", "dropped", "hosted", "rejected")
 HEAD = """# Translation reference
 
 This page lists what [translation](translation.md) does with each field, variant and stop reason of the official SDKs.
-Do not edit it: `tests/e2e/script decisions.py page` prints it, and a test compares. The rows for requests are the
+Do not edit it: `tests/e2e/script decisions.py page` prints it, and a test compares. The lists for requests are the
 tables that the translator applies. `tests/e2e/script decisions.py newest` prints what newer SDKs add.
 
 A name in brackets is the `type` of an object, and `name=value` is an exception for one value. A decision for an object
-covers its members unless they have their own.
+covers its members unless they have their own. A path before a colon is the object that has the names; other names are
+members of the body.
 
 | decision | meaning |
 |---|---|
@@ -98,13 +99,23 @@ class Table:
         return sorted(names - self.rows.keys())
 
     def markdown(self) -> str:
-        text = "| in | names | decision | reason |\n|---|---|---|---|\n"
+        """A list with one item for each decision and reason, and below it the names by their place."""
         words = STOPS | {"whole": "translated"}
-        rows = sorted(self.rows.values(), key=lambda row: row.place)
-        for (place, word, why), group in groupby(rows, lambda r: (r.place, words.get(r.verdict, r.verdict), r.reason)):
-            names = ", ".join(f"`{row.name}`" for row in group)
-            text += f"| {f'`{place}`' if place else 'the body'} | {names} | {word} | {why} |\n"
-        return text + "".join(f"| `{place}` | as in `{other}` | | |\n" for place, other in self.likes.items())
+        order = ["translated", *NEED_REASONS, *STOPS.values()]
+
+        def decision(row: Row) -> tuple[int, str]:
+            return order.index(words.get(row.verdict, row.verdict)), row.reason
+
+        lines = []
+        rows = sorted(self.rows.values(), key=lambda row: (decision(row), row.place))
+        for (rank, reason), decided in groupby(rows, decision):
+            lines.append(f"- **{order[rank].capitalize()}.** {reason}".rstrip())
+            for place, group in groupby(decided, lambda row: row.place):
+                names = ", ".join(f"`{row.name}`" for row in group)
+                lines.append(f"  - `{place}`: {names}" if place else f"  - {names}")
+
+        lines += [f"- `{place}` is like `{other}`." for place, other in self.likes.items()]
+        return "\n".join(lines) + "\n"
 
 
 def request_table(protocol: str) -> Table:
