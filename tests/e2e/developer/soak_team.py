@@ -1,4 +1,4 @@
-"""docs/coding-agents.md with real agents: tests/e2e/script suites.py soak_team.py, which leaves them only loopback."""
+"""docs/guides/sso.md with real agents: tests/e2e/script suites.py soak_team.py, which leaves them only loopback."""
 
 import contextlib
 import json
@@ -181,7 +181,8 @@ class Terminal:
 def test_claude_codes_own_sign_in_shows_the_budget(team, browser, tmp_path):
     managed = tmp_path / "etc/claude-code/managed-settings.json"
     managed.parent.mkdir(parents=True)
-    managed.write_text(blocks(PAGE, "json")[0].replace("https://ai.example.com", team.url))
+    (example,) = blocks(ROOT / "docs/coding-agents.md", "json")
+    managed.write_text(example.replace("https://ai.example.com", team.url))
     (tmp_path / ".claude.json").write_text(json.dumps({"projects": {str(tmp_path): {"hasTrustDialogAccepted": True}}}))
     team.node.ctl("budgets", "set", "/eng/dora@example.com", "--usd", "123", "--wait", "all")
     private_etc = ["unshare", "-m", "sh", "-c", 'mount --bind etc /etc && exec "$@"', "sh"]

@@ -1,4 +1,4 @@
-"""Three nodes behind a round-robin balancer and a real OpenID provider, set up as docs/coding-agents.md says."""
+"""Three nodes behind a round-robin balancer and a real OpenID provider, set up as docs/guides/sso.md says."""
 
 import functools
 import json
@@ -12,7 +12,7 @@ from support.node import Node
 from support.openid import Provider
 from support.round_robin import RoundRobin
 
-PAGE = ROOT / "docs/coding-agents.md"
+PAGE = ROOT / "docs/guides/sso.md"
 
 
 @contextmanager

@@ -19,7 +19,8 @@ from urllib.parse import quote
 import pytest
 import yaml
 from support.elastic import CHAT, PLANES, Elastic, elastic, eventually, kill, new_key, shut_down
-from support.exporting import EMAIL, MANUAL, agent_turn, export_metric, export_to, logging_node, set_price
+from support.exporting import EMAIL, agent_turn, export_metric, export_to, logging_node, set_price
+from support.manual import ROOT, blocks
 from support.node import Node, free_address, request, until
 from support.suites import BUILD, require_isolation, running
 
@@ -30,7 +31,7 @@ S3, PHOENIX = (HOST, 8333), (HOST, 6006)
 
 
 def block(language: str) -> str:
-    return MANUAL.split(f"```{language}\n")[1].split("```")[0]
+    return blocks(ROOT / "docs/guides/logs-and-export.md", language)[0]
 
 
 def status_of(where: tuple[str, int], method: str, path: str, body: Any = None) -> int:
