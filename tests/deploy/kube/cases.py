@@ -258,10 +258,10 @@ def dotted(r: Release) -> None:
     r.services_lead_to_every_pod()
 
 
-@case("manual: the examples of docs/kubernetes.md")
+@case("manual: the examples of docs/guides/kubernetes.md")
 def guide_examples(r: Release) -> None:
     r.api.call("DELETE", path_of("Secret", r.namespace, "provider-keys"))
-    run_examples(r, "docs/kubernetes.md", values=f"providers.env.OPENAI_BASE_URL={Provider().url}")
+    run_examples(r, "docs/guides/kubernetes.md", values=f"providers.env.OPENAI_BASE_URL={Provider().url}")
     r.settled()
 
 

@@ -2,7 +2,7 @@
 
 Blocks marked `sh` run, page by page, against a fresh `aurora run --demo`, or against a cluster if they need one.
 A page may also start its own nodes. The output must have the text of each comment `# prints:`, in order.
-test_up.py runs the quickstart. Blocks marked `bash` need root, Kubernetes, another host or a build. The tests in RUN_BY
+test_up.py runs local-cluster.md. Blocks marked `bash` need root, Kubernetes, another host or a build. Tests in RUN_BY
 run them; here their syntax, commands, flags, paths and chart values are checked.
 """
 
@@ -59,11 +59,11 @@ PROGRAMS |= {"awk", "base64", "claude", "curl", "echo", "jq", "kind", "llama-ser
 # The test that runs each page's `bash` blocks, and how many it expects. README's first block is the test run itself.
 RUN_BY = {
     "README.md": ("tests/e2e/operations/soak_manual.py", 2),
-    "docs/coding-agents.md": ("tests/e2e/developer/soak_team.py", 1),
+    "docs/guides/sso.md": ("tests/e2e/developer/soak_team.py", 1),
     "docs/containers.md": ("tests/deploy/compose/cases.py", 2),
     "docs/guardrails-remote.md": ("tests/e2e/drills/real_presidio.py", 1),
     "docs/install.md": ("tests/deploy/boot", 1),
-    "docs/kubernetes.md": ("tests/deploy/kube/cases.py", 6),
+    "docs/guides/kubernetes.md": ("tests/deploy/kube/cases.py", 6),
     "docs/local-models.md": ("tests/e2e/operations/soak_manual.py", 4),
     "docs/operations/access.md": ("tests/e2e/operations/soak_manual.py", 1),
     "deploy/k8s/aurora/README.md": ("tests/deploy/kube/cases.py", 4),
@@ -86,7 +86,7 @@ def check_output(script: str, output: bytes) -> None:
 
 
 def examples(page: Path, cluster: bool) -> str:
-    found = [] if page.name == "quickstart.md" or starts_nodes(page) else blocks(page, "sh")
+    found = [] if page.name == "local-cluster.md" or starts_nodes(page) else blocks(page, "sh")
     return "".join(text for text in found if bool(NEEDS_CLUSTER.search(text)) == cluster)
 
 
