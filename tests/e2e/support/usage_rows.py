@@ -28,6 +28,7 @@ class Row(NamedTuple):
     findings: str = ""  # as in shared/schema/usage_findings.h
     endpoint: str = "chat"
     session: str = ""
+    cached_input_tokens: int = 0
 
 
 def varint(number: int) -> bytes:
@@ -63,7 +64,8 @@ def encode(rows: list[Row], node_id: str) -> bytes:
         ):
             parts.append(names.get(name) or names.setdefault(name, varint(len(names))) + text(name))
         parts += [varint(2 * row.latency_us), b"\0", varint(2 * row.status), b"\0"]
-        parts += [varint(2 * row.input_tokens), varint(2 * row.output_tokens), bytes(5)]
+        parts += [varint(2 * row.input_tokens), varint(2 * row.output_tokens)]
+        parts += [varint(2 * row.cached_input_tokens), bytes(4)]
         parts += [b"\2" if row.provider else b"\0", varint(2 * row.cost_nano_usd), bytes(7)]  # attempts, cost
         parts.append(b"\2" if row.cost_nano_usd else b"\0")  # cost_source
         if row.findings or row.session:
