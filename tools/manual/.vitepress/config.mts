@@ -4,19 +4,19 @@ import { posix } from "node:path";
 import { slug } from "github-slugger";
 import { type DefaultTheme, defineConfig, type MarkdownRenderer } from "vitepress";
 
-/** Reads the navigation from the headings of the index, and from the first link of each of its bullets. */
-function sidebar(): DefaultTheme.SidebarItem[] {
+/** Reads the navigation from the headings of an index, and from the first link of each of its bullets. */
+function sidebar(index: string): DefaultTheme.SidebarItem[] {
   const sections: DefaultTheme.SidebarItem[] = [];
   let section: DefaultTheme.SidebarItem[] = [];
   let group = section;
-  for (const line of readFileSync("pages/docs/index.md", "utf8").split("\n")) {
+  for (const line of readFileSync(`pages/docs/${index}`, "utf8").split("\n")) {
     const bullet = /^- \[(.+?)\]\((.+?)\)/.exec(line);
     if (line.startsWith("## ")) {
       group = section = [];
-      sections.push({ text: line.slice(3), items: section, collapsed: sections.length > 1 });
+      sections.push({ text: line.slice(3), items: section, collapsed: sections.length > 0 });
     } else if (line.startsWith("### ")) {
       group = [];
-      section.push({ text: line.slice(4), items: group, collapsed: true });
+      section.push({ text: line.slice(4), items: group, collapsed: sections.length > 1 });
     } else if (bullet) {
       group.push({ text: bullet[1], link: posix.join("/docs", bullet[2]) });
     }
@@ -67,8 +67,12 @@ export default defineConfig({
   },
   vite: { build: { chunkSizeWarningLimit: 2000 } }, // The search index is one chunk, which loads on first use.
   themeConfig: {
-    nav: ["Getting started", "Guides", "Reference", "Internals"].map((text) => ({ text, link: `/docs/#${slug(text)}` })),
-    sidebar: sidebar(),
+    nav: [
+      { text: "Guides", link: "/docs/#guides" },
+      { text: "Reference", link: "/docs/#reference" },
+      { text: "Internals", link: "/docs/internals" },
+    ],
+    sidebar: [...sidebar("index.md"), { text: "Internals", items: sidebar("internals.md"), collapsed: true }],
     outline: [2, 3],
     search: {
       provider: "local",
