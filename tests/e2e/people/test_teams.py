@@ -35,13 +35,19 @@ def wait_for_requests(node, path, count):
     until(lambda: ctl(node, "usage", "summary", "--user-path", path)["total"]["requests"] == count, "all is logged")
 
 
-def spend_all(node, key, path):
-    """Returns the number of requests, of which the last one is rejected."""
-    for sent in range(1, 500):
-        if node.chat(key, max_tokens=5).status == 429:
-            return sent
-        wait_for_requests(node, path, sent)  # Until it is settled, its estimate could cause an early rejection.
-    pytest.fail("the budget rejects nothing")
+def spend_all(node, key):
+    """Returns the number of requests. After six, the rest of $0.10 no longer covers the estimate of another one.
+
+    The first rejection is no proof of that: the last two can be rejected for a moment, and then be served.
+    """
+    statuses = []
+
+    def is_spent():
+        statuses.append(node.chat(key, max_tokens=5).status)
+        return statuses.count(200) == 6 and statuses[-1] == 429
+
+    until(is_spent, lambda: f"six requests are served: {statuses}", 30)
+    return len(statuses)
 
 
 def test_a_teams_budgets_are_ordinary_budgets(node, tmp_path):
@@ -87,11 +93,11 @@ def test_the_budget_per_person_names_who_is_out_and_spares_subteams(node):
     subteam = new_key(node, "trainer", "--team", "eng/ml")
     bot = new_key(node, "ci", "--user-path", "/eng/ci")
 
-    sent = spend_all(node, laptop, "/eng")
+    sent = spend_all(node, laptop)
     assert [node.chat(key, max_tokens=5).status for key in (desktop, colleague, bot)] == [429, 200, 200]
     for key in (subteam, new_key(node, "unowned", "--team", "eng")):
-        assert {node.chat(key, max_tokens=5).status for _ in range(2 * sent)} == {200}
-    wait_for_requests(node, "/eng", 5 * sent + 3)
+        assert {node.chat(key, max_tokens=5).status for _ in range(14)} == {200}
+    wait_for_requests(node, "/eng", sent + 3 + 2 * 14)
 
     def states():
         return {person["name"]: person["state"] for person in ctl(node, "people", "list", "--team", "eng")["people"]}
