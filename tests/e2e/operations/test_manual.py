@@ -40,7 +40,7 @@ FILES = {
     "aurora.token": "demo",
     "ca.pem": "",
 }
-NEEDS_CLUSTER = re.compile(r"ctl (cluster|nodes|keyring|voters) |^ctl\(\)", re.M)
+NEEDS_CLUSTER = re.compile(r"ctl (cluster|nodes|keyring|voters) |^ctl\b", re.M)
 # Exit codes 6 and 7 mean "not on every member yet", so a reader would repeat the command.
 CLUSTER_SHELL = """
 aurora-ctl() {
