@@ -1,4 +1,4 @@
-// The allocator maps each buffer of several megabytes anew, and a fault for each 4 KiB of it costs more than relaying
+// Each buffer of several megabytes is a new mapping, and a page fault for each 4 KiB of it costs more than relaying
 // its bytes. Source: madvise(2). Thread: any. Errors: none; a kernel without huge pages ignores the advice.
 #pragma once
 
