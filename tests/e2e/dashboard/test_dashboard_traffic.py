@@ -115,6 +115,7 @@ def test_a_node_that_does_not_answer_is_named(browser: Browser, own: Cluster) ->
     balancer = balancer_of(own.nodes[:2])
     try:
         sign_in(browser, balancer.url, own.nodes[0].token, "overview?refresh=5")
+        browser.see("text=Get your first response")  # The other nodes have served nothing, which hides the figures.
         browser.see("text=/(Without|No response from) n3/")
         browser.goto(f"{balancer.url}/admin/dashboard/cluster?refresh=2")
         browser.see("tr[data-node=n3] >> text=Failed", 30)

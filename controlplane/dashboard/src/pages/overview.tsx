@@ -132,6 +132,7 @@ export default function Overview() {
       </PageHead>
       <StaleNotice refresh={refresh} query={time} />
       <Attention refresh={refresh} unused={firstRun.unused} />
+      <Missing nodes={summary?.nodes ?? []} />
       {firstRun.shown && <FirstRun />}
       <div hidden={hasNothing}>
         <div className="section-head">
@@ -152,7 +153,6 @@ export default function Overview() {
           </div>
           <CsvButton key={JSON.stringify([range, filter, by])} name={`usage-by-${sheet.replace(",", "-and-")}`} scope={scopeOf(range, filter)} columns={sheetColumns(sheet)} read={() => readSheet(sheet, range, filter)} />
         </div>
-        <Missing nodes={summary?.nodes ?? []} />
         {summary === undefined ? (
           time.error === null ? (
             <Skeleton label="Loading usage" rows={8} />
