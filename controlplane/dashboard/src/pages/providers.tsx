@@ -35,6 +35,7 @@ type Opened = { action: "try" | "add" } | { action: "edit" | "delete"; of: Entit
 interface Row extends SeenProvider {
   usage: UsageGroup | undefined;
   stored: Entity | undefined;
+  listed_models: unknown;
 }
 
 function notesOf(provider: Row): string[] {
@@ -48,7 +49,7 @@ function notesOf(provider: Row): string[] {
   ].filter((note) => note !== false);
 }
 
-const modelsOf = ({ discovered_models, stored }: Row) => (Array.isArray(stored?.models) && stored.models.length) || discovered_models;
+const modelsOf = ({ discovered_models, listed_models }: Row) => (Array.isArray(listed_models) && listed_models.length) || discovered_models;
 const used = (of: (usage: UsageGroup) => number) => (row: Row) => (row.usage === undefined ? 0 : of(row.usage));
 
 // A cluster has few providers, and their state comes from every node, so this list is sorted here.
@@ -127,6 +128,7 @@ export default function Providers() {
       failed_attempts,
       usage: usage.data?.data.groups.find(({ group }) => group === provider.name),
       stored: stored.find((entity) => entity.name === provider.name && entity.source !== "environment"),
+      listed_models: stored.find((entity) => entity.name === provider.name)?.models,
     };
   });
   const rows = providers.filter((row) => `${row.name} ${String(row.stored?.type ?? "")} ${stateOfProvider(row).text}`.toLowerCase().includes(search.trim().toLowerCase()));

@@ -2,11 +2,14 @@
 import { Badge, type Tone } from "../components/basics";
 import type { Finding } from "./api";
 
-type Outcome = Pick<Finding, "effect" | "monitored">;
+type Outcome = Pick<Finding, "effect" | "monitored"> & { rule?: string };
 
 const kTones: Record<string, Tone> = { allowed: "idle", redacted: "ok", withheld: "warn", blocked: "bad", failed: "warn" };
 
-export const effectOf = ({ effect, monitored }: Outcome): string => (effect === "failed" ? "not checked" : monitored ? `would be ${effect}` : effect);
+export function effectOf({ effect, monitored, rule }: Outcome): string {
+  if (effect === "failed") return rule === "unrestored_placeholder" ? "not restored" : "not checked";
+  return monitored ? `would be ${effect}` : effect;
+}
 
 export const findingText = (of: Finding): string => `${of.guardrail}${of.rule && `: ${of.rule}`}${of.position && ` in ${of.position}`} ${effectOf(of)}`;
 
