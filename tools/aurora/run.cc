@@ -83,7 +83,8 @@ class Start {
       data_plane_started_ = true;
       supervisor_.Start({"dataplane"});
     }
-    const absl::StatusOr<std::string> key = Serves() ? FirstKey(gateway_) : Unavailable("not ready");
+    const absl::StatusOr<std::string> key =
+        Serves() ? FirstKey(gateway_) : Unavailable("not ready; " + gateway_.ready_url + " gives the reason");
     const bool is_overdue = uv::Loop::Now() - began_ > kReadyWithin;
     // A leaf without a hub serves, although it cannot list keys.
     if (key.ok() || (is_overdue && Serves())) {
@@ -196,8 +197,10 @@ int Run(int argc, char** argv) {
     return Fail(page.status());
   }
   std::fputs(gateway->notes.c_str(), stderr);
-  if (::getpid() == 1 && wishes.listen.empty() && gateway->loopback_only) {
-    std::fputs("aurora: clients outside this container need --listen 0.0.0.0:8080\n", stderr);
+  const bool in_container = ::getpid() == 1;
+  if ((in_container || gateway->clustered) && wishes.listen.empty() && gateway->loopback_only) {
+    std::fprintf(stderr, "aurora: clients outside this %s need --listen 0.0.0.0:8080\n",
+                 in_container ? "container" : "machine");
   }
   return Supervise(*gateway, *std::move(page));
 }

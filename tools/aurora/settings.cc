@@ -218,6 +218,8 @@ absl::StatusOr<Gateway> Prepare(const Wishes& wishes, config::Environment enviro
   out.socket = config.admin.socket;
   out.loopback_only = config::IsLoopbackHost(config.server.listen.host);
   out.url = Url(config.server.listen, config.server.tls.enabled(), "/v1");
+  out.ready_url = Url(config.server.listen, config.server.tls.enabled(), "/readyz");
+  out.clustered = config.cluster.enabled;
   out.dashboard = Dashboard(config, environment);
   out.environment = std::move(environment);
   return out;

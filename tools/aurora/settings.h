@@ -23,12 +23,14 @@ struct Gateway {
   config::Environment environment;  // of every process of the gateway
   std::string state_dir;
   std::string runtime_dir;
-  std::string socket;          // of the admin API
-  std::string url;             // where clients send requests, with /v1
+  std::string socket;  // of the admin API
+  std::string url;     // where clients send requests, with /v1
+  std::string ready_url;
   std::string demo_listen;     // "" = no demo provider
   bool loopback_only = false;  // The client port is not reachable from other machines.
-  std::string dashboard;       // its URL and where its token is
-  std::string notes;           // lines for stderr
+  bool clustered = false;
+  std::string dashboard;  // its URL and where its token is
+  std::string notes;      // lines for stderr
 };
 
 // Makes the directories and the keys that are missing.

@@ -76,6 +76,7 @@ def test_a_bad_invitation_is_rejected_with_its_cause() -> None:
         assert "is not the cluster's" in m3.rejected(f"AURORA_ENCRYPTION_KEY={other_key} {good['command']}")
 
         m3.start()
+        assert "outside this machine need --listen" in m3.log.read_text()
         m3.store_provider()
         m3.stop()
         assert "holds policy" in m3.rejected(good["command"])
