@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_join.h"
 
 namespace aurora::ctl {
@@ -30,12 +31,12 @@ std::string AllowedValues(const CLI::Option& option) {
   return begin == std::string::npos ? "" : " `" + type.substr(begin) + "`";
 }
 
-std::string OptionRow(const CLI::Option& option) {
+std::string OptionItem(const CLI::Option& option) {
   std::string name = option.get_name(false, true);
   name = name.empty() ? option.get_name(true) : name;
-  return "| `" + name + "`" + AllowedValues(option) + (option.get_required() ? " (required)" : "") + " | " +
-         option.get_description() +
-         (option.get_default_str().empty() ? "" : " (default `" + option.get_default_str() + "`)") + " |\n";
+  return "- `" + name + "`" + AllowedValues(option) + (option.get_required() ? " (required)" : "") +
+         (option.get_description().empty() ? "" : ": " + option.get_description()) +
+         (option.get_default_str().empty() ? "" : " (default `" + option.get_default_str() + "`)") + "\n";
 }
 
 using Options = std::vector<const CLI::Option*>;
@@ -48,25 +49,37 @@ Options OptionsOf(const CLI::App& command) {
   });
 }
 
-std::string OptionTable(const Options& options) {
-  std::string table = options.empty() ? "" : "\n| argument | meaning |\n|---|---|\n";
+std::string OptionList(const Options& options) {
+  std::string text = options.empty() ? "" : "\n";
   for (const CLI::Option* option : options) {
-    table += OptionRow(*option);
+    text += OptionItem(*option);
   }
-  return table;
+  return text;
 }
 
 // Flags that many commands have, and that the reference describes once.
 struct FlagSet {
   std::string name;
   std::set<std::string> flags;
-  std::string table = {};  // It comes from the first command that has them all.
+  std::string text = {};  // It comes from the first command that has them all.
 };
 
 std::vector<FlagSet> CommonFlagSets() {
   return {{"lists", {"--search", "--sort", "--limit"}},
           {"filters",
            {"--user-path", "--tag", "--session", "--provider", "--node", "--model", "--key", "--errors", "--alias"}},
+          {"periods", {"--since", "--until", "--period"}},
+          {"auditing", {"--search", "--who", "--kind", "--id", "--since", "--until", "--node"}},
+          {"keys", {"--description",   "--user-path",
+                    "--providers",     "--models",
+                    "--deny-models",   "--rpm",
+                    "--rpd",           "--tpm",
+                    "--tpd",           "--concurrent",
+                    "--expires",       "--provider-admin",
+                    "--person-header", "--person-from-body",
+                    "--tools",         "--priority",
+                    "--tags",          "--owner",
+                    "--enabled",       "--team"}},
           {"files", {"--file", "--owner", "--prune", "--keep-disabled", "--dry-run"}},
           {"waiting", {"--wait", "--wait-timeout-ms", "--strict"}},
           {"planning", {"--plan", "--max-affected", "--yes"}},
@@ -81,11 +94,11 @@ bool TakeFlagSet(FlagSet& set, Options& options) {
     (set.flags.contains(option->get_name()) ? members : others).push_back(option);
   }
 
-  const std::string table = OptionTable(members);
-  if (members.size() < set.flags.size() || (!set.table.empty() && set.table != table)) {
+  const std::string text = OptionList(members);
+  if (members.size() < set.flags.size() || (!set.text.empty() && set.text != text)) {
     return false;
   }
-  set.table = table;
+  set.text = text;
   options = others;
   return true;
 }
@@ -112,7 +125,40 @@ std::string CommandSection(const CLI::App& command, const std::string& heading, 
   if (!links.empty()) {
     out += " Common flags: " + absl::StrJoin(links, ", ") + ".";
   }
-  return out + "\n" + OptionTable(options);
+  return out + "\n" + OptionList(options);
+}
+
+// The commands that most kinds of policy have, and that the reference describes once.
+std::vector<std::string> CommonSections(const CLI::App& app, std::vector<FlagSet>& sets) {
+  std::vector<std::string> sections;
+  for (const CLI::App* verb : SubcommandsOf(*app.get_subcommand("aliases"))) {
+    if (verb->get_name() != "set") {
+      sections.push_back(CommandSection(*verb, "### KIND " + verb->get_name(), sets));
+    }
+  }
+  return sections;
+}
+
+std::string GroupSections(const CLI::App& group, const std::vector<std::string>& common, std::vector<FlagSet>& sets) {
+  std::string head = CommandSection(group, "## " + group.get_name(), sets);
+  std::string own_sections;
+  std::vector<std::string> common_verbs;
+  for (const CLI::App* verb : SubcommandsOf(group)) {
+    if (absl::c_linear_search(common, CommandSection(*verb, "### KIND " + verb->get_name(), sets))) {
+      common_verbs.push_back("`" + verb->get_name() + "`");
+      continue;
+    }
+    const std::string heading = "### " + group.get_name() + " " + verb->get_name();
+    own_sections += CommandSection(*verb, heading, sets);
+    for (const CLI::App* nested : SubcommandsOf(*verb)) {
+      own_sections += CommandSection(*nested, heading + " " + nested->get_name(), sets);
+    }
+  }
+
+  if (!common_verbs.empty()) {
+    head += "\n[Common commands](#common-commands): " + absl::StrJoin(common_verbs, ", ") + ".\n";
+  }
+  return head + own_sections;
 }
 
 }  // namespace
@@ -131,24 +177,18 @@ CommandTree TreeOf(const CLI::App& app) {
 std::string Reference(const CLI::App& app) {
   std::string out;
   std::vector<FlagSet> sets = CommonFlagSets();
+  const std::vector<std::string> common = CommonSections(app, sets);
   std::vector<const CLI::App*> groups = SubcommandsOf(app);
   std::sort(groups.begin(), groups.end(), [](const auto* a, const auto* b) { return a->get_name() < b->get_name(); });
   for (const CLI::App* group : groups) {
-    out += CommandSection(*group, "## " + group->get_name(), sets);
-    for (const CLI::App* verb : SubcommandsOf(*group)) {
-      const std::string name = group->get_name() + " " + verb->get_name();
-      out += CommandSection(*verb, "### " + name, sets);
-      for (const CLI::App* nested : SubcommandsOf(*verb)) {
-        out += CommandSection(*nested, "### " + name + " " + nested->get_name(), sets);
-      }
-    }
+    out += GroupSections(*group, common, sets);
   }
 
-  std::string head = std::string(kReferenceHead) + OptionTable(OptionsOf(app)) + "\n## Common flags\n";
+  std::string head = std::string(kReferenceHead) + OptionList(OptionsOf(app)) + "\n## Common flags\n";
   for (const FlagSet& set : sets) {
-    head += "\n### Flags for " + set.name + "\n" + set.table;
+    head += "\n### Flags for " + set.name + "\n" + set.text;
   }
-  return head + out;
+  return head + "\n## Common commands\n" + absl::StrJoin(common, "") + out;
 }
 
 }  // namespace aurora::ctl
