@@ -24,7 +24,7 @@ std::string WhyUnreachable(const std::string& message) {
   if (Has(message, "Deadline Exceeded")) {
     return "check that aurora-controlplane runs there; if it is busy, allow more time with --timeout";
   }
-  return "check that aurora-controlplane runs there, or name another with --addr";
+  return "check that a node runs there (aurora run, or aurora-controlplane), or name another with --addr";
 }
 
 }  // namespace

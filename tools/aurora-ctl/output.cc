@@ -122,6 +122,11 @@ bool SaysNothing(const Json& value) {
   return value.is_null() || value == 0 || value == "" || value == false || (value.is_structured() && value.empty());
 }
 
+// A bare comma would not show where such an item of a list ends.
+bool HasSeveralParts(const Json& item) {
+  return item.is_object() || (item.is_string() && item.get_ref<const std::string&>().find(' ') != std::string::npos);
+}
+
 // In a spreadsheet what is absent is an empty cell.
 std::string CellOf(Format format, const Json* value) {
   const bool absent = value == nullptr || value->is_null() || *value == "";
@@ -189,7 +194,7 @@ std::string Shown(const Json& value) {
     }
     return out.empty() ? "-" : out;
   }
-  if (value.is_array() && !value.empty() && value.front().is_object()) {
+  if (value.is_array() && std::any_of(value.begin(), value.end(), HasSeveralParts)) {
     for (const Json& element : value) {
       out += (out.empty() ? "" : "; ") + Shown(element);
     }

@@ -105,7 +105,7 @@ absl::Status RefuseEnvironment(const Deps& deps, std::string_view name) {
              ? absl::OkStatus()
              : FailedPrecondition("provider \"" + std::string(name) +
                                   "\" is configured in this node's environment or file and is "
-                                  "read-only here; change it there");
+                                  "read-only here; change it there, and restart the node");
 }
 
 // Scheme, host and port to which a provider's requests and credentials are sent.

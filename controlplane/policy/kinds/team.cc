@@ -12,7 +12,7 @@ absl::Status TeamRules::Validate(const Spec& spec) {
     return Bad("path", Quote(spec.path()) + " is not a team; allowed is a path such as /sales");
   }
 
-  constexpr std::string_view kIsZero = "is 0; allowed is more. To remove a budget, use aurora-ctl budgets delete";
+  constexpr std::string_view kIsZero = "is 0, but must be above 0. To remove a budget, use aurora-ctl budgets delete";
   if (spec.has_budget_usd() && spec.budget_usd() == 0) {
     return Bad("budget_usd", kIsZero);
   }

@@ -13,6 +13,11 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+TEST_CASE("semicolons separate the sentences of a list, and commas its names") {
+  CHECK(Shown(Json::array({"n1 is down", "n2 is down"})) == "n1 is down; n2 is down");
+  CHECK(Shown(Json::array({"n1", "n2"})) == "n1,n2");
+}
+
 TEST_CASE("a table aligns by characters, shows null as a dash and hides wide columns") {
   const Json rows =
       Json::parse(R"([{"n":"é","l":["a","b"],"r":{"x":5}},{"n":"long","l":null,"r":null}])");
