@@ -62,7 +62,8 @@ def judge(report: Path) -> Iterator[str]:
             else:
                 yield f"not accepted: {test}: {message[:300]}"
     for name in sorted((ran - failed) & accepted.keys()):
-        yield f"{name} passes; remove it from {ACCEPTED.name}"
+        if not accepted[name].get("sometimes"):
+            yield f"{name} passes; remove it from {ACCEPTED.name}"
 
 
 def main() -> None:
