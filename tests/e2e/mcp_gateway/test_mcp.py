@@ -7,6 +7,7 @@ import re
 import signal
 import threading
 import time
+from datetime import datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import SimpleNamespace
 from urllib.parse import parse_qs
@@ -58,7 +59,7 @@ class Rig:
             ]
 
         eventually(lambda: len(all_rows()), count)
-        return sorted(all_rows(), key=lambda row: row["started_at"])
+        return sorted(all_rows(), key=lambda row: datetime.fromisoformat(row["started_at"]))
 
     def stop(self):
         for server in self.servers.values():

@@ -7,6 +7,7 @@ import io
 import json
 import subprocess
 from collections.abc import Iterator
+from datetime import datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Thread
 
@@ -148,7 +149,7 @@ def test_changes_on_any_node_are_one_list(trio: Cluster, served: dict[str, str])
         ctl(node, "keys", "create", "--name", "changed")
     changes = rest(trio.nodes[0], "audit/log").json()["entries"]
     assert {c["node_id"] for c in changes} == set(NAMES)
-    assert [c["at"] for c in changes] == sorted((c["at"] for c in changes), reverse=True)
+    assert [c["at"] for c in changes] == sorted((c["at"] for c in changes), key=datetime.fromisoformat, reverse=True)
     own = rest(trio.nodes[0], f"audit/log?node_id={NAMES[1]}&before_seq={changes[0]['seq']}").json()["entries"]
     assert {c["node_id"] for c in own} == {NAMES[1]}
 
