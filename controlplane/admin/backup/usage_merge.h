@@ -11,6 +11,7 @@
 
 namespace aurora::backup {
 
+// A single node that has changed its id since the backup is recognized by the row at which its day begins.
 class UsageMerge {
  public:
   // Returns the number of requests that are new, once they are on disk.

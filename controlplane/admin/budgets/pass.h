@@ -18,6 +18,9 @@ namespace aurora::admin {
 
 using BudgetWarnings = std::map<std::string, std::vector<std::string>>;  // by the name of a budget
 
+// In a cluster with leaves, a pass that omits a hub raises only two kinds of budgets: those created after that hub's
+// last response to a leaf, and those created in this period that are not open yet. Leaves report the times of those
+// responses, and a restart of any node counts as a response of all hubs.
 class BudgetPass {
  public:
   struct Selection {

@@ -21,6 +21,9 @@ struct OwnState {
   int64_t priced_at_ms = 0;
 };
 
+// Today's blocks are merged when they have about the same size, and those of a past day into one for each run of the
+// data plane. When the node id changes, a single node renames its blocks, and a member leaves them under the old id.
+// After a repricing, the node responds to queries from its log until the hubs have the new blocks.
 class OwnSums {
  public:
   // `blocks` must outlive it. `shared`: other nodes may copy the blocks.

@@ -20,6 +20,11 @@ struct Inquiry {
 };
 
 // Returns the series of the clients that the change has cut off, or none if the evidence is too weak.
+// For a provider's address, or its credentials after a 401 or 403, the provider was not failing before and has served
+// nothing since. For an alias, model, access rule, budget or guardrail, the key has used that model name before, and no
+// failing key has since. A guardrail must block three clients, or 20 requests within 15 minutes of the change, and a
+// path's budget is a suspect only for that time. A lower rate limit or capacity must reject 10 requests and two thirds
+// of those of the keys, within their first 15 minutes of use.
 std::vector<Series*> FindCutOff(const Inquiry& inquiry, std::span<Series* const> all);
 
 }  // namespace aurora::changes

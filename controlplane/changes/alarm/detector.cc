@@ -220,6 +220,9 @@ std::optional<double> Detector::RatioBefore(const v1::ChangeRecord& change, std:
   return std::max(ratio_in(kMinute), ratio_in(2));
 }
 
+// For a provider's errors, a quick onset needs several clients, and the lack of a success needs a failure at least
+// four seconds after the change. A price is blamed for an exhausted budget only if the cost of a token has tripled, or
+// no request has fitted since.
 bool Detector::Convicts(const v1::ChangeRecord& change, const Group& group, const Tally& tally) const {
   const int64_t settled_ms = change.at_ms() + kAtOnceMs;
   const Tally at_once = TallyOf(

@@ -23,6 +23,8 @@ struct Plan {
 // Further hubs stay while the mesh has room for all nodes that may be hubs; otherwise they step down one at a time.
 // A newcomer becomes a leaf if its region has `enough` hubs, one of them in its zone.
 // With `members_only`, nodes that have not joined are ignored: a stranger must not change the role of a member.
+// Leaves of a zone without a hub are promoted first, then the oldest. The youngest hub steps down first, and the only
+// one of a zone last. Voters, witnesses and nodes with cluster.hub = always never do.
 Plan MakePlan(std::span<const Node> nodes, bool members_only, size_t enough = kHubsMax);
 
 // The hubs to which `leaf` may attach, the best one first. The results point into `nodes`.

@@ -14,6 +14,8 @@ namespace aurora::hubs {
 // How long the plan must call for a change. A restart of a hub takes less, and gossip has spread by then.
 inline constexpr Duration kRoleDelay = Duration::Seconds(10);
 
+// A node starts as a hub, unless cluster.hub is `never` or it was a leaf when it stopped. With `always`, a former leaf
+// is promoted once it has caught up. A change of role closes all streams of the node.
 class Role {
  public:
   // `enough`: as for MakePlan.

@@ -51,6 +51,8 @@ class Traffic {
 
   // Call this before the first Step if the data plane is ready already, with the verdict of the previous control plane.
   void Resume(Verdict verdict);
+  // With a primary region, a starting node declines traffic until it has reports, for at most 5 s. Outside that region
+  // it also waits for up to 5 s after it has become ready, if unready nodes of the primary report.
   void Step(Instant now, const Local& local, const Report& of_peers);
   // Makes `region` the primary one; "" returns to the setting. `unix_ms` orders the switches of a partition's two
   // sides.
@@ -82,7 +84,13 @@ class Traffic {
   void Adopt(const Choice& choice);
   void ChoosePrimary();
   void WatchProviders();
+  // A node becomes established when its region has had a ready node with a provider for 60 s. 3 s are enough if a peer
+  // is established, or if other regions report and none covers. That ends after 1 s without such a node, with a
+  // restart, or after a freeze of 5 s.
   Verdict DecideInPrimary(const Report& of_peers);
+  // The node takes traffic while the primary region cannot serve or takes none, and for kOverlap afterwards if that has
+  // lasted a second. If it has not seen that region serve, it covers only 30 s after its start, and never on its first
+  // start. So the order in which regions start does not matter.
   Verdict DecideInSecondary();
 
   const Settings settings_;

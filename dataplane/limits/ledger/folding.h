@@ -21,11 +21,19 @@ class Folding {
   void RenewOwnCell(Index limit);
   void OvertakeEarlier(const Cell& heard, LimitId id);
   void Fold(Index limit);
+  // If more than 32 hubs came and went while this one was absent, its own spending and the 48 newest cells of its side
+  // may count once more until the period ends. Spending of former hubs can be forgotten if only the other side knew it,
+  // and that side restarted, also saw more than 32 hubs go, or took over 5 minutes to restore its links. It can also be
+  // forgotten if the first floor that side receives is below its 48 newest cells, and a hub that is still cut off folds
+  // past the cell seconds before it reconnects.
   void HearFold(Member& from, const Head& head, const Cell& heard, Index limit);
   void PostponeFolding(Member& from);
+  // For a report beyond the 8192 cells that a limit can hold.
   void CountOverflow(const Cell& heard, Index limit);
 
  private:
+  // Nothing is folded while a member runs 0.2.0, or for 10 minutes after its removal. If it returns with cells that
+  // were folded meanwhile, it alone counts them twice.
   bool MayFold() const;
   bool IsRenewed(const Cell& cell);
   Cell FoldUpTo(const Book& book, uint32_t period, uint64_t version);

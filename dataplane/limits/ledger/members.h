@@ -18,6 +18,9 @@ namespace aurora::quota {
 inline constexpr uint32_t kAllPpm = 1'000'000;
 inline constexpr int64_t kLeastShareDivisor = 16;
 
+// A new member has no share until a table shows that its data plane has run. One whose data plane is known to be down
+// has none either, except in a partition, where both sides could otherwise claim it. After a partition, the other
+// side's shares stay reserved until all its members are back, for kSideBack at most.
 struct Member {
   NodeId node = 0;
   Life life = 0;
@@ -53,6 +56,10 @@ struct Member {
   bool Ignored() const { return lost && !HasShare(); }
 };
 
+// Besides those that gossip reports, a member is lost if its stream is down and it misses a roll call together with
+// most nodes. Except under fail_closed, all are lost if none has sent a frame for keep_lost plus 7 s. A node that joins
+// during a partition adopts the lost members from tables, and a data plane that starts without its control plane treats
+// the hubs of its last run as lost.
 class Members {
  public:
   Members(NodeId node, const Timeline& time) : node_(node), time_(time) {}

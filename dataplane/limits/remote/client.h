@@ -36,6 +36,8 @@ inline constexpr Duration kReconnectAfter = Duration::Millis(100);  // while cut
 inline constexpr Duration kCostWaits = Duration::Millis(5);
 inline constexpr Duration kEndWaits = Duration::Millis(50);
 
+// A promoted leaf stays a client until it has the counts of the hubs that it reaches. A hub that steps down becomes
+// one a second earlier, so that the others receive all its counts.
 class Client {
  public:
   // `fail_open`: without a hub a request is admitted, and counted later. `first_number`: differs between starts.

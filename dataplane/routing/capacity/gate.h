@@ -25,6 +25,10 @@ struct Cost {
   uint64_t flow = 0;
 };
 
+// The buckets of all nodes together hold 0.8 s of requests and 5 s of tokens, or more while headers report more
+// remaining. A prompt goes on the debt if it has 8000 tokens, exceeds the bucket or may be cached. So do requests at
+// Bedrock, and under a quota of about 12 per minute or less. The debt gets half of each refill, and those of all nodes
+// may reach 55 s of the quota. If headers report what remains, each node may use all of that.
 struct Gate {
   // The level allows a burst of seconds. Providers count tokens over a minute, so long prompts may also run up a debt.
   // That is kept apart, so that they do not lock out small requests.

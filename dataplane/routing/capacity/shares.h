@@ -10,6 +10,9 @@
 namespace aurora::capacity {
 
 // One grant for each claim. `nodes`: Peers::nodes.
+// While no request waits, a node's share is what it uses, plus a part of the rest that grows with its debt.
+// Concurrency is divided in whole slots, and the remainder goes to the nodes whose queues have stood still longest. A
+// request that would spill over or be rejected takes a slot that no node has, although another node may take it too.
 std::vector<Grant> Divide(std::span<Claim* const> claims, uint32_t nodes);
 
 }  // namespace aurora::capacity

@@ -34,6 +34,8 @@ class Observer {
 };
 
 // One request that is leaving this node.
+// `caller` chooses the witness, and one that reports a problem comes last. If a peer accepts no connection within 2 s
+// or returns x-aurora-not-executed, the next one is tried, and finally this node with its fallbacks.
 struct Ticket {
   std::string provider;
   std::string model;  // as the client has named it; "": the request names none
@@ -49,6 +51,9 @@ struct Step {
   bool waits = false;
 };
 
+// A request leaves after routing, and before guardrails, the cache and limits. It leaves at its headers if it lists
+// models, names a lacking provider, or concerns files or batches of a protocol without a provider here. One that has
+// reserved limits leaves 0.4 s later, so that the peer knows of the refund.
 class Detours {
  public:
   explicit Detours(Observer& observer) : observer_(observer) {}

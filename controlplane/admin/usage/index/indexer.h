@@ -20,6 +20,9 @@ struct IndexOptions {
 };
 
 // Takes one step. False: there is more to do.
+// It is called every 10 s. The newest batches wait until they have 1024 rows, or traffic pauses for a minute. Repricing
+// makes it add up a day's sessions again. A segment is rebuilt if a batch was inserted out of order, its last batch is
+// gone, or traffic.db was replaced.
 absl::StatusOr<bool> UpdateIndex(const IndexOptions& options, int64_t now_ms);
 
 }  // namespace aurora::traffic
