@@ -50,6 +50,7 @@ void DeltaShape::Learn(std::string_view event, std::string_view text) {
   const size_t padding = pads_with_spaces_ ? BeginOfPadding(after, brace, true) : letters;
   text_at_ = begin;
   padding_at_ = begin + padding;
+  bytes_.reserve(event.size() - text.size());  // Appending would double it, for as long as the stream lasts.
   bytes_.append(event.substr(0, begin)).append(after.substr(0, padding));
   bytes_.append(after.substr(pads_with_spaces_ ? brace : brace - 1));
 }
