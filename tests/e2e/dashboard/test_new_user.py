@@ -176,7 +176,6 @@ OF_ALL_NODES = {"Overview", "Teams", "Requests", "Audit log"}
 
 
 @needs_browser
-@pytest.mark.long
 def test_every_page_works_on_a_phone_while_a_node_does_not_answer(browser: Browser, trio: Cluster) -> None:
     silent = [trio.nodes[2].children[name] for name in ("controlplane", "dataplane")]
     balancer = balancer_of(trio.nodes[:2])
