@@ -93,6 +93,7 @@ def past_request(rng: random.Random, at_s: float) -> usage_rows.Row:
         input_tokens=read,
         cached_input_tokens=cached,
         output_tokens=written,
+        retried=rng.random() < 0.005,
         cost_nano_usd=int(1000 * ((read - 0.9 * cached) * model.input_usd + written * model.output_usd)),
         findings="".join(text for chance, text in FINDINGS if rng.random() < chance),
     )

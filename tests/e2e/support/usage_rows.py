@@ -29,6 +29,7 @@ class Row(NamedTuple):
     endpoint: str = "chat"
     session: str = ""
     cached_input_tokens: int = 0
+    retried: bool = False  # Its first attempt got 503, as in shared/schema/usage_attempts.h.
 
 
 def varint(number: int) -> bytes:
@@ -66,10 +67,13 @@ def encode(rows: list[Row], node_id: str) -> bytes:
         parts += [varint(2 * row.latency_us), b"\0", varint(2 * row.status), b"\0"]
         parts += [varint(2 * row.input_tokens), varint(2 * row.output_tokens)]
         parts += [varint(2 * row.cached_input_tokens), bytes(4)]
-        parts += [b"\2" if row.provider else b"\0", varint(2 * row.cost_nano_usd), bytes(7)]  # attempts, cost
+        attempts = bool(row.provider) + row.retried
+        parts += [varint(2 * attempts), varint(2 * row.cost_nano_usd), bytes(7)]
         parts.append(b"\2" if row.cost_nano_usd else b"\0")  # cost_source
-        if row.findings or row.session:
-            parts += [bytes(9), blank, bytes(3), text(row.session), b"\0", blank, b"\0", text(row.findings)]
+        if row.findings or row.session or row.retried:
+            earlier = f"{row.provider}\t{row.model}\t503\t6\t90\n" if row.retried else ""
+            parts += [bytes(9), blank, text(earlier), bytes(2), text(row.session), b"\0", blank, b"\0"]
+            parts += [text(row.findings), blank, bytes(4), varint(2 * row.retried)]
             blank = b"\0"
         data = b"".join(parts)
         out += [struct.pack("<H", len(data)), data]
