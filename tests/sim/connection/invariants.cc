@@ -1,3 +1,25 @@
+// The invariants, in the order of kInvariantNames:
+// 1. No secret, blocked word or unapproved text passes a guardrail, to a client, the cache or a provider.
+// 2. All content of a response comes from one attempt, in its order.
+// 3. A cache hit equals a complete response of the same target and workflow.
+// 4. Every request is settled once. The usage of an attempt is recorded once, under its own model, and the key's token
+//    limit counts the same total.
+// 5. A complete response arrives with its text and usage, whatever the read boundaries and the guardrails that match
+//    nothing.
+// 6. An incomplete response never appears successful, to the client, in the usage log or to the circuit breaker. The
+//    error of a stream that ends early gives that reason.
+// 7. Pipelined responses arrive in order, or the connection closes.
+// 8. A blocked client pauses its provider, and large unsent responses count in the memory budget. A guardrail withholds
+//    at most 16 MiB of a stream.
+// 9. A waiting stream gets keep-alives, also while a guardrail holds it.
+// 10. Every request ends, and leaves no buffer, reservation, job or busy connection.
+// 11. An attempt that may still run is repeated only under a timeout, a hedge or `resend_unanswered`, and its cost is
+//    recorded.
+// 12. A request that may wait long enough gets its turn. `capacity_sim_test` checks the weighted shares.
+// 13. Retries and hedges stay within a `Capacity`. `capacity_sim_test` checks that a cooldown admits only probes.
+// 14. No request is sent after its client has left.
+// 15. A request spills over only to targets that its key may use.
+// 16. A request does not fail because its node cannot reach a provider that the other node reaches.
 #include "tests/sim/connection/invariants.h"
 
 #include <algorithm>

@@ -13,6 +13,7 @@ from support.faults.trial import Figure, Scenario, Trial, p99, percent, succeede
 
 
 async def burst(t: Trial) -> list[Figure]:
+    """60 requests arrive at once."""
     t.primary.quota = Quota(10)
     results = await t.load(60, 0)
     if not t.scenario.capacity:
@@ -21,6 +22,7 @@ async def burst(t: Trial) -> list[Figure]:
 
 
 async def modest(t: Trial) -> list[Figure]:
+    """One key sends 2 requests per second, and another 20."""
     t.primary.quota = Quota(10)
     results, _ = await asyncio.gather(t.load(40, 20, "modest"), t.load(400, 20, "greedy"))
     return [succeeded(results), p99(results, 2), t.rate_limited(1), t.quota_used(2, 20, 90)]
@@ -36,32 +38,38 @@ def on_primary(t: Trial, results: list[Result]) -> float:
 
 
 async def stall(t: Trial) -> list[Figure]:
+    """After the opening event, 10 % of the primary's streams stall for 20 s."""
     results = await with_fault(t, "stall", 0.1)
     return [succeeded(results), p99(results, 3), Figure("on the primary", on_primary(t, results), "%")]
 
 
 async def overload(t: Trial) -> list[Figure]:
+    """After the opening event, 20 % of the primary's streams report an overload."""
     results = await with_fault(t, "overload", 0.2)
     return [succeeded(results), p99(results, 1)]
 
 
 async def unavailable(t: Trial) -> list[Figure]:
+    """The primary returns 503."""
     results = await with_fault(t, "503", 1)
     return [succeeded(results), p99(results, 1), t.calls_per_request()]
 
 
 async def broken(t: Trial) -> list[Figure]:
+    """Half of the primary's streams break after the first content."""
     results = await with_fault(t, "break", 0.5)
     return [succeeded(results, 90), p99(results, 1)]
 
 
 async def cooldown(t: Trial) -> list[Figure]:
+    """Another model of the same credential gets Retry-After: 20."""
     t.primary.limited_models["other"] = 20
     results, _ = await asyncio.gather(t.load(300, 30), t.load(24, 1, "other", model="cooldown-other"))
     return [succeeded(results), Figure("on the primary", on_primary(t, results), "%", 100), p99(results, 1)]
 
 
 async def uneven(t: Trial) -> list[Figure]:
+    """Three greedy keys use one, two and three nodes."""
     t.primary.quota = Quota(10)
     await asyncio.gather(*(t.load(180 * n, 30, key, nodes=n) for n, key in enumerate(t.scenario.keys, 1)))
     return [t.fairness(5, 30), t.quota_used(5, 30, 90)]
@@ -79,6 +87,7 @@ async def tokens(t: Trial) -> list[Figure]:
 
 
 async def drop(t: Trial) -> list[Figure]:
+    """A quota that no Capacity states drops by 40 %."""
     t.primary.quota = Quota(10)
     load = asyncio.create_task(t.load(630, 45))
     await t.reach(15)
@@ -88,6 +97,7 @@ async def drop(t: Trial) -> list[Figure]:
 
 
 async def outage(t: Trial) -> list[Figure]:
+    """The primary and the fallback return 503."""
     t.fallback.fault = "503"
     await with_fault(t, "503", 1)
     return [t.calls_per_request()]
@@ -122,6 +132,7 @@ async def sdks(t: Trial) -> list[Figure]:
 
 
 async def killed_node(t: Trial) -> list[Figure]:
+    """A node is killed. Quota usage is measured from 10 s later."""
     t.primary.quota = Quota(10)
     load = asyncio.create_task(t.load(450, 30))
     await t.reach(10)
