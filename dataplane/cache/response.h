@@ -1,4 +1,4 @@
-// IsWhole: whether a response is good enough to be served again. Source: docs/caching.md. Thread: pure.
+// IsWhole: whether a response is good enough to be served again. Source: docs/api.md#what-is-cached. Thread: pure.
 #pragma once
 
 #include <string_view>

@@ -1,5 +1,5 @@
 // Which API key a user means by a text. Ids and names are both chosen freely, so one text can fit several keys.
-// Source: docs/operations/command-line.md, "Naming a key". Thread: pure.
+// Source: docs/keys.md#names-and-ids. Thread: pure.
 #pragma once
 
 #include <algorithm>

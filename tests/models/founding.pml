@@ -1,4 +1,4 @@
-/* founding.pml - where the first voters come from (founding.md, failover.md "First voters").
+/* founding.pml - where the first voters come from (founding.md, failover.md "Voters").
 
    Modelled: N = 4 nodes, F = the founders of the proposal (node 0 coordinates), the others join. A founder takes the
    proposal to its disk; whoever sees that every founder has it, or that one is initialised, stores the cluster id and the

@@ -26,8 +26,7 @@ inline int64_t OffsetOf(const quota::Moment& time) {
 }
 
 // The clocks that were heard in the last 10 minutes count. Without a majority, the monotonic clock continues the last
-// agreed time, or after a start that of a hub. A step back to less than 5 minutes before the current period does not
-// leave that period.
+// agreed time, or after a start that of a hub.
 class SharedClock {
  public:
   void Hear(quota::NodeId hub, const Reading& reading, Instant at);

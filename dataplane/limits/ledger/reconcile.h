@@ -34,8 +34,6 @@ int64_t Repricings(Keeper& keeper, const Moment& now);
 bool Compare(Keeper& keeper, const Moment& now, Statement& statement);
 // Adds what the ledger still lacks, for the rest of the period. False: it adds nothing, because the report may hold old
 // prices. Requires: Compare, and that no count of the report's requests is still on its way.
-// A killed hub rebuilds its last counts from its usage rows, which the base may hold too. So it leaves out as much as
-// the base has grown since it saved, and the next pass adds what is missing then.
 bool RaiseBase(Keeper& keeper, const Moment& now, const Statement& statement);
 
 }  // namespace aurora::quota

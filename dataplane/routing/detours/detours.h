@@ -52,8 +52,8 @@ struct Step {
 };
 
 // A request leaves after routing, and before guardrails, the cache and limits. It leaves at its headers if it lists
-// models, names a lacking provider, or concerns files or batches of a protocol without a provider here. One that has
-// reserved limits leaves 0.4 s later, so that the peer knows of the refund.
+// models, names a lacking provider, or concerns files or batches of a protocol without a provider here. It also leaves
+// after a failed connection: 0.4 s later if it has reserved limits, so that the peer knows of the refund.
 class Detours {
  public:
   explicit Detours(Observer& observer) : observer_(observer) {}
