@@ -48,6 +48,7 @@ constexpr std::string_view kParameterSchemas = R"({
   "wait": {"type": "string", "enum": ["local", "all"]},
   "models": {"type": "string", "description": "`true` adds the models"},
   "cluster": {"type": "string", "description": "`true` covers every node"},
+  "by_node": {"type": "string", "description": "`true` adds the traffic of each node"},
   "timeout_ms": {"type": "integer", "minimum": 0, "maximum": 60000},
   "revert_on_errors": {"type": "string", "description": "A duration such as `10m`"},
   "no_history": {"type": "boolean"},
@@ -135,7 +136,9 @@ class Operation {
       return route_.shape.patch.empty() ? name : ParseConstant(route_.shape.patch).value("operationId", name);
     }
     if (name == "ListEntities") {
-      return "List" + CamelCase(route_.kind->list);
+      // A report such as ListTeams keeps its name, and with it the schema of its response.
+      const std::string plural = CamelCase(route_.kind->list);
+      return (method_->service()->FindMethodByName("List" + plural) == nullptr ? "List" : "ListStored") + plural;
     }
     const bool create = name == "PutEntity" && route_.method == http::Method::kPost;
     return (create ? "Create" : name.substr(0, name.find("Entity"))) + std::string(route_.kind->name);

@@ -26,7 +26,6 @@ constexpr std::array kPeopleRoutes = {
           "user_path period state page_size page_token search sort",
           Query<v1::ListPeopleRequest>,
           {"ListPeople"}},
-    Route{http::Method::kGet, "people/*name", "period", CallAboutPerson<v1::GetPersonRequest>, {"GetPerson"}},
     Route{http::Method::kPut,
           "people/*name/block",
           "wait timeout_ms",
@@ -37,6 +36,8 @@ constexpr std::array kPeopleRoutes = {
           "user_path wait timeout_ms",
           CallAboutPerson<v1::UnblockPersonRequest>,
           {"UnblockPerson"}},
+    // This pattern matches the paths above too, so it comes last.
+    Route{http::Method::kGet, "people/*name", "period", CallAboutPerson<v1::GetPersonRequest>, {"GetPerson"}},
 };
 
 }  // namespace

@@ -67,6 +67,30 @@ TEST_CASE("a workflow is addressed by its id, because its name is only a label")
   CHECK(paths.contains("/admin/api/v1/guardrails/{name}"));
 }
 
+TEST_CASE("the report of teams and the list of stored teams have their own schemas") {
+  nlohmann::json schemas = Described("openapi.json")["components"]["schemas"];
+  CHECK(schemas["ListTeamsResponse"]["properties"]["teams"]["items"]["$ref"] == "#/components/schemas/Team");
+  CHECK(schemas["ListStoredTeamsResponse"]["properties"]["teams"]["items"]["$ref"] == "#/components/schemas/TeamSpec");
+}
+
+TEST_CASE("no route comes after a more general one that would take its paths") {
+  const rest::EntityRoutes entities(kinds::All());
+  std::set<std::string_view> earlier;
+  for (const std::span<const rest::Route> table : rest::Tables(entities)) {
+    for (const rest::Route& route : table) {
+      if (earlier.contains(route.pattern)) {
+        continue;
+      }
+      for (const std::string_view pattern : earlier) {
+        CAPTURE(pattern, route.pattern);
+        std::string_view captured;
+        CHECK_FALSE(rest::Matches(pattern, route.pattern, &captured));
+      }
+      earlier.insert(route.pattern);
+    }
+  }
+}
+
 TEST_CASE("the schema of policy files has every kind that files hold") {
   const nlohmann::json document = Described("policy.schema.json");
   const std::set<std::string> described = document["$defs"]["Document"]["properties"]["kind"]["enum"];
