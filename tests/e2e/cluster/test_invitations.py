@@ -76,7 +76,6 @@ def test_a_bad_invitation_is_rejected_with_its_cause() -> None:
         assert "is not the cluster's" in m3.rejected(f"AURORA_ENCRYPTION_KEY={other_key} {good['command']}")
 
         m3.start()
-        assert "outside this machine need --listen" in m3.log.read_text()
         m3.store_provider()
         m3.stop()
         assert "holds policy" in m3.rejected(good["command"])
@@ -105,8 +104,10 @@ def test_a_single_node_becomes_the_first_and_names_the_provider_of_its_settings(
         # This machine has run a gateway without using it, and has the same host name.
         m2.name = "m1"
         m2.start()
+        assert "need --listen" not in m2.log.read_text()
         m2.stop()
         m2.start("aurora run --join --invitation-file invitation")
+        assert "outside this machine need --listen" in m2.log.read_text()
         m2.await_serving(key)
         assert set(m2.nodes()) == {"m1", "m1-2"}
         assert sorted(listed["name"] for listed in m2.ctl("keys list")["auth_keys"]) == ["app", "first"]
