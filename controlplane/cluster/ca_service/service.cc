@@ -17,6 +17,9 @@ namespace {
 
 using admin::Reply;
 
+// A hub receives the CA's key a moment after it has joined. An invitation waits for it, with one retry per second.
+constexpr int kInviteRetries = 6;
+
 absl::StatusOr<std::unique_ptr<Keeper>> OpenKeeper(const config::Config& config, int64_t now_s) {
   if (!config::HasOwnCa(config)) {
     return NotFound("there are no invitations, because this node's certificate is not from the cluster's own CA");
@@ -138,6 +141,9 @@ void Service::Stop() {
   stopped_ = true;
   second_.Stop();
   worker_.Stop();
+  for (const InviteCall& call : std::exchange(awaiting_ca_key_, {})) {
+    call.reply(Unavailable("the node is stopping; try again"));
+  }
 }
 
 // ---- Invitations
@@ -150,23 +156,32 @@ void Service::Invite(const std::string& actor, const v1::CreateInvitationRequest
     return;
   }
 
-  reply = AddingWarnings(std::move(reply));
-  WithView(reply, [this, actor, valid_s = *valid_s, address = request.address(), reply](const View& view) {
+  TryInvite({actor, request.address(), *valid_s, AddingWarnings(std::move(reply))});
+}
+
+void Service::TryInvite(const InviteCall& call) {
+  WithView(call.reply, [this, call](const View& view) {
     if (view.cluster_id.empty()) {
-      reply(FailedPrecondition("this node has not joined a cluster yet; see `status` for the reason"));
+      call.reply(FailedPrecondition("this node has not joined a cluster yet; see `status` for the reason"));
     } else if (!has_own_ca_) {
-      reply(ResponseWith(InstructionsByHand(config_, SeedsFor({}, view.members, ""), !view.gossip_keys.empty())));
-    } else if (const absl::Status opened = port_.OpenUntil(view.now_s + valid_s); !opened.ok()) {
-      reply(opened);
+      call.reply(ResponseWith(InstructionsByHand(config_, SeedsFor({}, view.members, ""), !view.gossip_keys.empty())));
+    } else if (const absl::Status opened = port_.OpenUntil(view.now_s + call.valid_s); !opened.ok()) {
+      call.reply(opened);
     } else {
-      OnKeeper(reply, [=, this] { reply(InviteHere(view, actor, valid_s, address)); });
+      OnKeeper(call.reply, [this, view, call] {
+        if (!view.is_leaf && keeper().record().encrypted_ca_key().empty() && call.retries < kInviteRetries) {
+          WithView(call.reply, [this, call](const View&) { awaiting_ca_key_.push_back(call); });
+        } else {
+          call.reply(InviteHere(view, call));
+        }
+      });
     }
   });
 }
 
-absl::StatusOr<v1::CreateInvitationResponse> Service::InviteHere(const View& view, const std::string& actor,
-                                                                 int64_t valid_s, const std::string& address) {
-  AURORA_ASSIGN_OR_RETURN(const v1::InvitationToken token, keeper().Invite(view, actor, valid_s, address));
+absl::StatusOr<v1::CreateInvitationResponse> Service::InviteHere(const View& view, const InviteCall& call) {
+  AURORA_ASSIGN_OR_RETURN(const v1::InvitationToken token,
+                          keeper().Invite(view, call.actor, call.valid_s, call.address));
   const std::string text = FormatInvitation(token);
   v1::CreateInvitationResponse response = ResponseWith(InstructionsWithInvitation(config_, text));
   response.set_token(text);
@@ -312,6 +327,10 @@ Reply<v1::RemoveNodeResponse> Service::EndingRenewals(const std::string& node_id
 
 void Service::Tick() {
   port_.Tick(Now());
+  for (InviteCall& call : std::exchange(awaiting_ca_key_, {})) {
+    ++call.retries;
+    TryInvite(call);
+  }
   if (!is_member_ && !cluster_.ClusterId().empty()) {
     is_member_ = true;
     worker_.PostOrDrop(

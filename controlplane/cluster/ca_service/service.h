@@ -42,12 +42,21 @@ class Service final : public admin::EnrollmentApi {
  private:
   using Fail = std::function<void(const absl::Status&)>;
 
+  struct InviteCall {
+    std::string actor;
+    std::string address;
+    int64_t valid_s = 0;
+    admin::Reply<v1::CreateInvitationResponse> reply;
+    int retries = 0;
+  };
+
   // Runs `task` on the keeper's thread. Runs `fail` instead if there is no keeper, or if the thread takes no work.
   void OnKeeper(const Fail& fail, std::function<void()> task);
   // Runs `task` on the control loop.
   void WithView(const Fail& fail, std::function<void(const View&)> task);
   void OnKeeperWithView(const Fail& fail, std::function<void(const View&)> task);
 
+  void TryInvite(const InviteCall& call);
   admin::Reply<v1::CreateInvitationResponse> AddingWarnings(admin::Reply<v1::CreateInvitationResponse> reply);
   void Redeem(const v1::JoinRequest& request, const std::string& ip, const admin::Reply<v1::JoinGrant>& reply);
   void OnSync(const v1::EnrollmentSync& request, const admin::Reply<v1::EnrollmentSync>& reply);
@@ -56,8 +65,7 @@ class Service final : public admin::EnrollmentApi {
 
   // These run on the keeper's thread.
   Keeper& keeper() const { return **keeper_; }
-  absl::StatusOr<v1::CreateInvitationResponse> InviteHere(const View& view, const std::string& actor, int64_t valid_s,
-                                                          const std::string& address);
+  absl::StatusOr<v1::CreateInvitationResponse> InviteHere(const View& view, const InviteCall& call);
   v1::ListInvitationsResponse ListHere() const;
   absl::StatusOr<v1::RevokeInvitationResponse> RevokeHere(const std::string& id);
   v1::InvitationInfo InfoOf(const v1::IssuedInvitation& invitation) const;
@@ -73,6 +81,7 @@ class Service final : public admin::EnrollmentApi {
   absl::StatusOr<std::unique_ptr<Keeper>> keeper_;
   JoinPort port_;
   uv::Timer second_;
+  std::vector<InviteCall> awaiting_ca_key_;
   bool is_member_ = false;
   int64_t last_rejection_s_ = 0;
   std::atomic<bool> stopped_ = false;

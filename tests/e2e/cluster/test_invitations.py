@@ -45,6 +45,15 @@ def test_three_machines_form_an_encrypted_cluster_and_a_fourth_joins_without_the
         assert all(file.stat().st_mode & 0o077 == 0 for file in (m4.state / "cluster").iterdir())
 
 
+def test_a_hub_invites_as_soon_as_it_serves_and_a_healthy_start_does_not_warn() -> None:
+    with site(3) as (m1, m2, m3):
+        m1.start(FIRST)
+        m2.start(m1.ctl("cluster invite")["command"])
+        m3.start(m2.ctl("cluster invite")["command"])
+        assert m3.ctl("cluster invite")["invitation"]["issuer"] == "m3"
+        assert not any("not admitted" in machine.log.read_text() for machine in (m1, m2, m3))
+
+
 def test_a_bad_invitation_is_rejected_with_its_cause() -> None:
     with site(3) as (m1, m2, m3):
         m1.start(FIRST)
