@@ -1,6 +1,7 @@
 #include "dataplane/main/role_wiring.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "dataplane/main/failover_wiring.h"
 #include "shared/log/log.h"
@@ -11,6 +12,8 @@ namespace aurora::server {
 namespace {
 
 constexpr Duration kControlPlaneStarts = Duration::Seconds(2);
+// Every member catches up before it serves, so only a longer wait deserves a warning.
+constexpr Duration kUsualFirstSync = Duration::Seconds(15);
 
 std::string_view DiversionReason(rolepage::Diversion diversion) {
   switch (diversion) {
@@ -101,7 +104,8 @@ void RoleWiring::WatchSync(bool awaits_peers) {
                               .outlasts_hubs = page_.outlasts_hubs()};
   const exchange::Admission admission = sync_gate_.Look(says, rolepage::BoottimeNs());
   limits_.SetRole(sync_gate_.leaf(), /*serving=*/admission != exchange::Admission::kUnsynced);
-  if (admission != ops_.admission()) {
+  const bool is_starting = sync_gate_.waiting() && uv::Loop::Now() - started_ < kUsualFirstSync;
+  if (!is_starting && std::exchange(admission_, admission) != admission) {
     admission == exchange::Admission::kOpen
         ? log::Info("requests are admitted")
         : log::Warn("requests are not admitted", {{"why", probes::WhyNot(admission, sync_gate_.unstored())}});

@@ -46,8 +46,11 @@ class RoleWiring {
   limits::Driver& limits_;
   uv::Mailbox& mailbox_;
   probes::SyncGate sync_gate_;
-  std::string page_problem_;    // the last one reported
-  std::string unsynced_cause_;  // the same
+  // These three are the last values that were logged.
+  std::string page_problem_;
+  std::string unsynced_cause_;
+  exchange::Admission admission_ = exchange::Admission::kOpen;
+
   std::atomic<bool> lacks_revocations_ = true;
   bool left_ = false;  // this node would serve alone if it had not left its cluster
 };

@@ -66,6 +66,10 @@ std::string Meant(const std::string& word, const std::vector<std::string>& names
   return longer == names.end() ? "" : "; did you mean " + *longer + "?";
 }
 
+bool IsSettingsFile(const std::string& word) {
+  return word.ends_with(".yaml") || word.ends_with(".yml") || word.ends_with(".toml");
+}
+
 // `missing`: the flag that the command needs and did not get, or "".
 std::string WhatIsWrong(const CLI::App* app, const std::string& word, const std::string& missing) {
   const std::string where = FullName(app);
@@ -74,6 +78,9 @@ std::string WhatIsWrong(const CLI::App* app, const std::string& word, const std:
     return config::Quoted(name) + " is not an option of " + where + Meant(name, OptionsOf(app));
   }
   const std::vector<std::string> commands = SubcommandNames(app);
+  if (commands.empty() && app->get_option_no_throw("--config") != nullptr && IsSettingsFile(word)) {
+    return where + " needs --config before the name of a file";
+  }
   if (commands.empty()) {
     return where + (missing.empty() ? " has too many arguments" : " needs " + missing + " before its argument");
   }

@@ -166,6 +166,18 @@ def test_keys_and_state_outlast_a_second_start(run: Callable[..., Gateway], home
     assert not [line for line in arguments if key in line]
 
 
+def test_the_demo_leaves_no_warning_behind(run: Callable[..., Gateway]) -> None:
+    demo = run("--demo")
+    demo.serving()
+    assert demo.interrupt() == 0
+
+    gateway = run()
+    gateway.serving()
+    gateway.ctl("pricing", "set", "misspelt", "--input", "1", "--output", "1")
+    until(lambda: "Pricing misspelt" in str(gateway.ctl("status")), "a real mistake is reported")
+    assert "demo" not in str(gateway.ctl("status"))
+
+
 def test_a_second_ctrl_c_ends_a_running_stream(run: Callable[..., Gateway]) -> None:
     gateway = run("--demo")
     url, key = gateway.serving()
@@ -209,6 +221,7 @@ def test_a_second_gateway_on_the_same_state_is_refused(run: Callable[..., Gatewa
         (["run", "--state-dir", "/dev/null/x"], "choose another directory"),
         (["run", "--state-dir", "/tmp/" + "x" * 100], "choose a shorter --state-dir"),
         (["run", "--nonsense"], "--nonsense"),
+        (["run", "aurora.yaml"], "needs --config before the name of a file"),
     ],
 )
 def test_a_mistake_ends_the_start_with_one_line(home: str, words: list[str], said: str) -> None:

@@ -339,7 +339,9 @@ class Collector {
 
   template <class Spec>
   void Selector(const Spec& spec) {
-    if (spec.selector() != "/" && !spec.selector().starts_with("mcp:")) {
+    // `aurora run --demo` leaves a price behind, which is no mistake of whoever later starts without the demo.
+    const bool is_demo_price = std::is_same_v<Spec, v1::PricingSpec> && spec.selector() == "demo";
+    if (!is_demo_price && spec.selector() != "/" && !spec.selector().starts_with("mcp:")) {
       Pattern("selector", spec.selector());
     }
   }
