@@ -305,10 +305,13 @@ Refusal Charges::AdmitInLedger(Hold& hold) {
 
 Refusal Charges::Foresee(const Hold& hold) {
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
-    if (hold.bookings[i].units > Left(*hold.limits[i]) && keeper_.hub() == nullptr) {
+    const quota::Booking& booking = hold.bookings[i];
+    const quota::Word& word = words_[booking.limit];
+    const int64_t needed = booking.units - word.returning.load();
+    if (booking.units > 0 && word.LeftNow() < needed && keeper_.hub() == nullptr) {
       return {.limit = hold.limits[i],
-              .retry_after = keeper_.RetryAfter(hold.bookings[i].limit, hold.bookings[i].units),
-              .set_aside = words_[hold.bookings[i].limit].Unspent() >= hold.bookings[i].units};
+              .retry_after = keeper_.RetryAfter(booking.limit, booking.units),
+              .set_aside = word.Unspent() >= needed};
     }
   }
   return hold.capped && hold.session.counts ? ReserveInSession(*keeper_.sessions(), hold.session, {}) : Refusal();

@@ -51,6 +51,14 @@ bool Admission::Say(Index limit, Word& word, int64_t units, int64_t weight) {
   return (weight - 1) * before <= hurry && (weight - 1) * (before + units) > hurry;
 }
 
+void Admission::GiveBack(const Refund& refund) {
+  Word& word = words_[refund.limit];
+  word.returning.fetch_add(refund.units);
+  if (!refunds_.Push(refund)) {
+    word.returning.fetch_sub(refund.units);
+  }
+}
+
 // The keeper may have collected the units already, so they go back like those of a request that has ended.
 void Admission::Undo(const Booking& booking) {
   if (booking.units <= 0) {
@@ -61,21 +69,21 @@ void Admission::Undo(const Booking& booking) {
     Release(copy);
   } else if (booking.slot != 0) {
     const uint32_t doubt = words_.slot.load() == booking.slot ? 0 : kSlotOrLater;
-    refunds_.Push({booking.limit, booking.slot | doubt, booking.units});
+    GiveBack({booking.limit, booking.slot | doubt, booking.units});
   }
 }
 
 Verdict Admission::Refuse(std::span<const Booking> bookings, size_t which) {
   const Booking& booking = bookings[which];
   const Word& word = words_[booking.limit];
-  const int64_t left = word.LeftNow();
-  if (left >= booking.units) {
+  const int64_t needed = booking.units - word.returning.load();
+  if (word.LeftNow() >= needed) {
     if (!words_.starved.load(std::memory_order_relaxed)) {
       words_.starved.store(true, std::memory_order_relaxed);
     }
     return {Verdict::Kind::kUnconfirmed, false, which};
   }
-  return {word.Unspent() >= booking.units ? Verdict::Kind::kAside : Verdict::Kind::kLimit, false, which};
+  return {word.Unspent() >= needed ? Verdict::Kind::kAside : Verdict::Kind::kLimit, false, which};
 }
 
 bool Admission::Settle(Booking& booking, int64_t units) {
@@ -92,7 +100,7 @@ bool Admission::Settle(Booking& booking, int64_t units) {
   const int64_t less = std::min(-more, booking.first);
   booking.first -= less;
   if (less > 0 && booking.slot != 0) {
-    refunds_.Push({booking.limit, booking.slot, less});
+    GiveBack({booking.limit, booking.slot, less});
   }
   return false;
 }

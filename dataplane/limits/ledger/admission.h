@@ -25,7 +25,7 @@ struct Verdict {
   enum class Kind : uint8_t {
     kAdmitted,
     kLimit,        // the limit is used up
-    kUnconfirmed,  // it would fit; only confirmations by other nodes are missing, usually for milliseconds
+    kUnconfirmed,  // it would fit; only other nodes' confirmations or a refund are missing, for milliseconds
     kAside,        // it would fit, but not beside what is kept for members that are cut off
   };
   Kind kind = Kind::kAdmitted;
@@ -47,6 +47,7 @@ class Admission {
 
  private:
   bool Say(Index limit, Word& word, int64_t units, int64_t weight);
+  void GiveBack(const Refund& refund);
   void Undo(const Booking& booking);
   Verdict Refuse(std::span<const Booking> bookings, size_t which);
 

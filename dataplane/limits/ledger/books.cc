@@ -131,6 +131,7 @@ void Books::Gather() {
     while (ring.Pop(refund)) {
       Collect(refund.limit);  // the units may have come after the look above
       TakeBack(refund);
+      words_[refund.limit].returning.fetch_sub(refund.units);
     }
   }
 }

@@ -1,6 +1,6 @@
 // Words: the memory that loops and keeper share: for each limit a few atomic numbers, and for each loop a ring of units
 // that go back. Source: ours (docs/protocols/ledger.md). Thread: any, as each member says.
-// Bounds: 48 bytes a limit, allocated 4096 at a time, at most 4 million limits; 128 KiB a loop. Errors: a full ring
+// Bounds: 56 bytes a limit, allocated 4096 at a time, at most 4 million limits; 128 KiB a loop. Errors: a full ring
 // drops the refund, which then stays spent until its slot ends.
 // Always: a loop says what it spends (`fresh`) before it takes it (`free`). The keeper lowers `free` by what it hears
 // before it reads `fresh`. So when it confirms a frame, it knows everything that was admitted without that frame.
@@ -25,6 +25,8 @@ struct Word {
   std::atomic<int64_t> left{0};   // like `free`, as if everything were confirmed; only the keeper writes it
   std::atomic<int64_t> max{0};    // the limit; only the keeper writes it
   std::atomic<int64_t> aside{0};  // set aside for lost members, and so not in `left`; only the keeper writes it
+  // Refunds that wait in a ring. The keeper subtracts one after it has added it to `left`, so read this first.
+  std::atomic<int64_t> returning{0};
 
   // In the order in which a reader never finds less unspent than there is.
   void Show(int64_t now_left, int64_t now_aside) {
@@ -61,15 +63,16 @@ class RefundRing {
 
   RefundRing() : slots_(std::make_unique<Refund[]>(kCapacity)) {}
 
-  // On the loop.
-  void Push(const Refund& refund) {
+  // On the loop. False: the ring is full.
+  bool Push(const Refund& refund) {
     const uint64_t tail = tail_.load(std::memory_order_relaxed);
     if (tail - head_.load(std::memory_order_acquire) == kCapacity) {
       dropped_.fetch_add(1, std::memory_order_relaxed);
-      return;
+      return false;
     }
     slots_[tail % kCapacity] = refund;
     tail_.store(tail + 1, std::memory_order_release);
+    return true;
   }
   // On the keeper's thread. False: empty.
   bool Pop(Refund& refund) {

@@ -8,14 +8,18 @@ from pathlib import Path
 
 import pytest
 from support.exporting import set_price
-from support.node import BIN, until
+from support.node import BIN, Node, until
 from support.released import admin
 
 
 @pytest.fixture(scope="module")
-def node(shared):
-    set_price(shared, 1000)
-    return shared
+def node():
+    own = Node(AURORA_QUOTA_PARK="1s")  # A refund can take longer than the default on a busy host.
+    try:
+        set_price(own.start(), 1000)
+        yield own
+    finally:
+        own.stop()
 
 
 def ctl(node, *args):
@@ -33,21 +37,6 @@ def budgets_under(node, path):
 
 def wait_for_requests(node, path, count):
     until(lambda: ctl(node, "usage", "summary", "--user-path", path)["total"]["requests"] == count, "all is logged")
-
-
-def spend_all(node, key):
-    """Returns the number of requests. After six, the rest of $0.10 no longer covers the estimate of another one.
-
-    The first rejection is no proof of that: the last two can be rejected for a moment, and then be served.
-    """
-    statuses = []
-
-    def is_spent():
-        statuses.append(node.chat(key, max_tokens=5).status)
-        return statuses.count(200) == 6 and statuses[-1] == 429
-
-    until(is_spent, lambda: f"six requests are served: {statuses}", 30)
-    return len(statuses)
 
 
 def test_a_teams_budgets_are_ordinary_budgets(node, tmp_path):
@@ -93,11 +82,13 @@ def test_the_budget_per_person_names_who_is_out_and_spares_subteams(node):
     subteam = new_key(node, "trainer", "--team", "eng/ml")
     bot = new_key(node, "ci", "--user-path", "/eng/ci")
 
-    sent = spend_all(node, laptop)
-    assert [node.chat(key, max_tokens=5).status for key in (desktop, colleague, bot)] == [429, 200, 200]
+    # Each reserves up to $0.03 and costs $0.011, so the later ones need the refunds of those just before them.
+    assert [node.chat(laptop, max_tokens=5).status for _ in range(7)] == [200] * 7
+    assert [node.chat(key, text="x" * 150, max_tokens=5).status for key in (laptop, desktop, bot)] == [429, 429, 200]
+    assert node.chat(colleague, max_tokens=5).status == 200
     for key in (subteam, new_key(node, "unowned", "--team", "eng")):
         assert {node.chat(key, max_tokens=5).status for _ in range(14)} == {200}
-    wait_for_requests(node, "/eng", sent + 3 + 2 * 14)
+    wait_for_requests(node, "/eng", 7 + 4 + 2 * 14)
 
     def states():
         return {person["name"]: person["state"] for person in ctl(node, "people", "list", "--team", "eng")["people"]}

@@ -95,6 +95,26 @@ TEST_CASE("a request takes its estimate and pays what it cost") {
   rig.charges.Cancel(third);
 }
 
+TEST_CASE("a request waits for a refund that is on its way, but only if it fits afterwards") {
+  const int64_t cost = GENERATE(475, 476);  // Each estimate is 525.
+  const bool fits = cost == 475;
+  Rig rig;
+  rig.key.counted = {rig.Place(1, LimitUnit::kMicroUsd, LimitWindow::kMonth, 1'000)};
+  Hold* const first = rig.Start();
+  REQUIRE(rig.charges.Admit(*first).limit == nullptr);
+  rig.charges.End(first, {.tokens = cost, .nano_usd = cost * 1000}, 0);
+
+  Hold* const second = rig.Start();
+  CHECK((rig.charges.Foresee(*second).limit == nullptr) == fits);
+  CHECK(rig.charges.Admit(*second).unconfirmed == fits);
+  CHECK(rig.wakes == (fits ? 1 : 0));
+
+  rig.Run(0);
+  CHECK(rig.words[0].returning == 0);
+  CHECK((rig.charges.Admit(*second).limit == nullptr) == fits);
+  rig.charges.Cancel(second);
+}
+
 TEST_CASE("a person's budget alerts also if the request ends while the keeper collects its estimate") {
   Rig rig;
   model::CountedLimits each = {rig.Place(1, LimitUnit::kMicroUsd, LimitWindow::kMonth, 10'000)};
