@@ -144,6 +144,9 @@ class Node::Impl {
 // Destroys callers before the parts that answer them, so that no reply reaches a destroyed object.
 Node::Impl::~Impl() {
   startup_.Stop();
+  if (enrollment_ != nullptr) {
+    enrollment_->Stop();  // gRPC waits for the responses to invitations.
+  }
   if (grpc_shutdown_.joinable()) {
     grpc_shutdown_.join();
   }
@@ -159,9 +162,6 @@ Node::Impl::~Impl() {
   }
   if (sign_in_ != nullptr) {
     sign_in_->Stop();
-  }
-  if (enrollment_ != nullptr) {
-    enrollment_->Stop();
   }
   traffic_events_.reset();
   head_signal_->Set(nullptr);
