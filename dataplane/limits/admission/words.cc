@@ -171,7 +171,7 @@ RefusalText TextOf(const Refusal& refusal) {
       Text("Retry-After: ", std::max<int64_t>(1, (wait_ms + 999) / 1000), "\r\nretry-after-ms: ", wait_ms, "\r\n");
   if (refusal.unconfirmed) {
     text.code = "rate_limit_exceeded";
-    text.message = Text("Other nodes have not yet confirmed the remaining quota. ", WhatIsUsedUp(limit),
+    text.message = Text("The gateway's counters have not yet confirmed the remaining quota. ", WhatIsUsedUp(limit),
                         " Try again in ", wait_ms, " ms.");
     return text;
   }

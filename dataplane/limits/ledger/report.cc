@@ -79,7 +79,8 @@ Duration Keeper::RetryAfter(const Moment& now, Index limit, int64_t units) {
   Advance(now);
   books_.Collect(limit);  // a burst may have used the limit up since the last look
   const Duration window = UntilUnitsReturn(limit, units);
-  if (words_[limit].Unspent() < units || words_[limit].aside.load() == 0) {
+  const Word& word = words_[limit];
+  if (word.Unspent() + word.returning.load() < units || word.aside.load() == 0) {
     return window;
   }
   // Only a share that is set aside is in the way, and its member may be back at any moment.

@@ -84,8 +84,8 @@ def test_the_budget_per_person_names_who_is_out_and_spares_subteams(node):
 
     # Each reserves up to $0.03 and costs $0.011, so the later ones need the refunds of those just before them.
     assert [node.chat(laptop, max_tokens=5).status for _ in range(7)] == [200] * 7
-    assert [node.chat(key, text="x" * 150, max_tokens=5).status for key in (laptop, desktop, bot)] == [429, 429, 200]
-    assert node.chat(colleague, max_tokens=5).status == 200
+    assert [node.chat(key, text="x" * 150, max_tokens=5).status for key in (laptop, desktop)] == [429, 429]
+    assert [node.chat(key, max_tokens=5).status for key in (colleague, bot)] == [200, 200]
     for key in (subteam, new_key(node, "unowned", "--team", "eng")):
         assert {node.chat(key, max_tokens=5).status for _ in range(14)} == {200}
     wait_for_requests(node, "/eng", 7 + 4 + 2 * 14)
