@@ -37,6 +37,19 @@ TEST_CASE("an event has a shape if it differs only in a valid text and in its pa
   CHECK(TextAfter(R"({"delta":"TEXT"})", R"({"delta":"a"})") == "a");
 }
 
+TEST_CASE("a shape is replaced by a longer or a shorter one, up to the limit") {
+  DeltaShape shape;
+  for (const size_t id_bytes : {size_t{10}, size_t{500}, size_t{3}, DeltaShape::kBytesMax, size_t{900}}) {
+    const auto event_with = [id = std::string(id_bytes, 'i')](const std::string& text) {
+      return R"(data: {"id":")" + id + R"(","text":")" + text + "\"}\n\n";
+    };
+    const std::string learned = event_with("TEXT");
+    shape.Learn(learned, std::string_view(learned).substr(learned.find("TEXT"), 4));
+    INFO(id_bytes);
+    CHECK(shape.TextOf(event_with("a")) == (id_bytes < DeltaShape::kBytesMax ? "a" : ""));
+  }
+}
+
 TEST_CASE("only the whole string of a member that holds output may differ") {
   CHECK(TextAfter(R"({"type":"TEXT"})", R"({"type":"a"})").empty());
   CHECK(TextAfter(R"({"text":"TEXT b"})", R"({"text":"a b"})").empty());
