@@ -184,8 +184,8 @@ constexpr Setting kSettings[] = {
     {"quota.burst", Int(1, 64), "1", INT(quota.burst),
      "Multiple of a limit that simultaneous bursts on several nodes may use"},
     {"quota.park", Time(0, kS), "30ms", TIME(quota.park),
-     "Time that a request within its limits waits for confirmations from other nodes, in addition to their measured "
-     "round trips; 0 turns the wait off"},
+     "Time that a request within its limits waits for a refund, or for confirmations from other nodes in addition to "
+     "their measured round trips; 0 turns the wait off"},
     {"quota.keep_lost", Time(kS, Duration::Max().micros()), "2m", TIME(quota.keep_lost),
      "How long the share of a failed or unreachable node stays set aside; after that each side of a partition may use "
      "all that is free, under `fail_closed` only the larger side"},

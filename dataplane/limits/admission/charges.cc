@@ -307,7 +307,7 @@ Refusal Charges::Foresee(const Hold& hold) {
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
     const quota::Booking& booking = hold.bookings[i];
     const quota::Word& word = words_[booking.limit];
-    const int64_t needed = booking.units - word.returning.load();
+    const int64_t needed = word.BeyondRefunds(booking.units);
     if (booking.units > 0 && word.LeftNow() < needed && keeper_.hub() == nullptr) {
       return {.limit = hold.limits[i],
               .retry_after = keeper_.RetryAfter(booking.limit, booking.units),

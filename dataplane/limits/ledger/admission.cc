@@ -76,7 +76,7 @@ void Admission::Undo(const Booking& booking) {
 Verdict Admission::Refuse(std::span<const Booking> bookings, size_t which) {
   const Booking& booking = bookings[which];
   const Word& word = words_[booking.limit];
-  const int64_t needed = booking.units - word.returning.load();
+  const int64_t needed = word.BeyondRefunds(booking.units);
   if (word.LeftNow() >= needed) {
     if (!words_.starved.load(std::memory_order_relaxed)) {
       words_.starved.store(true, std::memory_order_relaxed);

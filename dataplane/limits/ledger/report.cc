@@ -80,7 +80,8 @@ Duration Keeper::RetryAfter(const Moment& now, Index limit, int64_t units) {
   books_.Collect(limit);  // a burst may have used the limit up since the last look
   const Duration window = UntilUnitsReturn(limit, units);
   const Word& word = words_[limit];
-  if (word.Unspent() + word.returning.load() < units || word.aside.load() == 0) {
+  const int64_t needed = word.BeyondRefunds(units);
+  if (word.Unspent() < needed || word.aside.load() == 0) {
     return window;
   }
   // Only a share that is set aside is in the way, and its member may be back at any moment.

@@ -25,8 +25,12 @@ struct Word {
   std::atomic<int64_t> left{0};   // like `free`, as if everything were confirmed; only the keeper writes it
   std::atomic<int64_t> max{0};    // the limit; only the keeper writes it
   std::atomic<int64_t> aside{0};  // set aside for lost members, and so not in `left`; only the keeper writes it
-  // Refunds that wait in a ring. The keeper subtracts one after it has added it to `left`, so read this first.
+  // Refunds that wait in a ring.
   std::atomic<int64_t> returning{0};
+
+  // The part of `units` that the waiting refunds do not cover. Call it before reading what is left, because the keeper
+  // subtracts a refund from `returning` only after it has added it to `left`.
+  int64_t BeyondRefunds(int64_t units) const { return units - returning.load(); }
 
   // In the order in which a reader never finds less unspent than there is.
   void Show(int64_t now_left, int64_t now_aside) {
