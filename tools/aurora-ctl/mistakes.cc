@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "absl/strings/ascii.h"
 #include "shared/config/value.h"
 
 namespace aurora::ctl {
@@ -67,7 +68,8 @@ std::string Meant(const std::string& word, const std::vector<std::string>& names
 }
 
 bool IsSettingsFile(const std::string& word) {
-  return word.ends_with(".yaml") || word.ends_with(".yml") || word.ends_with(".toml");
+  const std::string name = absl::AsciiStrToLower(word);
+  return name.ends_with(".yaml") || name.ends_with(".yml") || name.ends_with(".toml");
 }
 
 // `missing`: the flag that the command needs and did not get, or "".

@@ -222,6 +222,7 @@ def test_a_second_gateway_on_the_same_state_is_refused(run: Callable[..., Gatewa
         (["run", "--state-dir", "/tmp/" + "x" * 100], "choose a shorter --state-dir"),
         (["run", "--nonsense"], "--nonsense"),
         (["run", "aurora.yaml"], "needs --config before the name of a file"),
+        (["run", "AURORA.TOML"], "needs --config before the name of a file"),
     ],
 )
 def test_a_mistake_ends_the_start_with_one_line(home: str, words: list[str], said: str) -> None:
