@@ -2,7 +2,7 @@ import gc, shutil, signal
 from pathlib import Path
 
 import pytest
-from support.browser import Browser, balancer_of
+from support.browser import Browser, balancer_of, why_none
 from support.cluster import Cluster
 from support.member import Member
 from support.node import Node, spawned
@@ -13,6 +13,7 @@ LONG_FILES = ["test_cluster_netns.py", "test_dashboard.py", "test_failover.py", 
               "test_backup.py", "test_dashboard_operator.py", "test_cluster.py", "test_dashboard_policy.py",
               "test_cluster_peers.py", "test_new_user.py", "test_failover_lb.py", "test_sync_scale.py", "test_joining.py",
               "test_sync.py", "test_settings.py", "test_rotation.py"]
+MAIN_PATHS = set(Path(__file__).with_name("main_paths.txt").read_text().splitlines())
 
 
 def pytest_configure(config):
@@ -33,14 +34,20 @@ def pytest_addoption(parser):
     parser.addoption("--except-main-paths", action="store_true", help="omit the tests of main_paths.txt")
 
 
+def is_main_path(item):
+    file = f"{item.path.parent.name}/{item.path.name}"
+    return file in MAIN_PATHS or f"{file}::{item.originalname}" in MAIN_PATHS
+
+
+def pytest_runtest_setup(item):
+    """A machine that has run tools/test --all has a browser, and would hide this mistake."""
+    if is_main_path(item) and "browser" in item.fixturenames:
+        pytest.fail("tools/test installs no browser; list another test in main_paths.txt")
+
+
 def pytest_collection_modifyitems(config, items):
     if config.getoption("--except-main-paths"):
-        listed = set(Path(__file__).with_name("main_paths.txt").read_text().splitlines())
-
-        def is_listed(item):
-            file = f"{item.path.parent.name}/{item.path.name}"
-            return file in listed or f"{file}::{item.originalname}" in listed
-        items[:] = [item for item in items if not is_listed(item)]
+        items[:] = [item for item in items if not is_main_path(item)]
     place = {name: k for k, name in enumerate(LONG_FILES)}
     items.sort(key=lambda item: place.get(item.path.name, len(place)))
 
@@ -141,6 +148,8 @@ def own():
 
 @pytest.fixture(scope="module")
 def browser():
+    if reason := why_none():
+        pytest.skip(reason)
     own = Browser()
     yield own
     own.stop()
