@@ -54,6 +54,22 @@ def test_a_hub_invites_as_soon_as_it_serves_and_a_healthy_start_does_not_warn() 
         assert not any("not admitted" in machine.log.read_text() for machine in (m1, m2, m3))
 
 
+def test_an_invitation_that_waits_for_the_key_of_the_ca_ends_and_does_not_block_a_stop() -> None:
+    with site(2) as (m1, m2):
+        m1.start(FIRST)
+        m2.start(f"CLUSTER_HUB=never {m1.invite()['command']}")  # A leaf does not get the key.
+        m1.power_off()
+        m2.power_off()
+        m2.start("CLUSTER_HUB=always AURORA_QUOTA_KEEP_LOST=10s aurora run --join")
+        until(lambda: '"role": "leaf"' not in m2.status(), m2.status, 60)
+        assert "lacks the key of the cluster's CA" in m2.run("aurora ctl cluster invite").stderr
+
+        waiting = m2.spawn("exec aurora ctl cluster invite", m2.home / "invite.log")
+        m2.status()  # The invitation has had as much time to arrive.
+        m2.stop()
+        assert waiting.wait(30) != 0
+
+
 def test_a_bad_invitation_is_rejected_with_its_cause() -> None:
     with site(3) as (m1, m2, m3):
         m1.start(FIRST)
