@@ -62,8 +62,7 @@ void DeltaShape::Learn(std::string_view event, std::string_view text) {
 }
 
 void DeltaShape::Append(std::string_view part) {
-  std::ranges::copy(part, bytes_.get() + size_);
-  size_ += static_cast<uint16_t>(part.size());
+  size_ += static_cast<uint16_t>(part.copy(bytes_.get() + size_, part.size()));
 }
 
 [[gnu::flatten]] std::string_view DeltaShape::TextOf(std::string_view event) const {
