@@ -45,6 +45,8 @@ Ended Delivery::OnHead(const http::Head& head, Outbox& out) {
     return s_.attempts.FollowRedirect(head, s_.replayable()) ? Dispatch(s_).Dial(out)
                                                              : Ended(s_.attempts.RedirectError(head));
   }
+  s_.attempts.latest().has_head = true;
+
   const bool may_be_limited = head.status == 429 || (s_.request.stream() && head.status == 200 && NamesPause(head));
   const bool may_go_on = s_.attempts.has_alternative() || may_be_limited || TakesNativeRoute(*s_.lane);
   const bool classifies = may_go_on && s_.replayable() && ResponsePreview::MayShowFailure(head);

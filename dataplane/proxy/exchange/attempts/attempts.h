@@ -43,6 +43,7 @@ class Attempts {
     Choice choice;
     bool reused : 1 = false;
     bool sent : 1 = false;
+    bool has_head : 1 = false;   // its response has begun; `status` stays 0 while that is previewed
     bool opened : 1 = false;     // its stream has begun, so closing the connection ends the provider's work
     bool paced : 1 = false;      // the pacer has judged its 429
     bool may_queue : 1 = false;  // see RetryState

@@ -30,7 +30,7 @@ admission::Rejection Attempts::ErrorOf(AttemptFailure failure, std::string_view 
     return {{502, "provider_unreachable", message("cannot be reached", detail), ""}, model::Outcome::kConnectError};
   }
   // Before the first byte of a response, the cause may as well be a firewall or this node's network.
-  const bool is_unanswered = failure == AttemptFailure::kReset && latest_->status == 0;
+  const bool is_unanswered = failure == AttemptFailure::kReset && latest_->status == 0 && !latest_->has_head;
   const std::string_view what = is_unanswered ? "had not responded when the connection broke" : "aborted its response";
   return {{502, "provider_error", message(what, detail), ""}, model::Outcome::kServerError};
 }

@@ -42,6 +42,7 @@ void Fallback::RepeatOnOtherRoute(int status) {
 
   latest.status = 0;
   latest.sent = false;
+  latest.has_head = false;
   latest.location.reset();
 }
 

@@ -167,6 +167,18 @@ TEST_CASE("an empty response to a request for a stream leads to the next target"
   CHECK(h.client.empty());
 }
 
+TEST_CASE("an empty stream or one that breaks after its headers is not reported as a missing response") {
+  const bool breaks = GENERATE(false, true);
+  OpenStream h;
+  h.Ask();
+  h.Respond(std::string("HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: ") + (breaks ? "9" : "0") +
+            "\r\n\r\n");
+  if (breaks) {
+    h.UpstreamFails(UpstreamFailure::kReset);
+  }
+  CHECK(Has(h.client, "aborted its response"));
+}
+
 TEST_CASE("a stream with a wrong type is read as a stream, in any reads and also if it is compressed") {
   const std::string text = DeltaEvent("a", R"("stop")");
   const std::string start = GENERATE("", "\xEF\xBB\xBF");
