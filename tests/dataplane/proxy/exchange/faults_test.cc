@@ -170,12 +170,14 @@ TEST_CASE("an empty response to a request for a stream leads to the next target"
 TEST_CASE("an empty stream or one that breaks after its headers is not reported as a missing response") {
   const bool breaks = GENERATE(false, true);
   OpenStream h;
+  h.catalog->providers[0].resilience.max_retries = 0;
   h.Ask();
   h.Respond(std::string("HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: ") + (breaks ? "9" : "0") +
             "\r\n\r\n");
   if (breaks) {
     h.UpstreamFails(UpstreamFailure::kReset);
   }
+  INFO(h.client);
   CHECK(Has(h.client, "aborted its response"));
 }
 
