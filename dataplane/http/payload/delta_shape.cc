@@ -48,25 +48,15 @@ void DeltaShape::Learn(std::string_view event, std::string_view text) {
   const size_t letters = BeginOfPadding(after, brace - 1, false);
   pads_with_spaces_ = after[brace - 1] != '"' || !after.substr(0, letters).ends_with(R"(,"obfuscation":")");
   const size_t padding = pads_with_spaces_ ? BeginOfPadding(after, brace, true) : letters;
-  const std::string_view end = after.substr(pads_with_spaces_ ? brace : brace - 1);
-
-  if (const size_t size = begin + padding + end.size(); size > capacity_) {
-    bytes_ = std::make_unique<char[]>(size);
-    capacity_ = static_cast<uint16_t>(size);
-  }
-  Append(event.substr(0, begin));
-  text_at_ = size_;
-  Append(after.substr(0, padding));
-  padding_at_ = size_;
-  Append(end);
-}
-
-void DeltaShape::Append(std::string_view part) {
-  size_ += static_cast<uint16_t>(part.copy(bytes_.get() + size_, part.size()));
+  text_at_ = begin;
+  padding_at_ = begin + padding;
+  bytes_.reserve(event.size() - text.size());  // Appending would double it, for as long as the stream lasts.
+  bytes_.append(event.substr(0, begin)).append(after.substr(0, padding));
+  bytes_.append(after.substr(pads_with_spaces_ ? brace : brace - 1));
 }
 
 [[gnu::flatten]] std::string_view DeltaShape::TextOf(std::string_view event) const {
-  const std::string_view shape(bytes_.get(), size_);
+  const std::string_view shape = bytes_;
   if (shape.empty() || event.size() <= shape.size() || !event.starts_with(shape.substr(0, text_at_))) {
     return {};
   }
@@ -75,9 +65,9 @@ void DeltaShape::Append(std::string_view part) {
     return {};
   }
   const std::string_view after = event.substr(text_at_ + text.size());
-  const std::string_view middle = shape.substr(0, padding_at_).substr(text_at_);
-  const std::string_view padding = after.substr(middle.size(), event.size() - shape.size() - text.size());
-  const bool same = after.starts_with(middle) && after.ends_with(shape.substr(padding_at_)) &&
+  const std::string_view padding = after.substr(padding_at_ - text_at_, event.size() - shape.size() - text.size());
+  const bool same = after.starts_with(shape.substr(text_at_, padding_at_ - text_at_)) &&
+                    after.ends_with(shape.substr(padding_at_)) &&
                     std::ranges::all_of(padding, [this](char c) { return IsPadding(c, pads_with_spaces_); });
   return same ? text : std::string_view();
 }

@@ -7,8 +7,7 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <memory>
+#include <string>
 #include <string_view>
 
 namespace aurora::llm {
@@ -20,20 +19,15 @@ class DeltaShape {
   // Takes the shape of a server-sent event whose data is one line with a valid JSON object. `text`: the content of a
   // string in it. If that is no view of `event`, or no member that holds output, no event has the shape.
   void Learn(std::string_view event, std::string_view text);
-  void Forget() { size_ = 0; }
+  void Forget() { bytes_.clear(); }
 
   // The content of the event's string, with its escapes. "": it is empty, or the event has another shape.
   std::string_view TextOf(std::string_view event) const;
 
  private:
-  void Append(std::string_view part);
-
-  // Every open stream has a shape, so its members are narrower than a std::string and its offsets would be.
-  std::unique_ptr<char[]> bytes_;  // the event without its text and its padding
-  uint16_t capacity_ = 0;
-  uint16_t size_ = 0;  // 0: there is no shape
-  uint16_t text_at_ = 0;
-  uint16_t padding_at_ = 0;
+  std::string bytes_;  // the event without its text and its padding; "": there is no shape
+  size_t text_at_ = 0;
+  size_t padding_at_ = 0;
   bool pads_with_spaces_ = true;  // otherwise with letters and digits
 };
 

@@ -58,7 +58,7 @@ class RepeatedDeltas {
     return output;
   }
 
-  [[no_unique_address]] DeltaShape shape_;  // The next member fits into its padding.
+  DeltaShape shape_;
   uint32_t misses_ = 0;
 };
 
