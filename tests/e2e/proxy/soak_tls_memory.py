@@ -52,6 +52,8 @@ def test_an_idle_connection_keeps_only_its_session() -> None:
         for _ in range(200):
             assert node.open_streams(10, 1, key) == {"running": 10}
             node.finish_streams()
-        kept = (node.memory() - before) / node.metric(r"connections\b")
+        connections = node.metric(r"connections\b")
+        assert connections >= 2000
+        kept = (node.memory() - before) / connections
         print(f"\nan idle keep-alive connection keeps {kept / 1000:.1f} KB")
         assert kept <= 32_000

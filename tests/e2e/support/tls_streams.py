@@ -120,6 +120,8 @@ class TlsNode(Node):
             AURORA_SERVER_TLS_KEY=key,
             AURORA_SERVER_LOOPS="2",
             AURORA_SERVER_LIMITS_BODY_MEMORY_BYTES=str(budget),
+            # A slow host needs longer than the default to open all the connections that a test measures.
+            AURORA_SERVER_LIMITS_IDLE_TIMEOUT="1h",
         )
 
     def connect(self) -> http.client.HTTPSConnection:
