@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Our gossip beside genuine memberlist nodes: Debian's 0.2.2 and v0.7.0, whatever can be built here.
 
+0.2.2 is old on purpose: it is the oldest version whose wire format Aurora speaks. The go on PATH builds both.
+
 test_interop.py --ours BINARY --work DIR [--only PATTERN]
 Each scenario runs with each library on loopback addresses of its own; every wait is for an event and has a deadline.
 Exit 0: all passed. 1: something failed. 77: no library could be built, nothing was tested.
@@ -382,13 +384,10 @@ class Library:
         self.version, self.binary, self.labels = version, binary, labels
 
 
-def go_commands():
-    found = ["/usr/lib/go-1.19/bin/go", shutil.which("go"), "/usr/bin/go", "/usr/local/go/bin/go"]
-    return [go for i, go in enumerate(found) if go and os.access(go, os.X_OK) and go not in found[:i]]
-
-
 def build(work):
     """The Go peers that can be built here, and why the others cannot."""
+    if not shutil.which("go"):
+        return [], ["of any version: Go 1.27 is not on PATH"]
     libraries, refused = [], []
     env = {**os.environ, "GOFLAGS": "", "GOTOOLCHAIN": "local"}
     plans = []
@@ -400,16 +399,12 @@ def build(work):
     plans.append(("0.7.0", True, ["-mod=readonly", "-buildvcs=false"], {}))
     for version, labels, flags, more in plans:
         binary = os.path.join(work, f"memberlist-peer-{version}")
-        errors = []
-        for go in go_commands():
-            done = subprocess.run([go, "build", *flags, "-o", binary, "."], cwd=os.path.join(HERE, "peer"),
-                                  env={**env, **more}, capture_output=True, text=True, timeout=900)
-            if done.returncode == 0:
-                libraries.append(Library(version, binary, labels))
-                break
-            errors.append(f"{go}: {done.stderr.strip()[-300:]}")
+        done = subprocess.run(["go", "build", *flags, "-o", binary, "."], cwd=os.path.join(HERE, "peer"),
+                              env={**env, **more}, capture_output=True, text=True, timeout=900)
+        if done.returncode == 0:
+            libraries.append(Library(version, binary, labels))
         else:
-            refused.append(f"{version}: {'; '.join(errors) or 'no Go here'}")
+            refused.append(f"{version}: {done.stderr.strip()[-300:]}")
     return libraries, refused
 
 
