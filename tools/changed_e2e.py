@@ -8,7 +8,7 @@ from pathlib import Path
 
 HOME = "tests/e2e"
 FEATURES = f"{HOME}/features.toml"
-USED_BY_ALL = {f"{HOME}/{name}" for name in ("conftest.py", "requirements.txt", "run", "venv")}
+USED_BY_ALL = {f"{HOME}/{name}" for name in ("conftest.py", "python", "requirements.txt", "run", "venv")}
 
 
 def read_features(root: Path) -> dict[str, list[str]]:
