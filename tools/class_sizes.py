@@ -5,6 +5,8 @@ Overloads, inline accessors, operators, constructors and destructors count, also
 not. A nested class counts on its own.
 """
 
+from __future__ import annotations
+
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -27,7 +29,7 @@ class Node:
 
     text: str
     offset: int
-    inside: list["Node"]
+    inside: list[Node]
 
 
 @dataclass

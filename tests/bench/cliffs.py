@@ -9,6 +9,8 @@ CPU is that of all threads, and a ratio is the median of the ratios of interleav
 Exit 1: a target is missed.
 """
 
+from __future__ import annotations
+
 import argparse
 import base64
 import contextlib
@@ -248,7 +250,7 @@ class Load:
     key: str = ""  # of FEATURE_KEYS. By default it is the one with the recommended guardrails.
     headers: dict[str, str] = dataclasses.field(default_factory=dict)
     expected: bytes = b""  # A response has it. By default one of `vectors` must be long.
-    relayed: "Load | None" = None  # the same body without the feature
+    relayed: Load | None = None  # the same body without the feature
     relayed_max: float | None = None  # the bound of the CPU relative to that
 
 

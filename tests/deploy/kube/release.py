@@ -14,7 +14,7 @@ import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import yaml
 from api import PLACES, Api, Doc, path_of
@@ -25,7 +25,6 @@ VERSION = yaml.safe_load((CHART / "Chart.yaml").read_text())["version"]
 # A case that has a version in its name gets that image.
 COMMITS = {"0.1.0": "1ac5c3b", "0.3.0": "5feee35", "0.4.0": "60ff689", "0.5.0": "e0ad5ce"}
 SHELL_IMAGE = "localhost/bash:1"
-T = TypeVar("T")
 APP_KEY = "9f2c41d87ab3605e1c7d94f0b8a2e653"
 KEY = base64.b64encode(b"k" * 32).decode()
 # The secrets that values files and examples refer to.
@@ -56,7 +55,7 @@ def must(what: object, otherwise: str) -> None:
         raise Failure(otherwise)
 
 
-def until(condition: Callable[[], T], what: str | Callable[[], str], seconds: float = 180) -> T:
+def until[T](condition: Callable[[], T], what: str | Callable[[], str], seconds: float = 180) -> T:
     deadline = time.monotonic() + seconds
     while not (result := condition()):
         if time.monotonic() > deadline:

@@ -36,7 +36,7 @@ class Rig:
     def put(self, path: str, **spec: Any) -> None:
         admin(self.node, "PUT", f"{path}?wait=all", spec)
 
-    def run(self) -> Iterator["Rig"]:
+    def run(self) -> Iterator[Rig]:
         try:
             self.cluster.start()
             keys = [{"api_key": "project-a"}, {"api_key": "project-b"}]
@@ -60,7 +60,7 @@ class Team:
         self.key = new_key(rig.node, self.path, **rules)
         self.sdk = gemini_client(rig.balancer.url, self.key)
 
-    def guard(self, kind: str, direction: str, **config: Any) -> "Team":
+    def guard(self, kind: str, direction: str, **config: Any) -> Team:
         self.rig.put(f"guardrails{self.path}", type=kind, direction=direction, user_path=self.path, config=config)
         return self
 

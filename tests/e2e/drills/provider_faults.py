@@ -100,7 +100,7 @@ def print_table(outcomes: list[Outcome]) -> None:
         lines.append([scenario, f"{name}, {first.unit}" if first.unit else name, *values, bound, verdict])
     widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
     for line in lines:
-        print("  ".join(map(str.ljust, line, widths)).rstrip())
+        print("  ".join(map(str.ljust, line, widths, strict=True)).rstrip())
 
 
 def main() -> int:

@@ -22,7 +22,7 @@ OLD_ACTIVE, OLD_PASSIVE, UNREADY = (404, 200, 200), (404, 503, 200), (503, 503, 
 
 
 class Handler(BaseHTTPRequestHandler):
-    server: "FakeNode"
+    server: FakeNode
 
     def log_message(self, format: str, *args: Any) -> None:
         pass

@@ -77,7 +77,7 @@ def keeps(new: Any, old: Any) -> bool:
     if isinstance(new, dict) and isinstance(old, dict):
         return all(name in new and keeps(new[name], value) for name, value in old.items())
     if isinstance(new, list) and isinstance(old, list):
-        return len(new) == len(old) and all(map(keeps, new, old))
+        return len(new) == len(old) and all(map(keeps, new, old, strict=True))
     return bool(new == old)
 
 

@@ -34,7 +34,7 @@ class Rig:
         self.node = Node(toml.replace("max_retries = 3", "max_retries = 0"), AURORA_SERVER_FETCH_FILES="none", **env)
         self.key, self.path, self.sent, self.reply = "", "", None, {}
 
-    def running(self) -> Iterator["Rig"]:
+    def running(self) -> Iterator[Rig]:
         try:
             self.key = self.node.start().create_key()[1]
             yield self

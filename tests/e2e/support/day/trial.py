@@ -84,7 +84,7 @@ class Trial:
             aurora = Client([node.proxy for node in nodes], lambda r: keys[r.group.key], certificates.ca, self.seed)
             direct = Client([addresses[1]], self.own_account, certificates.ca, self.seed)
             self.zero = time.monotonic() + scenario.warm_up_s
-            sides = asyncio.gather(*map(self.drive, (aurora, direct), mocks))
+            sides = asyncio.gather(*map(self.drive, (aurora, direct), mocks, strict=True))
             if scenario.edited:
                 self.of_edits = await edits.administer(scenario, nodes, self.now)
             return await sides
