@@ -28,9 +28,9 @@ def installed():
     """Its own list of dependencies has gigabytes for local models."""
     if "AURORA_E2E_ISOLATED" not in os.environ:
         subprocess.run([E2E / "venv", "open-webui"], check=True)
-        subprocess.run(
-            [VENV / "bin/pip", "install", "-q", "--no-deps", "--no-compile", "open-webui==0.12.4"], check=True
-        )
+        # It declares support for no Python after 3.12, but runs on 3.14 with the packages of that list.
+        flags = ["-q", "--no-deps", "--no-compile", "--ignore-requires-python"]
+        subprocess.run([VENV / "bin/pip", "install", *flags, "open-webui==0.12.4"], check=True)
 
 
 def settings_of(url, key, home):
