@@ -348,6 +348,7 @@ class Report:
         """The data plane has one core, which its loop shares with its other threads. All else runs on the other."""
         title = "p99 of 1 KB requests in ms, while guarded and translated turns of 2 MB take half of the loop's core"
         seconds = 1 if self.args.quick else 3
+        fork = multiprocessing.get_context("fork")  # The other start methods would have to pickle the rig.
         os.sched_setaffinity(0, {1})
         with Rig(self.tool, self.args, load_cores="1") as rig:
             yield_core(rig.pids["burst"])
@@ -355,8 +356,8 @@ class Report:
                 quiet, loaded, shares = [], [], []
                 for _ in range(3):
                     quiet += small_requests(rig, seconds)
-                    stop, share = multiprocessing.Event(), multiprocessing.Value("d")
-                    load = multiprocessing.Process(target=large_turns, args=(rig, unseen, stop, share))
+                    stop, share = fork.Event(), fork.Value("d")
+                    load = fork.Process(target=large_turns, args=(rig, unseen, stop, share))
                     load.start()
                     try:
                         while share.value == 0 and load.is_alive():

@@ -7,6 +7,7 @@ A test may fail only as accepted_failures.toml describes, and an entry whose tes
 from __future__ import annotations
 
 import argparse
+import os
 import shutil
 import subprocess
 import sys
@@ -43,6 +44,19 @@ def extract_release() -> Path:
     return tree
 
 
+def environment_of(tree: Path) -> dict[str, str]:
+    """Has the release's own Python first on PATH, because the packages that it pins may not work with a later one."""
+    pinned = tree / ".python-version"
+    version = pinned.read_text().strip() if pinned.exists() else "3.11"  # Releases up to 0.6.0 used Debian 12's.
+    python = subprocess.check_output([ROOT / "tests/e2e/python", version], text=True).strip()
+
+    # The interpreter's own folder could hide other programs, such as node.
+    folder = tree / "build/python"
+    folder.mkdir()
+    (folder / "python3").symlink_to(Path(python).resolve())
+    return os.environ | {"PATH": f"{folder}:{os.environ['PATH']}"}
+
+
 def judge(report: Path) -> Iterator[str]:
     """Prints the accepted failures, and yields the errors."""
     accepted = tomllib.loads(ACCEPTED.read_text())
@@ -74,7 +88,8 @@ def main() -> None:
     tree = extract_release()
     report = tree / "build/report.xml"
     selection = args.files or ["-n", "4", "--dist", "loadfile", "-k", f"not ({IMPOSSIBLE})", *FOLDERS]
-    code = subprocess.call([tree / "tests/e2e/run", "--bin", args.bin, f"--junitxml={report}", *selection])
+    command = [tree / "tests/e2e/run", "--bin", args.bin, f"--junitxml={report}", *selection]
+    code = subprocess.call(command, env=environment_of(tree))
     if code not in (0, 1) or not report.exists():
         sys.exit(f"the tests of {LATEST} did not run to their end (exit code {code})")
     if errors := list(judge(report)):

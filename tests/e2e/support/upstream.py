@@ -145,8 +145,9 @@ class Certificates:
     def __init__(self):
         self.directory = tempfile.mkdtemp(prefix="aurora-certs-")
         self.ca = f"{self.directory}/ca.pem"
+        # Python's default context rejects a CA that does not state its key usage.
         self.run("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", f"{self.directory}/ca.key",
-                 "-out", self.ca, "-days", "2", "-subj", "/CN=e2e CA")
+                 "-out", self.ca, "-days", "2", "-subj", "/CN=e2e CA", "-addext", "keyUsage=critical,keyCertSign,cRLSign")
 
     def run(self, *args):
         subprocess.run(["openssl", *args], check=True, capture_output=True)
