@@ -28,7 +28,7 @@ RE2::Options PatternOptions() {
   return options;
 }
 
-re2::StringPiece Piece(std::string_view text) {
+re2::StringPiece ForRe2(std::string_view text) {
   return {text.data(), text.size()};
 }
 
@@ -70,7 +70,7 @@ Finding Graver(const Finding& first, const Finding& second) {
 }
 
 bool Matches(const RE2& pattern, const Window& window, re2::StringPiece* match = nullptr) {
-  return pattern.Match(Piece(window.text), window.context, window.text.size(), RE2::UNANCHORED, match,
+  return pattern.Match(ForRe2(window.text), window.context, window.text.size(), RE2::UNANCHORED, match,
                        match != nullptr);
 }
 
@@ -84,7 +84,7 @@ std::unique_ptr<Patterns> Patterns::Compile(std::vector<const Guardrail*> guardr
   std::unique_ptr<Patterns> out(new Patterns(std::move(guardrails), options));
   for (const Guardrail* guardrail : out->guardrails_) {
     for (size_t i = 0; i < guardrail->patterns.size(); ++i) {
-      if (out->whole_.Add(Piece(regex::Grouped(guardrail->patterns[i], guardrail->ignore_case)), nullptr) < 0) {
+      if (out->whole_.Add(ForRe2(regex::Grouped(guardrail->patterns[i], guardrail->ignore_case)), nullptr) < 0) {
         return nullptr;
       }
       out->findings_.push_back(BlockBy(*guardrail, i));
@@ -180,11 +180,11 @@ Finding Patterns::CheckWhole(std::string_view text) const {
     return {};
   }
   RE2::Set::ErrorInfo error{RE2::Set::kNoError};
-  if (!whole_.Match(Piece(text), nullptr, &error)) {
+  if (!whole_.Match(ForRe2(text), nullptr, &error)) {
     return error.kind == RE2::Set::kNoError ? Finding{} : Failure();
   }
   std::vector<int> matched;
-  whole_.Match(Piece(text), &matched);
+  whole_.Match(ForRe2(text), &matched);
   const auto first = std::min_element(matched.begin(), matched.end());
   return findings_[first == matched.end() ? 0 : static_cast<size_t>(*first)];
 }
