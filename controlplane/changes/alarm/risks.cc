@@ -23,7 +23,7 @@ constexpr double kHarmfulPriceFactor = 2;
 constexpr int kDefaultRetries = 2;
 
 // Null if there is no such member.
-const json& MemberOf(const json& object, const std::string& name) {
+const json& MemberOf(const json& object, std::string_view name) {
   static const json kAbsent;
   const auto found = object.find(name);
   return found == object.end() ? kAbsent : *found;
