@@ -65,7 +65,7 @@ def check(root: str) -> bool:
         path for path in files if path.startswith("controlplane/dashboard/") and path.endswith((".ts", ".tsx"))
     ]
     python = [path for path in files if is_python(root, path)]
-    good = [not cpp or ran("clang-format", ["clang-format", "--dry-run", "-Werror", *cpp], root)]
+    good = [not cpp or ran("clang-format", ["clang-format-22", "--dry-run", "-Werror", *cpp], root)]
     if python:
         good += check_python(root, python)
     if dashboard:
@@ -115,4 +115,4 @@ def check_dashboard(root: str, files: list[str]) -> Iterable[bool]:
         os.symlink(build.packages(cache, "npm"), f"{work}/node_modules")
     names = [path.removeprefix("controlplane/dashboard/") for path in files]
     yield ran("eslint", ["node", "node_modules/eslint/bin/eslint.js", "--max-warnings=0", *names], work)
-    yield ran("tsc", ["node", "node_modules/typescript/bin/tsc", "--noEmit"], work)
+    yield ran("tsc", ["node", "node_modules/@typescript/native/bin/tsc", "--noEmit"], work)

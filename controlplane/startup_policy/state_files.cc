@@ -88,7 +88,7 @@ absl::Status WriteRecord(const std::string& state_dir, const Record& record) {
 
 int64_t RecordTimeMs(const std::string& state_dir) {
   constexpr int64_t kClockTickMs = 10;  // The time of a file lags behind the clock by up to one tick of the kernel.
-  struct stat info {};
+  struct stat info{};
   if (::stat(RecordPath(state_dir).c_str(), &info) != 0) {
     return 0;
   }

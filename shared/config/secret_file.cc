@@ -68,7 +68,7 @@ crypto::Secret SecretFile::value() const {
 void AddSecretFiles(Loading& loading) {
   for (const auto& [key, raw] : loading.raws) {
     // A pipe can be read only once, and a join token is needed only once.
-    struct stat file {};
+    struct stat file{};
     if (!raw.path.empty() && ::stat(raw.path.c_str(), &file) == 0 && S_ISREG(file.st_mode) &&
         key != "cluster.join_token") {
       loading.config.secret_files[key] =

@@ -8,7 +8,7 @@ namespace {
 
 #include "aurora/v1/fields.inc"
 
-const MessageRule* FindBy(std::string_view MessageRule::*member, std::string_view value) {
+const MessageRule* FindBy(std::string_view MessageRule::* member, std::string_view value) {
   const auto* const found = std::ranges::find(kMessages, value, member);
   return found == kMessages.end() || value.empty() ? nullptr : *found;
 }

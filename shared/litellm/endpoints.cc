@@ -181,8 +181,7 @@ std::string VariablesOfHiddenKey(bool own_address, const Deployment& d, const Dr
   const std::string owner = named.empty() ? std::string(provider::InfoOf(type).name) : Slug(named);
   std::string variable =
       absl::AsciiStrToUpper("IMPORTED_" + owner + "_" + ShortHash(named + Dump(d.endpoint)) + "_KEY");
-  std::replace_if(
-      variable.begin(), variable.end(), [](char c) { return c == '-' || c == '.'; }, '_');
+  std::replace_if(variable.begin(), variable.end(), [](char c) { return c == '-' || c == '.'; }, '_');
   const bool is_optional = d.service->key.empty() && type != provider::Type::kVertex && type != provider::Type::kOpenAi;
   if (is_optional && !draft.variables.IsSet(variable)) {
     d.params.Say(Severity::kInfo, "gets no key; if its server needs one, set " + variable + " and import again");

@@ -37,7 +37,7 @@ constexpr Parameter kParameters[] = {
 };
 
 struct Placement {
-  std::string_view Parameter::*column;
+  std::string_view Parameter::* column;
   std::string_view object = {};
 };
 
@@ -70,9 +70,9 @@ bool Normalize(Json& value, int depth) {
     }
     return !text.starts_with(kVariablePrefix);
   }
-  return !value.is_structured() || (depth < kBodyDepthMax && std::all_of(value.begin(), value.end(), [depth](Json& v) {
-                                      return Normalize(v, depth + 1);
-                                    }));
+  return !value.is_structured() ||
+         (depth < kBodyDepthMax &&
+          std::all_of(value.begin(), value.end(), [depth](Json& v) { return Normalize(v, depth + 1); }));
 }
 
 // Adds the members of `addition` to the target's extra_body, if the result is valid.

@@ -81,8 +81,7 @@ std::string ToYaml(const Json& value) {
     return Dump(value) + "\n";
   }
   std::string out;
-  AppendYaml(
-      value, 0, [](const Json& leaf) { return Dump(leaf); }, out);
+  AppendYaml(value, 0, [](const Json& leaf) { return Dump(leaf); }, out);
   return out;
 }
 

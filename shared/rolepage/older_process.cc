@@ -11,7 +11,7 @@ bool OlderProcessRuns(const std::string& runtime_dir, int64_t lock_byte) {
     return false;
   }
   const auto has_state = [fd](int64_t byte, int state) {
-    struct flock lock {};
+    struct flock lock{};
     lock.l_type = F_RDLCK;
     lock.l_whence = SEEK_SET;
     lock.l_start = byte;

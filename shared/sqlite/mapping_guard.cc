@@ -32,7 +32,7 @@ struct Mapping {
 struct MappingTable {
   std::array<Mapping, 256> mappings;
   std::atomic<int> faulted{0};
-  struct sigaction former {};
+  struct sigaction former{};
 };
 
 MappingTable& Guarded() {
@@ -42,7 +42,7 @@ MappingTable& Guarded() {
 
 void* MapGuarded(void* at, size_t bytes, int protection, int flags, int fd, off_t offset) {
   void* const memory = ::mmap(at, bytes, protection, flags, fd, offset);
-  struct stat file {};
+  struct stat file{};
   if (memory == MAP_FAILED || ::fstat(fd, &file) != 0) {
     return memory;
   }
@@ -106,7 +106,7 @@ void GuardMappings() {
     }
     vfs->xSetSystemCall(vfs, "munmap", reinterpret_cast<sqlite3_syscall_ptr>(&UnmapGuarded));
     vfs->xSetSystemCall(vfs, "mmap", reinterpret_cast<sqlite3_syscall_ptr>(&MapGuarded));
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_sigaction = OnBusError;
     action.sa_flags = SA_SIGINFO;
     ::sigaction(SIGBUS, &action, &Guarded().former);
@@ -115,7 +115,7 @@ void GuardMappings() {
 
 absl::Status CheckMapping(sqlite3* db) {
   const char* const path = Guarded().faulted == 0 ? nullptr : sqlite3_db_filename(db, "main");
-  struct stat file {};
+  struct stat file{};
   if (path == nullptr || ::stat((std::string(path) + "-shm").c_str(), &file) != 0) {
     return absl::OkStatus();
   }

@@ -61,17 +61,13 @@ class Ring {
     return static_cast<size_t>(tail_.load(std::memory_order_acquire) - head_.load(std::memory_order_relaxed));
   }
   // The i-th oldest value, which may be moved from. `i` must be less than an earlier result of Readable().
-  T& At(size_t i) const {
-    return SlotAt(head_.load(std::memory_order_relaxed) + i);
-  }
+  T& At(size_t i) const { return SlotAt(head_.load(std::memory_order_relaxed) + i); }
   void Consume(size_t n) {
     AURORA_DCHECK(n <= Readable());
     head_.store(head_.load(std::memory_order_relaxed) + n, std::memory_order_release);
   }
 
-  uint64_t dropped() const {
-    return dropped_.load(std::memory_order_relaxed);
-  }
+  uint64_t dropped() const { return dropped_.load(std::memory_order_relaxed); }
 
  private:
   static constexpr size_t kChunk = std::min<size_t>(32, kCapacity);
@@ -81,9 +77,7 @@ class Ring {
   static constexpr size_t kPlaces = 2 * (kCapacity / kChunk);
   static_assert(kCapacity % kChunk == 0);
 
-  T& SlotAt(uint64_t position) const {
-    return chunks_[position / kChunk % kPlaces][position % kChunk];
-  }
+  T& SlotAt(uint64_t position) const { return chunks_[position / kChunk % kPlaces][position % kChunk]; }
 
   void BeginChunk(uint64_t head, uint64_t tail) {
     for (; reclaimed_ < head / kChunk; ++reclaimed_) {

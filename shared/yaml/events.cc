@@ -179,8 +179,7 @@ absl::Status SyntaxError(std::string_view text, const YAML::Exception& error) {
   if (!what.starts_with(YAML::ErrorMsg::INVALID_ESCAPE)) {
     what = what.substr(0, what.find(": "));
   }
-  std::ranges::replace_if(
-      what, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(what, [](char c) { return c < ' ' || c > '~'; }, '?');
   return ErrorAt(std::min(error.mark.line + 1, LastLineOf(text)), "not YAML: " + what);
 }
 

@@ -17,8 +17,7 @@ namespace {
 
 std::string Printable(std::string_view text) {
   std::string out = MaskSecrets(text).substr(0, 80);
-  std::ranges::replace_if(
-      out, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(out, [](char c) { return c < ' ' || c > '~'; }, '?');
   return out;
 }
 

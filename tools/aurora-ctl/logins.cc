@@ -24,7 +24,7 @@ constexpr int64_t kRenewBefore = 30;  // seconds
 
 struct LoginField {
   const char* name;
-  std::string KeptLogin::*text;
+  std::string KeptLogin::* text;
 };
 constexpr LoginField kLoginFields[] = {{"issuer", &KeptLogin::issuer},
                                        {"client_id", &KeptLogin::client_id},
@@ -95,7 +95,7 @@ int64_t ExpiryOf(std::string_view id_token) {
 absl::StatusOr<std::map<std::string, KeptLogin>> LoadLogins(const Environment& environment) {
   const std::string path = UserConfigPath(environment, "logins.json");
   std::map<std::string, KeptLogin> out;
-  struct stat found {};
+  struct stat found{};
   if (::stat(path.c_str(), &found) != 0) {
     return out;
   }

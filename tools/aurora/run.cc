@@ -53,7 +53,7 @@ bool KeepsText(int fd) {
   if (::getpid() == 1) {
     return true;  // A container engine logs the output of its first process, even on a terminal.
   }
-  struct stat info {};
+  struct stat info{};
   return ::fstat(fd, &info) == 0 && (S_ISREG(info.st_mode) || S_ISSOCK(info.st_mode));
 }
 

@@ -96,7 +96,7 @@ class Timeline {
   int64_t requests() const { return requests_; }
 
  private:
-  std::array<uint32_t, (kWindowMinutes + 1)* 60> by_age_ = {};
+  std::array<uint32_t, (kWindowMinutes + 1) * 60> by_age_ = {};
   int64_t requests_ = 0;
 };
 

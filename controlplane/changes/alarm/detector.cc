@@ -323,7 +323,7 @@ bool Detector::Convicts(const v1::ChangeRecord& change, const Group& group, cons
       group, {.from_s = now_s_ - Window::kFailureSeconds, .begun_from_ms = change.at_ms(), .begun_to_ms = settled_ms});
   const bool widespread = at_once.failures - at_once.of_top_client > 2;
   // A success is known only from a later failure, so the failures must have gone on for a while.
-  const auto none_after = [&](int64_t unix_ms, int64_t Series::*success_ms) {
+  const auto none_after = [&](int64_t unix_ms, int64_t Series::* success_ms) {
     return !tally.top->cause.auth_key_id().empty() && tally.last_s * 1000 >= unix_ms + kAtOnceMs &&
            std::ranges::all_of(group, [&](const Series* series) { return series->*success_ms <= unix_ms; });
   };

@@ -13,8 +13,7 @@ namespace {
 
 std::string OneLine(std::string text) {
   text.resize(Utf8PrefixSize(text));
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
+  std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
   return text;
 }
 

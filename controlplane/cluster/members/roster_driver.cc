@@ -245,9 +245,8 @@ absl::Status RosterDriver::Remove(const std::string& actor, const std::string& n
   const bool is_gone = result == roster::RemoveResult::kRemoved || result == roster::RemoveResult::kUnknown;
   if (const auto former = is_gone ? deps_.former.Take(node_id) : std::nullopt; former.has_value()) {
     result = roster::RemoveResult::kRemoved;
-    Step([&](Instant now, int64_t wall, auto& out) {
-      deps_.roster.RemoveLeaf(now, {former->uid, node_id, wall}, out);
-    });
+    Step(
+        [&](Instant now, int64_t wall, auto& out) { deps_.roster.RemoveLeaf(now, {former->uid, node_id, wall}, out); });
   }
 
   switch (result) {

@@ -178,7 +178,7 @@ absl::StatusOr<bool> FindsTokenOrGossipKey(const std::string& path) {
 std::string StampOfJournals(const std::string& state_dir) {
   std::string stamp;
   for (const char* name : {"/aurora.db-wal", "/election.db-wal", "/traffic.db-wal", "/traffic.db"}) {
-    struct stat file {};
+    struct stat file{};
     ::stat((state_dir + name).c_str(), &file);
     stamp += std::to_string(file.st_mtim.tv_sec) + "." + std::to_string(file.st_mtim.tv_nsec) + " ";
     stamp += std::to_string(file.st_size) + " ";  // Writes within one tick of the kernel's clock have the same time.

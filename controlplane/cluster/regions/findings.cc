@@ -14,7 +14,7 @@ std::string Shown(const std::string& region) {
   return region.empty() ? "(unset)" : region;
 }
 
-std::string RegionsWith(const Traffic& traffic, bool RegionState::*flag) {
+std::string RegionsWith(const Traffic& traffic, bool RegionState::* flag) {
   std::vector<std::string> names;
   for (const auto& [region, state] : traffic.view().regions) {
     if (state.*flag) {

@@ -29,8 +29,7 @@ uint16_t SeriesOf(const Finding& finding) {
   const std::string guardrail = effect + std::string(finding.guardrail) + '\t';
   // A remote detector chooses the names of its rules, so they can hold any byte, and must not fill the table.
   std::string rule(finding.rule.substr(0, kRuleBytesMax));
-  std::ranges::replace_if(
-      rule, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(rule, [](char c) { return c < ' ' || c > '~'; }, '?');
   size_t series = AllSeries().NumberOf(guardrail + rule, Findings::kSeriesMax * 3 / 4);
   if (series == 0) {
     series = AllSeries().NumberOf(guardrail + "other", Findings::kSeriesMax - 2 * kEffectNames.size());

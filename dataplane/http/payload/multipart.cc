@@ -20,8 +20,7 @@ bool MayBeModel(std::string_view lines) {
   std::string plain = absl::AsciiStrToLower(std::string(lines));
   const bool folded = scan::Contains(plain, "\n ") || scan::Contains(plain, "\n\t");
   std::erase_if(plain, [](char c) { return c == ' ' || c == '\t' || c == '"' || c == '\'' || c == '\\'; });
-  std::ranges::replace_if(
-      plain, [](char c) { return c == '\r' || c == '\n'; }, ';');
+  std::ranges::replace_if(plain, [](char c) { return c == '\r' || c == '\n'; }, ';');
   return scan::Contains(plain += ';', folded ? "model" : ";name=model;") || scan::Contains(plain, ";name*");
 }
 

@@ -77,8 +77,7 @@ Ended Intake::Decompress(Outbox& out) {
     }
   }
   const std::shared_ptr<DecompressJob> job = s_.request.BeginDecompression(body_max);
-  return s_.Offload(
-      job, [take, job](Outbox& later) { return take(*job, later); }, out);
+  return s_.Offload(job, [take, job](Outbox& later) { return take(*job, later); }, out);
 }
 
 // `then` scans the body. For a large one it finds the result of a job in Tools::scanned.

@@ -63,8 +63,7 @@ Ended Intake::CheckObjects(Outbox& out) {
   const auto check =
       std::make_shared<objects::ObjectCheck>(registry, s_.admission.catalog(), call, s_.attempts.route());
   if (s_.context.options.offloads && takes_long) {
-    return s_.Offload(
-        check, [&s = s_, check](Outbox& later) { return OnObjectsChecked(s, *check, later); }, out);
+    return s_.Offload(check, [&s = s_, check](Outbox& later) { return OnObjectsChecked(s, *check, later); }, out);
   }
   check->Run();
   return OnObjectsChecked(s_, *check, out);

@@ -29,7 +29,7 @@ Ended State::Offload(std::shared_ptr<steps::Job> job, std::function<Ended(Outbox
   return Await(Phase::kOffload, {.timeout = kOffloadTimeMax, .job = std::move(job)}, std::move(resume), out);
 }
 
-void State::KeepRequest(memory::BodyBuffer Workflows::*copy) {
+void State::KeepRequest(memory::BodyBuffer Workflows::* copy) {
   if (workflows == nullptr) {
     workflows = std::make_unique<Workflows>();
   }

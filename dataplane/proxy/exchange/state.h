@@ -104,7 +104,7 @@ struct State {
   // Takes that room again for another attempt. Absent: it may start. Otherwise the request waits in kBackoff, or ends.
   std::optional<Ended> RegainMemory();
   // Copies the request into a member of `workflows`.
-  void KeepRequest(memory::BodyBuffer Workflows::*copy);
+  void KeepRequest(memory::BodyBuffer Workflows::* copy);
   // The client of a stream gets comments while it waits.
   void KeepAlive() {
     if (request.stream() && client.keepalive_at() == Instant::Never() && !client.old_client()) {

@@ -11,8 +11,7 @@ void CollectQuota(const QuotaStatus& quota, metrics::Families& families) {
                             {"credential", quota.label.credential},
                             {"model", quota.label.model}};
   // A client has chosen the name, and a scrape must be valid UTF-8.
-  std::ranges::replace_if(
-      labels.back().second, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(labels.back().second, [](char c) { return c < ' ' || c > '~'; }, '?');
   families.Gauge("aurora_capacity_waiting_requests", "Requests that wait for a provider's quota.", labels,
                  static_cast<double>(quota.waiting));
   families.Gauge("aurora_capacity_running_requests", "Running requests that count against a quota.", labels,

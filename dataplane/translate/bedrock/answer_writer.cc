@@ -158,8 +158,7 @@ void ConverseAnswerWriter::Fail(const AnswerHead&, const Answer& answer, std::st
   AppendEscaped(message, answer.failure.message);
   std::string type(ConverseErrorType(answer.failure.status));
   type[0] = static_cast<char>(type[0] | 0x20);  // the members of a stream begin with a small letter
-  ConverseFrame(
-      type, out, [&](JsonWriter& writer) { writer.Text("message", message); }, true);
+  ConverseFrame(type, out, [&](JsonWriter& writer) { writer.Text("message", message); }, true);
 }
 
 void ConverseAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events,

@@ -153,8 +153,7 @@ void InvokeStreamDecoder::ReadFrame(std::string_view bytes, std::string& out) {
   // Amazon may add a chunk of its own, which has no type. In JSON, a line break can only be white space.
   const std::string type = StringMember(*data, "type");
   if (!type.empty() && type.find_first_of("\r\n") == std::string::npos) {
-    std::ranges::replace_if(
-        *data, [](char c) { return c == '\r' || c == '\n'; }, ' ');
+    std::ranges::replace_if(*data, [](char c) { return c == '\r' || c == '\n'; }, ' ');
     out.append("event: ").append(type).append("\ndata: ").append(*data).append("\n\n");
   }
 }

@@ -203,8 +203,7 @@ class Screen {
     std::string listed(prefix);
     listed.append(prefix.empty() ? "" : ".").append(name.substr(0, kBytesMax));
     listed.resize(std::min(listed.size(), kBytesMax));
-    std::ranges::replace_if(
-        listed, [](char c) { return c < '-' || c > 'z' || c == '\\'; }, '?');
+    std::ranges::replace_if(listed, [](char c) { return c < '-' || c > 'z' || c == '\\'; }, '?');
     return listed;
   }
 

@@ -38,7 +38,7 @@ constexpr Voice kVoices[] = {
 constexpr uint32_t kOpenAiSampleRate = 24'000;
 constexpr uint32_t kPollySampleRate = 16'000;  // It has no higher one for PCM.
 
-std::string_view VoiceAt(const Request& request, std::string_view Voice::*vendor) {
+std::string_view VoiceAt(const Request& request, std::string_view Voice::* vendor) {
   const std::string_view name = RequiredText(request, "voice");
   const Voice* const voice = std::ranges::find(kVoices, name, &Voice::openai);
   return voice == std::end(kVoices) ? name : voice->*vendor;

@@ -22,7 +22,7 @@ constexpr std::string_view kDefinitions =
 
 }  // namespace
 
-uint8_t FindBuiltIn(std::string_view BuiltInTool::*column, std::string_view value) {
+uint8_t FindBuiltIn(std::string_view BuiltInTool::* column, std::string_view value) {
   for (size_t i = 1; i < kBuiltInTools.size(); ++i) {
     if (kBuiltInTools[i].*column == value) {
       return static_cast<uint8_t>(i);

@@ -28,7 +28,7 @@ inline constexpr std::array<BuiltInTool, 5> kBuiltInTools = {{
 inline constexpr uint8_t kToolSearch = 1;
 
 // The position of the tool that has this value in a column; 0 = none.
-uint8_t FindBuiltIn(std::string_view BuiltInTool::*column, std::string_view value);
+uint8_t FindBuiltIn(std::string_view BuiltInTool::* column, std::string_view value);
 // An object with `description` and `parameters`.
 Json DefinitionOf(const BuiltInTool& tool);
 

@@ -64,7 +64,7 @@ absl::Status SyncParent(const std::string& path) {
 }
 
 bool Exists(const std::string& path) {
-  struct stat file {};
+  struct stat file{};
   return ::stat(path.c_str(), &file) == 0;
 }
 

@@ -141,8 +141,7 @@ SCENARIO_OF_BUCKET("the nodes that have joined a restore go on if the restoring 
   DestroyAll();
   const Machines nodes = diskless.StartNodes(3);
   const auto is_member = [](const Machine* machine) { return !machine->ClusterId().empty(); };
-  CHECK(world.RunUntil(
-      Seconds(30), [&] { return std::ranges::any_of(nodes, is_member); }, Ms(1)));
+  CHECK(world.RunUntil(Seconds(30), [&] { return std::ranges::any_of(nodes, is_member); }, Ms(1)));
   Machine& restorer = **std::ranges::find_if(nodes, is_member);
   restorer.Kill(Programs::kDataPlane);  // Without it, the node cannot finish loading.
   world.Within(Seconds(10), "all nodes are members", [&] { return std::ranges::all_of(nodes, is_member); });

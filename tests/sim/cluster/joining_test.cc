@@ -224,8 +224,7 @@ SCENARIO_OF_CLUSTER("members that have all joined without policy say so, and the
   Form(2);
   node(1).LoseDisk();
   node(1).Start();
-  world.RunUntil(
-      Seconds(10), [&] { return !node(1).ClusterId().empty(); }, Ms(1));
+  world.RunUntil(Seconds(10), [&] { return !node(1).ClusterId().empty(); }, Ms(1));
   node(2).LoseDisk();
   node(2).Start();
 

@@ -69,8 +69,7 @@ void Operator::Await(const Machine& at, const std::string& command, Condition re
     world_.invariants().OnChange(Change::kLoss);  // The command may move the traffic.
   }
   world_.RunFor(Duration::Micros(100));
-  world_.RunUntil(
-      kCommandTimeout, [&] { return responded() || at.control_plane() == nullptr; }, Ms(1));
+  world_.RunUntil(kCommandTimeout, [&] { return responded() || at.control_plane() == nullptr; }, Ms(1));
 }
 
 void Operator::NoteResult(const Machine& at, const std::string& command, const absl::Status& status) {

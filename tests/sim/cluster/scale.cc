@@ -126,8 +126,7 @@ Duration LoseLargestRegion(World& world, Operator& admin, const std::string& key
   if (world.RunUntil(Seconds(45), one_fails, Ms(250))) {
     world.Fail("a node of another region stops serving");
   }
-  if (!world.RunUntil(
-          Seconds(60), [&] { return HasConverged(survivors); }, Ms(250))) {
+  if (!world.RunUntil(Seconds(60), [&] { return HasConverged(survivors); }, Ms(250))) {
     world.Fail("a surviving leaf has no hub in its region");
     return {};
   }
@@ -164,8 +163,7 @@ ScaleFigures RunAtScale(World& world, size_t nodes) {
   StartMachines(world);
 
   const Instant all_started = world.now();
-  if (!world.RunUntil(
-          Seconds(300), [&] { return HasConverged(world.machines()); }, Ms(250))) {
+  if (!world.RunUntil(Seconds(300), [&] { return HasConverged(world.machines()); }, Ms(250))) {
     world.Fail("not all nodes are ready and have a hub in their region");
     return figures;
   }

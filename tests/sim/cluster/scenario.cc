@@ -90,15 +90,13 @@ void Scenario::Restart(Machine& machine) {
 
 void Scenario::AwaitListed(const Machine& at, const Machine& machine, std::string_view status, Duration limit) {
   const auto listed = [&] { return admin.Node(at, machine.name()).status(); };
-  if (!world.RunUntil(
-          limit, [&] { return listed() == status; }, Ms(250))) {
+  if (!world.RunUntil(limit, [&] { return listed() == status; }, Ms(250))) {
     world.Fail("expected that " + at.name() + " lists " + machine.name() + " as " + std::string(status));
   }
 }
 
 void Scenario::AwaitHealthy(Duration limit) {
-  if (!world.RunUntil(
-          limit, [this] { return admin.AllHealthy(); }, Ms(250))) {
+  if (!world.RunUntil(limit, [this] { return admin.AllHealthy(); }, Ms(250))) {
     std::string reasons;
     for (const Machine* const machine : world.machines()) {
       reasons += "\n" + machine->name() + ": " + Reasons(*machine);
@@ -128,16 +126,14 @@ std::string Scenario::Warnings(const Machine& at) {
 }
 
 void Scenario::AwaitReason(const Machine& at, Duration limit, std::string_view text) {
-  if (!world.RunUntil(
-          limit, [&] { return Reasons(at).find(text) != std::string::npos; }, Ms(250))) {
+  if (!world.RunUntil(limit, [&] { return Reasons(at).find(text) != std::string::npos; }, Ms(250))) {
     world.Fail("expected that " + at.name() + " gives the reason \"" + std::string(text) + "\", but it gives:\n" +
                Reasons(at));
   }
 }
 
 void Scenario::AwaitWarning(const Machine& at, Duration limit, std::string_view text) {
-  if (!world.RunUntil(
-          limit, [&] { return Warnings(at).find(text) != std::string::npos; }, Ms(250))) {
+  if (!world.RunUntil(limit, [&] { return Warnings(at).find(text) != std::string::npos; }, Ms(250))) {
     world.Fail("expected that " + at.name() + " warns \"" + std::string(text) + "\", but it warns:\n" + Warnings(at));
   }
 }

@@ -41,7 +41,7 @@ TEST_CASE("generated keys are files for their owner alone, and no value of the e
   const std::string path = first->environment.at("AURORA_MASTER_KEY_FILE");
   const std::string key = Read(path);
   CHECK(key.size() == 64);
-  struct stat info {};
+  struct stat info{};
   REQUIRE(::stat(path.c_str(), &info) == 0);
   CHECK((info.st_mode & 0777) == 0600);
   for (const auto& [name, value] : first->environment) {

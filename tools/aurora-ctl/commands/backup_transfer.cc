@@ -154,7 +154,7 @@ absl::StatusOr<std::string> LocalBackupFolder(const Session& session, const std:
   } else if (is_default && ::access(state_dir.c_str(), F_OK) != 0) {
     state_dir = config::UserStateDir(session.environment);
   }
-  struct stat database {};
+  struct stat database{};
   if (::stat((state_dir + "/aurora.db").c_str(), &database) != 0) {
     return WithContext("run this on a node, or set AURORA_STORAGE_STATE_DIR", FileError(state_dir + "/aurora.db"));
   }

@@ -43,9 +43,7 @@ class TypedMethod {
   static void Handle(Handlers& handlers, const Caller& caller, const AnyMessage& message, Reply<AnyResponse> reply) {
     const auto& request = static_cast<const Request&>(message);
     if constexpr (requires { request.sort(); } && !kArrangesItself<Request>) {
-      constexpr bool kHasOwnPages = !requires(Response response) {
-        response.has_next_page_token();
-      };
+      constexpr bool kHasOwnPages = !requires(Response response) { response.has_next_page_token(); };
       const bool paged = request.page_size() != 0 || !request.page_token().empty();
       if (!request.search().empty() || !request.sort().empty() || (paged && !kHasOwnPages)) {
         const auto fetch = [&handlers, caller, request](const std::string& page_token, Reply<AnyResponse> done) {

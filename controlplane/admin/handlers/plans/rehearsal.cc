@@ -47,7 +47,7 @@ absl::Status Rehearsal::RunAndNote(const Work& work, const store::Transaction& t
 }
 
 absl::Status Rehearsal::ReadVersions(store::Reader& reader, size_t first_row,
-                                     RehearsedRow::Version RehearsedRow::*version) {
+                                     RehearsedRow::Version RehearsedRow::* version) {
   for (RehearsedRow& row : std::span(rows_).subspan(first_row)) {
     if (const absl::StatusOr<store::Entry> entry = reader.Get(row.kind, row.id); entry.ok()) {
       (row.*version).value = entry->resolved;

@@ -39,7 +39,7 @@ class Rehearsal {
 
  private:
   absl::Status RunAndNote(const Work& work, const store::Transaction& tx);
-  absl::Status ReadVersions(store::Reader& reader, size_t first_row, RehearsedRow::Version RehearsedRow::*version);
+  absl::Status ReadVersions(store::Reader& reader, size_t first_row, RehearsedRow::Version RehearsedRow::* version);
 
   Deps deps_;
   std::vector<RehearsedRow> rows_;

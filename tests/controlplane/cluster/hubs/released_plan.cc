@@ -125,7 +125,7 @@ void FindSpare(Region& region, const Plan& plan) {
 }
 
 // Takes a hub from the region that has the most, among those with more than `keep`. Null: no region can spare one.
-const Node* TakeSurplus(Regions& regions, size_t Region::*keep) {
+const Node* TakeSurplus(Regions& regions, size_t Region::* keep) {
   const auto order = [](const Region* r) { return std::pair(!r->spare.back()->member, r->staying); };
   Region* most = nullptr;
   for (auto& [hash, region] : regions) {

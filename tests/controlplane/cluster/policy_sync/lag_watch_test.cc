@@ -14,8 +14,7 @@ class LaggingNode {
   LaggingNode() { Run(Duration::Seconds(1)); }
 
   // Calls `change` before each observation, and returns the greatest lag.
-  v1::PolicyLag Run(
-      Duration time, const std::function<void()>& change = [] {}) {
+  v1::PolicyLag Run(Duration time, const std::function<void()>& change = [] {}) {
     v1::PolicyLag worst = v1::POLICY_LAG_NONE;
     for (const Instant end = now + time; now < end; now = now + LagWatch::kObserveEvery) {
       change();

@@ -18,8 +18,7 @@ absl::StatusOr<Contents> CollectThree(RecordWriter& out) {
 struct BackedUp {
   absl::StatusOr<BackupInfo> Make(const RecordSource& source) {
     REQUIRE(policy.WaitOpened().state == store::State::kOpen);
-    return CreateBackup(
-        dir.Path("aurora.db"), path, 5, [] { return true; }, source);
+    return CreateBackup(dir.Path("aurora.db"), path, 5, [] { return true; }, source);
   }
   std::string Usage() const {
     std::string all;

@@ -33,9 +33,7 @@ bool Implies(bool condition, bool consequence) {
 }
 
 template <class Row, auto... kColumns>
-concept Compiles = requires {
-  typename std::bool_constant<(static_cast<void>(Row{kColumns...}), true)>;
-};
+concept Compiles = requires { typename std::bool_constant<(static_cast<void>(Row{kColumns...}), true)>; };
 
 struct TwoColumns {
   Handling handling = kRequired;

@@ -87,24 +87,13 @@ struct RelayRig {
 };
 
 template <class Bytes>
-concept Writable = requires(ClientResponse client, Bytes bytes, Outbox out) {
-  client.Write(bytes, out);
-};
+concept Writable = requires(ClientResponse client, Bytes bytes, Outbox out) { client.Write(bytes, out); };
 template <class Bytes>
-concept Cacheable = requires(CacheFill fill, Bytes bytes) {
-  fill.Add(bytes);
-};
+concept Cacheable = requires(CacheFill fill, Bytes bytes) { fill.Add(bytes); };
 template <class Box>
-concept HasOpenClient = requires(Box out) {
-  out.client.Add("x");
-}
-|| requires(Box out) {
-  out.client.pieces_;
-};
+concept HasOpenClient = requires(Box out) { out.client.Add("x"); } || requires(Box out) { out.client.pieces_; };
 template <class Own>
-concept Approves = requires {
-  Own::Of(std::string_view());
-};
+concept Approves = requires { Own::Of(std::string_view()); };
 
 TEST_CASE("bytes that nothing has approved can be neither written nor cached") {
   STATIC_REQUIRE(Writable<Approved> && Cacheable<Approved>);
