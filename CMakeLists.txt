@@ -1,9 +1,13 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
+include(${CMAKE_CURRENT_LIST_DIR}/tools/cmake/compilers.cmake)
+aurora_find_compilers()
 project(aurora VERSION 0.6.0 LANGUAGES C CXX ASM)
+aurora_check_compiler()
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # No file imports one, and a scanned file is left out of its unity build.
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
@@ -25,6 +29,7 @@ add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 include(deps)
 include(aurora_module)
+include(runtime)
 
 if(AURORA_TESTS)
   enable_testing()
@@ -38,9 +43,11 @@ add_subdirectory(dataplane)
 add_subdirectory(tools)
 aurora_link_optimized_first(aurora-dataplane aurora)
 aurora_group_hot_functions(aurora-dataplane aurora)
+set(programs aurora aurora-controlplane aurora-ctl aurora-dataplane demo-provider)
+aurora_embed_runtime(${programs})
 if(PROJECT_IS_TOP_LEVEL AND NOT AURORA_GRPC_FREE)
   add_custom_target(programs)  # what tools/up builds
-  add_dependencies(programs aurora aurora-controlplane aurora-ctl aurora-dataplane demo-provider)
+  add_dependencies(programs ${programs})
 endif()
 if(AURORA_TESTS)
   add_subdirectory(tests)

@@ -48,7 +48,10 @@ def compiler_flags(build: Path) -> list[str]:
         for word in shlex.split(entry["command"].replace(" -isystem ", " -isystem")):
             if word.startswith(("-I", "-isystem", "-D")):
                 flags.setdefault(word.split("=")[0], word)
-    return ["-std=c++20", "-w", *flags.values()]
+
+    # Left alone, clang takes the standard library of the distribution's GCC.
+    libgcc = subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True).strip()
+    return ["-std=c++23", "-w", f"--gcc-install-dir={Path(libgcc).parent}", *flags.values()]
 
 
 def check_unit(root: Path, flags: list[str], files: list[str]) -> tuple[list[str], str]:
@@ -63,7 +66,7 @@ def check_unit(root: Path, flags: list[str], files: list[str]) -> tuple[list[str
         unit = Path(folder, "tests/unit.cc" if is_test else "UnifiedSource.cc")
         sources_first = sorted(files, key=lambda path: path.endswith(".h"))
         unit.write_text("".join(f'#include "{root}/{path}"\n' for path in sources_first))
-        command = ["clang-tidy", "--quiet", "--checks=-bugprone-suspicious-include"]
+        command = ["clang-tidy-22", "--quiet", "--checks=-bugprone-suspicious-include"]
         command += [f"--header-filter=/({'|'.join(map(re.escape, files))})$", str(unit), "--", *flags]
         done = subprocess.run(command, cwd=root, capture_output=True, text=True, check=False)
     if done.returncode == 0:

@@ -3,7 +3,7 @@
 #                   OFF:  builds only the page
 set(AURORA_DASHBOARD AUTO CACHE STRING "Build the dashboard into aurora-controlplane: AUTO, ON or OFF")
 set_property(CACHE AURORA_DASHBOARD PROPERTY STRINGS AUTO ON OFF)
-set(node_wanted 18.0.0)  # Debian 12's
+set(node_wanted 26.0.0)
 
 set(why_not "")
 if(AURORA_DASHBOARD STREQUAL "OFF")
@@ -39,9 +39,11 @@ list(APPEND dashboard_sources
   ${CMAKE_CURRENT_SOURCE_DIR}/package-lock.json ${CMAKE_CURRENT_SOURCE_DIR}/.npmrc
   ${CMAKE_CURRENT_SOURCE_DIR}/tsconfig.json ${CMAKE_CURRENT_SOURCE_DIR}/vite.config.ts)
 set(blob ${CMAKE_CURRENT_BINARY_DIR}/dashboard.blob)
+cmake_path(GET AURORA_NODE PARENT_PATH node_folder)  # npm looks for Node on PATH
 add_custom_command(
   OUTPUT ${blob}
   COMMAND ${CMAKE_COMMAND} -E env "AURORA_NODE=${AURORA_NODE}" "AURORA_NPM=${AURORA_NPM}"
+          --modify "PATH=path_list_prepend:${node_folder}"
           AURORA_PROTOC=$<TARGET_FILE:protobuf::protoc>
           python3 ${CMAKE_CURRENT_SOURCE_DIR}/build.py --mode ${AURORA_DASHBOARD} --work ${CMAKE_CURRENT_BINARY_DIR}/work
           --out ${blob} --why-not "${why_not}"

@@ -28,7 +28,7 @@ PAGE = """<!doctype html>
 <h1>This node has no dashboard</h1>
 <p>%s.</p>
 <p>The admin API below <code>/admin/api/v1/</code> and <code>aurora-ctl</code> do all that it does. To have it, install
-Node 18 or later and npm (<code>tools/install-deps build</code>), and build again.</p>
+Node 26 or later and npm (<code>tools/install-deps build</code>), and build again.</p>
 </main>
 </body>
 </html>

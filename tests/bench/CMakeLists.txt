@@ -18,7 +18,6 @@ if(NOT AURORA_SANITIZE)
 endif()
 
 if(NOT AURORA_SANITIZE AND NOT AURORA_GRPC_FREE)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   foreach(gate instructions patterns syscalls translation turn)
     add_test(NAME gate_${gate} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/gates.py
              --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${gate})

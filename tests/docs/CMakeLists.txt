@@ -11,7 +11,6 @@ aurora_test(kind_table_test SOURCES kinds_test.cc DEPS aurora::base)
 target_compile_definitions(kind_table_test
   PRIVATE AURORA_DASHBOARD_KINDS="${PROJECT_SOURCE_DIR}/controlplane/dashboard/src/policy/kinds.ts")
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME error_codes_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/error_codes_test.py)
 set_tests_properties(error_codes_test PROPERTIES LABELS lint)
 

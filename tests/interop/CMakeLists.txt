@@ -1,5 +1,4 @@
 # Ours beside genuine memberlist nodes. Needs Go; skipped (77) with a loud word where neither library can be built.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 aurora_binary(gossip-peer SOURCES gossip_peer.cc
   DEPS aurora::gossip_driver nlohmann_json::nlohmann_json Threads::Threads)
 set_target_properties(gossip-peer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)

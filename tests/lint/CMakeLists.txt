@@ -1,4 +1,3 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME lint COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tools/lint WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(lint PROPERTIES LABELS lint)
 # The linter itself: a planted violation of each rule is found.

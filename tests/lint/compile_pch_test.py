@@ -22,7 +22,7 @@ def build(clone, value):
         os.utime(clone / name, (1, 1))  # ccache stores nothing that depends on a file of this second
     env = {**os.environ, "CCACHE_DIR": f"{clone.parent}/cache", "CCACHE_BASEDIR": str(clone), "CCACHE_NOHASHDIR": "1"}
     env |= {"CCACHE_SLOPPINESS": "pch_defines,time_macros,include_file_ctime", "CCACHE_PCH_EXTSUM": "1"}
-    command = [COMPILE_PCH, "ccache", "clang++", "-Xclang", "-fno-pch-timestamp", "-include", clone / "a.h", "-c"]
+    command = [COMPILE_PCH, "ccache", "clang++-22", "-Xclang", "-fno-pch-timestamp", "-include", clone / "a.h", "-c"]
     for arguments in ("-x c++-header -MD -MF a.d -o a.h.gch pch.cc", "-o a.o a.cc"):
         subprocess.run([*command, *arguments.split()], cwd=clone, env=env, check=True)
     checksum = (clone / "a.h.gch.sum").read_text()
@@ -30,7 +30,7 @@ def build(clone, value):
     return checksum
 
 
-if not (shutil.which("ccache") and shutil.which("clang++")):
+if not (shutil.which("ccache") and shutil.which("clang++-22")):
     sys.exit(77)
 with tempfile.TemporaryDirectory() as folder:
     assert build(Path(folder, "first"), 1) == build(Path(folder, "second"), 1) != build(Path(folder, "third"), 2)

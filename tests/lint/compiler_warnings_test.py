@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 CLEAN = "int F() { return 0; }\n"
 WARNS = "int F() { int unused; return 0; }\n"
 PROJECT = f"""
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(tiny LANGUAGES CXX)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_CXX_COMPILER_LAUNCHER ccache)

@@ -11,12 +11,16 @@ aurora_module(launcher
 aurora_binary(aurora SOURCES main.cc
               DEPS aurora::launcher aurora::client_commands aurora::controlplane aurora::ctl aurora::dataplane aurora::demo)
 target_compile_definitions(aurora PRIVATE AURORA_VERSION="${AURORA_VERSION}")
-if(LLD)  # tools/release reads here which libraries are in the program
+# tools/release reads here which libraries are in the program. A linker writes only one such file, and Ninja would delete
+# the one that CMake asks for.
+if(LLD)
+  set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
   target_link_options(aurora PRIVATE -Wl,--dependency-file=$<TARGET_FILE:aurora>.d)
 endif()
 if(AURORA_STATIC)
   target_compile_definitions(aurora_launcher PRIVATE AURORA_STATIC)
   aurora_glibc_first(aurora)
+  aurora_link_threads(aurora)
   target_link_options(aurora PRIVATE -static-pie -Wl,--gc-sections -Wl,--icf=safe -Wl,--build-id=none)
 endif()
 

@@ -8,6 +8,9 @@ set(CMAKE_SYSROOT ${root})
 set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)
 set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
 set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
+# conda-forge's cross compiler does not know Debian's folders for each architecture.
+set(CMAKE_C_FLAGS_INIT "-idirafter ${root}/usr/include/aarch64-linux-gnu -B${root}/usr/lib/aarch64-linux-gnu")
+set(CMAKE_CXX_FLAGS_INIT ${CMAKE_C_FLAGS_INIT})
 # Programs run here, everything else is the target's.
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)
@@ -19,4 +22,4 @@ set(ENV{PKG_CONFIG_LIBDIR} ${root}/usr/lib/aarch64-linux-gnu/pkgconfig:${root}/u
 find_program(AURORA_LLD ld.lld REQUIRED)
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/linker)
 file(CREATE_LINK ${AURORA_LLD} ${CMAKE_BINARY_DIR}/linker/ld.lld SYMBOLIC)
-set(CMAKE_EXE_LINKER_FLAGS_INIT -B${CMAKE_BINARY_DIR}/linker)
+set(CMAKE_EXE_LINKER_FLAGS_INIT "-B${CMAKE_BINARY_DIR}/linker -fuse-ld=lld")

@@ -20,7 +20,6 @@ target_compile_options(aurora_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Woverloaded-virtual
   -Wimplicit-fallthrough
   "$<$<CONFIG:Dev,Sanitize>:-Werror=switch;-Werror=return-type;-Werror=unused-result>"  # never in a user's build
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized -Wno-restrict>
   # In a unity build g++ takes the names of an included .cc for names of a header, and warns.
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${CMAKE_UNITY_BUILD}>>:-Wno-subobject-linkage>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
@@ -72,13 +71,13 @@ function(aurora_module name)
   elseif(ARG_SOURCES)
     add_library(aurora_${name} STATIC ${ARG_SOURCES})
     target_include_directories(aurora_${name} PUBLIC ${PROJECT_SOURCE_DIR})
-    target_compile_features(aurora_${name} PUBLIC cxx_std_20)  # for projects that use a library of this one
+    target_compile_features(aurora_${name} PUBLIC cxx_std_23)  # for projects that use a library of this one
     target_link_libraries(aurora_${name} PUBLIC ${ARG_DEPS} PRIVATE aurora_flags ${ARG_PRIVATE_DEPS})
     aurora_tune_module(${name} ${level} "${ARG_PCH}")
   else()
     add_library(aurora_${name} INTERFACE)
     target_include_directories(aurora_${name} INTERFACE ${PROJECT_SOURCE_DIR})
-    target_compile_features(aurora_${name} INTERFACE cxx_std_20)
+    target_compile_features(aurora_${name} INTERFACE cxx_std_23)
     target_link_libraries(aurora_${name} INTERFACE ${ARG_DEPS})
   endif()
   add_library(aurora::${name} ALIAS aurora_${name})

@@ -52,9 +52,7 @@ if(NOT AURORA_SANITIZE)
   list(APPEND AURORA_LAYOUT_FLAGS -fno-plt -falign-functions=1 $<$<CXX_COMPILER_ID:GNU>:-falign-jumps=1>)
 endif()
 
-# With a precompiled <string>, g++ 12 reports impossible lengths in the code that it inlines from there.
-list(APPEND AURORA_OPTIMIZED_FLAGS ${AURORA_LAYOUT_FLAGS}
-     "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
+list(APPEND AURORA_OPTIMIZED_FLAGS ${AURORA_LAYOUT_FLAGS})
 set(AURORA_MEDIUM_FLAGS -O1 ${AURORA_OPTIMIZED_FLAGS})
 
 # g++ otherwise collects its garbage from 128 MiB on, which nearly every unit reaches. The code is the same. With more than
@@ -138,7 +136,7 @@ endfunction()
 
 # Without optimization clang is the faster compiler, and its objects link with those of g++.
 function(aurora_prefer_clang)
-  find_program(CLANGXX clang++)
+  find_program(CLANGXX clang++-22)
   if(NOT (CLANGXX AND AURORA_QUICK_BUILD AND PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"))
     return()
   endif()
@@ -146,7 +144,8 @@ function(aurora_prefer_clang)
     get_target_property(launcher ${target} CXX_COMPILER_LAUNCHER)
     if(NOT CLANGXX IN_LIST launcher)
       set_property(TARGET ${target} PROPERTY CXX_COMPILER_LAUNCHER
-                   ${PROJECT_SOURCE_DIR}/tools/cmake/with-clang ${CMAKE_CXX_COMPILER} ${CLANGXX} ${launcher})
+                   ${PROJECT_SOURCE_DIR}/tools/cmake/with-clang ${CMAKE_CXX_COMPILER} ${CLANGXX} ${AURORA_GCC_FOLDER}
+                   ${launcher})
     endif()
   endforeach()
 endfunction()
@@ -160,8 +159,7 @@ function(aurora_tune_test name headers)
     list(APPEND flags -g0)
   endif()
   if(AURORA_QUICK_BUILD)  # no try block for each assertion, and no function for each std::move
-    list(APPEND flags -DCATCH_CONFIG_FAST_COMPILE
-         $<$<AND:$<CXX_COMPILER_ID:GNU>,$<VERSION_GREATER_EQUAL:$<CXX_COMPILER_VERSION>,12>>:-ffold-simple-inlines>)
+    list(APPEND flags -DCATCH_CONFIG_FAST_COMPILE $<$<CXX_COMPILER_ID:GNU>:-ffold-simple-inlines>)
   endif()
   set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
   set(common <filesystem> <fstream> <catch2/catch.hpp>)

@@ -66,14 +66,19 @@ function(aurora_libraries_from_source)
   add_library(PkgConfig::PROM ALIAS aurora_prometheus)
 endfunction()
 
+# aurora_link_threads(TARGET)   A libstdc++ that was built for an older glibc, as conda-forge's is, refers to these functions
+# weakly. The linker would leave out those that nothing else uses, and the program would call address 0.
+function(aurora_link_threads target)
+  target_link_options(${target} PRIVATE LINKER:--undefined-glob=pthread_*,--undefined=__pthread_key_create,--undefined=sched_yield)
+endfunction()
+
 # aurora_glibc_first(TARGET)   links glibc before everything else. On 64-bit Arm its objects reach only the first 32 KiB
 # of the table of addresses (GOT), which is in the order of the objects. A program that breaks this ends at its start.
 function(aurora_glibc_first target)
   if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
     return()
   endif()
-  execute_process(COMMAND ${CMAKE_CXX_COMPILER} --sysroot=${CMAKE_SYSROOT} -print-file-name=libc.a
-                  OUTPUT_VARIABLE libc OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  set(libc ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu/libc.a)
   set(copy ${PROJECT_BINARY_DIR}/libc-first.a)
   file(COPY_FILE ${libc} ${copy})
   execute_process(COMMAND ${CMAKE_AR} d ${copy} dso_handle.o COMMAND_ERROR_IS_FATAL ANY)  # the compiler's own one counts

@@ -6,10 +6,10 @@ import sys
 import tempfile
 from contextlib import ExitStack, contextmanager, suppress
 
+import pytest
 from support.manual import ROOT
 from support.node import BIN, free_address, request, until
 from support.s3 import BUCKET, KEYS
-from support.suites import BUILD, install_conda
 
 sys.path.append(str(ROOT / "tests/deploy"))
 import chart
@@ -44,16 +44,8 @@ def pods(rendered):
         yield lambda words: subprocess.check_output([*ctl, *words.split()], text=True)
 
 
-def helm_path():
-    """CI installs helm while these tests run, so it may not be there yet."""
-    if installed := subprocess.check_output([ROOT / "tools/install-deps", "helm-path"], text=True).strip():
-        return installed
-    install_conda("helm", "kubernetes-helm=3.19.0")
-    return str(BUILD / "helm/bin/helm")
-
-
-def test_empty_pods_at_new_addresses_continue_the_cluster(deployment, monkeypatch):
-    monkeypatch.setattr(chart, "HELM", helm_path())
+@pytest.mark.skipif(not chart.HELM, reason="NO HELM: tools/install-deps test makes it")
+def test_empty_pods_at_new_addresses_continue_the_cluster(deployment):
     bucket = {"url": f"s3://{BUCKET}/chart", "endpoint": deployment.front.url}
     rendered = chart.render({"bucket": bucket, "persistence": {"enabled": False}, "dataPlane": {"loops": 1}})
 

@@ -1,7 +1,7 @@
 aurora_module(replication_sim_world
   SOURCES by_hand.cc disk.cc invariants.cc node.cc scenarios.cc undoing_admin.cc world.cc
        ${PROJECT_SOURCE_DIR}/tests/support/faulty_vfs.cc
-  DEPS aurora::changes_undo aurora::policy_kinds aurora::policy_replication aurora::policy_store SQLite::SQLite3)
+  DEPS aurora::changes_undo aurora::policy_kinds aurora::policy_replication aurora::policy_store SQLite3::SQLite3)
 aurora_test(replication_sim_test
             SOURCES replication_sim_test.cc
             DEPS aurora::replication_sim_world

@@ -1,5 +1,4 @@
 # Tests of the scripts behind tools/test. They also check tables against the whole tree, so every change runs them.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 file(GLOB files CONFIGURE_DEPENDS *_test.py)
 foreach(file IN LISTS files)
   cmake_path(GET file STEM name)

@@ -8,7 +8,7 @@ import changed_e2e
 from scratch import ROOT, RepositoryTest
 
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(tiny CXX)
 enable_testing()
 set(CMAKE_UNITY_BUILD ON)
