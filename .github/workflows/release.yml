@@ -13,8 +13,11 @@ jobs:
     timeout-minutes: 180
     steps:
       # Without git the checkout has no commit, whose time the packages carry.
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git python3
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git python3
       - uses: actions/checkout@v4
+      # With it, tools/release installs the compilers and the other tools that are too old in Debian 12.
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none}
       - shell: bash
         run: |
           git config --global --add safe.directory "$PWD"

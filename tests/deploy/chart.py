@@ -5,7 +5,7 @@ import yaml
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 CHART = f"{ROOT}/deploy/k8s/aurora"
-HELM = os.environ.get("AURORA_HELM", "")
+HELM = shutil.which("helm")
 BIN = os.environ.get("AURORA_BIN", f"{ROOT}/build/release/bin")
 EXAMPLES = f"{ROOT}/deploy/k8s/examples"
 CI = sorted(f[: -len("-values.yaml")] for f in os.listdir(f"{CHART}/ci")) + sorted(

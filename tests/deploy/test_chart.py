@@ -7,7 +7,7 @@ import yaml
 import chart
 from chart import CHART, CI, Pod, containers, hooks, leaks, notes, one, pod, refusal, render, secret_values
 
-pytestmark = pytest.mark.skipif(not chart.HELM, reason="NO HELM: tools/install-deps test makes it (a Go 1.26 and its modules are needed)")
+pytestmark = pytest.mark.skipif(not chart.HELM, reason="NO HELM: tools/install-deps test makes it")
 CRDS = {"ServiceMonitor", "PrometheusRule", "Certificate", "HTTPRoute"}
 PER_FILE = pytest.mark.parametrize("values", CI)
 

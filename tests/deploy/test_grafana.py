@@ -63,7 +63,7 @@ def test_the_dashboards_are_on_metrics_a_node_shows():
     assert not chart.not_in_source(rest)
 
 
-@pytest.mark.skipif(not chart.HELM, reason="NO HELM: tools/install-deps test makes it (a Go 1.26 and its modules are needed)")
+@pytest.mark.skipif(not chart.HELM, reason="NO HELM: tools/install-deps test makes it")
 def test_the_chart_ships_the_files_as_they_are():
     doc = one(render("monitoring"), "ConfigMap", "-dashboards")
     assert doc["metadata"]["labels"]["grafana_dashboard"] == "1"

@@ -7,6 +7,7 @@ from chart import BIN, ROOT
 
 CONTAINERFILE = open(f"{ROOT}/deploy/images/Containerfile").read()
 BINARIES = ("aurora", "aurora-dataplane", "aurora-controlplane", "aurora-ctl")
+needs_binaries = pytest.mark.skipif(not shutil.which("dpkg-query") or not glob.glob(f"{BIN}/aurora-*"), reason="NO DPKG or no binaries")
 
 
 def instructions():
@@ -44,9 +45,34 @@ def test_it_exposes_the_ports_of_the_chart():
     assert exposed == set(re.findall(r"containerPort: (\d+)", values))
 
 
-def libraries():
+@pytest.fixture
+def plain_debian(tmp_path):
+    """An environment in which programs load the C++ runtime of Debian's packages, even if this machine prefers another."""
+    for path in subprocess.check_output(["dpkg-query", "-L", "libstdc++6", "libgcc-s1"], text=True).split():
+        if library := re.search(r"/(libgcc_s\.so\.1|libstdc\+\+\.so\.6(?=\.[\d.]+$))", path):
+            (tmp_path / library[1]).symlink_to(path)
+    assert len(list(tmp_path.iterdir())) == 2
+    return {"LD_LIBRARY_PATH": str(tmp_path), "LD_BIND_NOW": "1"}
+
+
+@needs_binaries
+@pytest.mark.parametrize("name", BINARIES)
+def test_a_program_starts_without_the_compiler(name, plain_debian):
+    assert "PATH)" not in subprocess.check_output(["readelf", "--dynamic", f"{BIN}/{name}"], text=True)
+    assert subprocess.check_output([f"{BIN}/{name}", "--version"], env=plain_debian, text=True).startswith(name)
+
+
+@needs_binaries
+def test_a_program_catches_an_exception_of_a_library_that_loads_debians_runtime(plain_debian, tmp_path):
+    (tmp_path / "aurora.yaml").write_text("policy: [")
+    command = [f"{BIN}/aurora-dataplane", "--config", tmp_path / "aurora.yaml"]
+    done = subprocess.run(command, env=plain_debian, capture_output=True, text=True, timeout=60)
+    assert done.returncode > 0 and "end of sequence" in done.stderr, done.stderr
+
+
+def libraries(environment):
     """Packages of every shared library the binaries load."""
-    out = subprocess.run(["ldd", *(f"{BIN}/{b}" for b in BINARIES)], capture_output=True, text=True).stdout
+    out = subprocess.run(["ldd", *(f"{BIN}/{b}" for b in BINARIES)], capture_output=True, text=True, env=environment).stdout
     assert "not found" not in out
     files = {os.path.realpath(m) for m in re.findall(r"=> (/\S+)", out)}
     spelt = {way: path for path in files for way in (path, re.sub(r"^/usr", "", path), "/usr" + path)}
@@ -56,8 +82,8 @@ def libraries():
     return set(owner.values())
 
 
-@pytest.mark.skipif(not shutil.which("dpkg-query") or not glob.glob(f"{BIN}/aurora-*"), reason="NO DPKG or no binaries")
-def test_the_runtime_packages_bring_every_library():
+@needs_binaries
+def test_the_runtime_packages_bring_every_library(plain_debian):
     wanted = re.search(r'^runtime="([^"]+)"', open(f"{ROOT}/tools/install-deps").read(), re.M).group(1).split()
     assert not [p for p in wanted if p.endswith("-dev")], "headers have no place in the image"
     rows = subprocess.run(["dpkg-query", "-W", "-f=${Package}\t${Depends}\n"], capture_output=True, text=True).stdout.splitlines()
@@ -68,4 +94,4 @@ def test_the_runtime_packages_bring_every_library():
         if package not in covered:
             covered.add(package)
             queue += needs.get(package, [])
-    assert libraries() <= covered, libraries() - covered
+    assert libraries(plain_debian) - covered == set()

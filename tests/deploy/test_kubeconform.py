@@ -1,5 +1,5 @@
 """kubeconform, strict, over all that the chart renders: the API's schemas, no network, and kinds of others skipped by name."""
-import glob, json, os, subprocess
+import glob, json, os, shutil, subprocess
 
 import pytest
 import yaml
@@ -8,8 +8,8 @@ import chart
 import kube_schemas
 from chart import CHART, CI, ROOT, documents, one, render
 
-KUBECONFORM = os.environ.get("AURORA_KUBECONFORM", "")
-pytestmark = [pytest.mark.skipif(not chart.HELM, reason="NO HELM: tools/install-deps test makes it (a Go 1.26 and its modules are needed)"),
+KUBECONFORM = shutil.which("kubeconform")
+pytestmark = [pytest.mark.skipif(not chart.HELM, reason="NO HELM: tools/install-deps test makes it"),
               pytest.mark.skipif(not KUBECONFORM, reason="NO KUBECONFORM: tools/install-deps test makes it; kubernetes-validate alone has checked")]
 # Kinds of other projects: their schemas are not the Kubernetes API's.
 SKIPPED = {"ServiceMonitor": "monitoring.coreos.com/v1", "PrometheusRule": "monitoring.coreos.com/v1", "Certificate": "cert-manager.io/v1",

@@ -6,7 +6,7 @@ from chart import CHART, ROOT, documents
 
 WHERE = f"{ROOT}/deploy/k8s/manifests"
 TEXT = open(f"{WHERE}/aurora.yaml").read()
-pytestmark = pytest.mark.skipif(not chart.HELM, reason="NO HELM: tools/install-deps test makes it (a Go 1.26 and its modules are needed)")
+pytestmark = pytest.mark.skipif(not chart.HELM, reason="NO HELM: tools/install-deps test makes it")
 
 
 def test_the_file_is_what_the_chart_renders():

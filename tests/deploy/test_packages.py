@@ -145,6 +145,7 @@ def test_the_bill_of_materials_names_what_is_linked(packages: Path) -> None:
     bill = json.loads((packages / "aurora.cdx.json").read_text())
     versions = {component["name"]: component["version"] for component in bill["components"]}
     assert {"grpc", "openssl", "sqlite3", "libuv1", "glibc", "react"} <= set(versions) and all(versions.values())
+    assert int(versions["gcc"].split(".")[0]) >= 16
 
 
 @pytest.fixture

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.skipif(
 )
 
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(user CXX)
 include(FetchContent)
 FetchContent_Declare(aurora GIT_REPOSITORY file://{root} GIT_TAG {commit})

@@ -1,7 +1,7 @@
 """What is compiled into the program: the software bill of materials, and the licences that go with it.
 
-The linker lists the libraries it read, and dpkg knows their packages. Headers that are code leave no trace there, so
-they are named here. The dashboard's packages are in its lock file.
+The linker lists the libraries it read, and dpkg knows the packages of all but the compiler's own. Headers that are code
+leave no trace there, so they are named here. The dashboard's packages are in its lock file.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ import datetime
 import json
 import os
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -31,11 +32,27 @@ class Component:
     text: str
 
 
-def linked_files(listed: Path, root: Path) -> list[str]:
-    """The libraries below `root` in a dependency file that the linker wrote."""
-    words = listed.read_text().replace("\\\n", " ").split()
-    paths = {"/" + os.path.relpath(word, root) for word in words if word.startswith("/")}
-    return sorted(path for path in paths if re.match(r"/(usr/)?lib\S*\.(a|o|so[\d.]*)$", path))
+def linked_files(listed: Path) -> set[Path]:
+    """The files in a dependency file that the linker wrote."""
+    words = shlex.split(listed.read_text().replace("\\\n", " "))
+    return {Path(os.path.normpath(word)) for word in words if word.startswith("/")}
+
+
+def libraries_below(root: Path, files: set[Path]) -> list[str]:
+    """The distribution's libraries among the files, by their paths in `root`."""
+    paths = {"/" + os.path.relpath(file, root) for file in files}
+    return sorted(path for path in paths if re.match(r"/(usr/)?lib(?!/gcc)\S*\.(a|o|so[\d.]*)$", path))
+
+
+def gcc_runtime(files: set[Path]) -> Component:
+    """libstdc++ and libgcc. Every program has GCC's start file, whose folder is named for the version."""
+    version = next(file.parent.name for file in files if file.name.startswith("crtbegin"))
+    text = (
+        "The runtime libraries of GCC, libstdc++ and libgcc, are copyright the Free Software Foundation. They are under\n"
+        "the licence in /usr/share/common-licenses/GPL-3, with version 3.1 of the GCC Runtime Library Exception\n"
+        "(https://www.gnu.org/licenses/gcc-exception-3.1.html).\n"
+    )
+    return Component("gcc", version, ("GPL-3.0-or-later WITH GCC-exception-3.1",), f"pkg:generic/gcc@{version}", text)
 
 
 def dpkg_query(root: Path, *args: str) -> subprocess.CompletedProcess[str]:
@@ -91,11 +108,10 @@ def time_zones() -> Component:
 
 def components(listed: Path, dashboard_home: Path, root: Path = SYSTEM) -> list[Component]:
     """`root`: where the libraries of the program's architecture are."""
-    packages = set(HEADERS) | set(FROM_SOURCE)
-    for place in {root, SYSTEM}:  # a cross compiler's own libraries are this machine's
-        packages |= packages_of(linked_files(listed, place), place)
+    files = linked_files(listed)
+    packages = {*HEADERS, *FROM_SOURCE, *packages_of(libraries_below(root, files), root)}
     by_source = {component.name: component for component in (debian(package, root) for package in sorted(packages))}
-    return sorted([*by_source.values(), *dashboard(dashboard_home), time_zones()])
+    return sorted([*by_source.values(), gcc_runtime(files), *dashboard(dashboard_home), time_zones()])
 
 
 def bill(parts: list[Component], version: str, built: int) -> bytes:

@@ -28,6 +28,7 @@ def digest(data: bytes) -> str:
 
 
 def metadata(name: str, version: str, summary: str, python: str, description: str) -> bytes:
+    """`python` stays far below the version that builds Aurora, because the wheels should install on any laptop."""
     head = [
         "Metadata-Version: 2.1",
         f"Name: {name.replace('_', '-')}",

@@ -27,7 +27,7 @@ from support.sign_in import Company, IdentityProvider, sign_in_settings
 
 WITH_LEAVES = "0.2.0+f879983"  # it reports 0.2.0 too
 LATEST = "0.5.0"
-HAVE_TEAMS = ("0.5.0",)  # and blocks of people
+HAVE_TEAMS = ("0.5.0", "0.6.0")  # and blocks of people
 HAVE_HISTORY = ("0.4.0", *HAVE_TEAMS)  # and tags, and the export of records
 HAVE_SIGN_IN = ("0.3.0", *HAVE_HISTORY)  # and agent sessions, and backups of a whole cluster
 HAVE_LEAVES = (WITH_LEAVES, *HAVE_SIGN_IN)
@@ -38,6 +38,7 @@ COMMITS = {
     "0.3.0": "5feee35",
     "0.4.0": "60ff689",
     "0.5.0": "e0ad5ce",
+    "0.6.0": "a36c384a",
 }
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAMS = ("aurora-dataplane", "aurora-controlplane")
@@ -77,6 +78,8 @@ def programs(version: str) -> str:
         if not source.exists():
             subprocess.run(["git", "worktree", "add", "--force", "--detach", source, commit], cwd=ROOT, check=True)
         configure = ["cmake", "--preset", "release", "-DAURORA_WERROR=OFF"]  # their presets stop at a warning
+        # They were written for Debian's GCC 12, and some of them crash GCC 16.
+        configure += ["-DCMAKE_C_COMPILER=/usr/bin/gcc", "-DCMAKE_CXX_COMPILER=/usr/bin/g++"]
         subprocess.run(configure, cwd=source, check=True, stdout=subprocess.DEVNULL)
         build = ["cmake", "--build", "--preset", "release", "--parallel", "2", "--target", *TARGETS]
         subprocess.run(build, cwd=source, check=True)
