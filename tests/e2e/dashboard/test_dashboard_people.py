@@ -221,6 +221,7 @@ def test_a_logged_conversation_of_each_protocol_is_readable(browser: Browser, co
 
 def test_the_playground_compares_three_models_and_renders_no_html(browser: Browser, company: Node) -> None:
     text = "## Plan\n\n1. **Read** `a<b`\n2. [Docs](https://example.com/)\n\n| a | b |\n|---|---|\n| 1 | 2 |\n\n"
+    text += "- [x] done\n- [ ] open\n\n<div>one</div>\n\n<script>two</script>\n\n"
     text += f"```\nx = 1\n```\n\n[run](javascript:void(0)) ![pixel](/pixel.png) {MARKUP}"
     sign_in(browser, f"http://{company.host}:7949", company.token, "playground?model=demo/demo")
     browser.fill("input[name=key]", secret_of("data-bot"))
@@ -235,5 +236,7 @@ def test_the_playground_compares_three_models_and_renders_no_html(browser: Brows
     counts = {tag: browser.count(f".markdown {tag}") for tag in ("ol strong", "table", "pre", "a", "img")}
     assert counts == {"ol strong": 2, "table": 2, "pre": 2, "a": 2, "img": 0}
     assert MARKUP in browser.text(".markdown") and browser.text(".markdown code") == "a<b"
+    assert browser.text(".markdown ul").splitlines() == ["☑ done", "☐ open"]
+    assert {"<div>one</div>", "<script>two</script>"} <= set(browser.text(".markdown").splitlines())
     look_everywhere(browser, "compare")
     quiet(browser, "500.*/playground")

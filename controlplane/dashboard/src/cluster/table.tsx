@@ -1,11 +1,12 @@
 // The nodes as a table, or as cards on a narrow screen. The URL holds sorting, filter and grouping.
 import {
+  columnFilteringFeature,
   createColumnHelper,
-  flexRender,
-  getCoreRowModel,
-  getFilteredRowModel,
-  getSortedRowModel,
-  useReactTable,
+  createFilteredRowModel,
+  FlexRender,
+  globalFilteringFeature,
+  tableFeatures,
+  useTable,
   type Row,
   type SortingState,
 } from "@tanstack/react-table";
@@ -13,12 +14,16 @@ import { Fragment, useMemo, useState } from "react";
 
 import type { ClusterNode } from "../api/types";
 import { Badge, Chip, Empty, Time } from "../components/basics";
+import { kSorting } from "../components/table";
 import { millis } from "../format";
 import { useNarrow } from "../media";
 import { useParam } from "../router";
 import { healthOf, nameOf } from "./nodes";
 
-const column = createColumnHelper<ClusterNode>();
+const kFeatures = tableFeatures({ ...kSorting, columnFilteringFeature, globalFilteringFeature, filteredRowModel: createFilteredRowModel() });
+type NodeRow = Row<typeof kFeatures, ClusterNode>;
+
+const column = createColumnHelper<typeof kFeatures, ClusterNode>();
 const kRank: Record<string, number> = { bad: 0, warn: 1, info: 2, idle: 3, ok: 4 };
 // A larger cluster is grouped by zone, and each group shows only its hubs and unhealthy nodes until it is expanded.
 const kFlatMax = 24;
@@ -58,7 +63,7 @@ function Health({ node }: { node: ClusterNode }) {
 const dash = <span className="muted">–</span>;
 
 function columns(open: (id: string) => void) {
-  return [
+  return column.columns([
     column.accessor("node_id", { header: "Node", cell: ({ row }) => <Name node={row.original} open={open} /> }),
     column.accessor((node) => kRank[healthOf(node).tone] ?? 9, { id: "health", header: "Health", cell: ({ row }) => <Health node={row.original} /> }),
     column.accessor("region", { header: "Region", cell: (cell) => cell.getValue() || dash }),
@@ -70,17 +75,17 @@ function columns(open: (id: string) => void) {
     column.accessor("last_heartbeat", {
       id: "heartbeat",
       header: "Last heartbeat",
-      sortingFn: (a, b) => Date.parse(a.original.last_heartbeat ?? "0") - Date.parse(b.original.last_heartbeat ?? "0"),
+      sortFn: (a, b) => Date.parse(a.original.last_heartbeat ?? "0") - Date.parse(b.original.last_heartbeat ?? "0"),
       cell: (cell) => (
         <span className="nowrap">
           <Time at={cell.getValue()} />
         </span>
       ),
     }),
-    column.accessor("lag_ms", { id: "lag", header: "Lag", meta: { number: true }, cell: (cell) => millis(cell.getValue()) }),
+    column.accessor("lag_ms", { id: "lag", header: "Lag", cell: (cell) => millis(cell.getValue()) }),
     column.accessor("data_plane", { id: "plane", header: "Data plane", cell: (cell) => cell.getValue() || dash }),
     column.accessor("version", { header: "Version", cell: (cell) => cell.getValue() || dash }),
-  ];
+  ]);
 }
 
 function parseSort(text: string): SortingState {
@@ -89,11 +94,11 @@ function parseSort(text: string): SortingState {
 
 interface Group {
   name: string; // "" if there are no groups
-  rows: Row<ClusterNode>[];
-  shown: Row<ClusterNode>[];
+  rows: NodeRow[];
+  shown: NodeRow[];
 }
 
-const isHealthy = (row: Row<ClusterNode>) => healthOf(row.original).tone === "ok";
+const isHealthy = (row: NodeRow) => healthOf(row.original).tone === "ok";
 
 function groupOf(node: ClusterNode, by: string): string {
   const region = node.region || "No region";
@@ -101,8 +106,8 @@ function groupOf(node: ClusterNode, by: string): string {
 }
 
 // The order of the rows stays within each group.
-function grouped(rows: Row<ClusterNode>[], by: string, expanded: string[]): Group[] {
-  const groups = new Map<string, Row<ClusterNode>[]>();
+function grouped(rows: NodeRow[], by: string, expanded: string[]): Group[] {
+  const groups = new Map<string, NodeRow[]>();
   for (const row of rows) {
     const name = groupOf(row.original, by);
     groups.set(name, [...(groups.get(name) ?? []), row]);
@@ -147,7 +152,8 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
   );
   const defs = useMemo(() => columns(open), [open]);
   const sorting = useMemo(() => parseSort(sort), [sort]);
-  const table = useReactTable({
+  const table = useTable({
+    features: kFeatures,
     data: shown,
     columns: defs,
     state: { sorting, globalFilter: filter },
@@ -158,9 +164,6 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
         .toLowerCase()
         .includes(text.toLowerCase());
     },
-    getCoreRowModel: getCoreRowModel(),
-    getFilteredRowModel: getFilteredRowModel(),
-    getSortedRowModel: getSortedRowModel(),
     getRowId: (node) => node.node_id,
     enableSortingRemoval: false,
   });
@@ -211,7 +214,7 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
                           className="sort"
                           onClick={() => setSort(sorted === "asc" ? `-${header.id}` : header.id)}
                         >
-                          {flexRender(header.column.columnDef.header, header.getContext())}
+                          <FlexRender header={header} />
                           <span className="sort-mark" aria-hidden="true">
                             {sorted === false ? "" : sorted === "asc" ? "↑" : "↓"}
                           </span>
@@ -233,9 +236,9 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
                     )}
                     {each.shown.map((row) => (
                       <tr key={row.id} className="row" data-node={row.id} data-open={opened === row.id}>
-                        {row.getVisibleCells().map((cell) => (
+                        {row.getAllCells().map((cell) => (
                           <td key={cell.id} className={cell.column.id === "lag" ? "number" : undefined}>
-                            {flexRender(cell.column.columnDef.cell, cell.getContext())}
+                            <FlexRender cell={cell} />
                           </td>
                         ))}
                       </tr>

@@ -1,10 +1,17 @@
 // The compact table of every list, with its search field and pager.
-import { getCoreRowModel, getSortedRowModel, useReactTable, type ColumnDef, type SortingState } from "@tanstack/react-table";
-import type { ReactNode } from "react";
+import { createSortedRowModel, rowSortingFeature, sortFn_alphanumeric, sortFn_text, tableFeatures, useTable, type ColumnDef, type RowData, type SortingState } from "@tanstack/react-table";
+import { useMemo, type ReactNode } from "react";
 
 import { kPageSize, type List, type Listed } from "../api/list";
 import { count } from "../format";
 import { Empty, Skeleton, Trouble } from "./basics";
+
+// A column of strings chooses one of these functions by its values. Without them, it would sort "node-10" before "node-2".
+export const kSorting = tableFeatures({
+  rowSortingFeature,
+  sortedRowModel: createSortedRowModel(),
+  sortFns: { alphanumeric: sortFn_alphanumeric, text: sortFn_text },
+});
 
 export interface Column<Row> {
   title: string;
@@ -31,17 +38,23 @@ interface TableProps<Row> {
 
 const classOf = <Row,>({ number, roomy, wide }: Column<Row>) => [number === true && "number", roomy === true && "roomy", wide === true && "wide-only"].filter(Boolean).join(" ") || undefined;
 
-export function Table<Row>({ label, columns, rows, id, mark, menu, sort, setSort, busy = false }: TableProps<Row>) {
+export function Table<Row extends RowData>({ label, columns, rows, id, mark, menu, sort, setSort, busy = false }: TableProps<Row>) {
   const definitions = columns.map(
-    (column): ColumnDef<Row> => ({
+    (column): ColumnDef<typeof kSorting, Row> => ({
       id: column.sort ?? column.title,
       accessorFn: column.value ?? (() => 0),
       enableSorting: column.sort !== undefined,
       sortDescFirst: column.number === true || column.latestFirst === true,
     }),
   );
-  const sorting: SortingState = [{ id: sort.replace(/^-/, ""), desc: sort.startsWith("-") }].filter((by) => definitions.some((column) => column.id === by.id));
-  const table = useReactTable({
+
+  // The table compares the entries of its state by identity, and takes a new one for a change.
+  const field = sort.replace(/^-/, "");
+  const hasField = definitions.some((column) => column.id === field);
+  const sorting = useMemo((): SortingState => (hasField ? [{ id: field, desc: sort.startsWith("-") }] : []), [hasField, field, sort]);
+
+  const table = useTable({
+    features: kSorting,
     data: rows,
     columns: definitions,
     state: { sorting },
@@ -54,8 +67,6 @@ export function Table<Row>({ label, columns, rows, id, mark, menu, sort, setSort
     enableMultiSort: false,
     autoResetAll: false,
     getRowId: id,
-    getCoreRowModel: getCoreRowModel(),
-    getSortedRowModel: getSortedRowModel(),
   });
   return (
     <div className="table-wrap" tabIndex={0} role="region" aria-label={label} aria-busy={busy}>
@@ -148,7 +159,7 @@ interface ListProps<T, Row> extends Omit<TableProps<Row>, "sort" | "setSort" | "
   empty: { title: string; text: ReactNode }; // if there is nothing, without a search
 }
 
-export function ListTable<T extends Listed, Row>({ list, empty, ...table }: ListProps<T, Row>) {
+export function ListTable<T extends Listed, Row extends RowData>({ list, empty, ...table }: ListProps<T, Row>) {
   const { query } = list;
   const trouble = query.error !== null && <Trouble error={query.error} retry={() => void query.refetch()} />;
   if (query.data === undefined) return trouble || <Skeleton label={`Loading ${table.label.toLowerCase()}`} rows={6} />;

@@ -52,12 +52,9 @@ function elementOf(token: MarkedToken, depth: number): ReactNode {
     case "list":
       return token.ordered ? <ol start={Number(token.start)}>{elementsOf(token.items, depth)}</ol> : <ul>{elementsOf(token.items, depth)}</ul>;
     case "list_item":
-      return (
-        <li>
-          {token.task && !token.loose && (token.checked ? "☑ " : "☐ ")}
-          {inner}
-        </li>
-      );
+      return <li>{inner}</li>;
+    case "checkbox":
+      return token.checked ? "☑ " : "☐ ";
     case "table":
       return tableOf(token, depth);
     case "link":
@@ -67,6 +64,9 @@ function elementOf(token: MarkedToken, depth: number): ReactNode {
           {inner}
         </a>
       );
+    case "html":
+      // The source of a block ends before its blank line, so two blocks would run together without a paragraph each.
+      return token.block ? <p className="said">{token.raw}</p> : <span className="said">{token.raw}</span>;
     default:
       return <span className="said">{token.raw}</span>;
   }
