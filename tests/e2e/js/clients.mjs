@@ -1,11 +1,11 @@
 // @google/genai, openai's Responses and the AI SDK, unchanged but for base URL and key, each on a provider of every protocol.
 // Usage: node clients.mjs GATEWAY KEY DEMO-PROVIDER. Prints {client: {provider: what happened}}; the caller asserts on it.
 import { createAnthropic } from "@ai-sdk/anthropic";
-import { createGoogleGenerativeAI } from "@ai-sdk/google";
+import { createGoogle } from "@ai-sdk/google";
 import { createOpenAI } from "@ai-sdk/openai";
 import { createOpenAICompatible } from "@ai-sdk/openai-compatible";
 import { GoogleGenAI } from "@google/genai";
-import { generateText, jsonSchema, stepCountIs, streamText, tool } from "ai";
+import { generateText, isStepCount, jsonSchema, streamText, tool } from "ai";
 import OpenAI from "openai";
 
 globalThis.AI_SDK_LOG_WARNINGS = false;  // they go to standard output
@@ -28,7 +28,7 @@ function aiSdk(model) {
     tool: async (name) => {
       let called;
       const weather = tool({ inputSchema: jsonSchema(schema), execute: (input) => { called = input; return "sunny"; } });
-      const answer = await generateText({ ...quiet, model: model(name), prompt: text, tools: { weather }, stopWhen: stepCountIs(2) });
+      const answer = await generateText({ ...quiet, model: model(name), prompt: text, tools: { weather }, stopWhen: isStepCount(2) });
       return { called, text: answer.text };
     },
   };
@@ -78,7 +78,7 @@ const clients = {
   openai: aiSdk(openai),
   openaiChat: aiSdk(openai.chat),
   anthropic: aiSdk(createAnthropic({ baseURL: `${base}/v1`, apiKey })),
-  google: aiSdk(createGoogleGenerativeAI({ baseURL: `${base}/v1beta`, apiKey })),
+  google: aiSdk(createGoogle({ baseURL: `${base}/v1beta`, apiKey })),
   compatible: aiSdk(createOpenAICompatible({ name: "aurora", baseURL: `${base}/v1`, apiKey })),
 };
 

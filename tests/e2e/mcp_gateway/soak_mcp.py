@@ -57,7 +57,7 @@ def rig():
 
 def conformance(url, version, folder):
     """The checks of each scenario."""
-    command = [suites.NODE, suites.CONFORMANCE, "server", "--url", url, "--requirements", version, "-o", folder]
+    command = ["node", suites.CONFORMANCE, "server", "--url", url, "--requirements", version, "-o", folder]
     subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, timeout=900, check=False)
     # A folder's name is that of its scenario and the time.
     return {

@@ -16,7 +16,6 @@ from pathlib import Path
 
 E2E = Path(__file__).resolve().parents[1]
 BUILD = E2E.parents[1] / "build"
-NODE = BUILD / "nodejs/bin/node"
 CONFORMANCE = BUILD / "conformance/node_modules/.bin/conformance"
 MCP_PYTHON = BUILD / "mcp-venv/bin/python"
 REFERENCE_SERVER = BUILD / "mcp-venv/everything_server.py"
@@ -50,7 +49,6 @@ def install_mcp_sdk() -> None:
 
 
 def install_mcp() -> None:
-    install_conda("nodejs", "nodejs=26.10.0")
     install_npm("conformance")
     install_npm("agents")
     install_mcp_sdk()
