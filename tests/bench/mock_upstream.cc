@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -112,9 +113,7 @@ std::vector<std::string> TurnChunks(bool messages, int count) {
     std::string events(i == 0 && messages ? kMessagesBegin : "");
     events += TurnEvent(messages, i);
     events += i + 1 < count ? "" : messages ? kMessagesEnd : kChatEnd;
-    char size[16];
-    std::snprintf(size, sizeof size, "%zx\r\n", events.size());
-    chunks.push_back(size + events + (i + 1 < count ? "\r\n" : "\r\n0\r\n\r\n"));
+    chunks.push_back(std::format("{:x}\r\n", events.size()) + events + (i + 1 < count ? "\r\n" : "\r\n0\r\n\r\n"));
   }
   return chunks;
 }

@@ -23,6 +23,7 @@ target_compile_options(aurora_flags INTERFACE
   # In a unity build g++ takes the names of an included .cc for names of a header, and warns.
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${CMAKE_UNITY_BUILD}>>:-Wno-subobject-linkage>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
+  $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>  # for __COUNTER__; tools/cmake/with-clang adds it too
   $<$<BOOL:${AURORA_WERROR}>:-Werror>)
 target_include_directories(aurora_flags INTERFACE ${PROJECT_SOURCE_DIR})
 

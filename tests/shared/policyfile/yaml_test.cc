@@ -18,7 +18,7 @@ TEST_CASE("YAML output reads back as the same value") {
   INFO(ToYaml(body));
   REQUIRE(back.ok());
   CHECK(back->at(0).spec == body["spec"]);
-  CHECK(back->at(0).name == body["name"]);
+  CHECK(body["name"] == back->at(0).name);
   const std::string file = FileOf(Json::array({body, body}));
   INFO(file);
   const auto documents = ParseDocuments(file, "");

@@ -45,7 +45,7 @@ TEST_CASE("an operation whose usage is unknown is partly priced until a stored p
 
 TEST_CASE("the price of an operation is added to the cost of its tokens") {
   Catalog catalog;
-  catalog.prices[GENERATE("p/api:videos", "api:videos")] = {{.per_request = 70}};
+  catalog.prices[GENERATE("p/api:videos", "api:videos")] = {{.per_request = 70, .rates = {}, .others = {}}};
   CHECK(ChargeOfVideo(catalog, {}).nano_usd == 70);
   CHECK(ChargeOfVideo(catalog, {.input = 5}).nano_usd == 75);
   CHECK_FALSE(ChargeOfVideo(catalog, {.input = 5}).partly);

@@ -296,7 +296,10 @@ TEST_CASE("a workflow's features reach whoever asks for them") {
   model::AuthKey key;
   steps::StepList list;
   CHECK((list.features.cache && list.features.budget));
-  rig.source.StepsFor({.route = &routes::kChatCompletions, .key = &key}, *snapshot, list);
+  steps::Request request;
+  request.route = &routes::kChatCompletions;
+  request.key = &key;
+  rig.source.StepsFor(request, *snapshot, list);
   CHECK_FALSE(list.features.cache);
   CHECK_FALSE(list.features.budget);
   CHECK(list.features.usage);
