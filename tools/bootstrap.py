@@ -27,5 +27,6 @@ def require_python() -> None:
         sys.exit(1)
 
     # With pyenv, the current folder decides which version python3 is.
-    python = subprocess.check_output(["python3", "-c", "import sys; print(sys.executable, end='')"], cwd=ROOT)
+    where = ["python3", "-c", "import sys; print(sys.executable)"]
+    python = subprocess.check_output(where, cwd=ROOT, text=True).rstrip("\n")
     os.execv(python, [python, *sys.argv])

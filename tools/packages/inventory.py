@@ -48,9 +48,9 @@ def gcc_runtime(files: set[Path]) -> Component:
     """libstdc++ and libgcc. Every program has GCC's start file, whose folder is named for the version."""
     version = next(file.parent.name for file in files if file.name.startswith("crtbegin"))
     text = (
-        "The runtime libraries of GCC, libstdc++ and libgcc, are copyright the Free Software Foundation. They are under\n"
-        "the licence in /usr/share/common-licenses/GPL-3, with version 3.1 of the GCC Runtime Library Exception\n"
-        "(https://www.gnu.org/licenses/gcc-exception-3.1.html).\n"
+        "The runtime libraries of GCC, libstdc++ and libgcc, are copyright the Free Software Foundation. They are\n"
+        "under the licence in /usr/share/common-licenses/GPL-3, with version 3.1 of the GCC Runtime Library\n"
+        "Exception (https://www.gnu.org/licenses/gcc-exception-3.1.html).\n"
     )
     return Component("gcc", version, ("GPL-3.0-or-later WITH GCC-exception-3.1",), f"pkg:generic/gcc@{version}", text)
 
