@@ -1,12 +1,12 @@
 """What a coding agent sends: a conversation with tools whose results are source code, and the policy that guards it.
 
-The source code is that of Python's standard library.
+The source code is the standard library of the distribution's Python. That of the running Python would move the counts
+of the gates by 5 % from one version to the next.
 """
 
 import functools
 import glob
 import json
-import os
 import random
 
 TOOLS = 25
@@ -57,7 +57,7 @@ spec: {{type: prompt_injection, action: withhold, order: 1, user_path: /agents/s
 def pieces():
     """Source code in pieces of RESULT_BYTES, in a fixed order."""
     found = []
-    for path in sorted(glob.glob(f"{os.path.dirname(os.__file__)}/*.py")):
+    for path in sorted(glob.glob("/usr/lib/python3.*/*.py")):
         with open(path, encoding="utf-8", errors="replace") as file:
             text = file.read()
         found += [text[at : at + RESULT_BYTES] for at in range(0, len(text) - RESULT_BYTES, RESULT_BYTES)]
