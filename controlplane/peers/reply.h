@@ -19,6 +19,16 @@ class ReplyTarget {
   virtual void Take(void* result) = 0;
 };
 
+// Takes ownership of `target`. The static analyzer does not follow the count of a shared_ptr that a lambda captures,
+// and would report a leak wherever one Reply wraps another. So it sees only the declaration.
+#ifdef __clang_analyzer__
+std::shared_ptr<ReplyTarget> ShareReplyTarget(ReplyTarget* target);
+#else
+inline std::shared_ptr<ReplyTarget> ShareReplyTarget(ReplyTarget* target) {
+  return std::shared_ptr<ReplyTarget>(target);
+}
+#endif
+
 template <class Response>
 class Reply {
  public:
@@ -28,7 +38,7 @@ class Reply {
   Reply(std::nullptr_t) {}  // NOLINT(google-explicit-constructor): like std::function
   template <class Function, class = decltype(std::declval<Function&>()(std::declval<Result>()))>
   Reply(Function function)  // NOLINT(google-explicit-constructor): like std::function
-      : target_(static_cast<ReplyTarget*>(new Target<Function>(std::move(function)))) {}
+      : target_(ShareReplyTarget(new Target<Function>(std::move(function)))) {}
 
   explicit operator bool() const { return target_ != nullptr; }
   void operator()(Result result) const { target_->Take(&result); }

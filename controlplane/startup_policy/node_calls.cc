@@ -32,7 +32,7 @@ absl::StatusOr<bool> FindsEntity(store::Reader& reader, bool counts_first_key) {
 template <class Query>
 auto AsCallbacks(Query query, const admin::Reply<bool>& reply) {
   const auto result = std::make_shared<absl::StatusOr<bool>>();
-  return std::pair([query, result](auto& database) { return (*result = query(database)).status(); },
+  return std::pair([query = std::move(query), result](auto& database) { return (*result = query(database)).status(); },
                    [reply, result](const absl::Status& status) { reply(status.ok() ? *result : status); });
 }
 

@@ -117,6 +117,7 @@ void PolicyWiring::StartReader(std::vector<std::string> jwt_keys) {
   if (auto known = metering::LoadDiscovered(config_.storage.state_dir + "/traffic.db"); known.ok()) {
     for (metering::DiscoveredList& list : *known) {
       std::vector<snapshot::DiscoveredModel> models;
+      models.reserve(list.models.size());
       for (std::string& name : list.models) {
         models.push_back({.id = std::move(name), .created_s = 0});
       }

@@ -22,8 +22,8 @@ class Client {
  public:
   struct Options {
     std::string runtime_dir;
-    Service service = {};
-    Duration timeout;  // of each call
+    Service service = {};  // NOLINT(bugprone-invalid-enum-default-initialization): 0 means that none is set.
+    Duration timeout;      // of each call
   };
   Client(uv::Loop& loop, Options options);
   ~Client();

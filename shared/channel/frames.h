@@ -16,7 +16,7 @@ namespace aurora::channel {
 // A call or a result. LocalFrame describes the fields.
 struct Message {
   uint64_t id = 0;
-  Service service = {};
+  Service service = {};  // NOLINT(bugprone-invalid-enum-default-initialization): 0 means that none is set.
   uint64_t deadline_ns = 0;
   bool failed = false;
   std::string data = {};

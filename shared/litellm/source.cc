@@ -83,6 +83,7 @@ std::vector<Node> Node::Elements() const {
   }
   source_->entered_.insert(value_);
   std::vector<Node> out;
+  out.reserve(value_->size());
   for (size_t i = 0; i < value_->size(); ++i) {
     out.push_back(Child(&(*value_)[i], field_ + "[" + std::to_string(i) + "]", ""));
   }
@@ -193,7 +194,7 @@ absl::StatusOr<Node> Source::Parse(const File& file) {
   if (!values.ok()) {
     return file.path.empty() ? values.status() : WithContext(file.path, values.status());
   }
-  const Node root = Add(teams ? Json::object({{"teams", *std::move(values)}}) : std::move(values->front()));
+  Node root = Add(teams ? Json::object({{"teams", *std::move(values)}}) : std::move(values->front()));
   files_.back().file = file;
   files_.back().is_team_list = teams;
   if (exhausted()) {

@@ -51,7 +51,7 @@ absl::StatusOr<std::unique_ptr<PacketSocket>> PacketSocket::Connect(Loop& loop, 
                                                                     PacketObserver* observer) {
   const int fd = NewSocket();
   if (fd < 0 || !AttachToPath(::connect, fd, path)) {
-    const absl::Status failed = Errno(path);
+    absl::Status failed = Errno(path);
     if (fd >= 0) {
       ::close(fd);
     }
@@ -144,7 +144,7 @@ absl::StatusOr<std::unique_ptr<PacketListener>> PacketListener::Open(Loop& loop,
   const int fd = NewSocket();
   // No peer can connect before listen, so the socket is private whatever the umask is.
   if (fd < 0 || !AttachToPath(::bind, fd, path) || ::chmod(path.c_str(), 0600) != 0 || ::listen(fd, SOMAXCONN) != 0) {
-    const absl::Status failed = Errno(path);
+    absl::Status failed = Errno(path);
     if (fd >= 0) {
       ::close(fd);
     }

@@ -216,6 +216,7 @@ void PutAt(std::span<const FieldRule* const> path, const Json& value, Json& obje
 void AddFieldFlags(CLI::App& command, std::string_view kind, FlagValues& values) {
   for (const FieldFlag& flag : FieldFlagsOf(kind)) {
     const auto keep = [&values, name = flag.name](const std::string& text) { values[name] = text; };
+    // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): The option owns its copy of the callback.
     AddEarlyCheck(flag.paths.front(), *command.add_option_function<std::string>(flag.name, keep, HelpOf(flag)));
   }
 }

@@ -141,7 +141,7 @@ class ProxyReader {
         keys[token] = std::move(key);
       }
       if (page % kPagesPerReport == 0 || page >= pages) {
-        session_.err << "Read " << keys.size() << " of " << total << " keys" << std::endl;
+        session_.err << "Read " << keys.size() << " of " << total << " keys\n" << std::flush;
       }
     }
     return complete;

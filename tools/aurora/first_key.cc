@@ -26,7 +26,7 @@ absl::StatusOr<nlohmann::json> Ask(const Gateway& gateway, const std::vector<std
   std::ostringstream out;
   std::ostringstream err;
   const int code = ctl::Run(arguments, {}, in, out, err);
-  const nlohmann::json answer = ParseJson(out.str());
+  nlohmann::json answer = ParseJson(out.str());
   // 8: the data plane has not confirmed the key in time. It is stored all the same.
   if ((code != 0 && code != 8) || !answer.is_object()) {
     return Unavailable(config::Trim(err.str()));

@@ -220,7 +220,7 @@ absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored(std::optional<Names> n
     }
     return ReadBudgets(reader, names.has_value() ? &*names : nullptr, *out);
   };
-  absl::StatusOr<Stored> stored = Await<Stored>([&](auto done) {
+  absl::StatusOr<Stored> stored = Await<Stored>([&](const auto& done) {
     deps_.store->Read(read,
                       [out, done](const absl::Status& status) { status.ok() ? done(std::move(*out)) : done(status); });
   });
@@ -337,7 +337,7 @@ absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warni
 absl::StatusOr<traffic::NodeIds> BudgetPass::AddConfirmedReport(v1::BudgetUsage& usage) const {
   UsageKeeper::ReportOptions options{.latencies = false};
   for (int i = 0; i < kReportsOfPassMax; ++i) {
-    const auto summarize = [&](auto done) {
+    const auto summarize = [&](const auto& done) {
       usage_.Summarize(ReportRequestFor(usage, deps_.unix_ms() / 1000), options, done);
     };
     AURORA_ASSIGN_OR_RETURN(const UsageKeeper::SharedReport report, Await<UsageKeeper::SharedReport>(summarize));
@@ -363,9 +363,10 @@ absl::StatusOr<traffic::NodeIds> BudgetPass::ConfirmCounts(const traffic::Report
   peers::Responses responses;
   v1::ListNodesResponse members;
   if (deps_.cluster != nullptr) {
-    const auto ask = [this](auto done) { deps_.cluster->CallNodes("", peers::kConfirmCounts, {}, done); };
+    const auto ask = [this](const auto& done) { deps_.cluster->CallNodes("", peers::kConfirmCounts, {}, done); };
     AURORA_ASSIGN_OR_RETURN(responses, Await<peers::Responses>(ask));
-    AURORA_ASSIGN_OR_RETURN(members, Await<v1::ListNodesResponse>([this](auto done) { deps_.cluster->Nodes(done); }));
+    AURORA_ASSIGN_OR_RETURN(members,
+                            Await<v1::ListNodesResponse>([this](const auto& done) { deps_.cluster->Nodes(done); }));
   }
   AURORA_ASSIGN_OR_RETURN(const std::string own, ConfirmOwnCounts());
   responses.emplace_back(deps_.config->cluster.node_id, own);

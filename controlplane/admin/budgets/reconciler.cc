@@ -168,6 +168,7 @@ void BudgetReconciler::Release(const std::function<bool(const Waiter&)>& which,
   }
 }
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDelete): The analyzer destroys a callback that is passed by value twice.
 Reply<v1::PutEntityResponse> BudgetReconciler::AfterPut(Reply<v1::PutEntityResponse> reply) {
   return [this, reply = std::move(reply)](absl::StatusOr<v1::PutEntityResponse> put) mutable {
     if (!put.ok() || !put->changed()) {
@@ -181,6 +182,7 @@ Reply<v1::PutEntityResponse> BudgetReconciler::AfterPut(Reply<v1::PutEntityRespo
     });
   };
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDelete)
 
 Reply<v1::ApplyResponse> BudgetReconciler::AfterApply(Reply<v1::ApplyResponse> reply) {
   return [this, reply = std::move(reply)](absl::StatusOr<v1::ApplyResponse> applied) mutable {

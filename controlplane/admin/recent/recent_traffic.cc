@@ -197,6 +197,7 @@ class Grouper {
   // They get at most an eighth of the response.
   void EncodeTimelines() {
     std::vector<std::pair<std::string_view, const Timeline*>> sorted;
+    sorted.reserve(timelines_.size());
     for (const auto& [name, timeline] : timelines_) {
       sorted.emplace_back(name, &timeline);
     }

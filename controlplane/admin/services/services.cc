@@ -46,6 +46,6 @@ Reply<v1::RepriceUsageResponse> Services::AfterReprice(Reply<v1::RepriceUsageRes
     // Until the hubs have copied the new totals, only this disk has the new prices.
     handover_.Run(/*attempts=*/1, [reconcile, page] { reconcile(page); });
   };
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the analyzer does not follow the count of Reply's shared_ptr.
+}
 
 }  // namespace aurora::admin

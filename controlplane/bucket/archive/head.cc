@@ -94,7 +94,7 @@ absl::StatusOr<StoredHead> AmendHead(Vault& vault, const std::string& cluster_id
 
     v1::BucketHead next = stored.head;
     AURORA_RETURN_IF_ERROR(change(next));
-    const absl::Status status = ReplaceHead(vault, std::move(next), stored);
+    absl::Status status = ReplaceHead(vault, std::move(next), stored);
     if (status.ok()) {
       return stored;
     }
@@ -191,7 +191,7 @@ absl::StatusOr<v1::BucketHead> FindOrCreateHead(Vault& vault, std::string_view c
   if (head.identity().cluster_id().empty()) {
     return head;
   }
-  const absl::Status status = ReplaceHead(vault, std::move(head), stored);
+  absl::Status status = ReplaceHead(vault, std::move(head), stored);
   if (absl::IsAborted(status)) {
     AURORA_ASSIGN_OR_RETURN(stored, ReadHead(vault));
   }

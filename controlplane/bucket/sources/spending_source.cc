@@ -38,7 +38,7 @@ absl::Status SpendingSource::Merge(const v1::BucketRecords& records) {
 }
 
 absl::StatusOr<std::optional<v1::BucketCoverage>> SpendingSource::Read(v1::BucketRecords& out) {
-  const std::optional<v1::BucketCoverage> end(std::in_place);
+  std::optional<v1::BucketCoverage> end(std::in_place);
   if (uses_saved_totals_) {
     AURORA_RETURN_IF_ERROR(ReadSaved(out));
     return end;

@@ -131,6 +131,7 @@ void Service::OnKeeper(const Fail& fail, std::function<void()> task) {
   }
 }
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): The analyzer loses a std::function that a lambda captures.
 void Service::WithView(const Fail& fail, std::function<void(const View&)> task) {
   cluster_.Nodes([this, fail, task = std::move(task)](const absl::StatusOr<v1::ListNodesResponse>& listed) {
     if (!listed.ok() || stopped_) {
@@ -150,6 +151,7 @@ void Service::OnKeeperWithView(const Fail& fail, std::function<void(const View&)
   WithView(fail,
            [this, fail, task = std::move(task)](const View& view) { OnKeeper(fail, [task, view] { task(view); }); });
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 void Service::Stop() {
   stopped_ = true;

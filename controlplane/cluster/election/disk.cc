@@ -20,7 +20,7 @@ std::optional<Persist> Disk::Submit(Instant now) {
   if (!std::exchange(dirty_, false)) {
     return std::nullopt;
   }
-  const Persist persist{++version_, wanted_};
+  Persist persist{++version_, wanted_};
   writes_.push_back({persist, now});
   return persist;
 }

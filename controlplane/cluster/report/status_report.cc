@@ -231,6 +231,7 @@ void StatusReport::ReplyStatus(const admin::Reply<v1::GetClusterStatusResponse>&
   });
 }
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDelete): The analyzer destroys a callback that is passed by value twice.
 void StatusReport::ReplyNodes(const admin::Reply<v1::ListNodesResponse>& reply) {
   if (!deps_.role.leaf()) {
     reply(OwnNodes());
@@ -241,6 +242,7 @@ void StatusReport::ReplyNodes(const admin::Reply<v1::ListNodesResponse>& reply) 
     reply(bytes.ok() && of_hub.ParseFromString(*bytes) ? of_hub : OwnNodes());
   });
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDelete)
 
 absl::StatusOr<std::vector<std::string>> StatusReport::LiveNodeIds() {
   std::vector<std::string> live =

@@ -127,7 +127,7 @@ bool Queue::IsDuplicate(size_t position) const {
   const Delivery& report = deliveries_[position];
   const schema::WebhookEvent* const kind = schema::FindWebhookEvent(report.event.type);
   const int64_t window_ms = kind != nullptr && kind->lasts ? kKeptMs : kSameIncidentMs;
-  const auto is_repeated_in = [&](auto first, auto last) {
+  const auto is_repeated_in = [&](auto first, const auto& last) {
     for (; first != last && std::abs(first->event.at_ms - report.event.at_ms) <= window_ms; ++first) {
       if (first->webhook != report.webhook || first->subject != report.subject) {
         continue;

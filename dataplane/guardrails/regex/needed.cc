@@ -196,6 +196,7 @@ class Sequence {
   // What follows does not adjoin what was before.
   void Break() {
     std::vector<double> places;
+    places.reserve(bytes_.size());
     for (const Bytes& bytes : bytes_) {
       places.push_back(Frequency(bytes));
     }

@@ -81,6 +81,7 @@ void Table::Merge(const Fingerprints& fingerprints, int64_t unix_s) {
 // A client may name any number of people. So the API keys with the most fingerprints lose their idlest callers.
 void Table::Shrink() {
   std::vector<std::pair<int64_t, uint64_t>> by_use;
+  by_use.reserve(callers_.size());
   for (const auto& [caller, entry] : callers_) {
     by_use.emplace_back(std::ranges::max(*entry.fingerprints, {}, &Fingerprint::used_unix_s).used_unix_s, caller);
   }

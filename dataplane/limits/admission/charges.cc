@@ -94,6 +94,7 @@ std::vector<remote::Part> PartsOf(const Hold& hold, bool counted) {
 
 void TellHub(const Hold& hold, bool end) {
   std::vector<int64_t> units;
+  units.reserve(hold.bookings.size());
   for (const quota::Booking& booking : hold.bookings) {
     units.push_back(booking.units);
   }

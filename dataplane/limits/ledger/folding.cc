@@ -189,7 +189,8 @@ void Folding::PostponeFolding(Member& from) {
 // cannot know whether the fold has all of it.
 Cell& Folding::RaiseFold(Index limit, const Cell& to) {
   Book& book = *books_[limit].book;
-  Cell& folded = book.Folded(to.slot) != nullptr ? *book.Folded(to.slot) : book.Add(kFolded, to.slot, 0);
+  Cell* const known = book.Folded(to.slot);
+  Cell& folded = known != nullptr ? *known : book.Add(kFolded, to.slot, 0);
   book.BeginEra(time_.era);
   book.Set(folded, std::clamp(to.units, folded.units, kUnitsMax));
   folded.version = std::max(folded.version, to.version);

@@ -27,7 +27,8 @@ struct BilledModel {
   }
   bool CostsAt(const model::Catalog& catalog, int64_t unix_s) const {
     const model::Price* const price = PriceAt(catalog, unix_s);
-    return !paid_by_client && price != nullptr && model::TypicalCost(price, {}) > 0;
+    // Any type of provider will do, because it matters only for a model without a price.
+    return !paid_by_client && price != nullptr && model::TypicalCost(price, model::ProviderType::kOpenAi) > 0;
   }
 };
 

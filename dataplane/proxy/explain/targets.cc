@@ -108,6 +108,7 @@ std::string WhyLeftOut(const model::Catalog& catalog, const routing::Question& q
 std::vector<Target> TargetsOf(const model::Catalog& catalog, const routing::Question& question,
                               const routing::Route& route, const health::Health& health) {
   std::vector<Target> out;
+  out.reserve(route.count);
   for (uint32_t i = 0; i < route.count; ++i) {
     out.push_back(Chosen(catalog, question, route, i, health));
   }

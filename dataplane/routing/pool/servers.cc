@@ -55,8 +55,11 @@ Pool Pool::WithAddresses(std::vector<std::string> addresses) const {
   Pool next{provider, host};
   for (std::string& address : addresses) {
     const auto known = std::ranges::lower_bound(servers, address, {}, &Server::address);
-    const bool stays = known != servers.end() && (*known)->address() == address;
-    next.servers.push_back(stays ? *known : std::make_shared<Server>(std::move(address)));
+    if (known != servers.end() && (*known)->address() == address) {
+      next.servers.push_back(*known);
+    } else {
+      next.servers.push_back(std::make_shared<Server>(std::move(address)));
+    }
   }
   return next;
 }

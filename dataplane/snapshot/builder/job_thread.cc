@@ -44,6 +44,7 @@ bool JobThread::first_round_done() const {
 std::vector<JobReport> JobThread::reports() const {
   const std::lock_guard lock(mu_);
   std::vector<JobReport> out;
+  out.reserve(entries_.size());
   for (const auto& [name, entry] : entries_) {
     out.push_back({name, entry.job.provider, entry.error});
   }

@@ -114,7 +114,7 @@ absl::StatusOr<Token> FetchExternalAccount(const model::TokenAccount& account, c
   AddField("subject_token_type", TextOf(file, "subject_token_type"), form);
   AddField("subject_token", subject, form);
   const std::string url = account.url.empty() ? TextOf(file, "token_url") : account.url;
-  AURORA_ASSIGN_OR_RETURN(const Token federated,
+  AURORA_ASSIGN_OR_RETURN(Token federated,
                           ExchangeAt(url.empty() ? "https://sts.googleapis.com/v1/token" : url, form, tools));
   const std::string impersonation = TextOf(file, "service_account_impersonation_url");
   if (impersonation.empty()) {

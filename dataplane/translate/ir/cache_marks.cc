@@ -84,6 +84,7 @@ void AdaptCacheMarks(Request& request, Protocol to, const Capabilities& capabili
   }
   const std::string_view name = request.client == Protocol::kConverse ? "cachePoint" : "cache_control";
   std::vector<std::string_view*> marks;
+  marks.reserve(request.tools.size());
   for (Tool& tool : request.tools) {
     marks.push_back(&tool.cache);
   }

@@ -52,6 +52,7 @@ const Decision& DecisionFor(const Decision& field, Json value) {
   } else if (value.is_object() && field.verdict != Verdict::kTranslated) {
     exception = FindDecision(field.variants, value["type"].text());
   }
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): Decisions belong to their table and are not temporaries.
   return exception != nullptr ? *exception : field;
 }
 

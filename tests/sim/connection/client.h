@@ -17,6 +17,7 @@ class Client final : private uv::StreamObserver {
  public:
   // Adds its connection and its requests to the history. `repeat`: its prompts have been sent before.
   Client(History& history, const ClientPlan& plan, bool repeat);
+  // NOLINTNEXTLINE(bugprone-exception-escape): A shared_ptr owns every socket, so shared_from_this does not throw.
   ~Client() override { socket_->Close(); }
 
  private:

@@ -64,6 +64,7 @@ class ServerConnection final : private uv::StreamObserver {
     socket_->on_taken = [this](size_t bytes) { OnTaken(bytes); };
     socket_->SetReading(true);
   }
+  // NOLINTNEXTLINE(bugprone-exception-escape): A shared_ptr owns every socket, so shared_from_this does not throw.
   ~ServerConnection() override {
     socket_->on_taken = nullptr;
     socket_->Close();

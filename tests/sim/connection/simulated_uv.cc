@@ -245,6 +245,7 @@ TcpStream::TcpStream(Loop& loop) : loop_(loop) {
   Attach(this, loop, &observer_, std::make_shared<Socket>());
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): A shared_ptr owns every socket, so shared_from_this does not throw.
 TcpStream::~TcpStream() {
   SocketOf(this).Close();
   handles().sockets.erase(this);

@@ -162,7 +162,7 @@ absl::StatusOr<std::string> LocalBackupFolder(const Session& session, const std:
     return InvalidArgument("run this as the node's user (uid " + std::to_string(database.st_uid) +
                            "), or the node cannot read the file");
   }
-  const std::string folder = config.storage.backup_dir.empty() ? state_dir + "/backups" : config.storage.backup_dir;
+  std::string folder = config.storage.backup_dir.empty() ? state_dir + "/backups" : config.storage.backup_dir;
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
     return FileError(folder);
   }

@@ -120,9 +120,10 @@ std::string RefreshDetached(const Session& session, int64_t wanted_at) {
   if (worker == 0) {
     ::setsid();
     ::dup2(ends[1], STDERR_FILENO);
-    const int nothing = ::open("/dev/null", O_RDWR | O_CLOEXEC);
-    ::dup2(nothing, STDIN_FILENO);
-    ::dup2(nothing, STDOUT_FILENO);
+    if (const int nothing = ::open("/dev/null", O_RDWR | O_CLOEXEC); nothing >= 0) {
+      ::dup2(nothing, STDIN_FILENO);
+      ::dup2(nothing, STDOUT_FILENO);
+    }
     ::closefrom(STDERR_FILENO + 1);
     const absl::Status status = CheckAndRefresh(session, wanted_at);
     (void)!::write(STDERR_FILENO, status.message().data(), status.message().size());

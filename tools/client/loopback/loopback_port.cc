@@ -49,7 +49,7 @@ LoopbackPort::LoopbackPort() : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC,
   at.sin_family = AF_INET;
   at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   socklen_t size = sizeof(at);
-  if (::bind(fd_, reinterpret_cast<const sockaddr*>(&at), size) == 0 && ::listen(fd_, 4) == 0 &&
+  if (fd_ >= 0 && ::bind(fd_, reinterpret_cast<const sockaddr*>(&at), size) == 0 && ::listen(fd_, 4) == 0 &&
       ::getsockname(fd_, reinterpret_cast<sockaddr*>(&at), &size) == 0) {
     port_ = ntohs(at.sin_port);
   }
@@ -75,7 +75,7 @@ absl::StatusOr<std::string> LoopbackPort::Await(const std::string& state) const 
     }
     const std::string target = TargetOf(client);
     const size_t question = std::min(target.find('?'), target.size());
-    const std::string query = target.substr(std::min(question + 1, target.size()));
+    std::string query = target.substr(std::min(question + 1, target.size()));
     const bool ours = target.substr(0, question) == kCallback && openid::Parameter(query, "state") == state;
     const std::string result = openid::Parameter(query, "code").empty() ? "The sign-in failed." : "You are signed in.";
     Respond(client, ours ? result + " Close this page and go back to the terminal.\n" : "Not found.\n");

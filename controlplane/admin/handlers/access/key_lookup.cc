@@ -31,7 +31,7 @@ absl::StatusOr<std::vector<schema::NamedKey>> KeysCalled(const Caller& caller, s
 
 absl::StatusOr<std::string> KeyIdOf(const Caller& caller, store::Reader& reader, const std::string& text) {
   if (text.starts_with(schema::kKeyIdPrefix)) {
-    const std::string id = text.substr(schema::kKeyIdPrefix.size());
+    std::string id = text.substr(schema::kKeyIdPrefix.size());
     const absl::StatusOr<store::Entry> entry = GetLive(reader, schema::kAuthKey, id);
     if (entry.ok() ? !team::MayRead(caller, reader, *entry) : absl::IsNotFound(entry.status())) {
       return NotFound("auth_key: no key has the id " + kinds::Quote(id));

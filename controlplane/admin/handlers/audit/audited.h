@@ -39,7 +39,7 @@ template <class Response, class Name>
 Reply<Response> Audited(const Deps& deps, const Caller& caller, Deed deed, Reply<Response> reply, Name name) {
   auto entry = AuditOf(caller, deed.action);
   return [store = deps.store, entry = std::move(entry), deed = std::move(deed), reply = std::move(reply),
-          name](absl::StatusOr<Response> answer) mutable {
+          name = std::move(name)](absl::StatusOr<Response> answer) mutable {
     if (WasRefused(answer.status())) {
       reply(std::move(answer));
       return;

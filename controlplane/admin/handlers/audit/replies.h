@@ -13,7 +13,7 @@ namespace aurora::admin {
 // no copy to add. Then a node id that no member has stays an error.
 template <class Response, class Add>
 Reply<Response> WithCopies(traffic::Worker& worker, Reply<Response> reply, Add add) {
-  return [&worker, reply = std::move(reply), add](absl::StatusOr<Response> answer) mutable {
+  return [&worker, reply = std::move(reply), add = std::move(add)](absl::StatusOr<Response> answer) mutable {
     if (!answer.ok() && !absl::IsNotFound(answer.status())) {
       reply(std::move(answer));
       return;

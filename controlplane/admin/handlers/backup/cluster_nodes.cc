@@ -45,7 +45,8 @@ absl::StatusOr<std::vector<backup::Member>> ClusterNodes::Members() {
     return members;
   }
   std::map<std::string, backup::Member> others;
-  AURORA_ASSIGN_OR_RETURN(const auto listed, Await<v1::ListNodesResponse>([&](auto done) { cluster->Nodes(done); }));
+  AURORA_ASSIGN_OR_RETURN(const auto listed,
+                          Await<v1::ListNodesResponse>([&](const auto& done) { cluster->Nodes(done); }));
   for (const v1::ClusterNode& node : listed.nodes()) {
     if (node.status() != "left" && node.role() != "guest") {
       others[node.node_id()] = {node.node_id(), false, Unavailable("it is not connected")};
@@ -53,7 +54,7 @@ absl::StatusOr<std::vector<backup::Member>> ClusterNodes::Members() {
   }
   // An empty restore goes to all at once, so that silent nodes cost one timeout together. An older version rejects it.
   for (const ClusterApi::Group group : {ClusterApi::Group::kAll, ClusterApi::Group::kHubs}) {
-    AURORA_ASSIGN_OR_RETURN(const PeerAnswers answers, Await<PeerAnswers>([&](auto done) {
+    AURORA_ASSIGN_OR_RETURN(const PeerAnswers answers, Await<PeerAnswers>([&](const auto& done) {
                               cluster->CallGroup(group, peers::kRestoreRecords.Within(peers::kQueryTimeout), {}, done);
                             }));
     for (const auto& [node_id, answer] : answers) {
@@ -71,9 +72,9 @@ absl::StatusOr<std::vector<backup::Member>> ClusterNodes::Members() {
 absl::StatusOr<std::string> ClusterNodes::Ask(const std::string& node_id, const std::string& method,
                                               const std::string& request) {
   if (node_id == own_.node_id()) {
-    return Await<std::string>([&](auto done) { own_.peer_calls().Dispatch(method, request, done); });
+    return Await<std::string>([&](const auto& done) { own_.peer_calls().Dispatch(method, request, done); });
   }
-  AURORA_ASSIGN_OR_RETURN(PeerAnswers answers, Await<PeerAnswers>([&](auto done) {
+  AURORA_ASSIGN_OR_RETURN(PeerAnswers answers, Await<PeerAnswers>([&](const auto& done) {
                             deps_.cluster->AskPeers(node_id, method, request, kRecordsWithin, done);
                           }));
   if (answers.empty()) {

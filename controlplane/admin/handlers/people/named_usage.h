@@ -21,7 +21,7 @@ void WithPersonFilter(const Deps& deps, Request request, const Reply<Response>& 
     then(request);
     return;
   }
-  WithDirectory(deps, [=](const absl::StatusOr<people::SharedDirectory>& directory) mutable {
+  WithDirectory(deps, [=, then = std::move(then)](const absl::StatusOr<people::SharedDirectory>& directory) mutable {
     const absl::Status status =
         directory.ok() ? CompletePerson(**directory, *request.mutable_filter()) : directory.status();
     status.ok() ? then(request) : reply(status);

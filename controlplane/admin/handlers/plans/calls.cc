@@ -102,7 +102,7 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
   auto Await(Take take) {
     const std::lock_guard lock(mutex_);
     ++awaited_;
-    return [self = shared_from_this(), take](const auto&... input) -> void {
+    return [self = shared_from_this(), take = std::move(take)](const auto&... input) -> void {
       std::unique_lock held(self->mutex_);
       take(input...);
       if (--self->awaited_ == 0) {

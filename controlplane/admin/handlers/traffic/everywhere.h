@@ -85,7 +85,7 @@ struct Question {
 
 // Joins the answers of the other nodes to `all`, on the worker's thread, as they may be large.
 template <class Response, class Merge>
-void AskOthers(const Asker& asker, const Question& question, Merge merge, Response all, Reply<Response> reply) {
+void AskOthers(const Asker& asker, const Question& question, const Merge& merge, Response all, Reply<Response> reply) {
   auto joined = std::make_shared<Response>(std::move(all));
   asker.deps.cluster->AskPeers(
       question.node_id, question.method, question.request, question.timeout, [=](PeerAnswers answers) {
@@ -109,7 +109,7 @@ void AskOthers(const Asker& asker, const Question& question, Merge merge, Respon
 // `own`: void(const Request&, Reply<Response>), answers for this node. The request's node_id chooses one node.
 template <class Request, class Response, class Own, class Merge>
 void Everywhere(const Asker& asker, const peers::Call<Request, Response>& call, const Request& request, Own own,
-                Merge merge, Reply<Response> reply) {
+                const Merge& merge, Reply<Response> reply) {
   const std::string self = asker.deps.config->cluster.node_id;
   const Question question{request.node_id(), call.name, call.timeout, request.SerializeAsString()};
   const bool here = question.node_id.empty() || question.node_id == self;

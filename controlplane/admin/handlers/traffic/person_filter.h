@@ -33,7 +33,7 @@ class PersonFallback {
     if (person.empty()) {
       return reply;
     }
-    return [=, *this](absl::StatusOr<Response> response) {
+    return [=, *this, is_empty = std::move(is_empty)](absl::StatusOr<Response> response) {
       if (!response.ok() || !is_empty(*response)) {
         reply(std::move(response));
         return;

@@ -178,6 +178,7 @@ routes::Metering ClientRequest::MeteringOf(std::string_view path) const {
   const heads::Match match = route_->handling == routes::Handling::kPassthrough
                                  ? heads::FindProviderEndpoint(path, *context_.arena)
                                  : heads::Match();
+  // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): IsProviderRoute is false for a match without an endpoint.
   const routes::RouteInfo& rules = heads::IsProviderRoute(match, method_) ? *match.endpoint : *route_;
   if (rules.handling == routes::Handling::kRelay) {
     return rules.metering;

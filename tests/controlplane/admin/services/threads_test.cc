@@ -74,7 +74,7 @@ class Hub final : public peers::Peers {
   }
 
   bool HasAuditCopy() {
-    return Await<bool>([this](auto done) {
+    return Await<bool>([this](const auto& done) {
       queries.PostOrDrop([this, done] {
         const auto logs = services->audit().Absent({});
         done(logs.ok() && !logs->empty() && logs->front().last_seq > 0);
@@ -85,7 +85,7 @@ class Hub final : public peers::Peers {
     const auto read = [](store::Reader& reader) {
       return changes::History(reader.db()).Head().value_or(0) > 0 ? absl::OkStatus() : absl::NotFoundError("");
     };
-    return Await<absl::Status>([&](auto done) { store->Read(read, done); }).ok();
+    return Await<absl::Status>([&](const auto& done) { store->Read(read, done); }).ok();
   }
 
   Hub* other = nullptr;
@@ -157,7 +157,7 @@ bool Exercise(Hub& hub, int64_t now_ms) {
   services.AfterReprice([](const auto&) {})(v1::RepriceUsageResponse());
 
   const auto report = Await<absl::StatusOr<UsageKeeper::SharedReport>>(
-      [&services](auto done) { services.usage().Summarize({}, {}, done); });
+      [&services](const auto& done) { services.usage().Summarize({}, {}, done); });
   CHECK(report.value()->total[sums::kRequests] == 2);
   CHECK(services.usage().FileState().error.empty());
   return !services.failures().alarms().empty() && hub.billed == 2 * kCost && hub.HasAuditCopy() && hub.HasChange();
@@ -196,7 +196,7 @@ TEST_CASE("a call without a handler is unimplemented, and a malformed one does n
   peers::Dispatcher calls;
   calls.Handle(peers::kHandover, [](const auto& /*request*/, const auto& reply) { reply(v1::HandoverResponse()); });
   const auto status_of = [&calls](const std::string& name, const std::string& request) {
-    return Await<absl::StatusOr<std::string>>([&](auto done) { calls.Dispatch(name, request, done); }).status();
+    return Await<absl::StatusOr<std::string>>([&](const auto& done) { calls.Dispatch(name, request, done); }).status();
   };
 
   CHECK(status_of("Handover", "").ok());
