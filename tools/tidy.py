@@ -1,7 +1,8 @@
 """Runs clang-tidy on the files whose present content has no result, for tools/lint --new --tidy.
 
-The results are committed, because a fresh clone has no time to check every file. A result depends on the file and on
-the configuration, not on included headers: a change of a common header would otherwise cost a check of everything.
+The results are committed, because a fresh clone has no time to check every file. A result depends on the file, the
+configuration and the major version of clang-tidy. It does not depend on included headers, because a change of a common
+header would then cost a check of everything.
 """
 
 from __future__ import annotations
@@ -18,6 +19,8 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
+# The digests include this name and not the full version, so that machines with different patch releases share results.
+PROGRAM = "clang-tidy-22"
 RESULTS = "tools/tidy-results.txt"
 CONFIGURATIONS = [".clang-tidy", "tests/.clang-tidy"]
 # Most of the time goes into the few functions on which the static analyzer exhausts its default of 225 000 steps.
@@ -25,7 +28,7 @@ FEWER_STEPS = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=40000"]
 
 
 def digests(root: Path, files: list[str]) -> dict[str, str]:
-    configuration = b"".join((root / path).read_bytes() for path in CONFIGURATIONS)
+    configuration = PROGRAM.encode() + b"".join((root / path).read_bytes() for path in CONFIGURATIONS)
     return {path: hashlib.sha256(configuration + (root / path).read_bytes()).hexdigest()[:16] for path in files}
 
 
@@ -66,7 +69,7 @@ def check_unit(root: Path, flags: list[str], files: list[str]) -> tuple[list[str
         unit = Path(folder, "tests/unit.cc" if is_test else "UnifiedSource.cc")
         sources_first = sorted(files, key=lambda path: path.endswith(".h"))
         unit.write_text("".join(f'#include "{root}/{path}"\n' for path in sources_first))
-        command = ["clang-tidy-22", "--quiet", "--checks=-bugprone-suspicious-include"]
+        command = [PROGRAM, "--quiet", "--checks=-bugprone-suspicious-include"]
         command += [f"--header-filter=/({'|'.join(map(re.escape, files))})$", str(unit), "--", *flags]
         done = subprocess.run(command, cwd=root, capture_output=True, text=True, check=False)
     if done.returncode == 0:

@@ -2,6 +2,7 @@
 
 import json
 import unittest
+from unittest import mock
 
 import tidy
 from scratch import ROOT, RepositoryTest
@@ -31,6 +32,14 @@ class Tidy(RepositoryTest):
         self.check(files | {"a/two.cc": "\n"}, checked=1, failed=0)
         self.write({".clang-tidy": (ROOT / ".clang-tidy").read_text() + "\n"})
         self.check(files, checked=2, failed=0)
+
+    def test_the_results_of_another_version_do_not_count(self) -> None:
+        files = {"a/one.cc": CLEAN}
+        self.write(files)
+        with mock.patch.object(tidy, "PROGRAM", "clang-tidy-21"):
+            older = tidy.digests(self.root, list(files))
+        self.write({tidy.RESULTS: f"a/one.cc {older['a/one.cc']}\n"})
+        self.check(files, checked=1, failed=0)
 
     def test_a_finding_fails_every_run_also_in_a_test_or_an_unused_header(self) -> None:
         files = {"a/one.cc": CLEAN, "a/unused.h": MISNAMED, "tests/a/a_test.cc": MISNAMED}
