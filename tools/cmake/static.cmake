@@ -57,6 +57,7 @@ function(aurora_libraries_from_source)
   endif()
   add_library(aurora_simdjson STATIC ${home}/libsimdjson-dev/singleheader/simdjson.cpp)
   target_include_directories(aurora_simdjson SYSTEM PUBLIC ${home}/libsimdjson-dev/singleheader)
+  target_compile_options(aurora_simdjson PRIVATE -w)  # It is older than C++23, and not ours to change.
   add_library(simdjson::simdjson ALIAS aurora_simdjson)
   set(core ${home}/prometheus-cpp-dev/core)
   file(GLOB_RECURSE sources ${core}/src/*.cc)
