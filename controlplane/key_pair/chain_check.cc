@@ -64,6 +64,7 @@ int BeginConnect(const std::string& ip, uint16_t port) {
 
   const int fd = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (fd >= 0) {
+    // NOLINTNEXTLINE(bugprone-unused-return-value): The socket does not block, so a failure shows when it is used.
     (void)::connect(fd, found->ai_addr, found->ai_addrlen);
   }
   ::freeaddrinfo(found);
@@ -93,7 +94,7 @@ std::optional<ChainFault> CheckChainFile(const std::string& certificate_file, co
   }
 
   STACK_OF(X509)* issuers = nullptr;
-  SSL_CTX_get0_chain_certs(context.get(), &issuers);
+  SSL_CTX_get0_chain_certs(context.get(), static_cast<void*>(&issuers));
   const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> check(X509_STORE_CTX_new(), X509_STORE_CTX_free);
   X509* const own = SSL_CTX_get0_certificate(context.get());
   if (check == nullptr || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context.get()), own, issuers) != 1) {

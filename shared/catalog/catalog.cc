@@ -68,6 +68,7 @@ const std::map<std::string_view, std::string_view>& Lines() {
   static const std::map<std::string_view, std::string_view> kLines = [] {
     constexpr std::string_view kName = "\"name\":\"";
     std::map<std::string_view, std::string_view> lines;
+    // NOLINTNEXTLINE(clang-analyzer-security.PointerSub): The assembler puts both labels around one block.
     std::string_view rest(aurora_catalog_text, static_cast<size_t>(aurora_catalog_text_end - aurora_catalog_text));
     while (!rest.empty()) {
       const std::string_view line = rest.substr(0, rest.find('\n'));

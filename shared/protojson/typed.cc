@@ -77,7 +77,7 @@ absl::StatusOr<std::string> Plain(std::string_view text) {
   if (front.find(decimal) != std::string_view::npos) {  // 1.234.567
     return HasGroups(out, decimal) ? sign + Without(out, decimal) : absl::StatusOr<std::string>(NoNumber(text));
   }
-  const std::string small = sign + std::string(front.empty() ? "0" : front) + "." + out.substr(last + 1);
+  std::string small = sign + std::string(front.empty() ? "0" : front) + "." + out.substr(last + 1);
   if (HasGroups(out, decimal) && front != "0") {
     const std::string large = sign + Without(out, decimal);
     std::string short_small = small.substr(0, small.find_last_not_of('0') + 1);

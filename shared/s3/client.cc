@@ -122,7 +122,7 @@ absl::StatusOr<httpclient::Answer> Client::Send(const Request& request) {
     }
 
     traffic_.downloaded_bytes += response->body.size();
-    const absl::Status status = StatusOf(*response);
+    absl::Status status = StatusOf(*response);
     if (status.ok()) {
       return response;
     }

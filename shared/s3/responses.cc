@@ -81,7 +81,7 @@ Remedy RemedyFor(const httpclient::Answer& response) {
 }
 
 absl::StatusOr<ListPage> ParseListPage(std::string_view xml) {
-  const absl::Status malformed = Unavailable("the store's list of objects is malformed");
+  absl::Status malformed = Unavailable("the store's list of objects is malformed");
   if (xml.find("</ListBucketResult>") == std::string_view::npos) {
     return malformed;
   }

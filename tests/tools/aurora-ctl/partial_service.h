@@ -12,7 +12,7 @@
 namespace aurora::ctl::testing {
 
 template <class Subclass>
-class PartialService : public grpc::Service {
+class PartialService : public grpc::Service {  // NOLINT(bugprone-crtp-constructor-accessibility): Only tests derive.
  protected:
   void AddMethods() {
 #define AURORA_ADD(name)                                                                           \

@@ -198,6 +198,7 @@ admission::NamedModels ClientRequest::FindModels(const model::Provider& provider
   }
   const bool known = heads::IsProviderRoute(match, method_);
   rules_ = known ? match.endpoint : route_;
+  // NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): IsProviderRoute is false for a match without an endpoint.
   metering_ = MeteringOn(*rules_, method_, operation, body());
   admission::NamedModels models;
   models.in_path = known && !match.model.empty() ? arena.Copy(match.model) : heads::ModelInProviderPath(path, arena);
