@@ -53,6 +53,7 @@ def api(tmp_path):
 
     def render(values):
         r = chart.helm("template", "gw", CHART, "--namespace", "ai", "--dry-run=server", "--kube-version", chart.KUBE,
+                       "--disable-openapi-validation",  # this server has no schemas; test_kubeconform.py validates
                        "--kubeconfig", str(tmp_path / "kubeconfig"), "-f", "-", text=json.dumps(values))
         assert r.returncode == 0, r.stderr
         return documents(r.stdout)

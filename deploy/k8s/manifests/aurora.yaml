@@ -39,6 +39,7 @@ spec:
             matchLabels:
               app.kubernetes.io/name: "aurora"
               app.kubernetes.io/instance: "aurora"
+
 ---
 # Source: aurora/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -58,6 +59,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: "aurora"
       app.kubernetes.io/instance: "aurora"
+
 ---
 # Source: aurora/templates/serviceaccount.yaml
 apiVersion: v1
@@ -71,6 +73,7 @@ metadata:
     helm.sh/chart: aurora-0.6.0
   name: aurora
 automountServiceAccountToken: false
+
 ---
 # Source: aurora/templates/configmap.yaml
 apiVersion: v1
@@ -86,6 +89,7 @@ metadata:
 data:
   expect: "3"
   first-seed: aurora-0.aurora-headless.aurora.svc
+
 ---
 # Source: aurora/templates/services.yaml
 # Who belongs together: always there, because a StatefulSet cannot be given another service later. Not-ready pods are
@@ -181,6 +185,7 @@ spec:
   ports:
     - {name: https-admin, port: 7949, targetPort: 7949, protocol: TCP}
     - {name: tls-grpc, port: 7948, targetPort: 7948, protocol: TCP}
+
 ---
 # Source: aurora/templates/statefulset.yaml
 apiVersion: apps/v1
