@@ -11,6 +11,8 @@ type Outcome = Literal["passed", "failed", "skipped"]
 def outcome_of(case: ElementTree.Element) -> Outcome:
     if case.find("failure") is not None or case.find("error") is not None:
         return "failed"
+    if case.get("status") == "disabled":
+        return "skipped"
     skip = case.find("skipped")
     if skip is None:
         return "passed"
@@ -24,8 +26,10 @@ def outcome_of(case: ElementTree.Element) -> Outcome:
 
 def count(report: Path, exit_code: int) -> Counter[Outcome]:
     """A run that has failed or has found no test counts as a failure, even if its report names none."""
-    cases = ElementTree.parse(report).iter("testcase") if report.exists() else []
-    counts = Counter(map(outcome_of, cases))
+    try:
+        counts = Counter(map(outcome_of, ElementTree.parse(report).iter("testcase")))
+    except OSError, ElementTree.ParseError:  # The runner has ended before it wrote the report.
+        counts = Counter()
     if not counts["failed"] and (exit_code != 0 or not counts):
         counts["failed"] = 1
     return counts

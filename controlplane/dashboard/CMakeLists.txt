@@ -9,8 +9,9 @@ set(why_not "")
 if(AURORA_DASHBOARD STREQUAL "OFF")
   set(why_not "this binary was built with AURORA_DASHBOARD=OFF")
 else()
-  find_program(AURORA_NODE NAMES node nodejs)
-  find_program(AURORA_NPM NAMES npm)
+  # They are not cached, so that a later Node is found once it has been installed.
+  find_program(AURORA_NODE NAMES node nodejs NO_CACHE)
+  find_program(AURORA_NPM NAMES npm NO_CACHE)
   set(node_version "")
   if(AURORA_NODE)
     execute_process(COMMAND ${AURORA_NODE} --version OUTPUT_VARIABLE node_version ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)
@@ -39,11 +40,13 @@ list(APPEND dashboard_sources
   ${CMAKE_CURRENT_SOURCE_DIR}/package-lock.json ${CMAKE_CURRENT_SOURCE_DIR}/.npmrc
   ${CMAKE_CURRENT_SOURCE_DIR}/tsconfig.json ${CMAKE_CURRENT_SOURCE_DIR}/vite.config.ts)
 set(blob ${CMAKE_CURRENT_BINARY_DIR}/dashboard.blob)
-cmake_path(GET AURORA_NODE PARENT_PATH node_folder)  # npm looks for Node on PATH
+if(NOT why_not)  # npm looks for Node on PATH.
+  cmake_path(GET AURORA_NODE PARENT_PATH node_folder)
+  set(node_on_path --modify PATH=path_list_prepend:${node_folder})
+endif()
 add_custom_command(
   OUTPUT ${blob}
-  COMMAND ${CMAKE_COMMAND} -E env "AURORA_NODE=${AURORA_NODE}" "AURORA_NPM=${AURORA_NPM}"
-          --modify "PATH=path_list_prepend:${node_folder}"
+  COMMAND ${CMAKE_COMMAND} -E env "AURORA_NODE=${AURORA_NODE}" "AURORA_NPM=${AURORA_NPM}" ${node_on_path}
           AURORA_PROTOC=$<TARGET_FILE:protobuf::protoc>
           python3 ${CMAKE_CURRENT_SOURCE_DIR}/build.py --mode ${AURORA_DASHBOARD} --work ${CMAKE_CURRENT_BINARY_DIR}/work
           --out ${blob} --why-not "${why_not}"

@@ -1,4 +1,11 @@
 # Every third-party dependency, found in one place; all come from the distribution's packages.
+
+# CMake also searches its own installation. One from conda has other versions of c-ares, OpenSSL and libuv there.
+if(EXISTS ${CMAKE_ROOT}/../../conda-meta)
+  file(REAL_PATH ${CMAKE_ROOT}/../.. conda_prefix)
+  list(APPEND CMAKE_IGNORE_PREFIX_PATH ${conda_prefix})
+endif()
+
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(OpenSSL REQUIRED)

@@ -29,11 +29,16 @@ class Counts(unittest.TestCase):
         counts = run_ctest("add_test(a true)", "add_test(b false)", "add_test(c ./not-built)")
         self.assertEqual(counts, {"passed": 1, "failed": 2})
 
+    def test_a_disabled_test_has_not_passed(self):
+        counts = run_ctest("add_test(a true)", "add_test(b true)", "set_tests_properties(b PROPERTIES DISABLED ON)")
+        self.assertEqual(counts, {"passed": 1, "skipped": 1})
+
     def test_a_run_without_tests_has_failed(self):
         self.assertEqual(run_ctest(), {"failed": 1})
 
     def test_a_run_without_a_report_has_failed(self):
         self.assertEqual(junit.count(Path("/nonexistent/report.xml"), 0), {"failed": 1})
+        self.assertEqual(junit.count(Path("/dev/null"), 0), {"failed": 1})
 
 
 if __name__ == "__main__":
