@@ -64,7 +64,7 @@ def test_a_program_starts_without_the_compiler(name, plain_debian):
 
 @needs_binaries
 def test_a_program_catches_an_exception_of_a_library_that_loads_debians_runtime(plain_debian, tmp_path):
-    (tmp_path / "aurora.yaml").write_text("policy: [")
+    (tmp_path / "aurora.yaml").write_text("server: [")
     command = [f"{BIN}/aurora-dataplane", "--check-config", "--config", tmp_path / "aurora.yaml"]
     done = subprocess.run(command, env=plain_debian, capture_output=True, text=True, timeout=60)
     assert done.returncode > 0 and "end of sequence" in done.stderr, done.stderr

@@ -9,24 +9,35 @@ from chart import CHART, documents, one
 pytestmark = pytest.mark.skipif(not chart.HELM, reason="NO HELM: tools/install-deps test makes it")
 
 
-APPS = {"groupVersion": "apps/v1", "version": "v1"}
+# Helm looks up the kind of everything that it has rendered.
+KINDS = {"v1": {"ConfigMap": "configmaps", "Secret": "secrets", "Service": "services", "ServiceAccount": "serviceaccounts"},
+         "apps/v1": {"StatefulSet": "statefulsets"}, "autoscaling/v2": {"HorizontalPodAutoscaler": "horizontalpodautoscalers"},
+         "networking.k8s.io/v1": {"NetworkPolicy": "networkpolicies"}, "policy/v1": {"PodDisruptionBudget": "poddisruptionbudgets"}}
+
+
+def discovery():
+    answers = {"/version": {"major": "1", "minor": "31", "gitVersion": "v1.31.0"}, "/api": {"kind": "APIVersions", "versions": ["v1"]},
+                 "/apis": {"kind": "APIGroupList", "apiVersion": "v1", "groups": []}}
+    for group_version, kinds in KINDS.items():
+        group, _, number = group_version.rpartition("/")
+        resources = [{"name": name, "singularName": kind.lower(), "kind": kind, "namespaced": True, "verbs": ["get"]} for kind, name in kinds.items()]
+        answers[f"/{'apis' if group else 'api'}/{group_version}"] = {
+            "kind": "APIResourceList", "apiVersion": "v1", "groupVersion": group_version, "resources": resources}
+        if group:
+            version = {"groupVersion": group_version, "version": number}
+            answers["/apis"]["groups"].append({"name": group, "versions": [version], "preferredVersion": version})
+    return answers
 
 
 class Api(http.server.BaseHTTPRequestHandler):
-    """The five documents of discovery, secrets by name, and the StatefulSet that runs."""
+    """The documents of discovery, secrets by name, and the StatefulSet that runs."""
     secrets = {}
     running = None
 
     def do_GET(self):
         path = self.path.split("?")[0]
         name = path.rsplit("/", 1)[-1]
-        answers = {"/version": {"major": "1", "minor": "31", "gitVersion": "v1.31.0"}, "/api": {"kind": "APIVersions", "versions": ["v1"]},
-                   "/apis": {"kind": "APIGroupList", "apiVersion": "v1", "groups": [
-                       {"name": "apps", "versions": [APPS], "preferredVersion": APPS}]},
-                   "/apis/apps/v1": {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": "apps/v1", "resources": [
-                       {"name": "statefulsets", "singularName": "statefulset", "kind": "StatefulSet", "namespaced": True, "verbs": ["get"]}]},
-                   "/api/v1": {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": "v1",
-                               "resources": [{"name": "secrets", "singularName": "secret", "kind": "Secret", "namespaced": True, "verbs": ["get"]}]}}
+        answers = discovery()
         if path.startswith("/api/v1/namespaces/ai/secrets/") and name in self.secrets:
             answers[path] = self.secrets[name]
         if path == "/apis/apps/v1/namespaces/ai/statefulsets/gw-aurora" and self.running:
