@@ -74,22 +74,27 @@ def api(tmp_path):
     server.server_close()
 
 
-def store(annotations):
+# What Helm writes into the objects that it installs. It refuses to take over an object without it.
+INSTALLED = {"annotations": {"meta.helm.sh/release-name": "gw", "meta.helm.sh/release-namespace": "ai"},
+             "labels": {"app.kubernetes.io/managed-by": "Helm"}}
+
+
+def store(metadata):
     held = {"gw-aurora-secrets": {"master-key": "bQ==", "encryption-key": "ZQ==", "gossip-keys": "Zw=="},
             "gw-aurora-tls": {"tls.crt": "Yw==", "tls.key": "aw==", "ca.crt": "YQ=="}}
-    Api.secrets = {name: {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "annotations": annotations}, "data": data}
+    Api.secrets = {name: {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, **metadata}, "data": data}
                    for name, data in held.items()}
     return held
 
 
 def test_secrets_that_the_hook_created_are_not_rendered(api):
     first = api({})
-    store({"helm.sh/resource-policy": "keep"})
+    store({"annotations": {"helm.sh/resource-policy": "keep"}})
     assert api({}) == first
 
 
 def test_secrets_that_helm_installed_stay_in_the_release_unchanged(api):
-    held = store({"meta.helm.sh/release-name": "gw"})
+    held = store(INSTALLED)
     own = {"existingSecret": "own"}
     for values in ({}, {"auth": own, "encryption": own, "cluster": {"gossip": own}}):
         assert {d["metadata"]["name"]: d["data"] for d in api(values) if d["kind"] == "Secret"} == held
@@ -98,6 +103,6 @@ def test_secrets_that_helm_installed_stay_in_the_release_unchanged(api):
 def test_an_upgrade_keeps_the_number_the_autoscaler_chose(api):
     first = one(api({"autoscaling": {"enabled": True}}), "StatefulSet")
     assert first["spec"]["replicas"] == 3
-    Api.running = {**first, "metadata": {**first["metadata"], "namespace": "ai"}, "spec": {**first["spec"], "replicas": 7}}
+    Api.running = {**first, "metadata": {**first["metadata"], "namespace": "ai", **INSTALLED}, "spec": {**first["spec"], "replicas": 7}}
     assert one(api({"autoscaling": {"enabled": True}}), "StatefulSet")["spec"]["replicas"] == 7
     assert one(api({}), "StatefulSet")["spec"]["replicas"] == 3
