@@ -11,10 +11,11 @@ EXAMPLES = f"{ROOT}/deploy/k8s/examples"
 CI = sorted(f[: -len("-values.yaml")] for f in os.listdir(f"{CHART}/ci")) + sorted(
     f"examples/{f[: -len('.yaml')]}" for f in os.listdir(EXAMPLES) if f.endswith(".yaml"))
 KUBE = "1.37.0"
+HELM_HOME = tempfile.TemporaryDirectory()  # Helm caches there what it has discovered about a cluster.
 
 
 def helm(*args, text=None):
-    env = {"HOME": "/nonexistent", "PATH": os.environ["PATH"], "KUBECONFIG": "/nonexistent"}
+    env = {"HOME": HELM_HOME.name, "PATH": os.environ["PATH"], "KUBECONFIG": "/nonexistent"}
     return subprocess.run([HELM, *args], input=text, capture_output=True, text=True, timeout=120, env=env)
 
 
