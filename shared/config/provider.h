@@ -40,6 +40,7 @@ struct ProviderConfig {
   std::string project;       // for Vertex, too: Google's
   std::vector<std::string> models;
   std::vector<std::string> capability_overrides;  // "NAME=VALUE"
+  std::vector<std::string> forward_headers;       // a final '*' matches any ending
   std::string api_version;  // for Azure only
   std::string region;       // for Bedrock and Vertex only
   std::string token_url;    // "" = the account's own

@@ -117,6 +117,8 @@ struct Provider {
   // "Host: …\r\n" and all other header lines that are the same for each request, without the credential.
   std::string constant_lines;
   std::vector<std::string> fixed_headers;  // the names of those among them that replace a client's
+  // The headers of clients that it gets besides those of the allow list. A final '*' matches any ending.
+  std::vector<std::string> forward_headers;
 
   // Whether it takes a body in this protocol as it is.
   bool Speaks(Dialect protocol) const {

@@ -170,6 +170,7 @@ struct UsageRecord {
   InternedText<TextTable::kSkippedTargets> skipped_targets;  // as in schema::UsageRow
   InternedText<TextTable::kModels> response_model;           // that has priced a deployment (deployments.h)
   InternedText<TextTable::kOperations> operation;            // as in Bill
+  InternedText<TextTable::kHeaderNames> omitted_headers;     // as in schema::UsageRow
   uint32_t queue_ms = 0;  // all of its waits for capacity; a part of latency_us
   uint64_t term = 0;  // the leader's term when the request was admitted; 0 = the cluster has no leader
   int64_t started_unix_us = 0;
