@@ -156,6 +156,7 @@ struct UsageRecord {
   bool superseded : 1 = false;  // it is a billed attempt that another one followed
   bool unknown_operation : 1 = false;
   bool ownerless : 1 = false;  // It is an unknown operation, and whatever it has created has no owner.
+  bool names_person : 1 = false;  // The last segment of user_path is a person, whom metrics must not name.
   uint8_t media : 2 = 0;       // as in schema::UsageRow
   Guarded guarded = Guarded::kNot;
   Limited limited = Limited::kNot;
