@@ -33,6 +33,8 @@ class AccessCalls {
   void Handle(const Caller& c, const v1::WhoAmIRequest& r, Reply<v1::WhoAmIResponse> reply);
   void Handle(const Caller& c, const v1::BlockPersonRequest& r, Reply<v1::BlockPersonResponse> reply);
   void Handle(const Caller& c, const v1::UnblockPersonRequest& r, const Reply<v1::UnblockPersonResponse>& reply);
+  void Handle(const Caller& c, const v1::ListObjectsRequest& r, const Reply<v1::ListObjectsResponse>& reply);
+  void Handle(const Caller& c, const v1::AssignObjectsRequest& r, const Reply<v1::AssignObjectsResponse>& reply);
   void Handle(const Caller& c, const v1::ListAuthKeysRequest& r, Reply<v1::ListAuthKeysResponse> reply);
   void Handle(const Caller& c, const v1::GetAuthKeyRequest& r, Reply<v1::GetAuthKeyResponse> reply);
   void Handle(const Caller& c, const v1::FindAuthKeyRequest& r, Reply<v1::FindAuthKeyResponse> reply);

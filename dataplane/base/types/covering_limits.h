@@ -35,6 +35,10 @@ inline bool SkipsTeam(const SharedLimits& shared, const CountedLimit& fallback, 
 // a default, of which that path has an instance. `final`: no person will be appended to the path.
 template <class Visit>
 void ForEachCovering(const SharedLimits& shared, std::string_view path, bool final, Visit visit) {
+  if (path.empty()) {
+    path = "/";  // A key without a team counts against the limits of all.
+  }
+
   const auto defaults_below = [&shared](std::string_view parent) {
     const auto found = shared.defaults.empty() ? shared.defaults.end() : shared.defaults.find(parent);
     return found == shared.defaults.end() ? std::span<const CountedLimit>() : std::span(*found->second);

@@ -52,6 +52,12 @@ using KeyShard = absl::flat_hash_map<SecretHash, KeySecret, SecretHashHash>;
 
 class FactsIndex;  // dataplane/base/types/facts.h
 
+// A model that a fine-tuning job has made, or that an administrator has assigned to a team.
+struct TunedModel {
+  std::string provider;
+  std::string team;  // a user path; "": the keys without a team
+};
+
 // The parts that change rarely. If any of them changes, the whole Catalog is replaced.
 struct Catalog {
   // first those from the environment, then the stored ones, each by name; models resolve in this order
@@ -76,6 +82,8 @@ struct Catalog {
   std::string placeholder_key;  // guardrails hash values into placeholders with it
   uint64_t guards_number = 0;  // another one for each change of `guards`
   std::vector<Capacity> capacities;  // sorted by name
+  bool has_teams = false;            // some API key has a user path
+  StringMap<std::vector<TunedModel>> tuned_models;  // by their names in lower case; empty without teams
 
   // The index of the capacity with the most specific pattern for this model, or kNoCapacity.
   uint32_t FindCapacity(std::string_view provider, std::string_view model) const;

@@ -23,7 +23,7 @@ void ForEachSessionCap(const model::SharedLimits& shared, std::string_view key_i
   if (const auto spelled = shared.spellings.find(path); spelled != shared.spellings.end()) {
     look_up(spelled->second);
   }
-  for (; !path.empty(); path = model::ParentPath(path)) {
+  for (path = path.empty() ? "/" : path; !path.empty(); path = model::ParentPath(path)) {
     look_up(path);
   }
 }

@@ -128,6 +128,11 @@ class Admission {
   charges::Person PersonOf(const model::UsageRecord& record) const {
     return {person_ == Person::kNamed ? record.user_path.view() : std::string_view(), awaits_person(), &record};
   }
+  // The path of the person who has sent the request with a key of their own or by sign-in. "": there is none, or an
+  // application has named the person.
+  std::string_view PersonalPath(const model::UsageRecord& record) const {
+    return is_personal_ ? record.user_path.view() : std::string_view();
+  }
   // Sets record.session if a header names one.
   void IdentifySession(std::span<const http::Header> headers, model::UsageRecord& record) const;
   // The request has a token that should name a person and does not.
@@ -258,6 +263,7 @@ class Admission {
   uint32_t pinned_ = routing::kNoModel;  // index of a provider in the catalog
   uint16_t person_share_ = 0;            // memory::Owner::person
   Person person_ = Person::kNone;
+  bool is_personal_ = false;  // see PersonalPath
   bool client_credential_ = false;
 };
 
