@@ -95,6 +95,8 @@ struct Request {
   const model::UsageRecord* record = nullptr;  // It names the person and the time. Null: no client has sent this.
 
   const routes::RouteInfo& rules() const { return known_route != nullptr ? *known_route : *route; }
+  // The key's user path, followed by the person if the request has one. "": no client has sent this.
+  std::string_view person_path() const { return record == nullptr ? std::string_view() : record->user_path.view(); }
 };
 
 // One event of a stream.

@@ -22,7 +22,7 @@ struct StepList {
   struct Features {
     const void* rules = nullptr;  // differs between requests that obey different guardrails of one snapshot
     bool usage = true;     // a row in the usage table
-    bool fallback = true;  // other providers may be tried
+    bool fallback = true;  // targets of a later order may be tried
     bool cache = true;     // the answer may come from the response cache, and may be kept there
     bool budget = true;    // the budgets of the key and its user path count; rate limits always do
   };
@@ -40,6 +40,7 @@ class StepSource {
   struct Workflow {
     const void* id = nullptr;  // equal for targets of one request that get the same steps
     bool budget = true;        // Features::budget
+    bool fallback = true;      // Features::fallback
   };
   virtual Workflow WorkflowOf(const Request& /*request*/, const model::Snapshot& /*snapshot*/) const { return {}; }
   // The provider's models with other guardrails than this request's. "" stands for all without a workflow of their own.

@@ -179,7 +179,7 @@ struct UsageBatchEncoder::Writer {
     return !row.requested_model.empty() || !row.error_code.empty() || !row.decided_by.empty() ||
            !row.skipped_targets.empty() || !row.tags.empty() || row.rescue != 0 || !row.response_model.empty() ||
            !row.operation.empty() || !row.client_address.empty() || !row.credential_id.empty() ||
-           row.prompt_cache_savings_nano_usd != 0 || !row.findings.empty() ||
+           row.prompt_cache_savings_nano_usd != 0 || !row.findings.empty() || !row.omitted_headers.empty() ||
            (row.image_input_tokens | row.image_output_tokens | row.web_searches | row.images | row.speech_characters |
             row.audio_seconds | row.partly_priced | row.queue_ms | row.cached_audio_input_tokens | row.media) != 0 ||
            !row.alias.empty() || !row.earlier_attempts.empty() || !row.queue_cause.empty() || !row.session.empty();
@@ -212,7 +212,8 @@ void UsageBatchEncoder::Add(const UsageRow& row) {
                        row.earlier_attempts.size() + row.queue_cause.size() + row.session.size() +
                        row.credential_id.size() + row.findings.size() + row.requested_model.size() +
                        row.error_code.size() + row.decided_by.size() + row.skipped_targets.size() + row.tags.size() +
-                       row.response_model.size() + row.operation.size() + row.client_address.size();
+                       row.response_model.size() + row.operation.size() + row.client_address.size() +
+                       row.omitted_headers.size();
   const size_t most = size_ + 2 + texts + kVarints * kVarintMax + kChecksumBytes;
   if (most > data_.size()) {
     data_.resize(2 * most);

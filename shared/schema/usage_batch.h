@@ -74,6 +74,7 @@ struct UsageRow {
   std::string_view operation;
   std::string_view client_address;
   int64_t media = 0;  // shared/base/request_features.h; only for an alias or several targets. It has no column.
+  std::string_view omitted_headers;  // names, separated by commas; it has no column
 };
 
 // Whether this is the row of a job whose usage could not be read. No price gives it a cost.
@@ -159,6 +160,7 @@ constexpr void ForEachField(Row& row, Visitor& visit) {
     visit.Text(row.operation);
     visit.Text(row.client_address);
     visit.Number(row.media);
+    visit.Text(row.omitted_headers);
   }
 }
 

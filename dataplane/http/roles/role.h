@@ -83,6 +83,9 @@ enum Role : Roles {
   kIdHolder         = 1ULL << 60,  // If it is an object, its `id` is the reference.
   kItemList         = 1ULL << 61,
   kFreeForm         = 1ULL << 62,  // If it is an object, no name below it marks a reference.
+
+  // As a member of a request itself, it identifies the caller or labels the request, and no model reads it.
+  kLabel            = 1ULL << 63,
 };
 // clang-format on
 
