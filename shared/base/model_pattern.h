@@ -2,7 +2,6 @@
 // by prefix. Thread: stateless.
 #pragma once
 
-#include <algorithm>
 #include <string_view>
 
 namespace aurora {
@@ -30,12 +29,6 @@ inline bool ModelMatches(std::string_view pattern, std::string_view provider, st
   }
   pattern.remove_prefix(provider.size() + 1);
   return prefix ? model.starts_with(pattern) : pattern.empty() || model == pattern;
-}
-
-template <class Patterns>
-bool AnyModelMatches(const Patterns& patterns, std::string_view provider, std::string_view model) {
-  return std::any_of(patterns.begin(), patterns.end(),
-                     [&](std::string_view pattern) { return ModelMatches(pattern, provider, model); });
 }
 
 }  // namespace aurora

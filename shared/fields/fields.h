@@ -39,7 +39,19 @@ enum class Format : uint8_t {
   kToolPrefix,
 };
 enum class OnOlderNode : uint8_t { kAccept, kWarn, kReject };
-enum class Loosens : uint8_t { kUndecided, kNever, kIfChanged, kIfHigher, kIfLower, kIfHigherOrZero, kIfAdded };
+enum class Loosens : uint8_t {
+  kUndecided,
+  kNever,
+  kIfChanged,
+  kIfHigher,
+  kIfLower,
+  kIfHigherOrZero,
+  kIfAdded,
+  kIfWider,
+  kIfNarrower,
+  kIfLater,
+  kIfAnyPart,
+};
 enum class Planned : uint8_t { kNotEvaluated, kExact, kEstimated };
 
 struct MessageRule;

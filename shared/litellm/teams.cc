@@ -1,4 +1,4 @@
-// Reads teams. Each becomes a user path with the team's limits and budget. Its models restrict each of its keys.
+// Reads teams. Each becomes a user path with the team's models, limits and budget.
 // A member with rules of their own becomes a path below it.
 // Always: two teams never share a path.
 #include <algorithm>
@@ -120,6 +120,12 @@ void ReadTeam(const Node& entry, Draft& draft) {
   if (draft.earlier != nullptr && !draft.earlier->IsOwnTeam(team->path)) {
     spec["description"] = OriginOfTeam(entry["team_id"].Text().value_or(entry["team_alias"].Text().value_or("")));
   }
+  // A document would replace the rules of a team that the operator has declared here.
+  const bool has_rules =
+      team->models.has_value() && (draft.earlier == nullptr || !draft.earlier->IsOwnTeam(team->path));
+  if (has_rules) {
+    spec["allowed_models"] = *team->models;
+  }
   if (Json metadata = ReadMetadata(entry); !metadata.empty()) {
     spec["metadata"] = std::move(metadata);
   }
@@ -131,7 +137,7 @@ void ReadTeam(const Node& entry, Draft& draft) {
     ReadMembership(membership, *team, draft);
   }
   ReadRoles(entry["members_with_roles"]);
-  if (team->models.has_value() || !team->usable) {
+  if ((team->models.has_value() && !has_rules) || !team->usable) {
     entry[team->usable ? "models" : "team_id"].Say(
         Severity::kProtection, "restricts only the team's keys in this import; give later keys the same rules");
   }

@@ -77,9 +77,9 @@ constexpr auto kHints = std::to_array<Hint>({
      "it belongs to an alias, as in `targets: [{model: NAME, max_tokens: 4096}]`"},
     {"AuthKey Team", "log_prompts logging store_prompts",
      "write `workflows: {\"/#/TEAM\": {features: {audit: true}}}` below `policy`, or `false`"},
-    {"AuthKey", "models allow allow_models", "did you mean allowed_models?"},
-    {"AuthKey", "providers", "did you mean allowed_providers?"},
-    {"AuthKey", "deny blocked_models block_models", "did you mean denied_models?"},
+    {"AuthKey Team", "models allow allow_models", "did you mean allowed_models?"},
+    {"AuthKey Team", "providers", "did you mean allowed_providers?"},
+    {"AuthKey Team", "deny blocked_models block_models", "did you mean denied_models?"},
     {"AuthKey", "key secret token api_key", "did you mean value, as in `value: env:NAME`?"},
     {"AuthKey", "expires expiry expiration valid_until duration ttl", "did you mean expires_at, as in 2027-12-31?"},
     {"AuthKey", "team team_id teams group", "write `team: NAME` in the short form, or `user_path: /NAME`"},
@@ -100,8 +100,6 @@ constexpr auto kHints = std::to_array<Hint>({
     {"Team", kRateWords,
      "a team's limits are in the section `rate_limits`, as in `path:/NAME: {requests_per_minute: 60, "
      "tokens_per_minute: 100000, concurrent_requests: 10}`"},
-    {"Team", "models allowed_models denied_models providers allowed_providers",
-     "give its keys `allowed_models`, `denied_models` or `allowed_providers`"},
     {"Team", "keys members", "give each key in the section `keys` the field `team: NAME`"},
     {"Team AuthKey", "alert alert_at alert_percent alert_threshold soft_limit soft_budget",
      "a budget alerts at 80 %; for another part, write `budgets: {path:/TEAM@month: {limit_usd: 500, alert_percent: "
@@ -145,7 +143,8 @@ constexpr auto kExamples = std::to_array<Hint>({
      "data is hidden by `{type: sensitive_data}`; the options of a type belong in `config`"},
     {"AuthKey Provider", "owner description api_version", "if it is a number, put it in quotes"},
     {"Webhook", "secret", "for Slack, write `format: slack` instead"},
-    {"AuthKey", "allowed_models allowed_providers denied_models tools tags", "a list is written as [FIRST, SECOND]"},
+    {"AuthKey Team", "allowed_models allowed_providers denied_models tools tags",
+     "a list is written as [FIRST, SECOND]"},
     {"Alias", "strategy",
      "a list of models without a strategy is the order of fallback, and `targets: [{model: A}, {model: B}]` shares "
      "requests"},

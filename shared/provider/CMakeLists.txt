@@ -1,1 +1,2 @@
-aurora_module(provider SOURCES capabilities.cc capability_rules.cc model_names.cc types.cc DEPS aurora::base)
+aurora_module(provider SOURCES capabilities.cc capability_rules.cc model_entries.cc model_names.cc types.cc
+              DEPS aurora::base)

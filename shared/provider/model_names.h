@@ -1,5 +1,4 @@
-// The names under which vendors, clouds and gateways sell one model, for deny lists
-// (docs/reference/keys.md#denied-models).
+// The names under which vendors, clouds and gateways sell one model (docs/reference/keys.md#model-names).
 // Thread: stateless. Bounds: linear in the names; nothing is allocated.
 // Always: another variant, size or version of a model is another model.
 #pragma once

@@ -63,9 +63,14 @@ constexpr std::array kPricingColumns = {Column{"SELECTOR", "selector"},
                                         Column{"REASONING", "reasoning_output_per_mtok", true},
                                         Column{"REQUEST", "per_request", true}};
 
-constexpr std::array kTeamColumns = {Column{"PATH", "path"}, Column{"NAME", "display_name"},
-                                     Column{"BUDGET-USD", "budget_usd"}, Column{"PER-PERSON-USD", "person_budget_usd"},
-                                     Column{"DESCRIPTION", "description", true}};
+constexpr std::array kTeamColumns = {Column{"PATH", "path"},
+                                     Column{"NAME", "display_name"},
+                                     Column{"BUDGET-USD", "budget_usd"},
+                                     Column{"PER-PERSON-USD", "person_budget_usd"},
+                                     Column{"DESCRIPTION", "description", true},
+                                     Column{"MODELS", "allowed_models", true},
+                                     Column{"DENIED", "denied_models", true},
+                                     Column{"PROVIDERS", "allowed_providers", true}};
 
 constexpr std::array kBudgetColumns = {Column{"SCOPE", "scope"},
                                        Column{"PERIOD", "period"},
@@ -134,8 +139,10 @@ constexpr std::array kKindCommands = {
                  kWorkflowColumns,
                  {"SCOPE", "/, provider/ or provider/model, optionally followed by #/user/path"}},
     KindCommands{schema::kPricing, "Manage custom prices", kPricingColumns, {"MODEL", "provider/model"}},
-    KindCommands{
-        schema::kTeam, "Manage teams and their budgets", kTeamColumns, {"PATH", "Such as /sales or /sales/emea"}},
+    KindCommands{schema::kTeam,
+                 "Manage teams, their budgets and their model rules",
+                 kTeamColumns,
+                 {"PATH", "Such as /sales or /sales/emea"}},
     KindCommands{schema::kBudget,
                  "Manage budgets of teams and keys",
                  kBudgetColumns,

@@ -1,6 +1,6 @@
 aurora_module(admin_handlers PCH messages
   SOURCES access/forwarded.cc access/handlers_tokens.cc access/key_lookup.cc access/leaf_calls.cc access/team.cc
-       access/key_list.cc access/method_table.cc access/serve.cc access/sign_out.cc access/token_book.cc
+       access/team_edits.cc access/key_list.cc access/method_table.cc access/serve.cc access/sign_out.cc access/token_book.cc
        audit/log.cc audit/pages.cc audit/teach.cc audit/verify.cc
        backup/cluster_nodes.cc backup/in_bucket.cc backup/key_check.cc backup/responder.cc backup/scheduler.cc
        access/personal_keys.cc budgets/credits.cc budgets/forecast.cc budgets/periods.cc budgets/team_budgets.cc
@@ -17,7 +17,7 @@ aurora_module(admin_handlers PCH messages
        handlers_webhooks.cc backup/other_nodes.cc policy/declared_secret.cc policy/unreadable_secrets.cc
        plans/calls.cc plans/entities.cc plans/rehearsal.cc plans/spending.cc plans/node_traffic.cc
        plans/outage_call.cc plans/unmetered.cc
-       policy/ineffective.cc
+       policy/ineffective.cc policy/own_providers.cc
        listing.cc traffic/budgets.cc traffic/health.cc traffic/keys_and_limits.cc traffic/reports.cc
        token.cc traffic/everywhere.cc traffic/findings.cc traffic/limits.cc
        traffic/mcp_tools.cc traffic/person_filter.cc traffic/providers.cc traffic/usage.cc peer_calls.cc

@@ -5,11 +5,12 @@
 #include "controlplane/admin/handlers/backup/scheduler.h"
 #include "controlplane/admin/handlers/changes/repricer.h"
 #include "controlplane/admin/handlers/changes/undo.h"
-#include "controlplane/admin/handlers/policy/placeholder_key.h"
-#include "controlplane/admin/services/services.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/policy/own_providers.h"
+#include "controlplane/admin/handlers/policy/placeholder_key.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
+#include "controlplane/admin/services/services.h"
 #include "controlplane/admin/services/system.h"
 #include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/worker.h"
@@ -280,13 +281,9 @@ void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest&, Reply<v1:
       });
     };
   }
-  std::vector<std::string> environment;
-  for (const config::ProviderConfig& p : deps_.config->providers) {
-    environment.push_back(p.name);
-  }
   ReplyFromStore<v1::GetNodeStatusResponse>(
       *deps_.store, std::move(reply),
-      [base, environment](store::Reader& reader, v1::GetNodeStatusResponse* out) -> absl::Status {
+      [base, &config = *deps_.config](store::Reader& reader, v1::GetNodeStatusResponse* out) -> absl::Status {
         *out = base;
         AURORA_ASSIGN_OR_RETURN(schema::Position head, reader.Head());
         out->set_committed_seq(static_cast<int64_t>(head.seq));
@@ -299,9 +296,12 @@ void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest&, Reply<v1:
         };
         AURORA_ASSIGN_OR_RETURN(int32_t keys, count(schema::kAuthKey));
         AURORA_ASSIGN_OR_RETURN(int32_t providers, count(schema::kProvider));
-        // a stored provider that the environment shadows is in both lists
-        for (const std::string& name : environment) {
-          providers += reader.Get(schema::kProvider, name).ok() ? 0 : 1;
+        for (const config::ProviderConfig& own : config.providers) {
+          if (GetLive(reader, schema::kProvider, own.name).ok()) {
+            out->add_warnings(ReplacementWarning(config, reader, own.name));
+          } else {
+            ++providers;
+          }
         }
         AURORA_ASSIGN_OR_RETURN(int32_t models, count(schema::kModel));
         AURORA_ASSIGN_OR_RETURN(int32_t aliases, count(schema::kAlias));

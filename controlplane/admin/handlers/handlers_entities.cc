@@ -1,6 +1,7 @@
 // The calls that several kinds share: list, get, put, delete. kinds::Kind describes what differs between kinds.
 #include "controlplane/admin/budgets/reconciler.h"
 #include "controlplane/admin/handlers/access/team.h"
+#include "controlplane/admin/handlers/access/team_edits.h"
 #include "controlplane/admin/handlers/budgets/credits.h"
 #include "controlplane/admin/handlers/budgets/periods.h"
 #include "controlplane/admin/handlers/budgets/team_budgets.h"
@@ -50,6 +51,7 @@ MaybeWrite ReplaceEdit(const store::EditContext& ctx, PutState& state, const cry
   Entity old;
   if (ctx.current.resolved) {
     AURORA_ASSIGN_OR_RETURN(old, DecodeEntity(*state.kind, *ctx.current.resolved));
+    team::DropEdits(*old);
   }
   AURORA_RETURN_IF_ERROR(SealSecretTexts(keys, ctx.current.kind + "/" + ctx.current.id, old.get(), state.entity.get()));
   if (state.kind->name == schema::kCredit) {

@@ -4,6 +4,7 @@
 
 #include "controlplane/admin/handlers/catalog_impl.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
+#include "controlplane/admin/handlers/policy/own_providers.h"
 #include "controlplane/admin/handlers/policy/secret_texts.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/secrets.h"
@@ -93,19 +94,10 @@ void EnvironmentToView(const config::Config& config, const config::ProviderConfi
   v->set_source("environment");
 }
 
-const config::ProviderConfig* FromEnvironment(const Deps& deps, std::string_view name) {
-  const auto& all = deps.config->providers;
-  const auto it =
-      std::find_if(all.begin(), all.end(), [&](const auto& p) { return p.name == name; });
-  return it == all.end() ? nullptr : &*it;
-}
-
-absl::Status RefuseEnvironment(const Deps& deps, std::string_view name) {
-  return FromEnvironment(deps, name) == nullptr
-             ? absl::OkStatus()
-             : FailedPrecondition("provider \"" + std::string(name) +
-                                  "\" is configured in this node's environment or file and is "
-                                  "read-only here; change it there, and restart the node");
+absl::Status OwnProviderIsReadOnly(const std::string& name) {
+  return FailedPrecondition("provider \"" + name +
+                            "\" is configured in this node's environment or file and is "
+                            "read-only here; change it there, and restart the node");
 }
 
 // Scheme, host and port to which a provider's requests and credentials are sent.
@@ -253,8 +245,12 @@ void NameStored(const v1::ProviderSpec& old, v1::Provider* in) {
 store::WriteRequest ProviderWrite(const Deps& deps, const Caller& caller, const v1::PutProviderRequest& r) {
   store::Edit edit =
       [in = r.provider(), reseal_only = r.reseal_only(), keep = r.keep_credentials(), now = deps.unix_ms(),
+       &config = *deps.config,
        keys = crypto::SealKeys(deps.config->storage.encryption_key, deps.config->storage.encryption_key_previous)](
           const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+    if (OwnProviderInEffect(config, ctx.reader, in.name()) != nullptr) {
+      return OwnProviderIsReadOnly(in.name());
+    }
     v1::ProviderSpec old;
     if (ctx.current.resolved) {
       AURORA_ASSIGN_OR_RETURN(old, DecodeStored<v1::ProviderSpec>(*ctx.current.resolved));
@@ -292,7 +288,6 @@ absl::StatusOr<Plan> PlanProvider(const DocumentIn& in) {
   AURORA_ASSIGN_OR_RETURN(const std::vector<std::string> given, protojson::FromJsonText(in.spec, &provider));
   request.set_keep_credentials(std::find(given.begin(), given.end(), "credentials") == given.end());
   AURORA_RETURN_IF_ERROR(kinds::TakeName("name", in.name, provider.mutable_name()));
-  AURORA_RETURN_IF_ERROR(RefuseEnvironment(in.deps, provider.name()));
   AURORA_RETURN_IF_ERROR(kinds::Validate(ProviderTraits::ToSpec(provider)));
   return Plan{std::string(schema::kProvider), provider.name(), ProviderWrite(in.deps, in.caller, request), nullptr};
 }
@@ -312,35 +307,36 @@ void PolicyCalls::Handle(const Caller&, const v1::ListProvidersRequest& r, Reply
       [this, page = *page](store::Reader& reader, v1::ListProvidersResponse* out) -> absl::Status {
         if (page.after.empty()) {  // the first page begins with the providers from the environment
           for (const config::ProviderConfig& p : deps_.config->providers) {
-            EnvironmentToView(*deps_.config, p, out->add_providers());
+            if (OwnProviderInEffect(*deps_.config, reader, p.name) != nullptr) {
+              EnvironmentToView(*deps_.config, p, out->add_providers());
+            }
           }
         }
-        return ListInto(
-            reader, schema::kProvider, page, out,
-            [this](const store::Entry& e, v1::ListProvidersResponse* o) -> absl::Status {
-              return FromEnvironment(deps_, e.id) != nullptr  // shadowed by the environment
-                         ? absl::OkStatus()
-                         : EntryToView<ProviderTraits>(e, o->add_providers());
-            });
+        return ListInto(reader, schema::kProvider, page, out,
+                        [this, &reader](const store::Entry& e, v1::ListProvidersResponse* o) -> absl::Status {
+                          return OwnProviderInEffect(*deps_.config, reader, e.id) != nullptr
+                                     ? absl::OkStatus()
+                                     : EntryToView<ProviderTraits>(e, o->add_providers());
+                        });
       });
 }
 
 void PolicyCalls::Handle(const Caller&, const v1::GetProviderRequest& r, Reply<v1::GetProviderResponse> reply) {
-  if (const config::ProviderConfig* p = FromEnvironment(deps_, r.name()); p != nullptr) {
-    v1::GetProviderResponse response;
-    EnvironmentToView(*deps_.config, *p, response.mutable_provider());
-    reply(std::move(response));
-    return;
-  }
-  GetKind<ProviderTraits>(deps_, r.name(), std::move(reply),
-                          [](v1::GetProviderResponse* o) { return o->mutable_provider(); });
+  ReplyFromStore<v1::GetProviderResponse>(
+      *deps_.store, std::move(reply),
+      [this, name = r.name()](store::Reader& reader, v1::GetProviderResponse* out) -> absl::Status {
+        if (const config::ProviderConfig* const own = OwnProviderInEffect(*deps_.config, reader, name)) {
+          EnvironmentToView(*deps_.config, *own, out->mutable_provider());
+          return absl::OkStatus();
+        }
+        AURORA_ASSIGN_OR_RETURN(const store::Entry entry, GetLive(reader, schema::kProvider, name));
+        return EntryToView<ProviderTraits>(entry, out->mutable_provider());
+      });
 }
 
 void PolicyCalls::Handle(const Caller& c, const v1::PutProviderRequest& r, Reply<v1::PutProviderResponse> reply) {
-  absl::Status status = RefuseEnvironment(deps_, r.provider().name());
-  if (status.ok() && !r.reseal_only()) {
-    status = kinds::Validate(ProviderTraits::ToSpec(r.provider()));
-  }
+  const absl::Status status =
+      r.reseal_only() ? absl::OkStatus() : kinds::Validate(ProviderTraits::ToSpec(r.provider()));
   if (!status.ok()) {
     reply(status);
     return;
@@ -354,11 +350,15 @@ void PolicyCalls::Handle(const Caller& c, const v1::PutProviderRequest& r, Reply
 }
 
 void PolicyCalls::Handle(const Caller& c, const v1::DeleteProviderRequest& r, Reply<v1::DeleteProviderResponse> reply) {
-  if (absl::Status status = RefuseEnvironment(deps_, r.name()); !status.ok()) {
-    reply(status);
-    return;
-  }
-  DeleteRow(deps_, c, schema::kProvider, r.name(), r.options(), std::move(reply));
+  store::WriteRequest write = DeleteWrite(c, schema::kProvider, r.name());
+  write.edit = [&config = *deps_.config, remove = std::move(write.edit)](const store::EditContext& ctx) {
+    const bool is_only_own =
+        !ctx.current.resolved && OwnProviderInEffect(config, ctx.reader, ctx.current.id) != nullptr;
+    return is_only_own ? OwnProviderIsReadOnly(ctx.current.id) : remove(ctx);
+  };
+  ReplyToWrite<v1::DeleteProviderResponse>(
+      deps_, c, std::move(write), r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
+      [](const store::WriteResult&, v1::DeleteProviderResponse*) { return absl::OkStatus(); });
 }
 
 }  // namespace aurora::admin

@@ -127,6 +127,14 @@ Suspicion OfLimit(const ChangedRow& row, const FailureCause& cause) {
   return When((falls_back || needs_price || takes_credit) && MayCoverClient(row, cause), kIfAtOnce);
 }
 
+Suspicion OfTeam(const ChangedRow& row, const FailureCause& cause) {
+  const bool may_restrict = row.action() == "changed"
+                                ? ChangesAny(row, {"allowed_providers", "allowed_models", "denied_models"})
+                                : row.tightens();
+  const bool is_denied = IsOneOf(cause.code(), {"model_not_allowed", "provider_not_allowed", "model_not_readable"});
+  return may_restrict && is_denied && IsWithinPath(cause.user_path(), row.id()) ? kIfAtOnce : OfLimit(row, cause);
+}
+
 Suspicion OfWorkflow(const ChangedRow& row, const FailureCause& cause) {
   const size_t mark = row.id().find('#');
   const bool covers = mark == std::string::npos || IsWithinPath(cause.user_path(), row.id().substr(mark + 1));
@@ -162,6 +170,9 @@ Suspicion SuspicionOf(const ChangedRow& row, const FailureCause& cause) {
   }
   if (kind == schema::kWorkflowScope) {
     return OfWorkflow(row, cause);
+  }
+  if (kind == schema::kTeam) {
+    return OfTeam(row, cause);
   }
   if (schema::InfoOfKind(kind).team == schema::TeamAccess::kByScope) {
     return OfLimit(row, cause);

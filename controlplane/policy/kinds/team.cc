@@ -2,6 +2,7 @@
 
 #include "controlplane/policy/kinds/declared.h"
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/loosening.h"
 #include "shared/base/status.h"
 
 namespace aurora::kinds {
@@ -17,6 +18,10 @@ absl::Status TeamRules::Validate(const Spec& spec) {
 absl::Status TeamRules::Complete(std::string_view name, int64_t /*now_s*/, Spec* spec) {
   spec->set_path(AskedUserPath(spec->path()));
   return TakeName("path", AskedUserPath(name), spec->mutable_path());
+}
+
+bool TeamRules::Loosens(const Spec& before, const Spec& after) {
+  return !LoosenedField(before, after).empty();
 }
 
 absl::StatusOr<std::optional<std::string>> ResolvePersonBlock(const replication::Row& row) {

@@ -22,7 +22,7 @@ struct TeamRules {
   static absl::Status Complete(std::string_view name, int64_t now_s, Spec* spec);
   static std::string Id(const Spec& spec) { return spec.path(); }
   static std::string Scope(const Spec& spec) { return "path:" + spec.path(); }
-  static bool Loosens(const Spec& /*before*/, const Spec& /*after*/) { return false; }
+  static bool Loosens(const Spec& before, const Spec& after);
 };
 
 // A lifted block keeps a value, because the dashboard's sessions from before it must stay ended.

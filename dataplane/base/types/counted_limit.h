@@ -33,6 +33,8 @@ struct BudgetTerms {
   std::vector<std::string> models;  // its patterns, sorted
   int64_t credit = 0;               // a part of CountedLimit::max
   int64_t imported = 0;             // what another gateway has spent of it; the ledger does not have this
+  // The stored Models that `models` name only by their upstream or base model, as "provider/model".
+  std::vector<std::string> stored_models = {};
 };
 
 struct CountedLimit {

@@ -69,6 +69,9 @@ struct Catalog {
   StringMap<Alias> aliases;                             // those with exact names; see FindAlias
   std::vector<AliasPattern> alias_patterns;             // sorted by the text before the '*'
   StringMap<Override> overrides;
+  // The selectors of the overrides that may know a model under another name (policy::IndexOverrides).
+  absl::flat_hash_map<uint64_t, std::vector<std::string>> overrides_by_family;
+  StringMap<TeamRules> team_rules;  // by path, only of the teams that have any
   // What only nodes of other regions use: "provider/", the names of its models, aliases. The value says which regions.
   StringMap<std::string> elsewhere;
   Prices prices;  // those that the operator has stored

@@ -130,16 +130,31 @@ struct Provider {
 // The values are the weights in a queue.
 enum class Priority : uint8_t { kLow = 1, kNormal = 4, kHigh = 16 };
 
-struct AuthKey {
+// The providers and models that a key or a team may use.
+struct ModelRules {
+  NameSet allowed_providers;
+  NameSet allowed_models;
+  std::vector<std::string> denied_models;  // sorted; a denial takes precedence over allowed_models
+};
+
+// Which rule has rejected a request, as the end of a sentence about the key.
+struct DenialReasons {
+  std::string provider_not_allowed;
+  std::string model_denied;
+  std::string model_not_allowed;
+};
+
+struct TeamRules : ModelRules {
+  DenialReasons reasons;
+};
+
+struct AuthKey : ModelRules {
   std::string id;
   std::string name;
   std::string user_path;
   std::string person_header;  // in lower case; "": no header names the person of a request
   std::string owner;          // the segment that its requests add to user_path; "": none, or the path ends in it
   uint64_t owner_hash = 0;    // as signin::Session::person; 0: it has no owner, or is shared
-  NameSet allowed_providers;
-  NameSet allowed_models;
-  std::vector<std::string> denied_models;  // sorted; a denial takes precedence over allowed_models
   std::vector<std::string> tools;          // patterns of MCP tools
   RequestTags tags;
   CountedLimits counted;  // of this key alone; budgets are in Snapshot::shared_limits

@@ -5,13 +5,14 @@
 #include <string_view>
 
 #include "dataplane/base/types/covering_limits.h"
-#include "shared/base/model_pattern.h"
+#include "shared/provider/model_entries.h"
 
 namespace aurora::charges {
 
 // True for every limit that is no model budget.
 inline bool CountsModel(const model::CountedLimit& limit, std::string_view provider, std::string_view model) {
-  return limit.model_budget().empty() || AnyModelMatches(limit.terms->models, provider, model);
+  return limit.model_budget().empty() || provider::AnyNamesModel(limit.terms->models, provider, model) ||
+         provider::AnyNamesModel(limit.terms->stored_models, provider, model);
 }
 
 // As model::ForEachCovering, preceded by the budgets of the key.

@@ -95,7 +95,22 @@ void SharedRows::Apply(std::string_view kind, std::string_view id, std::optional
     time_.default_zone = table.empty() ? tz::kUtc : ZoneOfCalendar(table.rbegin()->second);
     ChangeAll();
   }
+  models_changed_ = models_changed_ || kind == schema::kModel;
   stale_ = true;
+}
+
+// A model budget also counts the stored Models that stand for one of its models.
+void SharedRows::ReadStoredModels() {
+  stored_models_.clear();
+  for (const auto& [id, bytes] : rows_[std::string(schema::kModel)]) {
+    if (v1::ModelSpec spec; spec.ParseFromString(bytes)) {
+      stored_models_.push_back({spec.provider(), spec.id(), spec.upstream_id(), spec.base_model()});
+    }
+  }
+  for (const auto& row : rows_[std::string(schema::kModelBudget)]) {
+    changed_.insert(OwnerOf({Kind::kModelBudget, &row}));
+  }
+  models_changed_ = false;
 }
 
 void SharedRows::Link(const OwnedRow& row) {
@@ -150,6 +165,7 @@ void SharedRows::Clear() {
   spelled_.clear();
   skipped_.clear();
   keys_on_path_.clear();
+  stored_models_.clear();
 }
 
 bool SharedRows::SetTime(int64_t unix_s) {
@@ -194,7 +210,7 @@ void SharedRows::AddOwner(const std::string& owner, model::SharedLimits& shared)
         status = AddBudget(row->second, time_, shared);
         break;
       case Kind::kModelBudget:
-        status = AddModelBudget(row->second, time_.default_zone, shared);
+        status = AddModelBudget(row->second, time_.default_zone, stored_models_, shared);
         break;
       case Kind::kSessionCap:
         AddSessionCap(row->second, shared);
@@ -232,6 +248,9 @@ void SharedRows::IndexSpellings(model::SharedLimits& shared) {
 SharedRows::Draft SharedRows::MakeDraft() {
   Draft draft{.limits = std::make_shared<model::SharedLimits>(), .fresh = {}, .gone = {}};
   model::SharedLimits& shared = *draft.limits;
+  if (models_changed_) {
+    ReadStoredModels();
+  }
   for (const auto& [id, bytes] : rows_[std::string(schema::kCredit)]) {
     AddCredit(bytes, time_.unix_s, shared);
   }

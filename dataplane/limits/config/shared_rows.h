@@ -1,6 +1,6 @@
-// SharedRows: the stored budgets, rate limits, credits, session caps and teams, from which it makes SharedLimits.
-// Source: docs/reference/limits.md. Thread: the reader thread. Bounds: a change converts the rows of the owners that it
-// concerns and of those with credits, and copies their shards. An owner is a key id or a user path.
+// SharedRows: the stored budgets, rate limits, credits, session caps, teams and Models, from which it makes
+// SharedLimits. Source: docs/reference/limits.md. Thread: the reader thread. Bounds: a change converts the rows of the
+// owners that it concerns and of those with credits, and copies their shards. An owner is a key id or a user path.
 // Errors: skipped() names a budget that is not enforced.
 // Always: the result depends on the rows, the time and the paths of keys, and not on the order of changes.
 #pragma once
@@ -18,6 +18,7 @@
 #include "absl/status/status.h"
 #include "dataplane/base/types/counted_limit.h"
 #include "dataplane/limits/config/spending.h"
+#include "shared/provider/model_entries.h"
 
 namespace aurora::snapshot {
 
@@ -64,6 +65,7 @@ class SharedRows {
   void Link(const OwnedRow& row);
   void Unlink(const OwnedRow& row);
   void ChangeAll();
+  void ReadStoredModels();
   void ChangeCredited(const model::SharedLimits& shared);
   void AddOwner(const std::string& owner, model::SharedLimits& shared);
   void IndexSpellings(model::SharedLimits& shared);
@@ -74,6 +76,8 @@ class SharedRows {
   StringSet changed_;                                   // the owners whose limits in current_ are outdated
   StringMap<int64_t> keys_on_path_;
   StringMap<std::string> spellings_;  // as in current_, but also for paths with keys
+  std::vector<provider::StoredModel> stored_models_;
+  bool models_changed_ = false;  // since stored_models_ was read
   BudgetTime time_;
   std::map<std::pair<Kind, std::string>, absl::Status> skipped_;
   std::shared_ptr<model::SharedLimits> current_;

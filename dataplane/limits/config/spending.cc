@@ -151,7 +151,8 @@ absl::Status AddBudget(const std::string& bytes, BudgetTime& time, model::Shared
 }
 
 // Other patterns need another counter. So does a budget that is created again, because repricing skips a deleted one.
-absl::Status AddModelBudget(const std::string& bytes, tz::Zone default_zone, model::SharedLimits& shared) {
+absl::Status AddModelBudget(const std::string& bytes, tz::Zone default_zone,
+                            std::span<const provider::StoredModel> stored, model::SharedLimits& shared) {
   v1::ModelBudgetSpec spec;
   if (!ParseEnabled(bytes, spec)) {
     return absl::OkStatus();
@@ -159,6 +160,7 @@ absl::Status AddModelBudget(const std::string& bytes, tz::Zone default_zone, mod
   AURORA_ASSIGN_OR_RETURN(const model::LimitWindow window, WindowOfBudget(spec));
   model::BudgetTerms terms{spec.name(), {spec.models().begin(), spec.models().end()}};
   std::sort(terms.models.begin(), terms.models.end());
+  terms.stored_models = provider::EntriesOfStoredModels(terms.models, stored);
   std::string counter = spec.scope() + "\n" + spec.name() + "\n" + std::to_string(spec.created_at().seconds()) + "." +
                         std::to_string(spec.created_at().nanos());
   for (const std::string& pattern : terms.models) {

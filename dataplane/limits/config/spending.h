@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "dataplane/base/types/counted_limit.h"
+#include "shared/provider/model_entries.h"
 #include "shared/time_zone/time_zone.h"
 
 namespace aurora::v1 {
@@ -31,7 +33,8 @@ std::string LowerCasePath(const std::string& path);
 model::CountedLimits LimitsOfKey(std::string_view key_id, const v1::RateLimits& limits);
 tz::Zone ZoneOfCalendar(const std::string& bytes);
 absl::Status AddBudget(const std::string& bytes, BudgetTime& time, model::SharedLimits& shared);
-absl::Status AddModelBudget(const std::string& bytes, tz::Zone default_zone, model::SharedLimits& shared);
+absl::Status AddModelBudget(const std::string& bytes, tz::Zone default_zone,
+                            std::span<const provider::StoredModel> stored, model::SharedLimits& shared);
 void AddRateLimit(const std::string& bytes, model::SharedLimits& shared);
 void AddSessionCap(const std::string& bytes, model::SharedLimits& shared);
 // Only if it applies at that time.

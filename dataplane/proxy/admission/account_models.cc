@@ -176,7 +176,8 @@ Rejected Admission::ChooseAccount(const AccountCall& call, std::span<const std::
 void Admission::PreferType(model::ProviderType type) {
   for (uint32_t i = 0; i < catalog().providers.size() && pinned_ == routing::kNoModel; ++i) {
     const model::Provider& provider = catalog().providers[i];
-    if (provider.type == type && !provider.client_credential && policy::ProviderAllowed(key(), provider.name)) {
+    if (provider.type == type && !provider.client_credential &&
+        policy::ProviderAllowed(key(), catalog(), provider.name)) {
       pinned_ = i;
     }
   }

@@ -262,14 +262,14 @@ Rejected Admission::Foresee(Reservation& reservation, model::UsageRecord& record
 // Whether the key may use a model that is known to cost nothing.
 bool Admission::HasFreeModel() const {
   const auto own_machine = [this](const model::Provider& provider) {
-    return model::IsOwnMachine(provider.type) && policy::ProviderAllowed(key(), provider.name);
+    return model::IsOwnMachine(provider.type) && policy::ProviderAllowed(key(), catalog(), provider.name);
   };
   const auto free = [this](const model::Model& listed) {
     const model::Provider& provider = catalog().providers[listed.provider_index];
     const model::Price* price =
         model::PriceOf(catalog(), listed.facts.get(), provider.name, listed.id, environment_.unix_us / 1'000'000);
     return model::TypicalCost(price, provider.type) == 0 && !provider.client_credential &&
-           policy::ProviderAllowed(key(), provider.name);
+           policy::ProviderAllowed(key(), catalog(), provider.name);
   };
   return std::any_of(catalog().providers.begin(), catalog().providers.end(), own_machine) ||
          std::any_of(catalog().models.begin(), catalog().models.end(), free);
@@ -351,14 +351,15 @@ Rejected Admission::ReadLimits(Reservation& reservation, const model::UsageRecor
 // through an alias, the request ends only when the model is denied.
 bool Admission::StillAllowed(const model::AuthKey& latest_key, const model::Catalog& latest,
                              const policy::Target& target) const {
-  if (!policy::ProviderAllowed(latest_key, target.provider) || policy::ModelDenied(latest_key, latest, target)) {
+  if (!policy::ProviderAllowed(latest_key, latest, target.provider) ||
+      policy::ModelDenied(latest_key, latest, target)) {
     return false;
   }
   if (target.model.empty()) {
     return true;
   }
-  const bool by_alias = !policy::ModelAllowed(key(), target);
-  return (by_alias || policy::ModelAllowed(latest_key, target)) &&
+  const bool by_alias = !policy::ModelAllowed(key(), catalog(), target);
+  return (by_alias || policy::ModelAllowed(latest_key, latest, target)) &&
          policy::OverridesAllow(latest, latest_key.user_path, target);
 }
 

@@ -22,7 +22,8 @@ constexpr std::string_view kTooManyModels = "This API key has model rules, so a 
 
 // Whether neither the key nor an override closes the whole provider to the key.
 bool ProviderOpen(const model::AuthKey& key, const model::Catalog& catalog, std::string_view provider) {
-  return policy::ProviderAllowed(key, provider) && policy::OverridesAllow(catalog, key.user_path, {provider, "", ""});
+  return policy::ProviderAllowed(key, catalog, provider) &&
+         policy::OverridesAllow(catalog, key.user_path, {provider, "", ""});
 }
 
 // An override that closes a provider is a model rule too, because another one may open some of its models.
@@ -252,13 +253,14 @@ Rejected Admission::FindProviders(model::Dialect dialect, bool several, routing:
 Rejected Admission::CheckProvider(const model::Provider& provider, model::UsageRecord& record) const {
   record.provider = provider.name;
   record.provider_slot = provider.slot;
-  if (policy::ProviderAllowed(key(), provider.name)) {
+  if (policy::ProviderAllowed(key(), catalog(), provider.name)) {
     return provider.client_credential && !client_credential_ ? ClientCredentialRequired(provider, *environment_.arena)
                                                              : Rejected();
   }
   return Forbidden("provider_not_allowed",
                    environment_.arena->Join({"This API key may not use the provider '", provider.name,
-                                             "': it is not in allowed_providers."}));
+                                             "': it is not in allowed_providers",
+                                             catalog().team_rules.empty() ? "." : " of the key or of its team."}));
 }
 
 std::string_view Admission::ListedName(const model::Provider& provider, std::string_view model) const {
@@ -306,8 +308,9 @@ Rejected Admission::CheckModels(const routing::Route& route, const NamedModels& 
 }
 
 Rejected Admission::CheckOtherModels(const routing::Route& route, const JsonBody& body, std::string_view asked) const {
-  if ((!key().allowed_models && key().denied_models.empty() && catalog().overrides.empty()) ||
-      !HasModelRules(key(), catalog(), route)) [[likely]] {
+  const bool has_own_lists = key().allowed_models || !key().denied_models.empty();
+  const bool may_have_rules = has_own_lists || !catalog().overrides.empty() || !catalog().team_rules.empty();
+  if (!may_have_rules || !HasModelRules(key(), catalog(), route)) [[likely]] {
     return std::nullopt;
   }
   const OtherModels others = FindOtherModels(body);
@@ -333,7 +336,7 @@ Rejected Admission::CheckOtherModels(const routing::Route& route, const JsonBody
       }
     }
   }
-  if (others.possible_names.size() > OtherModels::kNamesMax && !key().denied_models.empty()) {
+  if (others.possible_names.size() > OtherModels::kNamesMax && policy::DeniesModels(key(), catalog())) {
     return Forbidden("model_not_readable", kTooManyModels);
   }
   return std::nullopt;

@@ -7,9 +7,11 @@
 namespace aurora::forward {
 
 void Forward::SetDetour(detours::Ticket ticket, bool from_peer) {
-  const model::KeySecret* const secret = deps_.context.snapshot->FindKey(sha256_);
+  const model::Snapshot& snapshot = *deps_.context.snapshot;
+  const model::KeySecret* const secret = snapshot.FindKey(sha256_);
   const bool is_allowed =
-      ticket.for_service || (secret != nullptr && policy::ProviderAllowed(*secret->key, ticket.provider));
+      ticket.for_service ||
+      (secret != nullptr && policy::ProviderAllowed(*secret->key, *snapshot.catalog, ticket.provider));
   const bool calls_server = !ticket.lists_models && ticket.provider != detours::kCurrentPolicy;
   if (calls_server && !is_allowed) {
     ticket.provider.clear();  // No node would call it for this key, so the request stays and moves no lease.

@@ -90,7 +90,7 @@ std::string NameForCloudClient(const model::Catalog& catalog, const model::AuthK
     return names.front();
   }
   for (const model::Provider& provider : catalog.providers) {
-    if (provider.type == cloud && provider.models.empty() && policy::ProviderAllowed(key, provider.name)) {
+    if (provider.type == cloud && provider.models.empty() && policy::ProviderAllowed(key, catalog, provider.name)) {
       return provider.name + "/" + std::string(name);
     }
   }

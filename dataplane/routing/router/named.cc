@@ -80,8 +80,8 @@ std::string_view WhyForbidden(const model::Catalog& catalog, const model::AuthKe
 std::string_view DenyingOverride(const model::Catalog& catalog, const model::AuthKey& key, std::string_view asked,
                                  const model::Alias* alias) {
   const std::optional<policy::Target> target = FirstForbidden(catalog, key, asked, alias);
-  if (!target.has_value() || !policy::ProviderAllowed(key, target->provider) ||
-      policy::ModelDenied(key, catalog, *target) || !policy::ModelAllowed(key, *target)) {
+  if (!target.has_value() || !policy::ProviderAllowed(key, catalog, target->provider) ||
+      policy::ModelDenied(key, catalog, *target) || !policy::ModelAllowed(key, catalog, *target)) {
     return "";
   }
   return policy::DenyingOverride(catalog, key.user_path, *target);

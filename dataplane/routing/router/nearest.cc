@@ -153,7 +153,7 @@ size_t NearestNames(const model::Catalog& catalog, const model::AuthKey& key, st
     if (++scanned > kNearestScanMax) {
       break;
     }
-    if (policy::ModelAllowed(key, {"", name, ""})) {
+    if (policy::ModelAllowed(key, catalog, {"", name, ""})) {
       offer(name);
     }
   }

@@ -6,4 +6,4 @@ aurora_module(snapshot_builder
        aurora::crypto aurora::guardrails_engine aurora::guardrails_config aurora::routing_mcp aurora::objects_registry
        aurora::guardrails_remote_cache
   PRIVATE_DEPS aurora::people aurora::catalog aurora::schema aurora::sqlite aurora::proto aurora::http aurora::uv
-       aurora::fields aurora::openid aurora::json aurora::objects_rows Threads::Threads)
+       aurora::fields aurora::openid aurora::json aurora::objects_rows aurora::routing_auth Threads::Threads)

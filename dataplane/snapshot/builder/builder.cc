@@ -4,6 +4,7 @@
 
 #include "dataplane/base/types/aliases.h"
 #include "dataplane/guardrails/config/convert.h"
+#include "dataplane/routing/auth/access.h"
 #include "dataplane/snapshot/builder/kind_parts.h"
 #include "dataplane/snapshot/builder/placeholder_key.h"
 #include "dataplane/snapshot/builder/placeholders.h"
@@ -57,18 +58,27 @@ void Builder::Apply(std::string_view kind, std::string_view id,
       return;
     case Part::kGuards:
       guards_stale_ = true;
-      [[fallthrough]];
+      KeepRow(row->kind, id, resolved);
+      return;
+    case Part::kCatalogAndLimits:
+      limits_.ApplyShared(kind, id, resolved);
+      KeepRow(row->kind, id, resolved);
+      return;
     case Part::kCatalog:
-      if (resolved) {
-        rows_[row->kind].insert_or_assign(std::string(id), fields::FromStoredForm(kind, *resolved));
-      } else {
-        rows_[row->kind].erase(std::string(id));
-      }
-      catalog_stale_ = true;
+      KeepRow(row->kind, id, resolved);
       return;
     case Part::kNone:
       return;
   }
+}
+
+void Builder::KeepRow(std::string_view kind, std::string_view id, std::optional<std::string_view> resolved) {
+  if (resolved) {
+    rows_[kind].insert_or_assign(std::string(id), fields::FromStoredForm(kind, *resolved));
+  } else {
+    rows_[kind].erase(std::string(id));
+  }
+  catalog_stale_ = true;
 }
 
 model::KeyShard& Builder::MutableShard(uint8_t index) {
@@ -211,13 +221,7 @@ std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
   AddPlaceholders(*catalog, slots_.models);
   AddMcpServers(*catalog);
   catalog->session_keys = session_keys_;
-  for (const auto& [id, bytes] : rows_[schema::kModelOverride]) {
-    if (auto o = ConvertOverride(bytes); o.ok()) {
-      catalog->overrides.emplace(id, *std::move(o));
-    } else {
-      problems_["override " + id] = Std(o.status().message());
-    }
-  }
+  AddModelRules(*catalog);
   AddPrices(*catalog);
   if (guards_stale_) {
     BuildGuards();
@@ -228,6 +232,25 @@ std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
   catalog->guards = guards_;
   catalog->guards_number = guards_number_;
   return catalog;
+}
+
+void Builder::AddModelRules(model::Catalog& catalog) {
+  for (const auto& [id, bytes] : rows_[schema::kModelOverride]) {
+    if (auto o = ConvertOverride(bytes); o.ok()) {
+      catalog.overrides.emplace(id, *std::move(o));
+    } else {
+      problems_["override " + id] = Std(o.status().message());
+    }
+  }
+  policy::IndexOverrides(catalog);
+
+  for (const auto& [path, bytes] : rows_[schema::kTeam]) {
+    if (auto rules = ConvertTeamRules(bytes); rules.ok()) {
+      catalog.team_rules.emplace(path, *std::move(rules));
+    } else if (!absl::IsNotFound(rules.status())) {
+      problems_["team " + path] = Std(rules.status().message());
+    }
+  }
 }
 
 void Builder::UseTokens(model::Provider& provider) const {
@@ -368,6 +391,11 @@ void Builder::AddProviders(model::Catalog& catalog) {
   };
   StringSet shadowed;
   for (const config::ProviderConfig& config : environment_) {
+    // An administrator's decision to stop a provider holds on every node, whatever its variables are.
+    const auto stored = rows_[schema::kProvider].find(config.name);
+    if (stored != rows_[schema::kProvider].end() && IsDisabledProvider(stored->second)) {
+      continue;
+    }
     shadowed.insert(config.name);
     add(config.name, ConvertProvider(config, slots_));
   }

@@ -86,6 +86,8 @@ class Builder {
 
  private:
   void ApplyKey(std::string_view id, std::optional<std::string_view> resolved);
+  // `kind` must be one of the constants of shared/schema/kinds.h.
+  void KeepRow(std::string_view kind, std::string_view id, std::optional<std::string_view> resolved);
   model::KeyShard& MutableShard(uint8_t index);
   std::shared_ptr<const model::Catalog> BuildCatalog();
   void AddProviders(model::Catalog& catalog);
@@ -94,6 +96,7 @@ class Builder {
   void AddCapacities(model::Catalog& catalog);
   void AddAliases(model::Catalog& catalog);
   void AddModels(model::Catalog& catalog);
+  void AddModelRules(model::Catalog& catalog);
   void AddPrices(model::Catalog& catalog);
   void BuildGuards();
   void AddFacts(model::Catalog& catalog, model::Model& m);

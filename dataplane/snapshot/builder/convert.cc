@@ -48,6 +48,14 @@ model::NameSet Names(bool present, const aurora::v1::StringList& list) {
   return names;
 }
 
+template <class Spec>
+void ReadModelRules(const Spec& spec, model::ModelRules& rules) {
+  rules.allowed_providers = Names(spec.has_allowed_providers(), spec.allowed_providers());
+  rules.allowed_models = Names(spec.has_allowed_models(), spec.allowed_models());
+  rules.denied_models.assign(spec.denied_models().begin(), spec.denied_models().end());
+  std::ranges::sort(rules.denied_models);
+}
+
 std::string CredentialLines(model::ProviderType type, std::string_view secret) {
   return secret.empty() ? "" : std::string(provider::InfoOf(type).key_header) + std::string(secret) + "\r\n";
 }
@@ -255,10 +263,7 @@ absl::StatusOr<KeyAndSecrets> ConvertAuthKey(std::string_view id, std::string_vi
   key->id = id;
   key->name = spec.name();
   key->user_path = spec.user_path();
-  key->allowed_providers = Names(spec.has_allowed_providers(), spec.allowed_providers());
-  key->allowed_models = Names(spec.has_allowed_models(), spec.allowed_models());
-  key->denied_models.assign(spec.denied_models().begin(), spec.denied_models().end());
-  std::sort(key->denied_models.begin(), key->denied_models.end());
+  ReadModelRules(spec, *key);
   key->tools.assign(spec.tools().begin(), spec.tools().end());
   key->tags = model::RequestTags(absl::StrJoin(spec.tags(), ","));
   key->counted = LimitsOfKey(id, spec.rate_limits());
@@ -462,6 +467,26 @@ absl::StatusOr<model::Capacity> ConvertCapacity(std::string_view spec) {
   out.output_weight = proto.has_output_weight() ? proto.output_weight() : out.output_weight;
   out.utilization = proto.has_utilization() ? proto.utilization() : out.utilization;
   return out;
+}
+
+absl::StatusOr<model::TeamRules> ConvertTeamRules(std::string_view spec) {
+  AURORA_ASSIGN_OR_RETURN(auto proto, Parse<aurora::v1::TeamSpec>(spec, "Team"));
+  if (!proto.has_allowed_providers() && !proto.has_allowed_models() && proto.denied_models().empty()) {
+    return NotFound("the team has no model rules");
+  }
+
+  model::TeamRules rules;
+  ReadModelRules(proto, rules);
+  const std::string of_team = " of its team " + proto.path();
+  rules.reasons = {.provider_not_allowed = "the provider is not in the allowed_providers" + of_team,
+                   .model_denied = "the model is in the denied_models" + of_team,
+                   .model_not_allowed = "the model is not in the allowed_models" + of_team};
+  return rules;
+}
+
+bool IsDisabledProvider(std::string_view spec) {
+  const auto proto = Parse<aurora::v1::ProviderSpec>(spec, "Provider");
+  return proto.ok() && !proto->enabled();
 }
 
 absl::StatusOr<model::Override> ConvertOverride(std::string_view spec) {

@@ -50,6 +50,9 @@ absl::StatusOr<RegisteredModel> ConvertModel(std::string_view spec);
 void UseToken(std::string_view token, const model::Provider& provider, model::Credential& credential);
 // Leaves out the targets that only nodes of other regions use, and names those regions in `elsewhere`.
 absl::StatusOr<model::Alias> ConvertAlias(std::string_view spec, std::string_view region, std::string* elsewhere);
+// NotFound: the team has no model rules.
+absl::StatusOr<model::TeamRules> ConvertTeamRules(std::string_view spec);
+bool IsDisabledProvider(std::string_view spec);
 absl::StatusOr<model::Override> ConvertOverride(std::string_view spec);
 // A disabled one gives NotFound.
 absl::StatusOr<model::Capacity> ConvertCapacity(std::string_view spec);

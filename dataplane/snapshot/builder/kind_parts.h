@@ -19,7 +19,8 @@ enum class Part : uint8_t {
   kBlocks,
   kCatalog,  // the row is kept in rows_, where BuildCatalog reads it
   kGuards,   // the same, and the guardrails are compiled again
-  kNone,     // only the control plane uses the kind
+  kCatalogAndLimits,
+  kNone,  // only the control plane uses the kind
 };
 
 struct KindPart {
@@ -28,20 +29,20 @@ struct KindPart {
 };
 
 inline constexpr std::array kKindParts = {
-    KindPart{schema::kAuthKey, Part::kKeys},          KindPart{schema::kProvider, Part::kCatalog},
-    KindPart{schema::kModel, Part::kCatalog},         KindPart{schema::kAlias, Part::kCatalog},
-    KindPart{schema::kModelOverride, Part::kCatalog}, KindPart{schema::kGuardrail, Part::kGuards},
-    KindPart{schema::kWorkflow, Part::kGuards},       KindPart{schema::kWorkflowScope, Part::kGuards},
-    KindPart{schema::kPricing, Part::kCatalog},       KindPart{schema::kBudget, Part::kLimits},
-    KindPart{schema::kModelBudget, Part::kLimits},    KindPart{schema::kCredit, Part::kLimits},
-    KindPart{schema::kSessionCap, Part::kLimits},     KindPart{schema::kCatalog, Part::kModelFacts},
-    KindPart{schema::kRateLimit, Part::kLimits},      KindPart{schema::kApplySet, Part::kNone},
-    KindPart{schema::kTeam, Part::kLimits},           KindPart{schema::kPersonBlock, Part::kBlocks},
-    KindPart{schema::kMcpServer, Part::kCatalog},     KindPart{schema::kWebhook, Part::kCatalog},
-    KindPart{schema::kCapacity, Part::kCatalog},      KindPart{schema::kAdminToken, Part::kNone},
-    KindPart{schema::kStoredObject, Part::kObjects},  KindPart{schema::kObjectKey, Part::kObjectKeys},
-    KindPart{schema::kPersonalKeys, Part::kNone},     KindPart{schema::kSignOut, Part::kSignOuts},
-    KindPart{schema::kPlaceholderKey, Part::kGuards}, KindPart{schema::kCalendar, Part::kLimits},
+    KindPart{schema::kAuthKey, Part::kKeys},           KindPart{schema::kProvider, Part::kCatalog},
+    KindPart{schema::kModel, Part::kCatalogAndLimits}, KindPart{schema::kAlias, Part::kCatalog},
+    KindPart{schema::kModelOverride, Part::kCatalog},  KindPart{schema::kGuardrail, Part::kGuards},
+    KindPart{schema::kWorkflow, Part::kGuards},        KindPart{schema::kWorkflowScope, Part::kGuards},
+    KindPart{schema::kPricing, Part::kCatalog},        KindPart{schema::kBudget, Part::kLimits},
+    KindPart{schema::kModelBudget, Part::kLimits},     KindPart{schema::kCredit, Part::kLimits},
+    KindPart{schema::kSessionCap, Part::kLimits},      KindPart{schema::kCatalog, Part::kModelFacts},
+    KindPart{schema::kRateLimit, Part::kLimits},       KindPart{schema::kApplySet, Part::kNone},
+    KindPart{schema::kTeam, Part::kCatalogAndLimits},  KindPart{schema::kPersonBlock, Part::kBlocks},
+    KindPart{schema::kMcpServer, Part::kCatalog},      KindPart{schema::kWebhook, Part::kCatalog},
+    KindPart{schema::kCapacity, Part::kCatalog},       KindPart{schema::kAdminToken, Part::kNone},
+    KindPart{schema::kStoredObject, Part::kObjects},   KindPart{schema::kObjectKey, Part::kObjectKeys},
+    KindPart{schema::kPersonalKeys, Part::kNone},      KindPart{schema::kSignOut, Part::kSignOuts},
+    KindPart{schema::kPlaceholderKey, Part::kGuards},  KindPart{schema::kCalendar, Part::kLimits},
     KindPart{schema::kAppliedFile, Part::kNone},
 };
 static_assert(schema::HasRowPerKind(kKindParts, &KindPart::kind, schema::AnyKind),

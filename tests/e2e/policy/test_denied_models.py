@@ -1,6 +1,6 @@
 """A denied model is denied under all of its names, wherever a request names it.
 
-Source: docs/reference/keys.md#denied-models.
+Source: docs/reference/keys.md#model-names.
 """
 
 import itertools

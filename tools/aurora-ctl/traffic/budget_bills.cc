@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "shared/base/lower_case.h"
-#include "shared/base/model_pattern.h"
 #include "shared/time_zone/time_zone.h"
 
 namespace aurora::ctl {
@@ -48,11 +47,37 @@ std::optional<int64_t> BudgetBills::Of(const v1::LimitState& budget) {
     const size_t name = owner.rfind('/') + 1;
     owner = owner.substr(0, name) + Utf8ToLower(owner.substr(name));
   }
+
+  std::vector<std::string> models(budget.models().begin(), budget.models().end());
+  if (by_model) {
+    models.append_range(provider::EntriesOfStoredModels(models, StoredModels()));
+  }
   int64_t nano_usd = 0;
   for (const auto& [model, cost] : (*costs)[owner]) {
-    nano_usd += !by_model || AnyModelMatches(budget.models(), model.first, model.second) ? cost : 0;
+    nano_usd += !by_model || provider::AnyNamesModel(models, model.first, model.second) ? cost : 0;
   }
   return (nano_usd + 999) / 1000;
+}
+
+const std::vector<provider::StoredModel>& BudgetBills::StoredModels() {
+  if (stored_models_.has_value()) {
+    return *stored_models_;
+  }
+  std::vector<provider::StoredModel>& models = stored_models_.emplace();
+  v1::ListModelsRequest request;
+  request.set_page_size(1000);
+  do {
+    v1::ListModelsResponse page;
+    if (const grpc::Status status = session_.Call(request, &page); !status.ok()) {
+      session_.err << "aurora-ctl: the usage of stored models is not shown: " << status.error_message() << "\n";
+      break;
+    }
+    for (const v1::Model& model : page.models()) {
+      models.push_back({model.provider(), model.id(), model.upstream_id(), model.base_model()});
+    }
+    request.set_page_token(page.next_page_token());
+  } while (!request.page_token().empty());
+  return models;
 }
 
 std::optional<BudgetBills::Costs> BudgetBills::Read(const v1::LimitState& budget, bool by_key, bool by_model) {

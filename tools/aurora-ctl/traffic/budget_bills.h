@@ -10,8 +10,10 @@
 #include <string>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "aurora/v1/admin.pb.h"
+#include "shared/provider/model_entries.h"
 #include "tools/aurora-ctl/session.h"
 
 namespace aurora::ctl {
@@ -30,11 +32,13 @@ class BudgetBills {
   using Costs = std::map<std::string, std::map<std::pair<std::string, std::string>, int64_t>>;
 
   std::optional<Costs> Read(const v1::LimitState& budget, bool by_key, bool by_model);
+  const std::vector<provider::StoredModel>& StoredModels();
 
   Session& session_;
   const int64_t now_s_;
   std::map<std::tuple<std::string, std::string, bool, bool>, std::optional<Costs>> reports_;
   std::set<std::string> absent_;
+  std::optional<std::vector<provider::StoredModel>> stored_models_;  // read when first needed
 };
 
 }  // namespace aurora::ctl

@@ -11,10 +11,12 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "aurora/v1/policy.pb.h"
+#include "controlplane/admin/handlers/access/team_edits.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/loosening.h"
 #include "controlplane/policy/kinds/resolve.h"
+#include "controlplane/policy/kinds/spending.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "controlplane/policy/rbac/team_paths.h"
 #include "shared/people/owner.h"
@@ -154,17 +156,6 @@ absl::Status CheckCurrent(const Caller& caller, const store::EditContext& ctx) {
                                       : Outside(caller, "scope", now.id);
 }
 
-// The administration of a provider's account reaches beyond the team, and so do tools and a higher priority.
-absl::Status CheckGrantedRights(const store::Entry& before, const std::string& written) {
-  AURORA_ASSIGN_OR_RETURN(const auto spec, DecodeStored<v1::AuthKeySpec>(written));
-  AURORA_ASSIGN_OR_RETURN(const auto old, DecodeStored<v1::AuthKeyResolved>(before.resolved.value_or("")));
-  const std::string field = kinds::LoosenedField(old.spec(), spec);
-  return field.empty() ? absl::OkStatus()
-                       : PermissionDenied(field +
-                                          ": the role team cannot grant a key more than it has, or a new key more "
-                                          "than the default; ask an administrator");
-}
-
 // Another owner would take the key out of a block that the team may not lift.
 absl::Status CheckBlockedOwner(const store::EditContext& ctx, const std::string& written) {
   AURORA_ASSIGN_OR_RETURN(const auto spec, DecodeStored<v1::AuthKeySpec>(written));
@@ -184,7 +175,6 @@ absl::Status CheckBlockedOwner(const store::EditContext& ctx, const std::string&
 absl::Status CheckWritten(const Caller& caller, const store::EditContext& ctx, const std::string& written) {
   const store::Entry& now = ctx.current;
   if (now.kind == schema::kAuthKey) {
-    AURORA_RETURN_IF_ERROR(CheckGrantedRights(now, written));
     AURORA_RETURN_IF_ERROR(CheckBlockedOwner(ctx, written));
   }
   const std::optional<std::string> path = PathOf(ctx.reader, now.kind, written, true);
@@ -193,6 +183,43 @@ absl::Status CheckWritten(const Caller& caller, const store::EditContext& ctx, c
                                         : Outside(caller, "scope", now.id);
   }
   return absl::OkStatus();
+}
+
+// A credit raises a budget, so it needs the same permission.
+absl::Status CheckCreditOfKey(std::string_view team, const store::EditContext& ctx, const std::string& written) {
+  AURORA_ASSIGN_OR_RETURN(const auto credit, DecodeStored<v1::CreditSpec>(written));
+  const bool raises = !ctx.current.resolved.has_value() || LooserThan(ctx.current, written).has_value();
+  const bool of_models = !credit.model_budget().empty();
+  const std::string name = of_models ? credit.model_budget() : kinds::NameOfPeriod(credit.period());
+  const auto budget = ctx.reader.Get(of_models ? schema::kModelBudget : schema::kBudget, credit.scope() + "@" + name);
+  if (raises && budget.ok() && IsLimitOfOthers(team, *budget)) {
+    return PermissionDenied("amount_usd: a team cannot raise the budget " + budget->id +
+                            ", which another administrator has set; ask an administrator");
+  }
+  return absl::OkStatus();
+}
+
+// For keys, their limits and the model rules of teams. The limits of the paths below a team are all its own.
+absl::Status CheckRestrictions(const Caller& caller, const store::EditContext& ctx, replication::Write& write) {
+  const store::Entry& now = ctx.current;
+  const bool is_limit_of_key = now.kind != schema::kAuthKey && now.id.starts_with(kKeyScope);
+  if (now.kind != schema::kAuthKey && now.kind != schema::kTeam && !is_limit_of_key) {
+    return absl::OkStatus();
+  }
+
+  const std::optional<std::string> path = now.resolved.has_value()
+                                              ? team::PathOf(ctx.reader, now)
+                                              : PathOf(ctx.reader, now.kind, write.spec.value_or(""), /*written=*/true);
+  const std::vector<std::string> teams = access::TeamPaths(caller.user_path);
+  const auto team = std::ranges::find_if(
+      teams, [&path](const std::string& one) { return path.has_value() && access::Covers(one, *path); });
+  if (team == teams.end()) {
+    return absl::OkStatus();  // There is no such row, and the write creates none.
+  }
+  if (now.kind == schema::kCredit) {
+    return write.deleted || !write.spec.has_value() ? absl::OkStatus() : CheckCreditOfKey(*team, ctx, *write.spec);
+  }
+  return CheckAndRecordEdit(*team, ctx, write);
 }
 
 store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
@@ -208,6 +235,7 @@ store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
     if (write->spec.has_value() && !write->deleted) {
       AURORA_RETURN_IF_ERROR(CheckWritten(caller, ctx, *write->spec));
     }
+    AURORA_RETURN_IF_ERROR(CheckRestrictions(caller, ctx, *write));
     return write;
   };
 }

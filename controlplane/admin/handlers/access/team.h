@@ -2,7 +2,7 @@
 // controlplane/admin/handlers.
 // Thread: Bound and CheckOwn that of the call; MayRead and BoundWrite's edit the store's.
 // Errors: NotFound for a row of others, as if it did not exist; PermissionDenied for a value outside the path.
-// Always: a team may set and tighten the limits of its own path, but not loosen or delete them.
+// Always: a team may set and tighten the limits and model rules of its own path, but not loosen or delete them.
 #pragma once
 
 #include <optional>

@@ -120,9 +120,10 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
       return;
     }
 
-    // Without these two the plan is only less exact.
+    // Without these the plan is only less exact.
     const auto read = [this](store::Reader& reader) {
       default_zone_ = ReadDefaultZone(reader);
+      stored_models_ = ReadStoredModels(reader);
       return AddRuleConditions(reader, rehearsal_.rows(), traffic_query_);
     };
     deps_.store->Read(read, [this, all_requested](const absl::Status&) {
@@ -170,7 +171,7 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
         continue;
       }
       const auto take = Await([this, &row, spec = *budget](const absl::StatusOr<v1::GetUsageSummaryResponse>& usage) {
-        usage.ok() ? AddSpending(spec, *usage, replay_)
+        usage.ok() ? AddSpending(spec, stored_models_, *usage, replay_)
                    : plan_.add_unknown(
                          absl::StrCat(row.kind, " ", row.id, ": its earlier spending: ", usage.status().message()));
       });
@@ -255,6 +256,7 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
   std::mutex mutex_;  // guards the rest while inputs are awaited
   int awaited_ = 0;
   tz::Zone default_zone_ = tz::kUtc;
+  std::vector<provider::StoredModel> stored_models_;
   v1::RecentTrafficRequest traffic_query_;
   v1::ReplayRequest replay_;
   v1::PlanChangeResponse plan_;

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "controlplane/policy/kinds/spending.h"
-#include "shared/base/model_pattern.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
@@ -48,11 +47,31 @@ v1::GetUsageSummaryRequest SpendingQuery(const v1::ModelBudgetSpec& budget, tz::
   return query;
 }
 
-void AddSpending(const v1::ModelBudgetSpec& budget, const v1::GetUsageSummaryResponse& usage, v1::ReplayRequest& out) {
+std::vector<provider::StoredModel> ReadStoredModels(store::Reader& reader) {
+  std::vector<provider::StoredModel> models;
+  for (std::string after;;) {
+    const auto page = reader.List(schema::kModel, after, store::kListMax);
+    if (!page.ok() || page->empty()) {
+      return models;
+    }
+    for (const store::Entry& entry : *page) {
+      if (v1::ModelSpec spec; spec.ParseFromString(entry.resolved.value_or(""))) {
+        models.push_back({spec.provider(), spec.id(), spec.upstream_id(), spec.base_model()});
+      }
+    }
+    after = page->back().id;
+  }
+}
+
+void AddSpending(const v1::ModelBudgetSpec& budget, std::span<const provider::StoredModel> stored,
+                 const v1::GetUsageSummaryResponse& usage, v1::ReplayRequest& out) {
+  std::vector<std::string> models(budget.models().begin(), budget.models().end());
+  models.append_range(provider::EntriesOfStoredModels(models, stored));
+
   const std::string holder = BudgetHolder(budget);
   std::map<std::string, int64_t> by_owner;
   for (const v1::UsageGroup& group : usage.groups()) {
-    if (budget.models().empty() || AnyModelMatches(budget.models(), group.values(0), group.values(1))) {
+    if (models.empty() || provider::AnyNamesModel(models, group.values(0), group.values(1))) {
       // Each child of /team has its own instance of the budget of "/team/*".
       const std::string& path = group.values_size() > 2 ? group.values(2) : holder;
       by_owner[path.size() < holder.size() ? holder : path.substr(0, path.find('/', holder.size()))] +=

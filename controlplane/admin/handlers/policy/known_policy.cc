@@ -63,11 +63,13 @@ void KnownPolicy::Apply(std::string_view kind, std::string_view id, std::optiona
     KeepFlag<v1::ModelOverrideSpec>(id, value, OpensToSomebody, overrides);
   } else if (kind == schema::kProvider) {
     const auto found = providers.find(id);
+    v1::ProviderSpec spec;
+    const bool is_stored = value.has_value() && spec.ParseFromString(std::string(*value));
     if (found != providers.end() && found->second.from_settings) {
+      found->second.enabled = !is_stored || spec.enabled();
       return;
     }
-    v1::ProviderSpec spec;
-    if (!value.has_value() || !spec.ParseFromString(std::string(*value))) {
+    if (!is_stored) {
       providers.erase(std::string(id));
       return;
     }

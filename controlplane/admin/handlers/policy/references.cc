@@ -353,7 +353,24 @@ class Collector {
     }
   }
 
-  void Team(const v1::TeamSpec& spec) { UserPath("path", spec.path(), false); }
+  template <class Spec>
+  void ModelRules(const Spec& spec) {
+    for (int i = 0; i < spec.allowed_providers().values_size(); ++i) {
+      const std::string& provider = spec.allowed_providers().values(i);
+      Add(kinds::Indexed("allowed_providers", i), provider == "*" ? "" : WhyNoProvider(policy_, provider));
+    }
+    for (int i = 0; i < spec.allowed_models().values_size(); ++i) {
+      Pattern(kinds::Indexed("allowed_models", i), spec.allowed_models().values(i));
+    }
+    for (int i = 0; i < spec.denied_models_size(); ++i) {
+      DeniedPattern(kinds::Indexed("denied_models", i), spec.denied_models(i));
+    }
+  }
+
+  void Team(const v1::TeamSpec& spec) {
+    UserPath("path", spec.path(), false);
+    ModelRules(spec);
+  }
 
   void Key(const v1::AuthKeyResolved& key) {
     const v1::AuthKeySpec& spec = key.spec();
@@ -365,16 +382,7 @@ class Collector {
                      "` generates one and shows it once");
     }
     UserPath("user_path", spec.user_path(), true);
-    for (int i = 0; i < spec.allowed_providers().values_size(); ++i) {
-      const std::string& provider = spec.allowed_providers().values(i);
-      Add(kinds::Indexed("allowed_providers", i), provider == "*" ? "" : WhyNoProvider(policy_, provider));
-    }
-    for (int i = 0; i < spec.allowed_models().values_size(); ++i) {
-      Pattern(kinds::Indexed("allowed_models", i), spec.allowed_models().values(i));
-    }
-    for (int i = 0; i < spec.denied_models_size(); ++i) {
-      DeniedPattern(kinds::Indexed("denied_models", i), spec.denied_models(i));
-    }
+    ModelRules(spec);
     for (int i = 0; i < spec.tools_size(); ++i) {
       ToolPattern(kinds::Indexed("tools", i), spec.tools(i));
     }

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/policy/own_providers.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/admin/usage/provider_problems.h"
 #include "controlplane/admin/usage/recent_traffic.h"
@@ -18,6 +19,9 @@ using Status = v1::GetProviderStatusResponse;
 absl::Status ListProviders(const config::Config& config, store::Reader& reader, Status* out) {
   std::set<std::string> shadowing;
   for (const config::ProviderConfig& p : config.providers) {
+    if (OwnProviderInEffect(config, reader, p.name) == nullptr) {
+      continue;
+    }
     v1::ProviderStatus* s = out->add_providers();
     s->set_name(p.name);
     s->set_source("environment");

@@ -99,27 +99,27 @@ TEST_CASE("a list entry matches a model, a qualified model, a whole provider or 
 TEST_CASE("an absent list allows any, an empty one none, and a denial beats both") {
   model::AuthKey key;
   const Target target{"openai", "gpt-4o", ""};
-  CHECK(ModelAllowed(key, target));
-  CHECK(ProviderAllowed(key, "openai"));
+  CHECK(ModelAllowed(key, {}, target));
+  CHECK(ProviderAllowed(key, {}, "openai"));
   key.allowed_models.emplace();
   key.allowed_providers.emplace();
-  CHECK_FALSE(ModelAllowed(key, target));
-  CHECK_FALSE(ProviderAllowed(key, "openai"));
+  CHECK_FALSE(ModelAllowed(key, {}, target));
+  CHECK_FALSE(ProviderAllowed(key, {}, "openai"));
   key.allowed_models->push_back("gpt-4o");
   key.allowed_providers->push_back("openai");
-  CHECK(ModelAllowed(key, target));
-  CHECK(ProviderAllowed(key, "openai"));
+  CHECK(ModelAllowed(key, {}, target));
+  CHECK(ProviderAllowed(key, {}, "openai"));
   key.denied_models = {"openai/gpt*"};
-  CHECK_FALSE(ModelAllowed(key, target));
+  CHECK_FALSE(ModelAllowed(key, {}, target));
 }
 
 TEST_CASE("an alias on a key's list allows what it stands for, and a denied one refuses it") {
   model::AuthKey key;
   key.allowed_models.emplace({std::string("smart")});
-  CHECK(ModelAllowed(key, {"openai", "gpt-4o", "smart"}));
-  CHECK_FALSE(ModelAllowed(key, {"openai", "gpt-4o", ""}));
+  CHECK(ModelAllowed(key, {}, {"openai", "gpt-4o", "smart"}));
+  CHECK_FALSE(ModelAllowed(key, {}, {"openai", "gpt-4o", ""}));
   key.denied_models = {"smart"};
-  CHECK_FALSE(ModelAllowed(key, {"openai", "gpt-4o", "smart"}));
+  CHECK_FALSE(ModelAllowed(key, {}, {"openai", "gpt-4o", "smart"}));
 }
 
 TEST_CASE("the most specific override decides alone") {
