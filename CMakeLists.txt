@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 4.4)
 include(${CMAKE_CURRENT_LIST_DIR}/tools/cmake/compilers.cmake)
 aurora_find_compilers()
-project(aurora VERSION 0.6.0 LANGUAGES C CXX ASM)
+project(aurora VERSION 0.7.0 LANGUAGES C CXX ASM)
 aurora_check_compiler()
 
 set(CMAKE_CXX_STANDARD 23)

@@ -2,7 +2,7 @@
 name: aurora-cluster
 
 x-node: &node
-  image: ${IMAGE:-aurora:0.6.0}
+  image: ${IMAGE:-aurora:0.7.0}
   env_file: .env # the providers' keys, and any other setting
   environment:
     AURORA_MASTER_KEY: ${AURORA_MASTER_KEY:?put a random token into .env, for signing in to the dashboard}
@@ -21,7 +21,7 @@ x-node: &node
 
 # Writes an invitation through n1's socket, and exits. A node that is already a member keeps its state.
 x-invite: &invite
-  image: ${IMAGE:-aurora:0.6.0}
+  image: ${IMAGE:-aurora:0.7.0}
   volumes: ["n1:/var/lib/aurora:ro", "invitations:/run/aurora"]
   depends_on:
     n1: {condition: service_healthy}

@@ -3,7 +3,7 @@ name: aurora
 
 services:
   aurora:
-    image: ${IMAGE:-aurora:0.6.0}
+    image: ${IMAGE:-aurora:0.7.0}
     command: aurora run --listen 0.0.0.0:8080
     ports: ["8080:8080", "127.0.0.1:7949:7949"]
     volumes: ["state:/var/lib/aurora"]

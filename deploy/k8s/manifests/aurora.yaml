@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: aurora
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aurora
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: aurora-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: aurora-0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -50,8 +50,8 @@ metadata:
     app.kubernetes.io/instance: aurora
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aurora
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: aurora-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: aurora-0.7.0
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -69,8 +69,8 @@ metadata:
     app.kubernetes.io/instance: aurora
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aurora
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: aurora-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: aurora-0.7.0
   name: aurora
 automountServiceAccountToken: false
 
@@ -84,8 +84,8 @@ metadata:
     app.kubernetes.io/instance: aurora
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aurora
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: aurora-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: aurora-0.7.0
 data:
   expect: "3"
   first-seed: aurora-0.aurora-headless.aurora.svc
@@ -104,8 +104,8 @@ metadata:
     app.kubernetes.io/instance: aurora
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aurora
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: aurora-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: aurora-0.7.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -130,8 +130,8 @@ metadata:
     app.kubernetes.io/instance: aurora
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aurora
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: aurora-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: aurora-0.7.0
 spec:
   publishNotReadyAddresses: true
   selector:
@@ -150,8 +150,8 @@ metadata:
     app.kubernetes.io/instance: aurora
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aurora
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: aurora-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: aurora-0.7.0
 spec:
   type: ClusterIP
   selector:
@@ -174,8 +174,8 @@ metadata:
     app.kubernetes.io/instance: aurora
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aurora
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: aurora-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: aurora-0.7.0
 spec:
   type: ClusterIP
   publishNotReadyAddresses: true
@@ -196,8 +196,8 @@ metadata:
     app.kubernetes.io/instance: aurora
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aurora
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: aurora-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: aurora-0.7.0
 spec:
   # serviceName, podManagementPolicy, selector and volumeClaimTemplates are immutable: nothing in them may depend on a
   # value that changes over a release's life. Parallel, because nodes that found a cluster wait for each other.
@@ -220,7 +220,7 @@ spec:
       labels:
         app.kubernetes.io/instance: aurora
         app.kubernetes.io/name: aurora
-        app.kubernetes.io/version: 0.6.0
+        app.kubernetes.io/version: 0.7.0
       annotations:
         checksum/config: e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855
         checksum/secrets: 026b7da0cc68101f9bbd6eb1072c4233555526bc0c7b46f518845d25dd7c3f02
@@ -241,7 +241,7 @@ spec:
           type: RuntimeDefault
       initContainers:
         - name: control-plane
-          image: "aurora:0.6.0"
+          image: "aurora:0.7.0"
           imagePullPolicy: IfNotPresent
           command: [/usr/local/bin/aurora-controlplane]
           terminationMessagePolicy: FallbackToLogsOnError
@@ -377,7 +377,7 @@ spec:
             - {name: cluster-tls, mountPath: /etc/aurora/tls/cluster, readOnly: true}
       containers:
         - name: data-plane
-          image: "aurora:0.6.0"
+          image: "aurora:0.7.0"
           imagePullPolicy: IfNotPresent
           command: [/usr/local/bin/aurora-dataplane]
           terminationMessagePolicy: FallbackToLogsOnError

@@ -288,14 +288,14 @@ def by_helm(r: Release, provider: Provider, version: str) -> None:
     must(version in r.ctl("version"), "the rollback has kept the new image")
 
 
-in_both_modes("upgrade: from 0.5.0 by Helm and back, under load")(functools.partial(by_helm, version="0.5.0"))
+in_both_modes("upgrade: from 0.6.0 by Helm and back, under load")(functools.partial(by_helm, version="0.5.0"))
 in_both_modes("older: from 0.4.0 by Helm and back, under load")(functools.partial(by_helm, version="0.4.0"))
 in_both_modes("older: from 0.3.0 by Helm and back, under load")(functools.partial(by_helm, version="0.3.0"))
 
 
-@in_both_modes("upgrade: from 0.5.0 by template and apply and back, under load")
+@in_both_modes("upgrade: from 0.6.0 by template and apply and back, under load")
 def last_by_apply(r: Release, provider: Provider) -> None:
-    old = r.released("0.5.0")
+    old = r.released("0.6.0")
     r.apply(chart=old)
     store_provider(r, provider)
     secrets = r.generated()
@@ -303,7 +303,7 @@ def last_by_apply(r: Release, provider: Provider) -> None:
         r.apply(prune=True)
         r.apply(chart=old, prune=True)
     must(r.generated() == secrets, "a secret has changed")
-    must("0.5.0" in r.ctl("version"), "the rollback has kept the new image")
+    must("0.6.0" in r.ctl("version"), "the rollback has kept the new image")
 
 
 @in_both_modes("older: from 0.3.0 by template and apply and back, under load")
@@ -371,7 +371,7 @@ def pinned(r: Release, version: str) -> None:
     serves(r, r.new_key())
 
 
-CASES["upgrade: values that pin the image of 0.5.0 still work"] = functools.partial(pinned, version="0.5.0")
+CASES["upgrade: values that pin the image of 0.6.0 still work"] = functools.partial(pinned, version="0.5.0")
 CASES["older: values that pin the image of 0.3.0 still work"] = functools.partial(pinned, version="0.3.0")
 
 

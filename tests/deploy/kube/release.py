@@ -23,7 +23,7 @@ ROOT = Path(__file__).resolve().parents[3]
 CHART = ROOT / "deploy/k8s/aurora"
 VERSION = yaml.safe_load((CHART / "Chart.yaml").read_text())["version"]
 # A case that has a version in its name gets that image.
-COMMITS = {"0.1.0": "1ac5c3b", "0.3.0": "5feee35", "0.4.0": "60ff689", "0.5.0": "e0ad5ce"}
+COMMITS = {"0.1.0": "1ac5c3b", "0.3.0": "5feee35", "0.4.0": "60ff689", "0.6.0": "a36c384a"}
 SHELL_IMAGE = "localhost/bash:1"
 APP_KEY = "9f2c41d87ab3605e1c7d94f0b8a2e653"
 KEY = base64.b64encode(b"k" * 32).decode()

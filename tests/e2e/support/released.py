@@ -26,7 +26,7 @@ from support.node import BIN, Node, until
 from support.sign_in import Company, IdentityProvider, sign_in_settings
 
 WITH_LEAVES = "0.2.0+f879983"  # it reports 0.2.0 too
-LATEST = "0.5.0"
+LATEST = "0.6.0"
 HAVE_TEAMS = ("0.5.0", "0.6.0")  # and blocks of people
 HAVE_HISTORY = ("0.4.0", *HAVE_TEAMS)  # and tags, and the export of records
 HAVE_SIGN_IN = ("0.3.0", *HAVE_HISTORY)  # and agent sessions, and backups of a whole cluster
