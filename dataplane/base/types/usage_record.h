@@ -151,8 +151,8 @@ struct UsageRecord {
   bool metered = false;  // a usage row is written only for requests with a known key
   CostSource cost_source = CostSource::kNone;
   bool unread = false;   // the provider did not report all tokens; those below are an estimate, or 0
-  bool partly_priced = false;  // the price lacks something that the request used
-  bool by_alias = false;       // requested_model is one
+  bool partly_priced : 1 = false;  // the price lacks something that the request used
+  bool by_alias : 1 = false;       // requested_model is one
   bool superseded : 1 = false;  // it is a billed attempt that another one followed
   bool unknown_operation : 1 = false;
   bool ownerless : 1 = false;  // It is an unknown operation, and whatever it has created has no owner.

@@ -263,8 +263,8 @@ class Admission {
   uint32_t pinned_ = routing::kNoModel;  // index of a provider in the catalog
   uint16_t person_share_ = 0;            // memory::Owner::person
   Person person_ = Person::kNone;
-  bool is_personal_ = false;  // see PersonalPath
-  bool client_credential_ = false;
+  bool is_personal_ : 1 = false;  // see PersonalPath
+  bool client_credential_ : 1 = false;
 };
 
 }  // namespace aurora::admission
