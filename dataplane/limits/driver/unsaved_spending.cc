@@ -33,10 +33,8 @@ std::string DefaultScopeBelow(std::string_view path) {
 
 // As model::ForEachCovering, for all limits that could exist.
 std::vector<CoveringScope> ScopesOf(std::string_view key_id, std::string_view path) {
-  std::vector<CoveringScope> scopes = {{"key:" + std::string(key_id)}};
-  if (!path.empty()) {
-    scopes.push_back({DefaultScopeBelow(path)});
-  }
+  path = path.empty() ? "/" : path;
+  std::vector<CoveringScope> scopes = {{"key:" + std::string(key_id)}, {DefaultScopeBelow(path)}};
   for (; !path.empty(); path = model::ParentPath(path)) {
     scopes.push_back({"path:" + std::string(path), DefaultScopeBelow(model::ParentPath(path))});
   }

@@ -83,15 +83,13 @@ void Cover(std::string_view id, std::string_view value, const NameSet& keys_of_p
   }
   scopes.erase("key:" + std::string(id));
   scopes.erase("path:/");  // of all keys
+  scopes.erase("path:/*");
   for (std::string path = key.spec().user_path(); path.size() > 1 && path.front() == '/';
        path.resize(path.rfind('/'))) {
     scopes.erase("path:" + path);
     scopes.erase("path:" + path + "/*");
   }
   const v1::AuthKeySpec& spec = key.spec();
-  if (!spec.user_path().empty()) {
-    scopes.erase("path:/*");
-  }
   if (const people::Owner owner = people::OwnerOf(spec); !owner.name.empty()) {
     CoverPerson(owner.path, capitalized, scopes);
   }

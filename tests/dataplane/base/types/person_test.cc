@@ -38,6 +38,14 @@ struct Policy {
   SharedLimits shared;
 };
 
+TEST_CASE("the limits of the root cover a key without a path") {
+  Policy policy;
+  policy.Set("/", 1, LimitUnit::kMicroUsd, LimitWindow::kMonth);
+  policy.Set("/*", 2, LimitUnit::kMicroUsd, LimitWindow::kMonth);
+  policy.Set("/team", 3, LimitUnit::kMicroUsd, LimitWindow::kMonth);
+  CHECK(policy.Covering("") == "2 1 ");
+}
+
 TEST_CASE("names that differ only in case or surrounding spaces are one person") {
   CHECK(PathOfPerson(" Ann@Example.COM\t") == "/team/ann@example.com");
   CHECK(PathOfPerson("ÉLODIE ŁĄCKA") == "/team/élodie łącka");
