@@ -7,7 +7,6 @@
 #include <utility>
 
 #include <CLI/CLI.hpp>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "shared/base/status.h"
@@ -48,13 +47,10 @@ int Fail(const absl::Status& status) {
   return kUsageError;
 }
 
-// A file and a journal keep what they are sent, and others may read them.
+// All but a terminal may lead to a log, which others can read. A container engine logs the output of its first process
+// even on a terminal.
 bool KeepsText(int fd) {
-  if (::getpid() == 1) {
-    return true;  // A container engine logs the output of its first process, even on a terminal.
-  }
-  struct stat info{};
-  return ::fstat(fd, &info) == 0 && (S_ISREG(info.st_mode) || S_ISSOCK(info.st_mode));
+  return ::getpid() == 1 || ::isatty(fd) == 0;
 }
 
 // Starts the processes, looks until the gateway serves, and then says so. Another server on the same port could answer

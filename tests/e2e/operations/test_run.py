@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import pty
 import re
 import signal
 import socket
@@ -17,7 +18,7 @@ from pathlib import Path
 import pytest
 from support.node import BIN, Node, free_address, request, until
 
-SERVING = re.compile(r"aurora: serving on (http://\S+/v1)  key: (sk_aur_\S+)\n")
+SERVING = re.compile(r"aurora: serving on (http://\S+/v1)  key: in (\S+)\n")
 
 
 class Gateway:
@@ -40,12 +41,12 @@ class Gateway:
             )
 
     def serving(self) -> tuple[str, str]:
-        """URL and key of the first line that it prints."""
+        """The URL of the first line that it prints, and the key in the file that this line names."""
         assert self.process.stdout is not None
         line = self.process.stdout.readline()
         said = SERVING.fullmatch(line)
         assert said, line + self.errors.read_text()
-        return said[1], said[2]
+        return said[1], Path(said[2]).read_text().strip()
 
     def children(self) -> dict[str, int]:
         """The pids by the word that follows `aurora` on the command line."""
@@ -165,6 +166,18 @@ def test_a_process_that_dies_is_started_again(run: Callable[..., Gateway], word:
     until(lambda: answers(url, key), "the gateway serves again")
     assert f"the {word} was ended by signal 9" in gateway.errors.read_text()
     assert gateway.interrupt() == 0
+
+
+def test_only_a_terminal_gets_the_secret_of_the_first_key(home: str) -> None:
+    screen, terminal = pty.openpty()
+    command = [f"{BIN}/aurora", "run", "--demo", "--listen", f"{free_address()}:8080"]
+    with open(screen) as shown, subprocess.Popen(command, env={"HOME": home}, stdout=terminal) as process:
+        os.close(terminal)
+        try:
+            line = shown.readline()
+        finally:
+            process.terminate()
+    assert line.split("key: ")[1].strip() == Path(home, ".local/state/aurora/api_key").read_text().strip()
 
 
 def test_keys_and_state_outlast_a_second_start(run: Callable[..., Gateway], home: str) -> None:
