@@ -11,6 +11,7 @@
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/commands/catalog.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/commands/objects.h"
 #include "tools/aurora-ctl/commands/people.h"
 #include "tools/aurora-ctl/completion.h"
 #include "tools/aurora-ctl/connect.h"
@@ -214,6 +215,8 @@ class Builder {
     AddTeamFlag(*create, f_.key.values);
     AddTeamFlag(*update, f_.key.values);
     AddPeople(*Group("people", "List people, and block or sign out one"), f_.list, action_);
+    AddObjects(*Group("objects", "List the owners of files and other stored objects, and assign them"), f_.list,
+               action_);
   }
 
   CLI::App* Entity(std::string_view name) {

@@ -22,7 +22,7 @@ struct HelpSection {
 constexpr auto kHelpSections = std::to_array<HelpSection>({
     {"Providers and models", "providers models aliases capacities pricing catalog mcp-servers"},
     {"Teams, keys and limits", "teams people keys budgets model-budgets credits calendars rate-limits session-caps"},
-    {"Rules for requests", "guardrails workflows overrides"},
+    {"Rules for requests", "guardrails workflows overrides objects"},
     {"Usage and monitoring", "status usage requests explain rehearse events webhooks debug"},
     {"Policy files and history", "apply diff export import changes undo audit backup"},
     {"Cluster and nodes", "cluster nodes failover voters sync keyring config kubernetes"},
@@ -54,6 +54,7 @@ constexpr auto kHelpExamples = std::to_array<std::string_view>({
     "teams set /sales --budget 500 --person-budget 50",
     "people list --team /sales",
     "people block ann@example.com --reason 'Has left'",
+    "objects assign file-abc123 vs_abc123 --team sales --provider openai",
     "usage export --month 2026-11",
     "budgets set /acme/search --usd 500",
     "model-budgets set /acme@opus --models 'claude-opus-*' --usd 50",

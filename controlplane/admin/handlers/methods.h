@@ -18,7 +18,7 @@
   X(TestWebhook) X(ListMcpTools) X(SignOutPerson) X(ListChanges) X(UndoChange) X(PlanChange) \
   X(UnsafeRecover) X(ListAdminTokens) X(GetAdminToken) X(CreateAdminToken) X(RotateAdminToken) X(RevokeAdminToken) \
   X(ListKeyUsage) X(ListTeams) X(ListFindings) X(ListServedModels) \
-  X(ListPeople) X(GetPerson) X(BlockPerson) X(UnblockPerson) \
+  X(ListPeople) X(GetPerson) X(BlockPerson) X(UnblockPerson) X(ListObjects) X(AssignObjects) \
   X(CordonNode) X(UncordonNode) X(SwitchRegion) X(CreateInvitation) X(ListInvitations) X(RevokeInvitation) \
   X(ContactNode) X(WhoAmI) X(FindAuthKey) X(RehearseOutage)
 // clang-format on

@@ -74,6 +74,7 @@ std::span<const Route> TokenRoutes();
 std::span<const Route> AuditRoutes();
 std::span<const Route> ChangeRoutes();
 std::span<const Route> PeopleRoutes();
+std::span<const Route> ObjectRoutes();
 std::span<const Route> DependentRoutes();
 std::span<const Route> SettingsFileRoutes();
 

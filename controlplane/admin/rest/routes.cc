@@ -493,7 +493,7 @@ absl::Status ReadQuery(const Call& call, google::protobuf::Message* request) {
 std::vector<std::span<const Route>> Tables(const EntityRoutes& kinds) {
   return {Routes(),       LogRoutes(),   BackupRoutes(),       SyncRoutes(),      ApplyRoutes(),     ExportRoutes(),
           ImportRoutes(), TokenRoutes(), AuditRoutes(),        GossipKeyRoutes(), DependentRoutes(), ChangeRoutes(),
-          PeopleRoutes(), PlanRoutes(),  SettingsFileRoutes(), kinds.routes()};
+          PeopleRoutes(), PlanRoutes(),  SettingsFileRoutes(), ObjectRoutes(),    kinds.routes()};
 }
 
 std::span<const Route> Routes() {

@@ -101,6 +101,8 @@ constexpr std::array kCalls = {
     CallRule{"GetPerson", kRead, true},
     CallRule{"BlockPerson", kWrite, true},
     CallRule{"UnblockPerson", kWrite, true},
+    CallRule{"ListObjects", kRead},
+    CallRule{"AssignObjects", kWrite},  // A team could otherwise take what another one has stored before Aurora.
     CallRule{"ListFindings", kRead, true},
     CallRule{"ListServedModels", kRead, true},
     CallRule{"RepriceUsage", kWrite},
