@@ -412,7 +412,7 @@ constexpr ProviderSetting kProviderSettings[] = {
     {"share_objects", Bool(), "false", BOOL(share_objects),
      "Let every key use every stored object of this provider, such as files and batches, whatever its user path"},
     {"deny_unowned_objects", Bool(), "false", BOOL(deny_unowned_objects),
-     "Hide stored objects that have no recorded owner from keys with a user path"},
+     "Deny stored objects that have no recorded owner, even by their id"},
     {"queue", Time(0, 600 * kS), "10s", TIME(queue),
      "How long a request may wait for capacity, like `queue_ms` of a stored provider; 0: it never waits"},
     {"pool", Bool(), "false", BOOL(pool), "Treats each address of the host as a server with its own health and load"},

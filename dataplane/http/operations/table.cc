@@ -17,6 +17,7 @@ constexpr Collection kCollections[] = {
     {.name = "batches", .makes_files = true},
     {.name = "jobs", .makes_files = true},
     {.name = "operations", .makes_files = true},
+    {.name = "tuningJobs", .makes_files = true},
     {.name = "uploads", .makes_files = true},
     {.name = "agents", .chosen_names = true},
     {.name = "credentials", .chosen_names = true},
@@ -50,7 +51,6 @@ constexpr Collection kCollections[] = {
     {"threads"},
     {"triggers"},
     {"tunedModels"},
-    {"tuningJobs"},
     {"tunnels"},
     {"user_profiles"},
     {"vaults"},
@@ -118,14 +118,15 @@ constexpr Operation kOpenAi[] = {
     {kGet | kDelete, "skills|evals|vaults/{id}/**", kFree},
     {kPost, "skills/{id}/versions", kFree},
     {kPost, "vaults/{id}/credentials/**", kFree},
-    {kPost, "evals/{id}/runs", kUnmetered},
+    {kPost, "evals/{id}/runs", kUnmetered, kOnlyUses},
     {kPost, "evals/{id}/runs/*/cancel", kFree},
 
     {kPost, "containers|vector_stores", kStorage, kCreates},
     {kGet | kDelete, "containers|vector_stores/{id}/**", kFree},
     {kPost, "containers/{id}/files", kStorage},  // Any use keeps a container running.
     {kPost, "vector_stores/{id}", kStorage},     // It can postpone the expiry.
-    {kPost, "vector_stores/{id}/files|file_batches|search", kStorage},
+    {kPost, "vector_stores/{id}/files|file_batches", kStorage},
+    {kPost, "vector_stores/{id}/search", kStorage, kOnlyUses},
     {kPost, "vector_stores/{id}/files/*", kFree},
     {kPost, "vector_stores/{id}/file_batches/*/cancel", kFree},
 
@@ -134,11 +135,11 @@ constexpr Operation kOpenAi[] = {
     {kPost, "threads/runs", kUnmetered, kCreates},
     {kGet | kDelete, "threads/{id}/**", kFree},
     {kPost, "threads/{id}", kFree},
-    {kPost, "threads/{id}/messages", kStorage},
-    {kPost, "threads/{id}/runs", kUnmetered},
+    {kPost, "threads/{id}/messages", kStorage, kOnlyUses},
+    {kPost, "threads/{id}/runs", kUnmetered, kOnlyUses},
     {kPost, "threads/{id}/messages|runs/*", kFree},
-    {kPost, "threads/{id}/runs/*/submit_tool_outputs", kUnmetered},
-    {kPost, "threads/{id}/runs/*/cancel", kFree},
+    {kPost, "threads/{id}/runs/*/submit_tool_outputs", kUnmetered, kOnlyUses},
+    {kPost, "threads/{id}/runs/*/cancel", kFree, kOnlyUses},
 
     {kGet, "fine_tuning/jobs", kFree},
     {kPost, "fine_tuning/jobs", kUnmetered, kCreates},
@@ -169,7 +170,7 @@ constexpr Operation kOpenAi[] = {
     {kPost, "agents/automations/{id}/invocations|resume", kUnmetered},
     {kPost, "agents/automations/{id}/pause", kFree},
     {kPost, "agents/sessions/{id}", kUnmetered},
-    {kPost, "agents/sessions/{id}/events", kUnmetered},
+    {kPost, "agents/sessions/{id}/events", kUnmetered, kOnlyUses},
     {kGet | kPost | kDelete, "agents/{id}", kFree},
 
     {kGet, "chatkit/threads", kFree},
@@ -182,9 +183,9 @@ constexpr Operation kOpenAi[] = {
     {kPost, "realtime/calls/*/hangup|refer|reject", kFree},
     {kPost, "live/sessions", kUnmetered, kCreates},
     {kGet, "live/sessions/{id}/content", kFree},
-    {kPost, "live/sessions/{id}/accept", kUnmetered},
+    {kPost, "live/sessions/{id}/accept", kUnmetered, kOnlyUses},
     {kPost, "live/sessions/{id}/fork", kUnmetered, kCreates},
-    {kPost, "live/sessions/{id}/hangup|refer|reject", kFree},
+    {kPost, "live/sessions/{id}/hangup|refer|reject", kFree, kOnlyUses},
 };
 
 constexpr Operation kAnthropic[] = {
@@ -209,9 +210,9 @@ constexpr Operation kAnthropic[] = {
     {kPost, "deployments/{id}/unpause", kUnmetered},
     {kPost, "deployments/{id}/pause", kFree},
     {kPost, "dreams/{id}/cancel", kFree},
-    {kPost, "environments/{id}/work/**", kFree},
+    {kPost, "environments/{id}/work/**", kFree, kOnlyUses},
     {kPost, "memory_stores/{id}/memories|memory_versions/**", kFree},
-    {kPost, "sessions/{id}/events", kUnmetered},
+    {kPost, "sessions/{id}/events", kUnmetered, kOnlyUses},
     {kPost, "sessions/{id}/resources/**", kFree},
     {kPost, "sessions/{id}/threads/*/archive", kFree},
     {kPost, "tunnels/{id}/certificates/**", kFree},
@@ -274,8 +275,10 @@ constexpr Operation kBedrock[] = {
 
 // Unlike OpenAI's, Mistral's conversations run a model.
 constexpr Operation kMistral[] = {
-    {kPost, "conversations", kUsage, kCreates},    {kPost, "conversations/{id}", kUsage},
-    {kPost, "conversations/{id}/restart", kUsage}, {kPost, "batch/jobs", kUnmetered, kCreates},
+    {kPost, "conversations", kUsage, kCreates},
+    {kPost, "conversations/{id}", kUsage, kOnlyUses},
+    {kPost, "conversations/{id}/restart", kUsage, kOnlyUses},
+    {kPost, "batch/jobs", kUnmetered, kCreates},
     {kPost, "libraries", kFree, kCreates},
 };
 

@@ -34,6 +34,8 @@ enum Effects : uint8_t {
   kCreates = 1,           // The response is a new object, which belongs to the caller.
   kIssuesCredential = 2,  // The response lets its holder call the vendor past this gateway.
   kWholeAccount = 4,      // It reads or changes what all teams share.
+  // It runs, searches or continues the object in its path. Any other write changes that object, which needs an owner.
+  kOnlyUses = 8,
 };
 
 struct Operation {
@@ -57,7 +59,7 @@ enum class Ownership : uint8_t {
 struct Collection {
   std::string_view name;
   Ownership ownership = Ownership::kRow;
-  bool makes_files = false;   // Its objects name files that the provider has created for them.
+  bool makes_files = false;   // Its objects name files or models that the provider has created for them.
   bool chosen_names = false;  // At Google the client chooses the id, which may be any word.
 };
 

@@ -1,14 +1,16 @@
 #include "dataplane/objects/isolation/list_filter.h"
 
 #include <algorithm>
+#include <span>
 
 #include "absl/time/time.h"
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/objects/isolation/new_ids.h"
+#include "dataplane/objects/isolation/tenant.h"
 #include "dataplane/objects/registry/object_json.h"
-#include "dataplane/routing/auth/access.h"
 #include "shared/http/query.h"
 #include "shared/http/url.h"
+#include "shared/provider/model_names.h"
 
 namespace aurora::objects {
 namespace {
@@ -36,6 +38,14 @@ int64_t CreatedAt(Json entry) {
 bool IsOutputOfJob(Json entry) {
   const std::string_view purpose = entry["purpose"].text();
   return purpose.ends_with("_output") || purpose.ends_with("-results") || entry["sample_type"].text() == "batch_result";
+}
+
+// Some lists also have what the vendor offers to all its customers.
+bool IsOfVendor(const operations::Collection& collection, Json entry) {
+  if (collection.name == "skills") {
+    return entry["source"].text() == "anthropic" || entry["source"]["type"].text() == "anthropic";
+  }
+  return collection.name == "voices" && (entry["type"].text() == "prebuilt" || CreatedAt(entry) == 0);
 }
 
 // `head` with other values for some parameters of its query.
@@ -67,31 +77,43 @@ constexpr llm::ApiError kTooManyOthers{503, "too_many_objects",
 }  // namespace
 
 bool ListFilter::IsVisible(Json entry) const {
-  constexpr int64_t kClockErrorS = 600;
   const Registry& registry = scope_.registry();
+  const Tenant tenant = Tenant::Of(scope_);
   if (const ObjectPtr known = registry.Find(scope_.provider().name, IdOf(entry)); known != nullptr) {
-    return policy::PathCovers(scope_.key.user_path, known->owner);
+    return tenant.MayUse(*known);
   }
   // An entry without an `id` is hidden if any of its members names an object of another team.
   for (const Json member : IdOf(entry).empty() ? entry : Json()) {
     const ObjectPtr named = MayHoldOwnId(member.name()) ? registry.Find(scope_.provider().name, IdIn(member)) : nullptr;
-    if (named != nullptr && !policy::PathCovers(scope_.key.user_path, named->owner)) {
+    if (named != nullptr && !tenant.MayUse(*named)) {
       return false;
     }
   }
-  if (!ownership_.has_value()) {
+  return registry.Find(scope_.provider().name, GuessIdOf(entry)) != nullptr || IsUnownedVisible(entry);
+}
+
+bool ListFilter::IsUnownedVisible(Json entry) const {
+  const Tenant tenant = Tenant::Of(scope_);
+  if (!tenant.among_teams) {
     return true;
   }
-  if (registry.Find(scope_.provider().name, GuessIdOf(entry)) != nullptr) {
+  if (collection_ == nullptr) {
+    return tenant.KeepsUnowned() || scope_.provider().client_credential || !provider::SplitModelName(IdOf(entry)).tuned;
+  }
+  if (IsOfVendor(*collection_, entry)) {
     return true;
   }
-  if (scope_.provider().deny_unowned_objects || registry.keys().empty()) {
-    return !scope_.provider().deny_unowned_objects;
+  const bool in_own_account = scope_.provider().client_credential && !scope_.provider().deny_unowned_objects;
+  if (!tenant.KeepsUnowned() && !in_own_account) {
+    return false;
   }
-  // A newer one may be another team's whose row is on its way, or whose client left before it was recorded. Objects
-  // with sealed ids never get a row, so for them the provider's clock is not trusted either.
-  const int64_t since = registry.keys().front().created_unix_s - (ownership_ == Ownership::kRow ? 0 : kClockErrorS);
-  return CreatedAt(entry) <= since && !IsOutputOfJob(entry);
+
+  // Objects with sealed ids never get a row, and the output of a job gets it late. So these may be a team's, unless
+  // they are older than isolation by more than the error of the provider's clock.
+  constexpr int64_t kClockErrorS = 600;
+  const std::span<const IdKey> keys = scope_.registry().keys();
+  const bool may_lack_row = collection_->ownership == Ownership::kSealedId || IsOutputOfJob(entry);
+  return !may_lack_row || keys.empty() || CreatedAt(entry) <= keys.front().created_unix_s - kClockErrorS;
 }
 
 Verdict ListFilter::OnBody(int status, std::string_view body, steps::Work& work) {
@@ -100,7 +122,7 @@ Verdict ListFilter::OnBody(int status, std::string_view body, steps::Work& work)
   if (status >= 300 || !json || scope_.provider().share_objects) {
     return Verdict::kPass;
   }
-  return ownership_.has_value() || HidesEntries(body) ? OnPage(body, work) : Verdict::kPass;
+  return collection_ != nullptr || HidesEntries(body) ? OnPage(body, work) : Verdict::kPass;
 }
 
 bool ListFilter::HidesEntries(std::string_view body) {

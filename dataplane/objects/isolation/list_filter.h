@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,16 +22,18 @@ inline constexpr size_t kPagesMax = 200;
 class ListFilter final : public steps::ResponseFilter {
  public:
   // `sent`: the head of the request that the provider is responding to. It outlives the filter.
-  // `ownership` is absent for an unknown operation, whose response loses only the entries that other teams own.
-  ListFilter(const Scope& scope, const std::string& sent, std::optional<Ownership> ownership)
-      : scope_(scope), sent_(sent), ownership_(ownership) {}
+  // `collection` is null for the list of models and for an unknown operation. Their responses lose only tuned models
+  // and the entries that others own.
+  ListFilter(const Scope& scope, const std::string& sent, const operations::Collection* collection)
+      : scope_(scope), sent_(sent), collection_(collection) {}
 
-  uint8_t sees() const override { return ownership_.has_value() ? kBody : kSmallJson; }
+  uint8_t sees() const override { return collection_ != nullptr ? kBody : kSmallJson; }
   steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
 
  private:
   bool IsVisible(dialect::Json entry) const;
+  bool IsUnownedVisible(dialect::Json entry) const;
   bool HidesEntries(std::string_view body);
   steps::Verdict OnPage(std::string_view body, steps::Work& work);
   steps::Verdict OnGooglePage(dialect::Json root, steps::Work& work);
@@ -42,7 +43,7 @@ class ListFilter final : public steps::ResponseFilter {
 
   const Scope scope_;
   const std::string& sent_;
-  const std::optional<Ownership> ownership_;
+  const operations::Collection* const collection_;
   std::vector<std::pair<std::string, std::string>> visible_;  // id and JSON
   // In a list of Google, these are the name of its array and the token of the page that was requested last.
   std::string google_list_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/operations/headers.h"
 #include "dataplane/http/payload/json_members.h"
@@ -14,7 +15,9 @@
 #include "dataplane/objects/isolation/references.h"
 #include "dataplane/objects/isolation/seal_filter.h"
 #include "dataplane/objects/isolation/sealed_id.h"
+#include "dataplane/objects/isolation/tenant.h"
 #include "dataplane/objects/registry/object_json.h"
+#include "dataplane/translate/openai/responses.h"
 
 namespace aurora::objects {
 namespace {
@@ -33,6 +36,15 @@ bool DeniesUnowned(const model::Provider& provider) {
   return provider.deny_unowned_objects;
 }
 
+Tenant TenantOf(const Registry& registry, const Call& call) {
+  return Tenant::Of(registry, call.key, call.person);
+}
+
+// Whether what the request creates must be kept from others.
+bool NeedsOwner(const Registry& registry, const Call& call) {
+  return registry.has_teams() || !call.person.empty();
+}
+
 bool InPath(const Call& call) {
   const Objects objects = call.rules.objects;
   return objects == Objects::kInPathOrBody || objects == Objects::kUnknown || objects == Objects::kCreates;
@@ -45,6 +57,12 @@ operations::Match OperationOf(const Call& call, const model::Provider& provider)
   }
   const std::string of_route = std::string(call.rules.path).append(call.rules.suffix);
   return operations::Find(provider.type, call.method, call.path.empty() ? of_route : call.path);
+}
+
+// A provider's list of models has the tuned ones of all teams.
+bool ReadsModels(const Call& call, const operations::Match& operation) {
+  const bool in_other_spelling = operation.known() && !operation.segments.empty() && operation.segments[0] == "models";
+  return call.method == http::Method::kGet && (call.rules.endpoint == model::Endpoint::kModels || in_other_spelling);
 }
 
 // Some servers accept JSON in UTF-16 and UTF-32.
@@ -90,22 +108,76 @@ void ReadHeadersAndSegments(const Call& call, const operations::Match& operation
   for (size_t at = 1; !operation.known() && at < operation.segments.size(); ++at) {
     named.ReadIfRecorded(operation.segments[at]);
   }
+
+  // The name of a tuned model has colons, or is a word that its client has chosen.
+  const std::span<const std::string> segments = operation.segments;
+  if (ReadsModels(call, operation)) {
+    named.ReadIfRecorded(call.path);
+  } else if (segments.size() > 1 && segments[0] == "tunedModels") {
+    named.ReadIfRecorded(segments[1]);
+  }
 }
 
-Rejected CheckPermission(const Call& call, const operations::Match& operation) {
-  if (IsRootPath(call.key.user_path) || call.key.provider_admin) {
+// For a known operation that writes. Those that need provider_admin are left to that permission.
+bool ChangesItsObject(const operations::Match& operation) {
+  const bool leaves_object = operation.Has(operations::kCreates) || operation.Has(operations::kOnlyUses);
+  const bool needs_admin = operation.Has(operations::kWholeAccount) || operation.Has(operations::kIssuesCredential);
+  return !leaves_object && !needs_admin;
+}
+
+// Returns the id of the object that the request changes or deletes. "": it only reads or uses objects.
+std::string_view ChangedId(const Call& call, const operations::Match& operation, const Location& at) {
+  using enum http::Method;
+  if (call.method == kGet || call.method == kHead || call.method == kOptions) {
+    return {};
+  }
+  if (operation.known()) {
+    return ChangesItsObject(operation) ? std::string_view(at.id) : std::string_view();
+  }
+
+  // A known collection may follow a prefix of its provider. A word in place of the id may be a collection within it.
+  const bool names_object = at.collection != nullptr && (at.below.empty() || !operations::IsWord(at.id));
+  if (names_object && call.method == kPost) {
+    const std::string path = std::string(at.collection->name) + "/" + at.id + "/" + at.below;
+    const operations::Match without_prefix = operations::Find(provider::Type::kOpenAi, kPost, path);
+    return without_prefix.known() && ChangesItsObject(without_prefix) ? std::string_view(at.id) : std::string_view();
+  }
+
+  // An unknown POST may only use its object, and a PUT may create it.
+  if (call.method == kPost || call.method == kPut) {
+    return {};
+  }
+  if (names_object) {
+    return at.id;
+  }
+  const auto has_digit = [](std::string_view segment) { return std::ranges::any_of(segment, absl::ascii_isdigit); };
+  const auto id = std::ranges::find_if(operation.segments, has_digit);
+  return id == operation.segments.end() ? std::string_view() : std::string_view(*id);
+}
+
+// Whether the object has an owner that the tenant stands for.
+bool IsOwn(const Registry& registry, const Tenant& tenant, const References& named, std::string_view id) {
+  const auto is_sealed = [id](const auto& entry) { return entry.second.text == id; };
+  const auto may_use = [&tenant](const ObjectPtr& object) { return tenant.MayUse(*object); };
+  return id.starts_with(dialect::kOwnResponse) || std::ranges::any_of(named.sealed(), is_sealed) ||
+         std::ranges::any_of(registry.Find(id), may_use) ||
+         std::ranges::any_of(registry.Find(BatchOfFile(id)), may_use);
+}
+
+Rejected CheckPermission(const Tenant& tenant, const operations::Match& operation) {
+  if (tenant.MayAdministerAccount()) {
     return std::nullopt;
   }
   if (operation.Has(operations::kWholeAccount)) {
     return llm::ApiError{403, "provider_admin_required",
-                         "This path administers the provider's account. An API key with a user path needs the "
+                         "This path administers the provider's account, which teams share. The API key needs the "
                          "permission provider_admin for it.",
                          ""};
   }
   if (operation.Has(operations::kIssuesCredential)) {
     return llm::ApiError{403, "provider_admin_required",
-                         "This path issues a credential of the provider, whose use would bypass this gateway. An API "
-                         "key with a user path needs the permission provider_admin for it.",
+                         "This path issues a credential of the provider, whose use would bypass this gateway. The API "
+                         "key needs the permission provider_admin for it.",
                          ""};
   }
   return std::nullopt;
@@ -128,8 +200,9 @@ bool EvaluatesAccount(const Call& call, const Location& at) {
   return !all_files;
 }
 
-// Keeps the targets at which the key may use all that the request names.
-Rejected Narrow(const References& named, const model::Catalog& catalog, routing::Route& route, memory::Arena& arena) {
+// Keeps the targets at which the key may use all that the request names. If none is left, it returns an id that is the
+// reason, and otherwise "".
+std::string_view Narrow(const References& named, const model::Catalog& catalog, routing::Route& route) {
   std::string_view forbidden;
   uint32_t kept = 0;
   for (uint32_t i = 0; i < route.count; ++i) {
@@ -140,10 +213,19 @@ Rejected Narrow(const References& named, const model::Catalog& catalog, routing:
     }
   }
   if (kept == 0 || route.RoleAt(0) != model::TargetRole::kRegular) {
-    return NoSuchObject(forbidden, arena);
+    return forbidden;
   }
   route.count = kept;
-  return std::nullopt;
+  return {};
+}
+
+// The error is the same for an object of another team, so that it does not reveal which ids exist.
+llm::ApiError NoObjectToChange(std::string_view id, memory::Arena& arena) {
+  llm::ApiError error = NoSuchObject(id, arena);
+  error.message = arena.Join({"There is no stored object '", id.substr(0, 128),
+                              "' that this API key may change or delete. If it was created outside this gateway, an "
+                              "administrator can assign it to a team with `aurora-ctl objects assign`."});
+  return error;
 }
 
 // Gives each response one of the filters for stored objects.
@@ -188,21 +270,22 @@ bool MayConcernObjects(const Registry& registry, const model::Catalog& catalog, 
                        const Call& call) {
   const Objects objects = call.rules.objects;
   if (objects == Objects::kNone || InPath(call)) {
-    return objects != Objects::kNone;
+    return objects != Objects::kNone || (call.rules.endpoint == model::Endpoint::kModels && registry.has_teams());
   }
-  if (!IsRootPath(call.key.user_path) && (!registry.empty() || AnyProvider(catalog, route, DeniesUnowned))) {
+  const bool is_restricted = TenantOf(registry, call).is_restricted;
+  if (is_restricted && (!registry.empty() || AnyProvider(catalog, route, DeniesUnowned))) {
     return true;
   }
   if (objects == Objects::kToolsCreate && call.has_thread) {
     return true;
   }
   if (objects == Objects::kStoresByDefault) {
-    return registry.has_teams() || MayName(call.abridged, "\"background\"") || Contains(call.abridged, kSealMark);
+    return NeedsOwner(registry, call) || MayName(call.abridged, "\"background\"") || Contains(call.abridged, kSealMark);
   }
   if (objects == Objects::kInBody) {
     return !registry.keys().empty() && Contains(call.abridged, kSealMark);
   }
-  return registry.has_teams() &&
+  return NeedsOwner(registry, call) &&
          MayName(call.abridged, objects == Objects::kStoresOnRequest ? "\"store\"" : "\"code_execution");
 }
 
@@ -222,40 +305,58 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
   operations::Match operation = OperationOf(call, catalog.providers[route.candidates[0].provider]);
   const bool shares_account =
       AnyProvider(catalog, route, [](const model::Provider& one) { return !one.client_credential; });
-  if (Rejected rejected = shares_account ? CheckPermission(call, operation) : std::nullopt) {
+  const Tenant tenant = TenantOf(registry, call);
+  if (Rejected rejected = shares_account ? CheckPermission(tenant, operation) : std::nullopt) {
     return rejected;
   }
-  isolates_ = registry.has_teams() &&
-              AnyProvider(catalog, route, [](const model::Provider& provider) { return !provider.share_objects; });
-  const bool team = isolates_ && !IsRootPath(call.key.user_path);
-  if (team && IsWideText(call.body)) {
+
+  const bool shares_objects =
+      !AnyProvider(catalog, route, [](const model::Provider& one) { return !one.share_objects; });
+  isolates_ = !shares_objects && NeedsOwner(registry, call);
+  restricts_ = isolates_ || (!shares_objects && registry.has_personal_objects());
+  if (restricts_ && IsWideText(call.body)) {
     return llm::ApiError{400, "invalid_json", "The body is UTF-16 or UTF-32, and must be UTF-8.", ""};
   }
   record_.location = Locate(operation);
-  if (team && !call.key.provider_admin && EvaluatesAccount(call, record_.location)) {
+  if (restricts_ && !tenant.MayAdministerAccount() && EvaluatesAccount(call, record_.location)) {
     return llm::ApiError{403, "provider_admin_required",
-                         "This evaluation reads stored responses of the provider's whole account. An API key with a "
-                         "user path needs the permission provider_admin for it, or a file as its source.",
+                         "This evaluation reads stored responses of the provider's whole account. The API key "
+                         "needs the permission provider_admin for it, or a file as its source.",
                          ""};
   }
-  References named(registry, call.key.user_path);
-  if (team) {
+
+  References named(registry, tenant);
+  for (const std::string& model : call.models) {
+    named.AllowModel(model);
+  }
+  if (restricts_) {
     ReadHeadersAndSegments(call, operation, named);
   }
   if (InPath(call) || call.rules.endpoint == model::Endpoint::kInteractions) {
     named.ExpectChosenNames();
   }
   unsealed.target = named.ReadTarget(call.target, record_.location.id);
-  if (NeedsSearch(registry, catalog, route, call) && (isolates_ || Contains(call.body, kSealMark))) {
+  if (NeedsSearch(registry, catalog, route, call) && (restricts_ || Contains(call.body, kSealMark))) {
     unsealed.body = named.ReadBody(call.body, call.form);
+  }
+  if (call.method == http::Method::kPost && record_.location.in("batches") && record_.location.id.empty()) {
+    named.ReadModelsOfFiles();
   }
   if (named.too_many()) {
     return llm::ApiError{400, "too_many_objects", "A request can name at most 20000 stored items.", ""};
   }
-  if (Rejected rejected = Narrow(named, catalog, route, arena)) {
-    return rejected;
+
+  const bool may_change_all = !restricts_ || tenant.KeepsUnowned() || !InPath(call);
+  const std::string_view changed = may_change_all ? std::string_view() : ChangedId(call, operation, record_.location);
+  if (!changed.empty() && !IsOwn(registry, tenant, named, changed)) {
+    named.ChangeUnowned(changed);
   }
+  if (const std::string_view id = Narrow(named, catalog, route); !id.empty()) {
+    return id == changed ? NoObjectToChange(id, arena) : NoSuchObject(id, arena);
+  }
+
   checked_.route = route;
+  checked_.models = call.models;
   checked_.form = call.form;
   for (const auto& [id, sealed] : named.sealed()) {
     checked_.known_ids.emplace(id, sealed.text);
@@ -264,6 +365,8 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
       seal_for_ = sealed.owner;
     }
   }
+
+  const bool lists_models = restricts_ && ReadsModels(call, operation);
   if (InPath(call)) {
     PlanCollection(registry, call, operation, catalog.providers[route.candidates[0].provider]);
     PlanUnknown(call, std::move(operation));
@@ -272,6 +375,7 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
     record_.named_containers = named.containers();
     PlanGeneration(registry, call, named.runs_code());
   }
+  lists_ = lists_ || lists_models;
   if (results_of_ != nullptr && HasRange(call.headers)) {
     return llm::ApiError{400, "unsupported_operation",
                          "The results of a batch must be read without Range until its usage is counted.", ""};
@@ -290,7 +394,7 @@ void ObjectAccess::PlanCollection(const Registry& registry, const Call& call, co
   const bool has_rows = at.collection->ownership == Ownership::kRow;
   const bool download = at.below == "content" || at.below == "results" || at.below == "download";
   if ((creates || posts_to_collection) && !has_rows && isolates_) {
-    seal_for_ = call.key.user_path;
+    seal_for_ = TenantOf(registry, call).AsOwner();
   }
   record_.creates = creates && has_rows;
   if (record_.creates) {
@@ -300,8 +404,8 @@ void ObjectAccess::PlanCollection(const Registry& registry, const Call& call, co
   record_.deletes = call.method == http::Method::kDelete && !at.id.empty() && at.below.empty();
   record_.reads = at.collection->makes_files && !download;
   const bool may_list = at.id.empty() && (!operation.known() || call.method == http::Method::kGet);
-  lists_ = may_list && isolates_ && !IsRootPath(call.key.user_path);
-  listed_ = lists_ ? std::optional(at.collection->ownership) : std::nullopt;
+  lists_ = may_list && restricts_;
+  listed_ = lists_ ? at.collection : nullptr;
   const bool has_jobs = at.in("batches") || at.in("responses") || at.in("interactions");
   reads_status_ = has_jobs && !download && at.below != "input_items";
   const ObjectPtr subject = registry.Find(provider.name, at.id);
@@ -311,11 +415,11 @@ void ObjectAccess::PlanCollection(const Registry& registry, const Call& call, co
 
 // Covers what PlanCollection has left of an unknown operation.
 void ObjectAccess::PlanUnknown(const Call& call, operations::Match operation) {
-  if (operation.known() || !isolates_ || lists_ || record_.creates || record_.deletes || seal_for_.has_value()) {
+  if (operation.known() || !restricts_ || lists_ || record_.creates || record_.deletes || seal_for_.has_value()) {
     return;
   }
   const bool deletes = call.method == http::Method::kDelete;
-  lists_ = !deletes && !IsRootPath(call.key.user_path);
+  lists_ = !deletes;
   if (deletes || operation.unmetered()) {
     unknown_ = {.deletes = deletes, .segments = std::move(operation.segments), .ids = NewIds(call.target, call.body)};
   }
@@ -352,7 +456,7 @@ void ObjectAccess::PlanGeneration(const Registry& registry, const Call& call, bo
     stored = record_.background || (by_default ? member("store") != "false" : member("store") == "true");
   }
   if (stored && isolates_) {
-    seal_for_ = call.key.user_path;
+    seal_for_ = TenantOf(registry, call).AsOwner();
   }
   if (call.rules.endpoint == model::Endpoint::kInteractions) {
     runs_code = MayName(call.abridged, "\"environment\"") || MayName(call.abridged, "\"agent\"");
@@ -366,7 +470,7 @@ void ObjectAccess::AddFilters(Scope scope, steps::StepList& filters) {
   if (deleted_job_ != nullptr) {
     filters.Add<DeleteFilter>(scope.ledger, deleted_job_);
   }
-  if (isolates_ && !IsRootPath(scope.key.user_path) && filters.features.rules != nullptr) {
+  if (restricts_ && filters.features.rules != nullptr) {
     filters.Add<RecheckFilter>(scope, checked_, filters);
   }
   // A response passes them from the last to the first.

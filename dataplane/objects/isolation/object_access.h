@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "dataplane/filter/step_list.h"
 #include "dataplane/objects/isolation/collections.h"
@@ -28,10 +29,12 @@ struct Call {
   std::string_view body;
   bool form = false;
   const model::AuthKey& key;
+  std::string_view person = {};      // as Tenant::person
   std::string_view abridged = body;  // see llm::RequestScan
   std::span<const llm::ByteRange> middles = {};
   bool has_thread = false;
   std::optional<bool> needs_search = {};  // This is the result of NeedsSearch, if it is known.
+  std::vector<std::string> models = {};   // These have passed the model rules. It is empty if no model has an owner.
 };
 
 // A quick check that spares most requests an ObjectAccess.
@@ -76,13 +79,15 @@ class ObjectAccess {
   std::optional<std::string> seal_for_;  // the owner of the ids in the response
   RecheckFilter::Checked checked_;
   std::optional<UnknownFilter::Task> unknown_;
-  std::optional<Ownership> listed_;  // of the collection that the response lists; absent: it is unknown
-  ObjectPtr results_of_;             // the unbilled batch whose results the response holds
-  ObjectPtr deleted_job_;            // the polled job that the request deletes, or whose results it deletes
+  // The collection that the response lists. Null: it is unknown.
+  const operations::Collection* listed_ = nullptr;
+  ObjectPtr results_of_;   // the unbilled batch whose results the response holds
+  ObjectPtr deleted_job_;  // the polled job that the request deletes, or whose results it deletes
   std::string sent_;
   std::string target_;
   std::string job_model_;
-  bool isolates_ = false;
+  bool isolates_ = false;   // What the request creates must get an owner.
+  bool restricts_ = false;  // There may be objects that it must not use.
   bool lists_ = false;
   bool reads_status_ = false;
 };

@@ -15,7 +15,10 @@ class ObjectCheck final : public steps::Job {
  public:
   ObjectCheck(std::shared_ptr<const Registry> registry, const model::Catalog& catalog, const Call& call,
               const routing::Route& targets)
-      : route(targets), registry_(std::move(registry)), catalog_(catalog), call_(call) {}
+      : route(targets), registry_(std::move(registry)), catalog_(catalog), call_(call) {
+    person_ = call.person;
+    call_.person = person_.view();
+  }
 
   void Run() override { error = access->Check(*registry_, catalog_, call_, route, unsealed, arena_); }
   // The tree of the body's values, and a copy of it.
@@ -29,8 +32,9 @@ class ObjectCheck final : public steps::Job {
  private:
   const std::shared_ptr<const Registry> registry_;
   const model::Catalog& catalog_;
-  const Call call_;
-  memory::Arena arena_{256};  // for the error's message
+  Call call_;
+  decltype(model::UsageRecord::user_path) person_;  // a copy, because the request may end while this runs
+  memory::Arena arena_{256};                        // for the error's message
 };
 
 }  // namespace aurora::objects

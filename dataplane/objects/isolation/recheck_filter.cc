@@ -11,20 +11,34 @@ namespace aurora::objects {
 // Owns all that it reads, because the request may end while it runs.
 struct RecheckFilter::Search final : steps::Job {
   Search(const Scope& scope, const Checked& checked)
-      : registry(scope.latest->objects), user_path(scope.key.user_path), form(checked.form) {
+      : registry(scope.latest->objects),
+        key_path(scope.key.user_path),
+        person(scope.person),
+        form(checked.form),
+        named(*registry, WithOwnTexts(Tenant::Of(scope))) {
     for (const auto& [id, sealed] : checked.known_ids) {
       named.Allow(id);
     }
+    for (const std::string& model : checked.models) {
+      named.AllowModel(model);
+    }
+  }
+
+  Tenant WithOwnTexts(Tenant tenant) const {
+    tenant.key_path = key_path;
+    tenant.person = person;
+    return tenant;
   }
 
   void Run() override { (void)named.ReadBody(body, form); }
   uint64_t work_bytes() const override { return body.size(); }
 
   const std::shared_ptr<const Registry> registry;
-  const std::string user_path;
+  const std::string key_path;
+  const std::string person;
   const bool form;
   std::string_view body;  // in `input`
-  References named{*registry, user_path};
+  References named;
 };
 
 bool RecheckFilter::sees_request() const {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "dataplane/filter/step_list.h"
 #include "dataplane/objects/registry/ledger.h"
@@ -20,6 +21,7 @@ class RecheckFilter final : public steps::RequestFilter {
   struct Checked {
     routing::Route route;
     StringMap<std::string> known_ids;  // the sealed ids, by the provider's ids that have replaced them
+    std::vector<std::string> models;   // as Call::models
     bool form = false;
   };
 

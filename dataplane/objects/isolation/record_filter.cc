@@ -4,6 +4,7 @@
 
 #include "absl/time/time.h"
 #include "dataplane/objects/registry/object_json.h"
+#include "shared/provider/model_names.h"
 
 namespace aurora::objects {
 
@@ -44,12 +45,11 @@ Object* RecordFilter::Add(std::string_view id, const std::string& owner) {
 }
 
 void RecordFilter::AddCreated(Json root) {
-  const std::string& owner = scope_.key.user_path;
   const std::string_view id = task_.location.in("async-invoke") ? GuessIdOf(root) : IdOf(root);
   const bool chosen = scope_.at_google() && task_.location.collection->chosen_names;
   // Otherwise a team could keep all others from one of Google's own agents.
   const bool reserved = chosen && (id.starts_with("antigravity-") || id.starts_with("deep-research-"));
-  Object* const object = reserved ? nullptr : Add(id, owner);
+  Object* const object = reserved ? nullptr : Add(id, owner_);
   if (object != nullptr && chosen) {
     object->named_by_path = true;
   }
@@ -68,12 +68,13 @@ void RecordFilter::AddCreated(Json root) {
     }
   }
   if (task_.location.in("threads")) {
-    Add(IdIn(root["thread_id"]), owner);  // a run has created its thread
+    Add(IdIn(root["thread_id"]), owner_);  // a run has created its thread
   }
   if (ReusesName(scope_, root["file"])) {
-    found_.emplace_back(Object{scope_.provider().name, std::string(IdOf(root["file"])), owner}).named_by_path = true;
+    found_.emplace_back(Object{scope_.provider().name, std::string(IdOf(root["file"])), owner_}).named_by_path = true;
   }
-  AddFilesOf(root, owner);
+  AddFilesOf(root, owner_);
+  AddModelsOf(root, owner_);
   AddCompanions(root);
 }
 
@@ -82,13 +83,20 @@ void RecordFilter::AddCompanions(Json root) {
   for (const std::string_view id : {IdIn(root["environment_id"]), IdOf(root["environment"]),
                                     IdIn(root["interaction_id"]), IdIn(root["session_id"]), IdOf(root["session"])}) {
     if (task_.ids.IsNew(id)) {
-      Add(id, scope_.key.user_path);
+      Add(id, owner_);
+    }
+  }
+
+  // The files of a new assistant or thread get a vector store.
+  for (const Json store : root["tool_resources"]["file_search"]["vector_store_ids"]) {
+    if (task_.ids.IsNew(IdIn(store))) {
+      Add(IdIn(store), owner_);
     }
   }
 
   // These are the files that Google has registered.
   for (const Json file : task_.location.in("files") ? root["files"] : Json()) {
-    if (Object* const object = Add(IdOf(file), scope_.key.user_path); object != nullptr) {
+    if (Object* const object = Add(IdOf(file), owner_); object != nullptr) {
       object->named_by_path = true;
     }
   }
@@ -116,9 +124,45 @@ void RecordFilter::AddFilesOf(Json object, const std::string& owner) {
   }
 }
 
-void RecordFilter::AddFilesOfRecorded(Json object) {
+void RecordFilter::AddTunedModel(Json name, const std::string& owner_of_job) {
+  Object* const model = Add(IdIn(name), std::string(TeamOfOwner(owner_of_job)));
+  if (model == nullptr) {
+    return;
+  }
+  model->tuned_model = name.text();
+
+  // A name that the client may have chosen must not stop the conversations in which that word occurs.
+  const bool is_generated = provider::SplitModelName(name.text()).tuned || name.text().contains("/endpoints/");
+  model->named_by_path = !is_generated;
+}
+
+void RecordFilter::AddModelsOf(Json job, const std::string& owner) {
+  // A server that tunes a model in place must not take it from the other teams.
+  if (job["fine_tuned_model"].text() != job["model"].text()) {
+    AddTunedModel(job["fine_tuned_model"], owner);
+  }
+
+  // Vertex serves the model and its checkpoints at endpoints. The Gemini API names it in the operation that tunes it.
+  AddTunedModel(job["tunedModel"]["endpoint"], owner);
+  for (const Json checkpoint : job["tunedModel"]["checkpoints"]) {
+    AddTunedModel(checkpoint["endpoint"], owner);
+  }
+  if (task_.location.in("tunedModels")) {
+    AddTunedModel(job["metadata"]["tunedModel"], owner);
+  }
+}
+
+void RecordFilter::AddCheckpoints(Json list) {
+  const ObjectPtr job = scope_.registry().Find(scope_.provider().name, task_.location.id);
+  for (const Json checkpoint : job == nullptr ? Json() : EntriesOf(list)) {
+    AddTunedModel(checkpoint["fine_tuned_model_checkpoint"], job->owner);
+  }
+}
+
+void RecordFilter::AddResultsOfRecorded(Json object) {
   if (const ObjectPtr known = scope_.registry().Find(scope_.provider().name, IdOf(object)); known != nullptr) {
     AddFilesOf(object, known->owner);
+    AddModelsOf(object, known->owner);
   }
 }
 
@@ -128,11 +172,11 @@ void RecordFilter::AddToolOutputs(Json value) {  // NOLINT(misc-no-recursion)
   for (const std::string_view container :
        {IdIn(value["container_id"]), IdOf(value["container"]), IdIn(value["environment_id"])}) {
     if (!task_.named_containers.contains(container)) {
-      Add(container, scope_.key.user_path);
+      Add(container, owner_);
     }
   }
   if (type.ends_with("code_execution_output")) {
-    Add(IdIn(value["file_id"]), scope_.key.user_path);
+    Add(IdIn(value["file_id"]), owner_);
   }
   // Other members may hold the client's or the model's own JSON, with which it could claim an unowned object.
   for (const Json member : value) {
@@ -184,12 +228,13 @@ Verdict RecordFilter::OnBody(int status, std::string_view body, steps::Work& wor
   } else if (task_.creates) {
     AddCreated(root);
   } else if (task_.reads) {
-    AddFilesOfRecorded(root);
+    AddResultsOfRecorded(root);
     for (const Json entry : EntriesOf(root)) {
-      AddFilesOfRecorded(entry);
+      AddResultsOfRecorded(entry);
     }
+    AddCheckpoints(root);
   }
-  Object* const running = task_.background && IsRunning(root) ? Add(IdOf(root), scope_.key.user_path) : nullptr;
+  Object* const running = task_.background && IsRunning(root) ? Add(IdOf(root), owner_) : nullptr;
   if (running != nullptr) {
     running->job = std::make_shared<const Job>(scope_.NewJob(false));
     starts_job_ = true;

@@ -11,6 +11,7 @@
 #include "dataplane/filter/step.h"
 #include "dataplane/objects/isolation/collections.h"
 #include "dataplane/objects/isolation/new_ids.h"
+#include "dataplane/objects/isolation/tenant.h"
 #include "dataplane/objects/registry/ledger.h"
 
 namespace aurora::objects {
@@ -27,7 +28,7 @@ class RecordFilter final : public steps::ResponseFilter {
     bool prepares = false;    // asks the ledger before the request is sent
     bool creates = false;     // the response is a new object
     bool deletes = false;     // the object in the path
-    bool reads = false;       // the response may name files that the provider has created
+    bool reads = false;       // the response may name files or models that the provider has created
     bool background = false;  // the response may be one that still runs
     bool runs_code = false;   // its tools may create containers and files
     bool required = false;    // the request fails if an owner cannot be recorded
@@ -36,7 +37,8 @@ class RecordFilter final : public steps::ResponseFilter {
     std::vector<uint64_t> checked_by;  // of the object that it creates
     std::vector<ObjectModel> models;   // likewise
   };
-  RecordFilter(const Scope& scope, Task task) : scope_(scope), task_(std::move(task)) {}
+  RecordFilter(const Scope& scope, Task task)
+      : scope_(scope), owner_(Tenant::Of(scope).AsOwner()), task_(std::move(task)) {}
 
   uint8_t sees() const override;
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
@@ -49,12 +51,16 @@ class RecordFilter final : public steps::ResponseFilter {
   void AddCreated(dialect::Json root);
   void AddCompanions(dialect::Json root);
   void AddFilesOf(dialect::Json object, const std::string& owner);
-  void AddFilesOfRecorded(dialect::Json object);
+  void AddTunedModel(dialect::Json name, const std::string& owner_of_job);
+  void AddModelsOf(dialect::Json job, const std::string& owner);
+  void AddResultsOfRecorded(dialect::Json object);
+  void AddCheckpoints(dialect::Json list);
   void AddToolOutputs(dialect::Json value);
   void Forget(dialect::Json root);
   steps::Verdict Ask(steps::Work& work) { return AskToRecord(scope_.ledger, std::exchange(found_, {}), work); }
 
   const Scope scope_;
+  const std::string owner_;  // of what the request creates
   Task task_;
   bool deferred_ = false;
   bool starts_job_ = false;

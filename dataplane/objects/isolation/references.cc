@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "dataplane/objects/isolation/id_spelling.h"
 #include "dataplane/objects/isolation/item_references.h"
 #include "dataplane/objects/isolation/sealed_id.h"
 #include "dataplane/objects/isolation/string_scanner.h"
 #include "dataplane/objects/registry/object_json.h"
-#include "dataplane/routing/auth/access.h"
 #include "dataplane/translate/openai/responses.h"
 #include "shared/http/url.h"
 
@@ -82,7 +82,7 @@ std::optional<std::string> References::Open(std::string_view text) {
   if (!opened.has_value()) {
     return std::nullopt;
   }
-  if (!policy::PathCovers(user_path_, opened->owner)) {
+  if (!tenant_.MayUseObjectsOf(opened->owner)) {
     foreign_ = text;
   }
   sealed_.emplace(opened->id, Sealed{std::string(text), std::move(opened->owner)});
@@ -94,7 +94,7 @@ std::optional<std::string> References::Note(std::string_view text, Place place, 
   if (std::optional<std::string> id = opens ? Open(text) : std::nullopt) {
     return id;
   }
-  if (IsRootPath(user_path_)) {
+  if (!tenant_.is_restricted) {
     return std::nullopt;
   }
 
@@ -111,6 +111,9 @@ std::optional<std::string> References::Note(std::string_view text, Place place, 
   if (found.empty() && !may_be_word && !registry_.Find(BatchOfFile(id)).empty()) {
     id = BatchOfFile(id);
     found = registry_.Find(id);
+  }
+  if (!found.empty() && !found.front()->tuned_model.empty() && allowed_models_.contains(id)) {
+    return std::nullopt;
   }
   // Otherwise a file with the name "assistant" would stop the conversations of all other teams.
   const bool by_uri = !file.empty() && IsGoogleUri(path);
@@ -231,7 +234,7 @@ std::optional<std::string> References::ReadStrings(std::string_view body, bool f
       splicer.Replace(content, *id);
     }
   }
-  if (has_items && !plain_file && !IsRootPath(user_path_)) {
+  if (has_items && !plain_file && tenant_.is_restricted) {
     NoteItems(body, form);
   }
   return std::move(splicer).Finish();
@@ -250,6 +253,18 @@ void References::NoteItems(std::string_view body, bool by_line) {
   }
 }
 
+void References::ReadModelsOfFiles() {
+  for (const std::string& id : std::vector(recorded_.begin(), recorded_.end())) {
+    const ObjectPtr& file = registry_.Find(id).front();
+    if (!tenant_.MayUse(*file)) {
+      continue;  // The error must not name the models of another team's file.
+    }
+    for (const ObjectModel& model : file->models) {
+      ReadIfRecorded(model.name);
+    }
+  }
+}
+
 std::string_view References::Forbidden(const model::Provider& provider) const {
   if (provider.share_objects) {
     return {};
@@ -258,23 +273,29 @@ std::string_view References::Forbidden(const model::Provider& provider) const {
     return foreign_;
   }
   for (const std::string& id : recorded_) {
-    if (!policy::PathCovers(user_path_, registry_.Find(provider.name, id)->owner)) {
+    if (!tenant_.MayUse(*registry_.Find(provider.name, id))) {
       return id;
     }
   }
 
+  // All that is stored in a client's own account is that client's.
+  if (!changed_unowned_.empty() && !provider.client_credential) {
+    return changed_unowned_;
+  }
+
+  const bool denies_unowned = provider.deny_unowned_objects && !tenant_.KeepsUnowned();
   const bool at_google = provider.dialect == model::Dialect::kGemini || provider.dialect == model::Dialect::kVertex;
   for (const auto& [id, is_reference] : chosen_) {
     const ObjectPtr object = registry_.Find(provider.name, id);
     const bool applies = at_google || object->provider == provider.name;
-    const bool foreign = applies && !policy::PathCovers(user_path_, object->owner);
+    const bool foreign = applies && !tenant_.MayUse(*object);
     const bool unowned = !applies && is_reference;
-    if (foreign || (unowned && provider.deny_unowned_objects)) {
+    if (foreign || (unowned && denies_unowned)) {
       return id;
     }
   }
 
-  if (!provider.deny_unowned_objects) {
+  if (!denies_unowned) {
     return {};
   }
   return unowned_.empty() && provider.Speaks(model::Dialect::kResponses) ? unowned_item_ : unowned_;

@@ -1,6 +1,7 @@
 // References: the stored objects that a request names. Every short string is looked up, wherever it stands, so a new
 // field of a provider cannot escape. Names of members matter only for ids that have no recorded owner.
-// Thread: pure. Bounds: two passes over the text; kSealedIdsMax decryptions. Lifetime: the registry outlives it.
+// Thread: pure. Bounds: two passes over the text; kSealedIdsMax decryptions.
+// Lifetime: the registry and the texts of the tenant outlive it.
 #pragma once
 
 #include <cstddef>
@@ -11,6 +12,7 @@
 #include "dataplane/base/types/types.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/http/roles/member.h"
+#include "dataplane/objects/isolation/tenant.h"
 #include "dataplane/objects/registry/registry.h"
 #include "shared/base/string_map.h"
 
@@ -27,10 +29,14 @@ inline llm::ApiError NoSuchObject(std::string_view id, memory::Arena& arena) {
 
 class References {
  public:
-  References(const Registry& registry, std::string_view user_path) : registry_(registry), user_path_(user_path) {}
+  References(const Registry& registry, const Tenant& tenant) : registry_(registry), tenant_(tenant) {}
 
   // A provider's id that an earlier check has taken out of one of the key's sealed ids.
   void Allow(std::string_view id) { allowed_.emplace(id); }
+  // A model that has passed the key's model rules. An alias may have shared it, although another team has tuned it.
+  void AllowModel(std::string_view name) { allowed_models_.emplace(name.substr(name.rfind('/') + 1)); }
+  // The request changes or deletes this object, which has no owner.
+  void ChangeUnowned(std::string_view id) { changed_unowned_ = id; }
 
   // The body may name Google's agents, templates and credentials, whose names clients choose.
   void ExpectChosenNames() { chosen_names_ = true; }
@@ -48,6 +54,9 @@ class References {
   std::optional<std::string> ReadBatchLines(std::string_view lines) {
     return ReadStrings(lines, /*form=*/true, /*plain_file=*/false);
   }
+
+  // The request starts a batch, so it also names the models of the files that have been read so far.
+  void ReadModelsOfFiles();
 
   // An id, as the client wrote it, that the key may not use at this provider. "": there is none.
   std::string_view Forbidden(const model::Provider& provider) const;
@@ -76,9 +85,10 @@ class References {
   void NoteItems(std::string_view body, bool by_line);
 
   const Registry& registry_;
-  const std::string_view user_path_;
+  const Tenant tenant_;
   StringMap<Sealed> sealed_;
   StringSet allowed_;
+  StringSet allowed_models_;
   StringSet recorded_;  // ids that the registry has
   // Ids that it has only as names that clients choose, as those of Google's files. They mean nothing to other vendors.
   // True: it stands where an id is expected.
@@ -88,6 +98,7 @@ class References {
   std::string unowned_;       // an id without an owner
   std::string unowned_item_;  // the same, but it is an id only to a provider of the Responses API
   std::string previous_id_;   // a "type" that follows may show that it is a reference
+  std::string changed_unowned_;
   size_t opened_ = 0;
   bool in_reference_ = false;  // an "id" that follows is one
   bool in_thread_ = false;     // a "previous_message_id" that follows is one

@@ -8,6 +8,7 @@
 #include "dataplane/http/roles/outline.h"
 #include "dataplane/objects/isolation/id_spelling.h"
 #include "dataplane/objects/isolation/record_filter.h"
+#include "dataplane/objects/isolation/tenant.h"
 #include "dataplane/objects/registry/object_json.h"
 
 namespace aurora::objects {
@@ -57,7 +58,7 @@ steps::Verdict UnknownFilter::OnBody(int /*status*/, std::string_view body, step
 
   // One of Google's long-running operations is not the object that it creates.
   creates_more_ = tree.root()["name"].text().find("/operations/") != std::string_view::npos;
-  Object object{provider, std::string(id), scope_.key.user_path};
+  Object object{provider, std::string(id), Tenant::Of(scope_).AsOwner()};
   object.named_by_path = !task_.ids.IsNew(id) || !IsDistinct(id);
   return AskToRecord(scope_.ledger, {std::move(object)}, work);
 }

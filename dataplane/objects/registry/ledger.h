@@ -75,6 +75,7 @@ struct Scope {
   const std::shared_ptr<const model::Snapshot>& latest;  // the loop's, which has the rows that the request has caused
   const model::Catalog& catalog;                         // that the request was admitted by
   const model::AuthKey& key;
+  std::string_view person;              // as Tenant::person
   const model::UsageRecord& record;     // names the provider of the attempt
   bool budgets = true;                  // false: the workflow switches them off
   const std::string* target = nullptr;  // of the attempt at its provider; ObjectAccess sets it

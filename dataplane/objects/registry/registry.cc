@@ -78,6 +78,11 @@ void RegistryBuilder::Put(Object object) {
     polled_jobs_.push_back(added);
     polled_jobs_changed_ = true;
   }
+  if (!added->tuned_model.empty()) {
+    tuned_models_.push_back(added);
+    tuned_models_changed_ = true;
+  }
+  next_.personal_objects_ += IsPersonal(added->owner) ? 1U : 0U;
   ++next_.size_;
 }
 
@@ -97,6 +102,11 @@ void RegistryBuilder::Erase(std::string_view provider, std::string_view id) {
       std::erase(polled_jobs_, *object);
       polled_jobs_changed_ = true;
     }
+    if (!(*object)->tuned_model.empty()) {
+      std::erase(tuned_models_, *object);
+      tuned_models_changed_ = true;
+    }
+    next_.personal_objects_ -= IsPersonal((*object)->owner) ? 1U : 0U;
     same_id.erase(object);
     --next_.size_;
     next_.short_ids_ -= lower.size() < Registry::kEndBytes ? 1U : 0U;
@@ -125,6 +135,10 @@ void RegistryBuilder::SetKey(std::string_view row_id, std::optional<IdKey> key) 
 std::shared_ptr<const Registry> RegistryBuilder::Build() {
   if (std::exchange(polled_jobs_changed_, false)) {
     next_.polled_jobs_ = polled_jobs_.empty() ? nullptr : std::make_shared<const std::vector<ObjectPtr>>(polled_jobs_);
+  }
+  if (std::exchange(tuned_models_changed_, false)) {
+    next_.tuned_models_ =
+        tuned_models_.empty() ? nullptr : std::make_shared<const std::vector<ObjectPtr>>(tuned_models_);
   }
   if (built_ == nullptr || built_->has_teams_ != (team_keys_ > 0)) {
     next_.has_teams_ = team_keys_ > 0;

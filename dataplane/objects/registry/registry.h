@@ -60,12 +60,13 @@ struct ObjectModel {
 struct Object {
   std::string provider;
   std::string id;
-  std::string owner;                         // a user path
+  std::string owner;                         // a user path; see IsPersonal
   std::shared_ptr<const Job> job = nullptr;  // null: no usage is reported later
   std::string results_of = {};               // the batch whose results this file holds
   bool named_by_path = false;                // see aurora.v1.StoredObjectSpec
   std::vector<uint64_t> checked_by = {};     // likewise
   std::vector<ObjectModel> models = {};      // empty: they are not known
+  std::string tuned_model = {};              // its whole name; "": the object is no model
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 
@@ -80,6 +81,12 @@ struct IdKey {
 
 constexpr bool IsRootPath(std::string_view user_path) {
   return user_path.empty() || user_path == "/";
+}
+
+// The owner of a person's object is their path and a slash. Version 0.6.0 takes that for a path below the person's, so
+// it gives the object to the person and their team.
+constexpr bool IsPersonal(std::string_view owner) {
+  return owner.size() > 1 && owner.back() == '/';
 }
 
 class Registry {
@@ -102,6 +109,9 @@ class Registry {
   std::span<const IdKey> keys() const { return keys_; }
   // Whether any API key has a user path.
   bool has_teams() const { return has_teams_; }
+  bool has_personal_objects() const { return personal_objects_ > 0; }
+  // The tuned models, in no order. The pointer changes only if they do. Null: there are none.
+  const std::shared_ptr<const std::vector<ObjectPtr>>& tuned_models() const { return tuned_models_; }
   // The objects whose job is polled, in no order. The pointer changes only if they do. Null: there are none.
   const std::shared_ptr<const std::vector<ObjectPtr>>& polled_jobs() const { return polled_jobs_; }
 
@@ -123,10 +133,12 @@ class Registry {
   std::array<std::shared_ptr<Shard>, kShards> shards_;
   std::vector<IdKey> keys_;
   std::shared_ptr<const std::vector<ObjectPtr>> polled_jobs_;
+  std::shared_ptr<const std::vector<ObjectPtr>> tuned_models_;
   std::bitset<size_t{1} << kEndBits> ends_;  // The bit of an erased id stays set, which costs only a lookup.
   size_t size_ = 0;
   size_t short_ids_ = 0;
   size_t unusual_ids_ = 0;
+  size_t personal_objects_ = 0;
   bool has_teams_ = false;
 };
 
@@ -149,6 +161,8 @@ class RegistryBuilder {
   std::map<std::string, IdKey, std::less<>> keys_;
   std::vector<ObjectPtr> polled_jobs_;
   bool polled_jobs_changed_ = false;
+  std::vector<ObjectPtr> tuned_models_;
+  bool tuned_models_changed_ = false;
   int64_t team_keys_ = 0;
   std::shared_ptr<const Registry> built_;  // null: `next_` has changed
 };

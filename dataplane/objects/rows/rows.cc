@@ -51,6 +51,7 @@ v1::StoredObjectSpec SpecOf(const Object& object) {
   spec.set_owner(object.owner);
   spec.set_results_of(object.results_of);
   spec.set_named_by_path(object.named_by_path);
+  spec.set_tuned_model(object.tuned_model);
   spec.mutable_checked_by()->Add(object.checked_by.begin(), object.checked_by.end());
   for (const ObjectModel& model : object.models) {
     spec.add_models(model.name);
@@ -75,7 +76,8 @@ Object ObjectFrom(const v1::StoredObjectSpec& spec) {
           .results_of = spec.results_of(),
           .named_by_path = spec.named_by_path(),
           .checked_by = {spec.checked_by().begin(), spec.checked_by().end()},
-          .models = std::move(models)};
+          .models = std::move(models),
+          .tuned_model = spec.tuned_model()};
 }
 
 }  // namespace aurora::objects

@@ -95,15 +95,20 @@ Rejected Admission::AddAccountModel(const AccountCall& call, uint32_t provider, 
   return CheckModel(account, name);
 }
 
-// Returns an alias through which the key can run this model at `call.holder`. "": there is none.
-std::string_view Admission::AllowedAliasOf(const AccountCall& call, std::string_view model) const {
+// Whether a request of this key for the alias could now run this model at `call.holder`.
+bool Admission::AliasLeadsTo(const AccountCall& call, std::string_view alias, std::string_view model) const {
   const auto is_model = [&](const AccountTarget& target) {
     return catalog().providers[target.provider].name == call.holder && target.model.listed == model;
   };
+  std::vector<AccountTarget> targets;
+  return policy::MayUse(key(), catalog(), {call.holder, model, alias}) && !FindAccountTargets(call, alias, targets) &&
+         std::ranges::any_of(targets, is_model);
+}
+
+// Returns an alias through which the key can run this model at `call.holder`. "": there is none.
+std::string_view Admission::AllowedAliasOf(const AccountCall& call, std::string_view model) const {
   for (const auto& [name, alias] : catalog().aliases) {
-    std::vector<AccountTarget> targets;
-    if (policy::MayUse(key(), catalog(), {call.holder, model, name}) && !FindAccountTargets(call, name, targets) &&
-        std::ranges::any_of(targets, is_model)) {
+    if (AliasLeadsTo(call, name, model)) {
       return name;
     }
   }
@@ -113,9 +118,18 @@ std::string_view Admission::AllowedAliasOf(const AccountCall& call, std::string_
 Rejected Admission::AddRecordedModel(const AccountCall& call, const std::string& name, std::string_view alias,
                                      std::vector<AccountModel>& models) const {
   const bool is_file = call.route.endpoint == model::Endpoint::kBatches;
-  if (const std::string_view why = policy::WhyNot(key(), catalog(), {call.holder, name, alias}); !why.empty()) {
+  const std::string_view asked = alias.empty() ? std::string_view(name) : alias;
+  std::string_view why = policy::WhyNot(key(), catalog(), {call.holder, name, alias});
+
+  // The object has the model that the alias meant when it was created. Today the alias may allow only other ones.
+  if (why.empty() && !alias.empty() && !AliasLeadsTo(call, alias, name)) {
+    const bool is_allowed = policy::MayUse(key(), catalog(), {call.holder, name, ""});
+    why = is_allowed ? "" : "that alias no longer leads to the model which it meant at the upload";
+    alias = {};
+  }
+
+  if (!why.empty()) {
     // A colleague may have named the model in another way.
-    const std::string_view asked = alias.empty() ? std::string_view(name) : alias;
     alias = AllowedAliasOf(call, name);
     if (alias.empty()) {
       return Forbidden("model_not_allowed",

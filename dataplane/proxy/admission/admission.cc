@@ -173,6 +173,7 @@ Rejected Admission::CheckCredential() const {
 
 Rejected Admission::Resume(const Admission& session) {
   person_ = session.person_;
+  is_personal_ = session.is_personal_;
   person_share_ = session.person_share_;
   sign_in_ = session.sign_in_;
   Rejected rejected = CheckReadiness();

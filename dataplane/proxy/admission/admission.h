@@ -246,6 +246,7 @@ class Admission {
   Rejected CheckModel(const model::Provider& provider, std::string_view model) const;
   Rejected FindProviders(model::Dialect dialect, bool several, routing::Route& route,
                          std::string_view first = {}) const;
+  bool AliasLeadsTo(const AccountCall& call, std::string_view alias, std::string_view model) const;
   std::string_view AllowedAliasOf(const AccountCall& call, std::string_view model) const;
   Rejected FindAccountTargets(const AccountCall& call, std::string_view name,
                               std::vector<AccountTarget>& targets) const;

@@ -13,12 +13,14 @@ Rejected Admission::IdentifyPerson(const Caller& caller, std::string_view in_hea
   if (caller.by_claim) {
     person_ = Person::kUnclaimed;
     SetPerson(caller.user, record);
+    is_personal_ = person_ == Person::kNamed;
     return CheckPerson(*snapshot_, sign_in_, key().user_path);
   }
   // The tokens that map to a key are other people's, whoever owns it.
   if (key().owner_hash != 0 && caller.token == nullptr) {
     sign_in_ = signin::Session::WithoutSignIn(key().owner_hash);
     SetPerson(key().owner, record);
+    is_personal_ = person_ == Person::kNamed || key().owner.empty();
     return CheckPerson(*snapshot_, sign_in_, key().user_path);
   }
   if (Rejected rejected = NamePerson(in_header, record)) {
@@ -48,6 +50,12 @@ void Admission::ResumePerson(std::string_view path, model::UsageRecord& record) 
   if (!path.empty()) {
     SetPerson(path.substr(path.rfind('/') + 1), record);
   }
+
+  // The path does not show who has named the person. An application can do so only with a key that allows it.
+  const bool names_people = key().person_from_body || !key().person_header.empty();
+  const bool has_signed_in = sign_in_.id != 0;
+  const bool key_has_persons_path = key().owner_hash != 0 && key().owner.empty();
+  is_personal_ = person_ == Person::kNamed ? !names_people || has_signed_in : key_has_persons_path;
 }
 
 Rejected Admission::NamePerson(std::string_view name, model::UsageRecord& record) {

@@ -187,10 +187,18 @@ Rejected BatchUpload::Rewrite(std::string_view lines, std::string& rewritten) {
   rewritten = admission::WithNamesThere(lines, places, account.models);
 
   const objects::Registry* const registry = s_.context.snapshot->objects.get();
-  if (registry == nullptr || (!registry->has_teams() && rewritten.find(objects::kSealMark) == std::string::npos)) {
+  if (registry == nullptr) {
     return std::nullopt;
   }
-  objects::References named(*registry, s_.admission.key().user_path);
+  const auto tenant = objects::Tenant::Of(*registry, s_.admission.key(), s_.admission.PersonalPath(s_.record()));
+  if (!tenant.is_restricted && !rewritten.contains(objects::kSealMark)) {
+    return std::nullopt;
+  }
+
+  objects::References named(*registry, tenant);
+  for (const admission::AccountModel& model : account.models) {
+    named.AllowModel(model.there);
+  }
   std::optional<std::string> unsealed = named.ReadBatchLines(rewritten);
   if (const std::string_view id = named.Forbidden(*s_.attempts.provider()); !id.empty()) {
     return Rejection{objects::NoSuchObject(id, *s_.context.arena), model::Outcome::kRejected};

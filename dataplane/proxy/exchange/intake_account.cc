@@ -3,9 +3,9 @@
 #include <memory>
 #include <string>
 
+#include "dataplane/objects/isolation/tenant.h"
 #include "dataplane/proxy/admission/model_places.h"
 #include "dataplane/proxy/exchange/stages.h"
-#include "dataplane/routing/auth/access.h"
 
 namespace aurora::exchange {
 namespace {
@@ -74,7 +74,11 @@ Rejected Intake::TakeModelsOf(const objects::Object& source, bool is_file) {
   const bool is_reachable =
       !s_.admission.RouteToAccounts(s_.request.dialect(), /*has_id=*/true, accounts, s_.record(), source.provider) &&
       s_.admission.catalog().providers[accounts.candidates[0].provider].name == source.provider;
-  if (!is_reachable || !policy::PathCovers(s_.admission.key().user_path, source.owner)) {
+  const auto tenant =
+      objects::Tenant::Of(*s_.context.snapshot->objects, s_.admission.key(), s_.admission.PersonalPath(s_.record()));
+  const bool is_shared =
+      is_reachable && s_.admission.catalog().providers[accounts.candidates[0].provider].share_objects;
+  if (!is_reachable || !(is_shared || tenant.MayUse(source))) {
     return std::nullopt;  // The errors that follow reveal nothing about the object.
   }
 

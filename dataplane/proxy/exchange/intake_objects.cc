@@ -1,5 +1,7 @@
 // Requests that name or create objects which are stored at a provider.
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "dataplane/objects/isolation/object_check.h"
 #include "dataplane/objects/isolation/references.h"
@@ -32,6 +34,24 @@ Ended OnObjectsChecked(State& s, objects::ObjectCheck& check, Outbox& out) {
   return Intake(s).Rescan(&Workflow::Begin, out);
 }
 
+// Returns the providers' names of the models that routing has allowed, through an alias or a stored Model.
+std::vector<std::string> ApprovedModels(State& s) {
+  std::vector<std::string> names;
+  if (const AccountRequest* const account = s.request.account_request(); account != nullptr) {
+    for (const admission::AccountModel& model : account->models) {
+      names.push_back(model.there);
+    }
+  }
+  const routing::Route& route = s.attempts.route();
+  for (uint32_t i = 0; s.request.by_model() && i < route.count; ++i) {
+    const std::string_view name = routing::UpstreamName(s.admission.catalog(), route.candidates[i], s.request.model());
+    if (!s.context.snapshot->objects->Find(name.substr(name.rfind('/') + 1)).empty()) {
+      names.emplace_back(name);
+    }
+  }
+  return names;
+}
+
 }  // namespace
 
 // The loop's snapshot is used, because an object may have been recorded while this request's body arrived.
@@ -46,11 +66,16 @@ Ended Intake::CheckObjects(Outbox& out) {
                      .body = s_.request.body(),
                      .form = s_.request.form() || s_.request.is_upload_part(),
                      .key = s_.admission.key(),
+                     .person = s_.admission.PersonalPath(s_.record()),
                      .abridged = s_.request.abridged(),
                      .middles = s_.request.middles(),
                      .has_thread = s_.request.has_thread()};
   if (!objects::MayConcernObjects(*registry, s_.admission.catalog(), s_.attempts.route(), call)) [[likely]] {
     return Workflow(s_).Begin(out);
+  }
+
+  if (!s_.admission.catalog().tuned_models.empty()) [[unlikely]] {
+    call.models = ApprovedModels(s_);
   }
 
   // Up to these sizes the quick test takes a few milliseconds at worst, and as a rule little more than a job's start.

@@ -90,6 +90,7 @@ Ended Workflow::Run(Outbox& out) {
                             .latest = s_.context.snapshot,
                             .catalog = s_.admission.catalog(),
                             .key = s_.admission.key(),
+                            .person = s_.admission.PersonalPath(s_.record()),
                             .record = s_.record(),
                             .budgets = s_.filters.features().budget},
                            s_.filters.policy());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "dataplane/routing/auth/tuned_models.h"
 #include "shared/base/model_pattern.h"
 #include "shared/http/message.h"
 #include "shared/provider/model_entries.h"
@@ -236,7 +237,8 @@ std::string_view DenyingOverride(const model::Catalog& catalog, std::string_view
 
 bool MayUse(const model::AuthKey& key, const model::Catalog& catalog, const Target& target) {
   const auto rejects = [&](const model::ModelRules& rules) { return !Passes(rules, catalog, target); };
-  return !HoldsForKeyOrTeam(key, catalog, rejects) && OverridesAllow(catalog, key.user_path, target);
+  return !HoldsForKeyOrTeam(key, catalog, rejects) && OverridesAllow(catalog, key.user_path, target) &&
+         (catalog.tuned_models.empty() || !IsTunedByOthers(key, catalog, target));
 }
 
 std::string_view WhyNot(const model::AuthKey& key, const model::Catalog& catalog, const Target& target) {
@@ -256,6 +258,9 @@ std::string_view WhyNot(const model::AuthKey& key, const model::Catalog& catalog
       return team->reasons.provider_not_allowed;
     }
     return OnDenyList(*team, catalog, target) ? team->reasons.model_denied : team->reasons.model_not_allowed;
+  }
+  if (IsTunedByOthers(key, catalog, target)) {
+    return "it is a tuned model of another team";
   }
   return OverridesAllow(catalog, key.user_path, target) ? "" : "a model override denies it to the key's user path";
 }

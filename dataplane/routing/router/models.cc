@@ -15,6 +15,7 @@
 #include "dataplane/base/types/aliases.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/routing/auth/access.h"
+#include "dataplane/routing/auth/tuned_models.h"
 #include "dataplane/routing/router/route.h"
 #include "dataplane/translate/protocols/table.h"
 #include "shared/base/model_pattern.h"
@@ -186,9 +187,14 @@ void AppendModel(const Entry& entry, const model::Price* price, model::Dialect d
 // The names that patterns give to the models which the catalog knows.
 void AddNamesOfPatterns(const Lister& lister, std::set<std::string>& names) {
   const model::Catalog& catalog = lister.catalog;
+  const auto is_hidden = [&](uint32_t index) {
+    return policy::IsHiddenFromLists(lister.key, catalog, catalog.models[index]);
+  };
   std::set<std::string_view> qualified;
   for (const auto& [name, index] : catalog.model_by_qualified_name) {
-    qualified.insert(name);
+    if (!is_hidden(index)) {
+      qualified.insert(name);
+    }
   }
   for (const model::AliasPattern& pattern : catalog.alias_patterns) {
     const model::Alias& alias =
@@ -206,7 +212,7 @@ void AddNamesOfPatterns(const Lister& lister, std::set<std::string>& names) {
 
   // A pattern also takes over the names of models.
   for (const auto& [name, models] : catalog.models_by_name) {
-    if (model::FindAliasPattern(catalog, name) != nullptr) {
+    if (model::FindAliasPattern(catalog, name) != nullptr && !std::ranges::all_of(models, is_hidden)) {
       names.insert(name);
     }
   }
@@ -276,6 +282,9 @@ void ForEachModel(const Lister& lister, bool also_hidden, EntryVisitor visit) {
     }
     const model::Provider& provider = catalog.providers[model.provider_index];
     if (!policy::MayUse(lister.key, catalog, {provider.name, model.id, ""})) {
+      continue;
+    }
+    if (!also_hidden && policy::IsHiddenFromLists(lister.key, catalog, model)) {
       continue;
     }
     const Listed listed = also_hidden ? Listed::kByName : HowListed(provider, model.id);

@@ -3,6 +3,7 @@
 
 #include "dataplane/base/types/aliases.h"
 #include "dataplane/routing/auth/access.h"
+#include "dataplane/routing/auth/tuned_models.h"
 #include "dataplane/routing/router/route.h"
 
 namespace aurora::routing {
@@ -145,6 +146,7 @@ size_t NearestNames(const model::Catalog& catalog, const model::AuthKey& key, st
       break;
     }
     if (model.enabled && model.provider_index < catalog.providers.size() &&
+        !policy::IsHiddenFromLists(key, catalog, model) &&
         policy::MayUse(key, catalog, {catalog.providers[model.provider_index].name, model.id, ""})) {
       offer(model.id);
     }

@@ -178,6 +178,10 @@ void Builder::SetToken(std::string_view account, std::string_view token) {
 
 std::shared_ptr<const model::Snapshot> Builder::Build(uint64_t seq, std::string revision,
                                                        uint64_t epoch) {
+  std::shared_ptr<const objects::Registry> registry = objects_.Build();
+  catalog_stale_ = catalog_stale_ || registry_ == nullptr || ChangesCatalog(*registry_, *registry);
+  registry_ = std::move(registry);
+
   if (catalog_stale_) {
     catalog_ = BuildCatalog();
     catalog_stale_ = false;
@@ -197,7 +201,7 @@ std::shared_ptr<const model::Snapshot> Builder::Build(uint64_t seq, std::string 
   }
   snapshot->jwt_keys = jwt_keys_.Found();
   snapshot->catalog = catalog_;
-  snapshot->objects = objects_.Build();
+  snapshot->objects = registry_;
   snapshot->sign_outs = sign_outs_.Build();
   if (const absl::Status placed = limits_.PlaceIn(*snapshot); !placed.ok()) {
     problems_["limits"] = Std(placed.message());
@@ -218,6 +222,7 @@ std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
   AddCapacities(*catalog);
   AddModels(*catalog);
   AddAliases(*catalog);
+  AddTunedModels(*registry_, *catalog);
   AddPlaceholders(*catalog, slots_.models);
   AddMcpServers(*catalog);
   catalog->session_keys = session_keys_;

@@ -126,6 +126,7 @@ class Builder {
   std::map<std::string, std::vector<DiscoveredModel>, std::less<>> discovered_;
   ModelFacts facts_;
   objects::RegistryBuilder objects_;
+  std::shared_ptr<const objects::Registry> registry_;  // of the latest snapshot
   SignOutBuilder sign_outs_;
   std::map<std::string, std::string, std::less<>> tokens_;  // by account
   std::shared_ptr<const model::Catalog> catalog_;

@@ -1,5 +1,9 @@
 #include "dataplane/snapshot/builder/stored_objects.h"
 
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/ascii.h"
 #include "aurora/v1/objects.pb.h"
 #include "dataplane/objects/rows/rows.h"
 
@@ -18,6 +22,23 @@ void ApplyObjectKey(std::string_view id, std::optional<std::string_view> resolve
   v1::ObjectKeySpec spec;
   const bool live = resolved.has_value() && spec.ParseFromArray(resolved->data(), static_cast<int>(resolved->size()));
   to.SetKey(id, live ? std::optional(objects::IdKey{spec.secret(), spec.created_unix_s()}) : std::nullopt);
+}
+
+void AddTunedModels(const objects::Registry& registry, model::Catalog& catalog) {
+  catalog.has_teams = registry.has_teams();
+  if (!registry.has_teams() || registry.tuned_models() == nullptr) {
+    return;
+  }
+  for (const objects::ObjectPtr& object : *registry.tuned_models()) {
+    // They are sorted, so that all nodes choose the same one whatever the order in which the rows arrived.
+    std::vector<model::TunedModel>& same_name = catalog.tuned_models[absl::AsciiStrToLower(object->tuned_model)];
+    same_name.push_back({object->provider, object->owner});
+    std::ranges::sort(same_name, {}, &model::TunedModel::provider);
+  }
+}
+
+bool ChangesCatalog(const objects::Registry& before, const objects::Registry& after) {
+  return before.has_teams() != after.has_teams() || before.tuned_models() != after.tuned_models();
 }
 
 }  // namespace aurora::snapshot

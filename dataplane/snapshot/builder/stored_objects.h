@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 
+#include "dataplane/base/types/snapshot.h"
 #include "dataplane/objects/registry/registry.h"
 
 namespace aurora::snapshot {
@@ -12,5 +13,10 @@ namespace aurora::snapshot {
 // `resolved` absent: the row is deleted.
 void ApplyStoredObject(std::string_view id, std::optional<std::string_view> resolved, objects::RegistryBuilder& to);
 void ApplyObjectKey(std::string_view id, std::optional<std::string_view> resolved, objects::RegistryBuilder& to);
+
+// Routing decides about tuned models, so the catalog has their owners.
+void AddTunedModels(const objects::Registry& registry, model::Catalog& catalog);
+// Whether AddTunedModels would add something else for `after` than for `before`.
+bool ChangesCatalog(const objects::Registry& before, const objects::Registry& after);
 
 }  // namespace aurora::snapshot

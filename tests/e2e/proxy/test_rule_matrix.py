@@ -157,6 +157,8 @@ class Gateway:
         path = route.path.replace("{model}", model).replace("/p/*", "/p/openai/v1/unknown")
         listing = re.match(r"/v1(beta)?/models(/\*)?$|(/v1)?/key|/v1/\w+/info$|/api/|/.well-known", path)
         path = re.sub(r"/\*$", f"/{model}" if listing else "/x", path).removesuffix("*")
+        if path == "/v1/chat/completions/x":  # That would change an object without an owner.
+            path += "/unknown"
         if "/interactions" in path:
             body = {"model": model, "input": text}
         elif route.provider == "gemini":

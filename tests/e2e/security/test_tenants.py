@@ -166,9 +166,10 @@ def test_a_team_reaches_nothing_of_another_on_any_node(rig, direct):
     for node in rig.nodes:
         assert_hidden(rig.made["/a/app"], node, rig.keys["/ab"], rig.provider, direct)
     assert_hidden(rig.made["/ab"], rig.nodes[1], rig.keys["/a"], rig.provider, direct)
+    assert_hidden(rig.made["/ab"], rig.nodes[2], rig.keys[""], rig.provider, direct)
 
 
-@pytest.mark.parametrize("path,node,direct", [("/a/app", 1, True), ("/a", 2, False), ("", 2, True)])
+@pytest.mark.parametrize("path,node,direct", [("/a/app", 1, True), ("/a", 2, False)])
 def test_keys_at_the_owners_path_or_above_use_its_objects_on_any_node(rig, path, node, direct):
     assert_usable(rig.made["/a/app"], rig.nodes[node], rig.keys[path], direct)
 
@@ -204,10 +205,10 @@ def test_the_output_of_a_batch_is_hidden_before_its_owner_has_seen_it(rig):
     assert output not in {file.id for file in sdk(rig.nodes[1], rig.keys["/ab"]).files.list()}
 
 
-def test_an_object_from_before_the_upgrade_stays_reachable(rig):
+def test_an_object_from_before_the_upgrade_stays_reachable_but_is_not_listed(rig):
     client = sdk(rig.nodes[1], rig.keys["/ab"])
     assert client.files.retrieve(rig.old).id == rig.old
-    assert rig.old in {file.id for file in client.files.list()}
+    assert rig.old not in {file.id for file in client.files.list()}
 
 
 def test_a_job_cannot_escape_the_guardrails_of_its_model(rig):
@@ -244,8 +245,8 @@ def test_chat_responses_cause_no_rows(rig):
 def test_account_administration_needs_a_permission_that_a_team_cannot_grant(rig):
     node = rig.nodes[0]
     for path in ("/p/oa/v1/organization/users", "/p/oa/%6Frganization/costs", "/p/an/v1/organizations/api_keys"):
-        assert call(node, rig.keys["/a"], "GET", path).status == 403, path
-    for key in (rig.keys[""], new_key(node, "/a", provider_admin=True)):
+        assert {call(node, rig.keys[team], "GET", path).status for team in ("/a", "")} == {403}, path
+    for key in (new_key(node, "", provider_admin=True), new_key(node, "/a", provider_admin=True)):
         assert call(node, key, "GET", "/p/oa/v1/organization").status == 200
     token = admin(node, "POST", "admin-tokens", {"name": "lead", "role": "team", "user_path": "/a"})["value"]
     body = {"name": "k", "provider_admin": True}
@@ -259,14 +260,17 @@ def test_an_evaluation_of_the_whole_account_s_responses_needs_that_permission_to
         return request(rig.nodes[0].proxy, "POST", "/p/oa/v1/evals/eval_1/runs", body, {"x-api-key": key}).status
 
     assert [run(rig.keys["/a"], source) for source in ("responses", "stored_completions")] == [403, 403]
-    assert run(rig.keys["/a"], "file_content") == run(rig.keys[""], "responses") != 403
+    assert run(rig.keys[""], "responses") == 403
+    assert (
+        run(rig.keys["/a"], "file_content") == run(new_key(rig.nodes[0], "", provider_admin=True), "responses") != 403
+    )
 
 
 @pytest.mark.parametrize("job", ["background", "batch-status", "batch-results", "message-batch"])
 def test_a_job_is_charged_once_to_its_creator_whoever_reads_it_wherever(rig, job):
     path, provider = f"/jobs/{job}", rig.provider
     set_budget(rig.nodes[0], path)
-    key, root = new_key(rig.nodes[0], path), rig.keys[""]
+    key, above = new_key(rig.nodes[0], path), new_key(rig.nodes[0], "/jobs")
     provider.batches_report_usage = job == "batch-status"
     billed_before = sum(provider.bill.values())
     if job == "background":
@@ -281,7 +285,7 @@ def test_a_job_is_charged_once_to_its_creator_whoever_reads_it_wherever(rig, job
     assert cost > 0
     with ThreadPoolExecutor(9) as pool:
         for read in reads * 2:
-            statuses = pool.map(lambda node, read=read: call(node, root, "GET", read).status, rig.nodes * 3)
+            statuses = pool.map(lambda node, read=read: call(node, above, "GET", read).status, rig.nodes * 3)
             assert set(statuses) == {200}
             if read == reads[-1]:
                 until(lambda: logged(rig.nodes[0], path) >= cost, "the job is in the log")
@@ -346,7 +350,7 @@ def test_a_provider_can_share_everything_or_close_unowned_objects(setting):
         assert (old in {file.id for file in sdk(node, owner).files.list()}) == shared
         assert call(node, owner, "GET", f"/v1/files/{old}").status == (200 if shared else 404)
         assert call(node, owner, "POST", "/v1/vector_stores", {"file_ids": [old]}).status == (200 if shared else 404)
-        assert call(node, new_key(node, ""), "GET", f"/v1/files/{old}").status == 200
+        assert call(node, new_key(node, "", provider_admin=True), "GET", f"/v1/files/{old}").status == 200
     finally:
         node.stop()
         provider.stop()

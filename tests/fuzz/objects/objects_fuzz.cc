@@ -20,21 +20,21 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const aurora::model::Provider provider;
 
   const std::string text = input + R"(/"id":")" + aurora::objects::SealId(key, "resp_1", "/b") + "\"";
-  References any(*registry, "/b");
+  References any(*registry, {.key_path = "/b"});
   AURORA_CHECK(any.ReadTarget(text, aurora::objects::Locate(text).id).value_or("").size() <= text.size());
   AURORA_CHECK(any.ReadBody(text, false).value_or("").size() <= text.size());
   AURORA_CHECK(any.ReadBody(text, true).value_or("").size() <= text.size());
   (void)aurora::objects::IsAccountAdministration(text);
 
-  References form(*registry, "/b");
+  References form(*registry, {.key_path = "/b"});
   form.ReadBody(input + "\n{\"file_id\":\"file-abc123\"}", true);
   AURORA_CHECK(!form.Forbidden(provider).empty());
   if (aurora::dialect::JsonTree().Parse(input)) {
-    References plain(*registry, "/b");
+    References plain(*registry, {.key_path = "/b"});
     const bool found = plain.ReadBody(input, false) || plain.runs_code() || !plain.Forbidden(provider).empty();
     AURORA_CHECK(!found || aurora::objects::MayNameObjects(*registry, input, {}, /*denies_unowned=*/false));
 
-    References json(*registry, "/b");
+    References json(*registry, {.key_path = "/b"});
     json.ReadBody("[" + input + ",\"file-abc123\"]", false);
     AURORA_CHECK(!json.Forbidden(provider).empty());
   }

@@ -173,6 +173,8 @@ TEST_CASE("a list is filled from further pages, and names no id of another team"
   Gateway h;
   h.rows.Put({"openai", "file-theirs", "/other"});
   h.rows.Put({"openai", "file-mine", "/team/app"});
+  h.rows.Put({"openai", "file-old", "/team"});
+  h.rows.Put({"openai", "file-older", "/team"});
   h.Call(Get("/v1/files?limit=2&order=asc"),
          Reply(200, R"({"data":[{"id":"file-theirs"},{"id":"file-new","created_at":"2025-01-01T00:00:01Z"}],)"
                     R"("last_id":"file-new","has_more":true})"));
@@ -255,8 +257,56 @@ TEST_CASE("a background response whose stream is left before its usage is charge
   CHECK((h.bills[1].last && h.bills[1].usage.at(0).tokens.output == 30));
 }
 
-TEST_CASE("a list of objects with sealed ids shows only those from well before isolation began") {
+TEST_CASE("a team lists only the vendor's own among the objects without an owner") {
   Gateway h;
+  h.Call(Get("/p/openai/v1/skills"),
+         Reply(200, R"({"data":[{"id":"skill_1","source":"custom"},{"id":"pdf","source":"anthropic"}]})"));
+  CHECK(BodyOf(h.client) == R"({"data":[{"id":"pdf","source":"anthropic"}]})");
+}
+
+TEST_CASE("a team uses an object without an owner, but neither changes nor deletes it") {
+  Gateway h;
+  const auto is_served = [&h](const std::string& method, const std::string& path) {
+    h.Publish();
+    h.Start();
+    h.request_decoder.Reset();
+    h.client.clear();
+    h.Send(method + Post("/p/openai/v1/" + path, "{}").substr(4));
+    return !h.client.starts_with("HTTP/1.1 404");
+  };
+  for (const char* path : {"vector_stores/vs_1/search", "threads/thread_1/runs", "videos/video_1/remix", "x/m1/run"}) {
+    CHECK(is_served("POST", path));
+  }
+  for (const char* path : {"vector_stores/vs_1", "vector_stores/vs_1/files", "batches/batch_1/cancel",
+                           "assistants/asst_1", "conversations/conv_1/items", "prefix/vector_stores/vs_1/files"}) {
+    CHECK_FALSE(is_served("POST", path));
+  }
+  for (const char* path : {"files/file-1", "responses/resp_1", "vector_stores/vs_1/files/f", "widgets/w_1"}) {
+    CHECK_FALSE(is_served("DELETE", path));
+  }
+}
+
+TEST_CASE("the models of a tuning job belong to its team, also if a person has started it") {
+  Gateway h;
+  h.key.owner = "ann";
+  h.key.owner_hash = 1;
+  h.Call(Post("/v1/fine_tuning/jobs", "{}"), Reply(200, R"({"id":"ftjob-1","fine_tuned_model":null})"));
+  CHECK(h.OwnerOf("ftjob-1") == "/team/ann/");
+  h.Call(Get("/v1/fine_tuning/jobs"), Reply(200, R"({"data":[{"id":"ftjob-1","fine_tuned_model":"ft:m:a::1"}]})"));
+  h.Call(Get("/v1/fine_tuning/jobs/ftjob-1/checkpoints"),
+         Reply(200, R"({"data":[{"id":"c","fine_tuned_model_checkpoint":"ft:m:a::2:ckpt-step-1"}]})"));
+  h.Call(Post("/p/openai/v1/tuningJobs", "{}"), Reply(200, R"({"name":"tuningJobs/7"})"));
+  h.Call(Get("/p/openai/v1/tuningJobs/7"),
+         Reply(200, R"({"name":"tuningJobs/7","tunedModel":{"endpoint":"projects/p/endpoints/123456789"}})"));
+  for (const char* id : {"ft:m:a::1", "ft:m:a::2:ckpt-step-1", "123456789"}) {
+    CHECK(h.OwnerOf(id) == "/team");
+  }
+}
+
+TEST_CASE("the account's keeper lists only those objects with sealed ids that are from well before isolation began") {
+  Gateway h;
+  h.key.user_path = "";
+  h.key.provider_admin = true;
   h.Call(Get("/p/openai/v1/chat/completions"),
          Reply(200, R"({"data":[{"id":"a","created":)" + std::to_string(kSince - 2) + R"(},{"id":"b","created":5}]})"));
   CHECK(BodyOf(h.client) == R"({"data":[{"id":"b","created":5}]})");

@@ -38,7 +38,7 @@ model::Provider Named(std::string name, bool denies_unowned = false) {
 
 std::string ForbiddenIn(std::string_view body, const model::Provider& provider, bool form = false) {
   const auto registry = OneFileOfA();
-  References references(*registry, "/b");
+  References references(*registry, {.key_path = "/b"});
   references.ReadBody(body, form);
   return std::string(references.Forbidden(provider));
 }
@@ -166,7 +166,7 @@ TEST_CASE("the names in tool arguments, metadata and plain files are not taken f
 TEST_CASE("sealed ids are opened in references, and left alone in the client's own data") {
   const auto registry = OneFileOfA();
   const std::string sealed = SealId(KeyOf('k'), "resp_1", "/a");
-  References references(*registry, "/a");
+  References references(*registry, {.key_path = "/a"});
   CHECK(references.ReadBody(R"({"previous_response_id":")" + sealed + R"(","note":")" + sealed + R"("})", false) ==
         R"({"previous_response_id":"resp_1","note":")" + sealed + R"("})");
   CHECK(references.ReadTarget("/v1/responses/" + sealed + "/input_items?after=" + sealed, sealed) ==
@@ -258,7 +258,7 @@ TEST_CASE("the prefilter passes every body in which the search finds something")
   int found = 0;
   for (int i = 0; i < 10'000; ++i) {
     const std::string json = requests.Object();
-    References named(*registry, "/b");
+    References named(*registry, {.key_path = "/b"});
     const bool unsealed = named.ReadBody(json, /*form=*/false).has_value();
     if (unsealed || named.runs_code() || !named.containers().empty() || !named.Forbidden(provider).empty()) {
       INFO(json);
