@@ -134,7 +134,7 @@ constexpr Setting kSettings[] = {
      "Token from `aurora-ctl cluster token create`, for a node without a shared secret; needed only until it has "
      "joined"},
     {"cluster.admit_unproven", Bool(), "false", BOOL(cluster.admit_unproven),
-     "Admits nodes that do not prove a shared secret; for new nodes of version 0.1"},
+     "Admits nodes that do not prove a shared secret, also if this node has none or a guessable one"},
     {"cluster.role", Enum("member|witness"), "member", INT(cluster.role),
      "A `witness` votes, never leads and runs without a data plane"},
     {"cluster.hub", Enum("auto|always|never"), "auto", INT(cluster.hub),
@@ -155,7 +155,8 @@ constexpr Setting kSettings[] = {
      "active_passive: whether nodes without a leader return 503 or choose a stand-in after 5 s; with `serve`, both "
      "sides of a partition can call providers; it takes effect when all members have it"},
     {"cluster.provider_forwarding", Enum("auto|region|any|off"), "auto", INT(cluster.provider_forwarding),
-     "Which nodes serve the requests for a provider that this node cannot reach: those of its region, any, or none; "
+     "Which nodes serve the requests for a provider that this node cannot reach, and all requests while its control "
+     "plane is down: those of its region, any, or none; "
      "in active_active, `auto` is `off` if server.tls is set and cluster.tls is not, and otherwise `region`"},
     {"cluster.election_profile", Enum("lan|aggressive"), "lan", INT(cluster.election_profile),
      "active_passive: `aggressive` fails over faster but more often spuriously; the same on every node"},
@@ -163,7 +164,7 @@ constexpr Setting kSettings[] = {
      "How long a voter may be unreachable before the leader moves its vote to a member without one"},
     // At least 15 s, because a member without news is heard only every ten seconds (replication::Config::keepalive).
     {"cluster.max_staleness", Time(15 * kS, 365 * kDay), "5m", TIME(cluster.max_staleness),
-     "Time without contact to any member after which policy is stale, and `wait=all` only warns of a node"},
+     "Time without contact to any member after which policy is stale, and `wait=all` fails without waiting for a node"},
     {"cluster.stale_policy", Enum("serve|refuse"), "serve", INT(cluster.stale_policy),
      "Whether a node with stale policy, or without a member at startup, serves or returns 503"},
     {"cluster.join_sync_timeout", Time(0, kH), "5s", TIME(cluster.join_sync_timeout),

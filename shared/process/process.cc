@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "shared/config/exposure.h"
 #include "shared/config/stored/cluster_dir.h"
 #include "shared/log/log.h"
 #include "shared/process/ip_families.h"
@@ -92,13 +93,24 @@ int Run(const Description& description, int argc, char** argv,
     std::fputs(config::PrintConfig(*config).c_str(), stdout);
     return 0;
   }
+
+  // A check may run where the node's state is not, such as in a hook of the chart. So it only warns of this.
+  const bool is_control_plane = description.settings == config::Process::kControlPlane;
+  const absl::Status may_start = is_control_plane ? config::CheckNewNode(*config) : absl::OkStatus();
   if (check) {
+    if (!may_start.ok() && config::WeakSecretExposure(*config).empty()) {
+      config->warnings.push_back("a node without state does not start: " + std::string(may_start.message()));
+    }
     for (const std::string& warning : config->warnings) {
       std::fprintf(stderr, "%s: warning: %s\n", name.c_str(), warning.c_str());
     }
     std::puts("configuration is valid");
     return 0;
   }
+  if (!may_start.ok()) {
+    return Fail(name, Std(may_start.message()));
+  }
+
   if (description.await_bucket_setup != nullptr && !config->storage.bucket_url.empty()) {
     // The other process may have set the node up just after the settings were loaded, so they are always loaded again.
     const absl::StatusOr<bool> is_set_up = AwaitSetup(description, *config);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "controlplane/startup_policy/check.h"
 #include "shared/base/status.h"
+#include "shared/config/exposure.h"
 #include "shared/config/stored/write_file.h"
 #include "shared/config/user_state.h"
 #include "shared/crypto/encoding.h"
@@ -237,7 +238,8 @@ absl::StatusOr<Gateway> Prepare(const Wishes& wishes, config::Environment enviro
   }
   out.demo_listen = wishes.demo ? AddDemo(config, ports, environment) : "";
   // Both processes would say the same, but after their start and mixed with each other.
-  AURORA_RETURN_IF_ERROR(Load(environment, config::Process::kControlPlane).status());
+  AURORA_ASSIGN_OR_RETURN(config, Load(environment, config::Process::kControlPlane));
+  AURORA_RETURN_IF_ERROR(config::CheckNewNode(config));
   AURORA_ASSIGN_OR_RETURN(config, Load(environment, config::Process::kDataPlane));
   out.state_dir = config.storage.state_dir;
   out.runtime_dir = config.storage.runtime_dir;

@@ -137,14 +137,12 @@ class Service final : public grpc::Service {
                                         }));
   }
 
-  // Returns the address of the caller, who may be behind trusted proxies.
-  std::string ClientOf(const grpc::CallbackServerContext& context) const {
+  static std::vector<std::string_view> ForwardedFor(const grpc::CallbackServerContext& context) {
     std::vector<std::string_view> forwarded_for;
     for (auto [line, end] = context.client_metadata().equal_range("x-forwarded-for"); line != end; ++line) {
       forwarded_for.emplace_back(line->second.data(), line->second.size());
     }
-    const IpAddress peer = config::ParseAddress(logins::AddressOf(context.peer()));
-    return config::AddressText(clients_.trusted_proxies.ClientOf(peer, forwarded_for));
+    return forwarded_for;
   }
 
   absl::Status Admit(const grpc::CallbackServerContext& context, Caller* caller) const {
@@ -161,11 +159,16 @@ class Service final : public grpc::Service {
     const std::string_view authorization = found == metadata.end()
                                                ? std::string_view()
                                                : std::string_view(found->second.data(), found->second.size());
-    const std::string client = ClientOf(context);
+    const IpAddress peer = config::ParseAddress(logins::AddressOf(context.peer()));
+    const std::vector<std::string_view> forwarded_for = ForwardedFor(context);
+    const std::string client = config::AddressText(clients_.trusted_proxies.ClientOf(peer, forwarded_for));
     const absl::Status status = logins_ == nullptr
                                     ? token_->Check(authorization, caller)
                                     : logins_->Check(uv::Loop::Now(), *token_, authorization, client, caller);
     caller->address = clients_.record_addresses ? client : "";
+    if (status.ok() && caller->unlimited() && !config::IsFromLoopback(peer, forwarded_for)) {
+      return token_->CheckFromNetwork();
+    }
     return status;
   }
 

@@ -2,11 +2,14 @@
 
 #include "absl/strings/match.h"
 #include "controlplane/admin/handlers/access/token_book.h"
+#include "shared/config/exposure.h"
+#include "shared/crypto/strength.h"
 
 namespace aurora::admin {
 
 TokenCheck::TokenCheck(const crypto::Secret& master_key, const TokenBook* book, Identify identify)
     : enabled_(!master_key.empty()),
+      guessable_(enabled_ && !crypto::WeakBecause(master_key.Reveal()).empty()),
       digest_(crypto::Sha256Of(master_key.Reveal())),
       book_(book),
       identify_(std::move(identify)) {}
@@ -44,6 +47,16 @@ absl::Status TokenCheck::Check(std::string_view authorization, Caller* caller) c
     *caller = *std::move(found);
   }
   return absl::OkStatus();
+}
+
+absl::Status TokenCheck::CheckFromNetwork() const {
+  if (!guessable_) {
+    return absl::OkStatus();
+  }
+  return PermissionDenied(
+      "the master key is easy to guess, so it and the sessions that it protects work only from loopback: use a token "
+      "of `aurora-ctl tokens create`, or " +
+      std::string(config::kMasterKeyAdvice));
 }
 
 }  // namespace aurora::admin

@@ -40,9 +40,13 @@ class TokenCheck {
   // `authorization`: the header's value, "Bearer TOKEN". Unauthenticated with a hint; PermissionDenied if there is no
   // master key. Fills in `caller` unless it is null.
   absl::Status Check(std::string_view authorization, Caller* caller = nullptr) const;
+  // Call it if a request from another machine relies on the master key, as a token or as the key of its session.
+  // PermissionDenied if that key is easy to guess.
+  absl::Status CheckFromNetwork() const;
 
  private:
   bool enabled_;
+  bool guessable_;
   crypto::Digest digest_;
   const TokenBook* book_;
   Identify identify_;

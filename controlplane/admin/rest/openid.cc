@@ -89,6 +89,10 @@ void RestSessions::OpenId(const httpd::Request& request, int64_t now, std::funct
     send(Say(base_path, token_->Check("")));
     return;
   }
+  if (const absl::Status allowed = CheckOrigin(request); !allowed.ok()) {
+    send(Say(base_path, allowed));
+    return;
+  }
   if (what == "callback") {
     Callback(request, now, std::move(send));
     return;

@@ -12,20 +12,24 @@ namespace {
 
 constexpr std::string_view kForwardedFor = "x-forwarded-for";
 constexpr std::string_view kForwardedPrefix = "x-forwarded-prefix";
+constexpr std::string_view kFromLoopback = "x-aurora-from-loopback";
 
-IpAddress ClientOfRequest(const ProxySettings& settings, const httpd::Request& request) {
-  const std::string_view proof = request.Header(config::kRelayProofHeader);
-  if (!settings.relay_proof.empty() && crypto::ConstantTimeEqual(proof, settings.relay_proof)) {
-    return config::ParseAddress(request.Header(kForwardedFor));
-  }
-
+std::vector<std::string_view> ForwardedFor(const httpd::Request& request) {
   std::vector<std::string_view> lines;
   for (const auto& [name, value] : request.headers) {
     if (name == kForwardedFor) {
       lines.emplace_back(value);
     }
   }
-  return settings.trusted.ClientOf(config::ParseAddress(request.peer), lines);
+  return lines;
+}
+
+IpAddress ClientOfRequest(const ProxySettings& settings, const httpd::Request& request) {
+  const std::string_view proof = request.Header(config::kRelayProofHeader);
+  if (!settings.relay_proof.empty() && crypto::ConstantTimeEqual(proof, settings.relay_proof)) {
+    return config::ParseAddress(request.Header(kForwardedFor));
+  }
+  return settings.trusted.ClientOf(config::ParseAddress(request.peer), ForwardedFor(request));
 }
 
 // Returns false if the path does not begin with `base_path`, as when a proxy has removed that already.
@@ -41,6 +45,12 @@ bool RemoveBasePath(std::string_view base_path, httpd::Request& request) {
 }  // namespace
 
 void Unproxy(const ProxySettings& settings, httpd::Request& request) {
+  const bool from_loopback = config::IsFromLoopback(config::ParseAddress(request.peer), ForwardedFor(request));
+  std::erase_if(request.headers, [](const auto& header) { return header.first == kFromLoopback; });
+  if (from_loopback) {
+    request.headers.emplace_back(kFromLoopback, "1");
+  }
+
   if (const IpAddress client = ClientOfRequest(settings, request); client != kNoAddress) {
     request.peer = config::AddressText(client);
   }
@@ -55,6 +65,10 @@ void Unproxy(const ProxySettings& settings, httpd::Request& request) {
 
   std::erase_if(request.headers, [](const auto& header) { return header.first == kForwardedPrefix; });
   request.headers.emplace_back(kForwardedPrefix, std::move(base_path));
+}
+
+bool IsFromLoopback(const httpd::Request& request) {
+  return !request.Header(kFromLoopback).empty();
 }
 
 std::string_view BasePath(const httpd::Request& request) {

@@ -21,5 +21,7 @@ void Unproxy(const ProxySettings& settings, httpd::Request& request);
 
 // Returns the path below which the client sees /admin, such as "/ai", for links and cookies. It needs no escaping.
 std::string_view BasePath(const httpd::Request& request);
+// After Unproxy: returns true if the request has not crossed a network, as far as its proxies report that.
+bool IsFromLoopback(const httpd::Request& request);
 
 }  // namespace aurora::admin::rest

@@ -54,7 +54,9 @@ void AppendCaller(std::string& out, const Caller& who) {
     return;
   }
   AppendNumber(out, who.expires_ms);
-  for (const std::string* text : {&who.actor, &who.role, &who.user_path, &who.token_id}) {
+  // The paths of a token are read from its row for each call, so their place holds the hash of its secret.
+  const std::string& detail = who.token_id.empty() ? who.user_path : who.secret_sha256;
+  for (const std::string* text : {&who.actor, &who.role, &detail, &who.token_id}) {
     AppendText(out, *text);
   }
 }
@@ -72,6 +74,9 @@ bool ReadCaller(std::string_view bytes, Caller* who) {
     if (!TakeText(bytes, text)) {
       return false;
     }
+  }
+  if (!who->token_id.empty()) {
+    who->secret_sha256.swap(who->user_path);
   }
   return bytes.empty() && !who->role.empty();  // a named caller without a role would have no limits
 }

@@ -5,8 +5,8 @@
 // Thread: immutable after construction. Units: seconds since 1970.
 // Errors: Unauthenticated for a cookie that was not made here, was changed, or has expired; the caller does not learn
 // which.
-// Always: a session ends kSessionMax after its sign-in, kSessionIdle after its last use, and with the right of whoever
-// signed in. Each session has its own CSRF token, which never changes.
+// Always: a session ends kSessionMax after its sign-in, kSessionIdle after its last use, and with the secret or the
+// permission with which it began. Each session has its own CSRF token, which never changes.
 #pragma once
 
 #include <cstdint>

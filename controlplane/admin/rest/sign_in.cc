@@ -33,8 +33,14 @@ absl::Status CheckCsrf(const httpd::Request& request, const Session& session) {
 
 absl::Status RestSessions::CheckToken(const httpd::Request& request, std::string_view authorization,
                                       Caller* caller) const {
-  return logins_ == nullptr ? token_->Check(authorization, caller)
-                            : logins_->Check(uv::Loop::Now(), *token_, authorization, request.peer, caller);
+  AURORA_RETURN_IF_ERROR(logins_ == nullptr
+                             ? token_->Check(authorization, caller)
+                             : logins_->Check(uv::Loop::Now(), *token_, authorization, request.peer, caller));
+  return caller->unlimited() ? CheckOrigin(request) : absl::OkStatus();
+}
+
+absl::Status RestSessions::CheckOrigin(const httpd::Request& request) const {
+  return IsFromLoopback(request) ? absl::OkStatus() : token_->CheckFromNetwork();
 }
 
 bool RestSessions::Secure(const httpd::Request& request) const {
@@ -48,13 +54,22 @@ absl::StatusOr<Session> RestSessions::SessionOf(const httpd::Request& request, i
   AURORA_ASSIGN_OR_RETURN(
       Session session, sealer_.Open(CookieValue(request.Header("cookie"), SessionCookieName(Secure(request))), now));
   if (!session.who.token_id.empty()) {
+    const TokenBook* const book = token_->book();
     const std::optional<Caller> now_who =
-        token_->book() == nullptr ? std::nullopt : token_->book()->FindById(session.who.token_id);
+        book == nullptr ? std::nullopt : book->FindByHash(session.who.secret_sha256).value_or(std::nullopt);
     if (!now_who.has_value()) {
-      return Unauthenticated("the session has ended, because its admin token was revoked or has expired");
+      return Unauthenticated("the session has ended, because its admin token was revoked or rotated, or has expired");
     }
     session.who = *now_who;
-  } else if (token_->book() != nullptr) {
+    return session;
+  }
+
+  // Whoever guesses the master key can make any other cookie, because it contains no second secret.
+  AURORA_RETURN_IF_ERROR(CheckOrigin(request));
+  if (!session.who.actor.empty() && issuer_ == nullptr) {
+    return Unauthenticated("the session has ended, because admin.oidc.issuer is no longer set");
+  }
+  if (token_->book() != nullptr) {
     AURORA_RETURN_IF_ERROR(token_->book()->CheckPerson(session.who, session.started));
   }
   return session;

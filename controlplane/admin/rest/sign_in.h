@@ -54,6 +54,8 @@ class RestSessions {
   void Callback(const httpd::Request& request, int64_t now, std::function<void(httpd::Response)> send) const;
 
   absl::Status CheckToken(const httpd::Request& request, std::string_view authorization, Caller* caller) const;
+  // For a request that relies on the master key.
+  absl::Status CheckOrigin(const httpd::Request& request) const;
   bool Secure(const httpd::Request& request) const;
   absl::StatusOr<Session> SessionOf(const httpd::Request& request, int64_t now) const;
   absl::StatusOr<httpd::Response> SignIn(const httpd::Request& request, int64_t now) const;

@@ -22,6 +22,7 @@ struct JoinKey {
   std::string token_id;  // set for a join token
   // Accepted as a proof, but not shown to a peer that has proved nothing: it is easy to guess, and there are others.
   bool shy = false;
+  bool guessable = false;
 };
 
 // `purpose` keeps the same bytes apart when they serve as two secrets.
@@ -68,6 +69,7 @@ struct Introduction {
   std::string token_id;       // the join token by which it proved that; empty: another secret
   std::string claimed_token;  // the join token that it says it has
   crypto::Secret session;     // empty: the peer runs version 0.1, which knows no exchange
+  bool guessable = false;     // the secret that it has proved is easy to guess
 };
 
 }  // namespace aurora::joining

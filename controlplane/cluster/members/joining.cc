@@ -9,11 +9,11 @@
 #include "controlplane/cluster/members/frames.h"
 #include "controlplane/cluster/members/peers.h"
 #include "controlplane/cluster/node_db/election_thread.h"
+#include "shared/config/exposure.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/join_token.h"
 #include "shared/crypto/random.h"
 #include "shared/crypto/seal.h"
-#include "shared/crypto/strength.h"
 #include "shared/log/log.h"
 
 namespace aurora::cluster {
@@ -70,7 +70,8 @@ std::string TokenTrouble(const joining::Token* token, const std::string& self, i
 
 }  // namespace
 
-JoinAuth::JoinAuth(Deps deps, std::vector<joining::Token> stored) : deps_(deps), tokens_(std::move(stored)) {
+JoinAuth::JoinAuth(Deps deps, std::vector<joining::Token> stored)
+    : deps_(deps), joins_by_secret_(config::JoinsBySecret(deps.self.config)), tokens_(std::move(stored)) {
   const config::Config& config = deps_.self.config;
   for (const auto& [name, secret] : {std::pair("AURORA_ENCRYPTION_KEY", &config.storage.encryption_key),
                                      {"AURORA_ENCRYPTION_KEY_PREVIOUS", &config.storage.encryption_key_previous}}) {
@@ -85,7 +86,8 @@ JoinAuth::JoinAuth(Deps deps, std::vector<joining::Token> stored) : deps_(deps),
   if (const crypto::Secret& master = config.admin.master_key; !master.empty()) {
     const bool others = !configured_keys_.empty() || !deps_.self.settings.gossip_keys.empty();
     joining::JoinKey key{"AURORA_MASTER_KEY", joining::DeriveFromPassword(master), ""};
-    key.shy = others && !crypto::WeakBecause(master.Reveal()).empty();
+    key.guessable = !config::WhyMasterKeyIsWeak(config).empty();
+    key.shy = others && key.guessable;
     configured_keys_.push_back(std::move(key));
   }
   for (const std::string& warning : JoinWarnings()) {
@@ -97,7 +99,21 @@ bool JoinAuth::Guarded() const {
   return !configured_keys_.empty() || !deps_.ring.keyring().empty() || tokens_.HasMembersKey();
 }
 
-// Join tokens come last: a node that holds another secret as well does not use one up.
+std::string JoinAuth::WhyClosed() const {
+  const config::Config& config = deps_.self.config;
+  if (!joins_by_secret_ || deps_.self.settings.admit_unproven) {
+    return "";
+  }
+  const bool is_weak = !config::WhyMasterKeyIsWeak(config).empty();
+  if (Guarded() && !is_weak) {
+    return "";
+  }
+  return deps_.self.node_id + " admits no new nodes, because " +
+         (is_weak ? "its master key is easy to guess: " : "it has no secret: ") + std::string(config::kMasterKeyAdvice);
+}
+
+// Join tokens come late: a node that holds another secret as well does not use one up. A key that is easy to guess
+// comes last, so that a member is known by a better one.
 streams::JoinSecrets JoinAuth::Secrets() const {
   streams::JoinSecrets out;
   out.token_id = own_token_;
@@ -108,6 +124,9 @@ streams::JoinSecrets JoinAuth::Secrets() const {
   }
   std::stable_partition(out.keys.begin(), out.keys.end(),
                         [](const joining::JoinKey& key) { return key.token_id.empty(); });
+  if (joins_by_secret_) {
+    std::ranges::stable_partition(out.keys, [](const joining::JoinKey& key) { return !key.guessable; });
+  }
   return out;
 }
 
@@ -123,6 +142,8 @@ roster::PeerHello JoinAuth::HelloOf(const v1::Hello& hello, const joining::Intro
   if (!out.proven && Guarded() && !deps_.self.settings.admit_unproven) {
     out.unproven = WhyUnproven(hello, introduction);
   }
+  out.closed = WhyClosed();
+  out.may_have_guessed = introduction.guessable && tokens_.HasMembersKey();
   return out;
 }
 
@@ -268,6 +289,9 @@ absl::StatusOr<v1::CreateJoinTokenResponse> JoinAuth::Create(const std::string& 
   if (deps_.roster.cluster_id().empty()) {
     return FailedPrecondition("this node has not joined a cluster yet; see `status` for the reason");
   }
+  if (const std::string why = WhyClosed(); !why.empty()) {
+    return FailedPrecondition(why);
+  }
   const crypto::JoinTokenText text = crypto::NewJoinToken(RandomSecret(kTokenIdChars / 2 + crypto::kSealKeyBytes));
   joining::Token token;
   token.id = text.id;
@@ -313,6 +337,10 @@ std::vector<std::string> JoinAuth::JoinWarnings() const {
     return warnings;
   }
   const std::string port = "port " + std::to_string(deps_.sync_port);
+  // The settings warn of a master key that is easy to guess.
+  if (const std::string why = WhyClosed(); !Guarded() && !why.empty()) {
+    return {why};
+  }
   if (!Guarded()) {
     warnings.push_back("any host that reaches " + port + " can join this cluster and read and write its policy: set " +
                        std::string(kSecretSettings) + ", the same on every node");

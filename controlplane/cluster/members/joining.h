@@ -53,6 +53,8 @@ class JoinAuth {
  private:
   // True if a new node has to prove that it shares a secret with this one.
   bool Guarded() const;
+  // Returns why this node keeps only its present members, or "" if it admits new ones.
+  std::string WhyClosed() const;
   std::string WhyUnproven(const v1::Hello& hello, const joining::Introduction& introduction) const;
   void SendToken(const streams::PeerState& peer, const joining::Token& token);
   // Stores the tokens and sends this one to every member.
@@ -60,6 +62,7 @@ class JoinAuth {
   void MakeMembersKey();
 
   const Deps deps_;
+  const bool joins_by_secret_;
   std::vector<joining::JoinKey> configured_keys_;  // by which nodes may prove that they belong together
   std::string own_token_;                          // id of this node's join token; empty: it has none
   joining::TokenBook tokens_;

@@ -44,6 +44,17 @@ bool Roster::MayStay(int64_t wall_ms, const NodeInfo& node) const {
          !(at->second.linked && at->second.proven) && wall_ms - at->second.unproven_ms <= kUnprovenKeptMs;
 }
 
+// No node stores all members: hubs do not store leaves, nor leaves hubs, and a hub may have joined while this one was
+// down. Those are known by their cluster id. A leaf talks only to hubs that it has chosen.
+bool Roster::IsPresentMember(const PeerHello& hello) const {
+  const auto at = peers_.find(hello.node.node_id);
+  if (at != peers_.end() && at->second.known && at->second.node.uid == hello.node.uid) {
+    return true;
+  }
+  const bool has_same_cluster = !hello.cluster_id.empty() && hello.cluster_id == cluster_id();
+  return has_same_cluster && (!hello.may_have_guessed || self_.leaf());
+}
+
 // Gossip may see the node. It is listed as a guest then, and neither counted nor dialled.
 void Roster::NoteStranger(const NodeInfo& node) {
   const auto at = peers_.find(node.node_id);
@@ -104,6 +115,9 @@ Admission Roster::Judge(Instant now, int64_t wall_ms, const PeerHello& hello) co
     return {Refuse::kForeignCluster,
             node.node_id + " belongs to cluster " + hello.cluster_id + ", and " + self_.node_id + " joins " + awaited,
             ""};
+  }
+  if (!hello.closed.empty() && !IsPresentMember(hello)) {
+    return {Refuse::kUnproven, hello.closed, ""};
   }
   if (!hello.proven && !hello.unproven.empty() && !MayStay(wall_ms, node)) {
     return {Refuse::kUnproven, hello.unproven, ""};

@@ -169,6 +169,7 @@ class Roster {
   // admission.cc
   Admission Judge(Instant now, int64_t wall_ms, const PeerHello& hello) const;
   bool MayStay(int64_t wall_ms, const NodeInfo& node) const;
+  bool IsPresentMember(const PeerHello& hello) const;
   void NoteStranger(const NodeInfo& node);
   void NoteRejectedByStranger(const std::string& node_id);
   Admission JudgeIdentity(Instant now, const NodeInfo& node) const;

@@ -81,6 +81,8 @@ struct PeerHello {
   std::string unproven;  // why it must prove that, and what to do; empty: it need not
   int64_t wall_ms = 0;
   Duration heartbeat_interval = Duration::Seconds(30);
+  std::string closed = {};        // why this node keeps only its present members; empty: it admits new ones
+  bool may_have_guessed = false;  // it has proved only a weak secret, although members have a better one
 };
 
 struct RosterEntry {

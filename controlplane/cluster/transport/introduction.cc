@@ -100,6 +100,7 @@ joining::Introduction Links::IntroductionOf(const Entry& entry) const {
   const Meeting& meeting = at->second;
   out.proven = meeting.shared != nullptr;
   out.token_id = out.proven ? meeting.shared->token_id : "";
+  out.guessable = out.proven && meeting.shared->guessable;
   out.claimed_token = meeting.claimed_token;
   out.session = meeting.exchange.session();
   return out;

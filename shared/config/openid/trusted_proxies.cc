@@ -1,6 +1,7 @@
 #include "shared/config/openid/trusted_proxies.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 
 #include "shared/config/value.h"
@@ -65,6 +66,12 @@ std::string ClientAddress(std::span<const std::string> trusted_proxies, std::str
 
   std::fill(client.begin() + 8, client.end(), 0);
   return (client == kNoAddress ? "::" : AddressText(client)) + "/64";
+}
+
+bool IsFromLoopback(const IpAddress& peer, std::span<const std::string_view> forwarded_for) {
+  const std::array<std::string, 2> networks = {"127.0.0.0/8", "::1"};
+  const TrustedProxies loopback(networks);
+  return loopback.Contains(loopback.ClientOf(peer, forwarded_for));
 }
 
 std::string RelayProof(const crypto::Secret& master_key) {

@@ -31,6 +31,10 @@ class TrustedProxies {
   std::vector<Network> networks_;
 };
 
+// Returns true if the peer, and every address in X-Forwarded-For, is one of loopback. No proxy needs to be trusted for
+// this, because an invented entry can only make the result false.
+bool IsFromLoopback(const IpAddress& peer, std::span<const std::string_view> forwarded_for);
+
 // Returns the client as the limits of sign-in count it. For IPv6 that is the /64 network, all of which one host may
 // use.
 std::string ClientAddress(std::span<const std::string> trusted_proxies, std::string_view peer,

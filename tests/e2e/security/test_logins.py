@@ -85,7 +85,12 @@ def test_the_same_holds_over_grpc(node: Member) -> None:
 def test_a_weak_master_key_and_admin_on_the_client_port_are_told(members: Callable[..., Member]) -> None:
     # The control plane only judges server.listen; nothing binds it here.
     open_port = {"AURORA_SERVER_LISTEN": "0.0.0.0:8080", "AURORA_ADMIN_ON_PROXY_PORT": "true"}
-    weak = members("weak", AURORA_MASTER_KEY="sk-1234", **open_port).start()
+    weak = members("weak", AURORA_MASTER_KEY="sk-1234").start()
+    until(lambda: weak.ctl("status").stdout, "it has state", 30)
+    weak.process.terminate()
+    weak.process.wait(60)
+    weak.extra.update(open_port)
+    weak.start()
     status = until(lambda: weak.ctl("status").stdout, "the status answers", 30)
     warnings = json.loads(status)["warnings"]
     assert any("admin.master_key is easy to guess" in w and "server.listen" in w for w in warnings), warnings

@@ -7,6 +7,7 @@
 
 #include <unistd.h>
 
+#include "shared/config/exposure.h"
 #include "shared/config/registry.h"
 #include "tests/shared/config/support.h"
 #include "tests/support/test.h"
@@ -85,6 +86,46 @@ TEST_CASE("a weak master key is told if others reach the sync listener, because 
   CHECK(open[0].find("cluster.sync_bind_addr 0.0.0.0:7947") != std::string::npos);
   CHECK(warnings("enabled = true\nnode_id = \"n1\"\nsync_bind_addr = \"127.0.0.1\"\n").empty());
   CHECK(warnings("enabled = false\n").empty());
+}
+
+TEST_CASE("a new node that other machines reach needs a good secret, and one with state starts anyway") {
+  const std::string state = std::filesystem::temp_directory_path() / ("aurora-exposure-" + std::to_string(::getpid()));
+  const auto problem = [&state](Environment environment) {
+    environment["AURORA_STORAGE_STATE_DIR"] = state;
+    environment["AURORA_ADMIN_ALLOW_INSECURE"] = "true";
+    return std::string(CheckNewNode(LoadWith("", environment, Process::kControlPlane).value()).message());
+  };
+  const Environment::value_type cluster("CLUSTER_ENABLED", "true");
+  const Environment::value_type weak("AURORA_MASTER_KEY", "sk-1234");
+  const Environment::value_type good("AURORA_MASTER_KEY", "9f86d081884c7d659a2feaa0c55ad015");
+  const Environment::value_type encryption("AURORA_ENCRYPTION_KEY", kKey32);
+  const Environment::value_type rest("AURORA_ADMIN_REST_LISTEN", "0.0.0.0:7949");
+  const std::vector<Environment> unprotected = {{cluster},
+                                                {cluster, weak},
+                                                {cluster, weak, encryption},
+                                                {weak, rest},
+                                                {weak, {"AURORA_ADMIN_GRPC_LISTEN", "10.0.0.1:7948"}},
+                                                {weak, {"AURORA_ADMIN_ON_PROXY_PORT", "true"}}};
+
+  for (const Environment& environment : unprotected) {
+    CHECK_THAT(problem(environment), Catch::Contains("openssl rand -hex 32") && !Catch::Contains("sk-1234"));
+  }
+  for (const Environment& environment : std::vector<Environment>{{},
+                                                                 {weak},
+                                                                 {rest},
+                                                                 {cluster, good, rest},
+                                                                 {cluster, encryption},
+                                                                 {cluster, {"CLUSTER_GOSSIP_KEYS", kKey32}},
+                                                                 {cluster, {"CLUSTER_SYNC_BIND_ADDR", "127.0.0.1"}}}) {
+    CHECK(problem(environment) == "");
+  }
+
+  std::filesystem::create_directory(state);
+  std::ofstream(state + "/aurora.db") << "state";
+  for (const Environment& environment : unprotected) {
+    CHECK(problem(environment) == "");
+  }
+  std::filesystem::remove_all(state);
 }
 
 TEST_CASE("the structs' own defaults are the table's") {

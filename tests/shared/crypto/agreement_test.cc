@@ -46,8 +46,9 @@ TEST_CASE("a join token is read back as it was printed, and nothing else is one"
 }
 
 TEST_CASE("short, monotonous and common secrets are weak, random ones are not") {
-  for (const std::string_view weak : {"", "sk-1234", "correct-horse", "aaaaaaaaaaaaaaaaaaaaaaaa", "0101010101010101010",
-                                      "my-secret-master-key-2024", "CHANGE-ME-PLEASE-123"}) {
+  for (const std::string_view weak :
+       {"", "sk-1234", "correct-horse", "aaaaaaaaaaaaaaaaaaaaaaaa", "0101010101010101010", "my-secret-master-key-2024",
+        "CHANGE-ME-PLEASE-123", "sk-12345678901234567890", "0123456789abcdef0123456789abcdef"}) {
     CHECK_FALSE(WeakBecause(weak).empty());
   }
   for (const std::string_view good :

@@ -51,9 +51,33 @@ class Joining : public Scenario {
 
 }  // namespace
 
-TEST_CASE_METHOD(Joining, "a cluster without a secret is open and says so", "[joining]") {
+TEST_CASE_METHOD(Joining, "a cluster without a good secret keeps its members, and admits no others", "[joining]") {
+  const std::string master_key = GENERATE("", "sk-1234");
+  const bool has_own_secret = GENERATE(false, true);
+  world.Set({{"AURORA_ENCRYPTION_KEY", ""}, {"AURORA_MASTER_KEY", master_key}});
+
+  // With this setting, the nodes form their cluster as version 0.6.0 did.
+  world.Set({{"CLUSTER_ADMIT_UNPROVEN", "true"}});
+  Form({{}, {}, {}, kLeaf});
+  world.RunFor(Seconds(12));
+  for (Machine* const machine : world.machines()) {
+    machine->Set("CLUSTER_ADMIT_UNPROVEN", "");
+    Restart(*machine);
+  }
+  AwaitHealthy();
+  CHECK(Operator::IsStrictSuccess(admin.CreateKey(node(2), "next-key")));
+  CHECK(node(4).Accepts("next-key"));
+
+  const std::string why = master_key.empty() ? "it has no secret" : "its master key is easy to guess";
+  const Settings own = {{"AURORA_ENCRYPTION_KEY", has_own_secret ? kOtherSecret : ""}};
+  ExpectRejected(StartStranger("late", own), "admits no new nodes, because " + why);
+  CHECK_THAT(MessageOf(admin.CreateToken(node(1)).status()), Contains(why) && Contains("openssl rand -hex 32"));
+  CHECK(Warnings(node(1)).contains(why) == master_key.empty());
+}
+
+TEST_CASE_METHOD(Joining, "a cluster without a secret can get one node by node", "[joining]") {
   world.Set({{"AURORA_ENCRYPTION_KEY", ""}});
-  Form(2);
+  Form({{{"CLUSTER_ADMIT_UNPROVEN", "true"}}, {{"CLUSTER_ADMIT_UNPROVEN", "true"}}});
   world.RunFor(Seconds(10));
   CHECK(admin.AllHealthy());
   CHECK_THAT(Warnings(node(2)), Catch::StartsWith("any host that reaches port 7947 can join this cluster") &&
@@ -62,12 +86,15 @@ TEST_CASE_METHOD(Joining, "a cluster without a secret is open and says so", "[jo
 
   // Its members stay when one of them gets a secret, and the members' key then closes the other one too.
   node(1).Set("AURORA_MASTER_KEY", "the-first-master-key-0f1e2d3c4b5a6978");
-  Restart(node(1));
+  for (Machine* const machine : {&node(2), &node(1)}) {
+    machine->Set("CLUSTER_ADMIT_UNPROVEN", "");
+    Restart(*machine);
+  }
   AwaitWarning(node(1), Seconds(10), "n2 shares no secret with n1");
   world.Within(Seconds(15), "n2 has the members' key", [&] { return !MembersKeys(node(2)).empty(); });
   CHECK(admin.AllHealthy());
   ExpectRejected(StartStranger("late", {{"CLUSTER_SEED_NODES", "n2:7946"}}), "shares no secret with");
-  CHECK_THAT(Warnings(node(2)), !Contains("any host"));
+  CHECK_THAT(Warnings(node(2)), !Contains("admits no new nodes"));
 }
 
 TEST_CASE_METHOD(Joining, "each kind of secret admits the nodes that share it, and no others", "[joining]") {
@@ -107,7 +134,7 @@ TEST_CASE_METHOD(Joining, "the previous encryption key admits a node", "[joining
 
 TEST_CASE_METHOD(Joining, "admit_unproven admits a stranger, and warns of both", "[joining]") {
   Form({Settings{{"CLUSTER_ADMIT_UNPROVEN", "true"}}});
-  AwaitMember(StartStranger("stranger"));
+  AwaitMember(StartStranger("stranger", {{"CLUSTER_ADMIT_UNPROVEN", "true"}}));
   CHECK_THAT(Warnings(node(1)), Contains("cluster.admit_unproven is set") && Contains("stranger shares no secret"));
 }
 

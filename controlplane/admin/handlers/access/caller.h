@@ -12,6 +12,9 @@ class Journal;
 namespace aurora::admin {
 
 struct Caller {
+  // Only the holder of the master key, and a caller on the node's own socket, have no role.
+  bool unlimited() const { return role.empty(); }
+
   std::string actor;           // the name in the audit log: "token", "socket uid 0", or that of an admin token
   std::string address = {};    // the IP address from which the call came; "" = the node's own socket
   std::string role = {};       // viewer | operator | admin | team; "" = no limits
@@ -19,6 +22,8 @@ struct Caller {
   std::string token_id = {};   // the admin token's row; "" = another way to sign in
   std::string node_id = {};    // the node that shall answer; "" = the one that was called
   int64_t expires_ms = 0;      // Unix time at which the right to call ends; 0 = never
+  // Of an admin token: the hash of the secret that was shown. A session ends when that secret does.
+  std::string secret_sha256 = {};
   // The headers of a conditional write; "" = absent.
   std::string if_match = {};
   std::string if_none_match = {};

@@ -146,30 +146,30 @@ std::shared_ptr<const TokenBook::Book> TokenBook::book() const {
 }
 
 absl::StatusOr<std::optional<Caller>> TokenBook::Find(std::string_view secret) const {
+  if (!secret.starts_with(kAdminTokenPrefix)) {
+    return std::nullopt;
+  }
+  const crypto::Digest digest = crypto::Sha256Of(secret);
+  return FindByHash(std::string(digest.begin(), digest.end()));
+}
+
+absl::StatusOr<std::optional<Caller>> TokenBook::FindByHash(const std::string& sha256) const {
   const std::shared_ptr<const Book> now = book();
-  const auto found = now->secrets.find(crypto::Sha256Of(secret));
-  if (!secret.starts_with(kAdminTokenPrefix) || found == now->secrets.end() || Ended(found->second.not_after_ms)) {
+  const auto found = now->secrets.find(TokenDigestOf(sha256));
+  if (found == now->secrets.end() || Ended(found->second.not_after_ms)) {
     return std::nullopt;
   }
   if (IsSecretHeld(found->first) || IsTokenHeld(found->second.token_id)) {
     return std::nullopt;
   }
-  const Caller& caller = now->callers.find(found->second.token_id)->second;
+  Caller caller = now->callers.find(found->second.token_id)->second;
+  caller.secret_sha256 = sha256;
   if (Ended(caller.expires_ms)) {
     return Unauthenticated("the admin token \"" + caller.actor +
                            "\" has expired; an administrator can create a new "
                            "one");
   }
   return caller;
-}
-
-std::optional<Caller> TokenBook::FindById(std::string_view id) const {
-  if (IsTokenHeld(id)) {
-    return std::nullopt;
-  }
-  const std::shared_ptr<const Book> now = book();
-  const auto found = now->callers.find(id);
-  return found == now->callers.end() || Ended(found->second.expires_ms) ? std::nullopt : std::optional(found->second);
 }
 
 absl::Status TokenBook::CheckPerson(const Caller& caller, int64_t signed_in_s) const {

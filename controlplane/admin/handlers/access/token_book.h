@@ -41,8 +41,8 @@ class TokenBook {
 
   // Who has this secret; absent: nobody.
   absl::StatusOr<std::optional<Caller>> Find(std::string_view secret) const;
-  // Who signed in with the token of this row; absent: it was revoked or has expired.
-  std::optional<Caller> FindById(std::string_view id) const;
+  // The same for Caller::secret_sha256.
+  absl::StatusOr<std::optional<Caller>> FindByHash(const std::string& sha256) const;
   // Unauthenticated if the person whom the OpenID provider has signed in at this Unix time is blocked, or has been
   // since. Other callers are nobody's.
   absl::Status CheckPerson(const Caller& caller, int64_t signed_in_s = INT64_MAX) const;

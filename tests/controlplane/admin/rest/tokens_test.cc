@@ -177,6 +177,54 @@ TEST_CASE("what a token may not be is refused by name") {
   CHECK(param(R"({"name":"x","role":"viewer","expires_at":"2001-01-01T00:00:00Z"})") == "expires_at");
 }
 
+// Returns the header line with the cookie, or "" if the sign-in fails.
+std::string SessionOf(const Rest& rest, const std::string& token, const std::string& headers = "") {
+  const HttpAnswer answer = Http(rest.port(), "POST", "/admin/api/v1/session",
+                                 headers + "Content-Type: application/json\r\n", R"({"token":")" + token + R"("})");
+  const size_t at = answer.head.find("aurora_session=");
+  return answer.status == 200 ? "Cookie: " + answer.head.substr(at, answer.head.find(';', at) - at) + "\r\n" : "";
+}
+
+TEST_CASE("a session ends when the secret with which it began does") {
+  Rest rest;
+  const auto rotate = [&rest](int overlap_s) -> std::string {
+    const std::string body = AnyJson{{"overlap_seconds", overlap_s}}.dump();
+    return AnyJson::parse(rest.Call("POST", "admin-tokens/ci/rotate", body).body).at("value");
+  };
+
+  const std::string first = SessionOf(rest, rest.backend().NewToken("ci", "admin"));
+  REQUIRE(rest.Anonymous(first).status == 200);
+  const std::string second_secret = rotate(0);
+  CHECK(rest.Anonymous(first).status == 401);
+
+  const std::string third = SessionOf(rest, rotate(60));
+  const std::string begun_in_overlap = SessionOf(rest, second_secret);
+  CHECK(rest.Anonymous(begun_in_overlap).status == 200);
+  rest.backend().now_ms += 60'000;
+  CHECK(rest.Anonymous(begun_in_overlap).status == 401);
+  CHECK(rest.Anonymous(third).status == 200);
+}
+
+TEST_CASE("a guessable master key and its sessions work only from loopback, and admin tokens from anywhere") {
+  const std::string master_key(GENERATE(std::string_view("sk-1234"), testing::kMasterKey));
+  const std::string remote =
+      GENERATE(as<std::string>{}, "X-Forwarded-For: 192.0.2.1\r\n", "X-Forwarded-For: 192.0.2.1, 127.0.0.1\r\n",
+               "X-Forwarded-For: 2001:db8::1\r\nX-Aurora-From-Loopback: 1\r\n");
+  Rest rest(master_key);
+  const int from_network = master_key == "sk-1234" ? 403 : 200;
+
+  for (const std::string& proof : {"Authorization: Bearer " + master_key + "\r\n", SessionOf(rest, master_key)}) {
+    CHECK(rest.Anonymous(proof).status == 200);
+    CHECK(rest.Anonymous(proof + "X-Forwarded-For: ::1\r\n").status == 200);
+    CHECK(rest.Anonymous(proof + remote).status == from_network);
+  }
+  CHECK(SessionOf(rest, master_key, remote).empty() == (from_network == 403));
+
+  const std::string token = rest.backend().NewToken("ci", "admin");
+  CHECK(rest.Anonymous("Authorization: Bearer " + token + "\r\n" + remote).status == 200);
+  CHECK(rest.Anonymous(SessionOf(rest, token, remote) + remote).status == 200);
+}
+
 TEST_CASE("a session belongs to the token that signed in, and ends when that is revoked or expires") {
   Rest rest;
   const std::string session = "/admin/api/v1/session";
