@@ -14,8 +14,7 @@ void AddWaitFlags(CLI::App* command, WriteFlags& write) {
       ->transform(CLI::IsMember({"local", "all"}, CLI::ignore_case));
   command->add_option("--wait-timeout-ms", write.timeout_ms, "Time to wait for members; a node accepts up to 60000")
       ->check(CLI::Range(int64_t{0}, int64_t{600000}));
-  command->add_flag("--strict", write.strict,
-                    "Wait for all, and also fail if a node that is gone may still serve or the bucket lags");
+  command->add_flag("--strict", write.strict, "Wait for all, and also fail if the bucket lags");
 }
 
 void AddMaxAffected(CLI::App* command, const std::string& description) {

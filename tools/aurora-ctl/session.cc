@@ -71,10 +71,9 @@ int Session::CheckEnforced(const v1::Propagation& propagation, const WriteFlags&
                               ") when they are back; see `aurora-ctl nodes list` and `aurora-ctl sync peers`");
   }
   if (!propagation.gone().empty()) {
-    code = Fail(write.strict ? kPartial : static_cast<ExitCode>(code),
-                std::string(write.strict ? "" : "warning: ") +
-                    "gone, and may still serve without this change: " + absl::StrJoin(propagation.gone(), ", ") +
-                    "; reconnect each node, or stop it and run `aurora-ctl nodes remove`");
+    code = Fail(kPartial, "stored, but these nodes are gone, and may still serve without this change: " +
+                              absl::StrJoin(propagation.gone(), ", ") +
+                              "; reconnect each node, or stop it and run `aurora-ctl nodes remove ID`");
   }
   if (all_by_default && propagation.has_left()) {
     Fail(kOk, "note: these nodes have left, and would serve without this change if they started alone: " +

@@ -76,7 +76,7 @@ struct Session {
   int PrintWrite(nlohmann::ordered_json body, const v1::Propagation& propagation, const WriteFlags& write,
                  bool all_by_default = false) const;
   // If the command waits for all, names on stderr the nodes that may serve without the write. Returns kPartial if a
-  // member is among them, or with --strict any node.
+  // node that may serve is among them.
   int CheckEnforced(const v1::Propagation& propagation, const WriteFlags& write, bool all_by_default = false) const;
   // "-" = stdin.
   absl::StatusOr<std::string> ReadInput(const std::string& path) const;

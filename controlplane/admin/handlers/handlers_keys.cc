@@ -18,6 +18,7 @@
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
 #include "shared/crypto/sha256.h"
+#include "shared/fields/propagation.h"
 #include "shared/fields/values.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
@@ -314,9 +315,9 @@ void AccessCalls::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r, Rep
     return UpdateEdit(ctx, key, fields, now, in_use);
   };
   edit = Guarded(deps_, c, std::move(edit));
-  ReplyToWrite<v1::UpdateAuthKeyResponse>(
-      deps_, c, Request(c, "update", r.auth_key().id(), std::move(edit)), r.options(),
-      v1::WAIT_FOR_LOCAL, std::move(reply), FillKey<v1::UpdateAuthKeyResponse>());
+  ReplyToWrite<v1::UpdateAuthKeyResponse>(deps_, c, Request(c, "update", r.auth_key().id(), std::move(edit)),
+                                          r.options(), fields::DisablesKey(r) ? v1::WAIT_FOR_ALL : v1::WAIT_FOR_LOCAL,
+                                          std::move(reply), FillKey<v1::UpdateAuthKeyResponse>());
 }
 
 void AccessCalls::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,
@@ -385,8 +386,7 @@ void AccessCalls::Handle(const Caller& c, const v1::DeleteAuthKeyRequest& r, Rep
     return write;
   };
   ReplyToWrite<v1::DeleteAuthKeyResponse>(
-      deps_, c, Request(c, "delete", r.id(), std::move(edit)), r.options(), v1::WAIT_FOR_LOCAL,
-      std::move(reply),
+      deps_, c, Request(c, "delete", r.id(), std::move(edit)), r.options(), v1::WAIT_FOR_ALL, std::move(reply),
       [](const store::WriteResult&, v1::DeleteAuthKeyResponse*) { return absl::OkStatus(); });
 }
 

@@ -54,9 +54,7 @@ void Directory::OnSeen(Instant now, const Leaf& leaf, bool stopping) {
 }
 
 void Directory::OnLost(Instant now, const LostNode& lost) {
-  if (now - lost.since < kLostMemory) {
-    entries_.emplace(lost.leaf.node_id, Entry{lost.leaf, {}, State::kFailed, std::min(lost.since, now)});
-  }
+  entries_.emplace(lost.leaf.node_id, Entry{lost.leaf, {}, State::kFailed, std::min(lost.since, now)});
 }
 
 void Directory::OnLeft(Instant now, std::string_view node_id, std::string_view uid) {
@@ -102,7 +100,7 @@ void Directory::Prune(Instant now, bool lost, size_t most, Duration memory) {
 
 std::vector<std::string> Directory::Tick(Instant now) {
   Prune(now, false, kGoneMax, kLeafMemory);
-  Prune(now, true, kLostMax, kLostMemory);
+  Prune(now, true, kLostMax, Duration::Max());
   std::vector<std::string> failed;
   for (auto& [node_id, entry] : entries_) {
     if (entry.state == State::kDetached && now - entry.since >= entry.leaf.timeout) {

@@ -2,7 +2,7 @@
 // from gossip. Source: docs/internals/hubs.md#the-directory.
 // Pure. Thread: one owner. Units: `now` is monotonic. Errors: none.
 // Bounds: kLeavesPerHubMax leaves in a list; a leaf that is gone is forgotten after kLeafMemory, or when kGoneMax
-// others have gone since; one that may still serve after kLostMemory, or kLostMax others.
+// others have gone since; one that may still serve only after kLostMax others.
 // Always: a leaf that has lost all hubs stays a member until it has left or its timeout has passed.
 #pragma once
 
@@ -22,7 +22,6 @@ namespace aurora::hubs {
 
 inline constexpr Duration kLeafMemory = Duration::Seconds(600);
 inline constexpr size_t kGoneMax = 32;
-inline constexpr Duration kLostMemory = Duration::Seconds(int64_t{24} * 3600);
 inline constexpr size_t kLostMax = 1024;
 
 struct Leaf {

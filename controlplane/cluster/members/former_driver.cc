@@ -70,11 +70,12 @@ void FormerDriver::OnList(const v1::FormerMembers& list) {
 
 void FormerDriver::Merge(const v1::FormerMembers& list) {
   const auto cut = [](const std::string& text) { return text.substr(0, roster::kTextMax); };
-  const int count = std::min(list.nodes_size(), static_cast<int>(2 * roster::kFormerMembersMax));
+  constexpr int kEntriesMax = 2 * roster::kFormerMembersMax + roster::kFailedMembersMax;
+  const int count = std::min(list.nodes_size(), kEntriesMax);
   for (int i = 0; i < count; ++i) {
     const v1::FormerMember& node = list.nodes(i);
     core_.Merge({cut(node.node_uid()), cut(node.node_id()), cut(node.gossip_addr()), cut(node.version()), node.leaf(),
-                 node.since_unix_ms()});
+                 node.since_unix_ms(), node.has_failed() ? std::optional(node.failed()) : std::nullopt});
   }
 }
 
@@ -89,6 +90,9 @@ v1::FormerMembers FormerDriver::Encode() const {
     node.set_version(member.version);
     node.set_leaf(member.leaf);
     node.set_since_unix_ms(member.since_ms);
+    if (member.failed.has_value()) {
+      node.set_failed(*member.failed);
+    }
   }
   return list;
 }
@@ -97,13 +101,24 @@ void FormerDriver::AddTo(v1::Propagation& propagation) {
   if (!IsActive()) {
     return;
   }
-  Review(deps_.role.ViewWithLeaves());  // A node may have left while the write was waiting for it.
+  const roster::ClusterView view = deps_.role.ViewWithLeaves();
+  Review(view);  // A node may have left while the write was waiting for it.
 
   for (const auto& entry : core_.entries()) {
     const std::string& node_id = entry.first;
     const auto names_it = [&node_id](const auto& ids) { return std::count(ids.begin(), ids.end(), node_id) > 0; };
-    if (!names_it(propagation.pending()) && !names_it(propagation.unreachable()) && !names_it(propagation.gone())) {
+    if (names_it(propagation.pending()) || names_it(propagation.unreachable()) || names_it(propagation.gone())) {
+      continue;
+    }
+
+    // The report covers the members, so one that it does not name had the row before it failed.
+    const auto is_member = [&node_id](const roster::NodeView& node) {
+      return node.accepted && node.node_id == node_id;
+    };
+    if (!entry.second.MayServe()) {
       propagation.mutable_left()->add_node_ids(node_id);
+    } else if (std::ranges::none_of(view.nodes, is_member)) {
+      propagation.add_gone(node_id);
     }
   }
 }

@@ -104,7 +104,8 @@ void PutRecent(const hubs::RecentNode& node, v1::RecentNode* out) {
 
 // Times from other nodes may be anything, so the age is bounded before it is converted.
 Instant Clocks::InstantOf(int64_t unix_ms) const {
-  return now - Duration::Millis(wall_ms - std::clamp(unix_ms, wall_ms - hubs::kLostMemory.millis(), wall_ms));
+  constexpr Duration kAgeMax = Duration::Seconds(int64_t{365} * 86400);
+  return now - Duration::Millis(wall_ms - std::clamp(unix_ms, wall_ms - kAgeMax.millis(), wall_ms));
 }
 
 std::string EncodeLeaves(const LeafNews& news, const Clocks& clocks) {

@@ -1,4 +1,4 @@
-// AbsenceWatch: which hubs have had no stream to this node for so long that wait=all only warns of them.
+// AbsenceWatch: which hubs have had no stream to this node for so long that wait=all names them without waiting.
 // Source: docs/internals/change-path.md#the-response. Pure. Thread: one owner. Bounds: one entry for each member.
 // Errors: none.
 // Always: only an absence that this process has observed counts, so a restart starts the time again.

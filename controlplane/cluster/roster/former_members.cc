@@ -11,8 +11,13 @@ namespace aurora::roster {
 
 void FormerMembers::Merge(const FormerMember& member) {
   FormerMember& known = entries_.try_emplace(member.node_id, member).first->second;
+  const bool is_same_disk = member.uid == known.uid;
+  const std::optional<bool> either = known.failed.has_value() ? known.failed : member.failed;
   if (member.since_ms > known.since_ms) {
     known = member;
+  }
+  if (is_same_disk && !known.failed.has_value()) {
+    known.failed = either;
   }
 }
 
@@ -30,6 +35,7 @@ void FormerMembers::Observe(int64_t wall_ms, const ClusterView& view, std::span<
       if (entry.uid != node.uid) {
         entry = {node.uid, node.node_id, node.gossip_addr, node.version, is_leaf, wall_ms};
       }
+      entry.failed = node.status == Status::kFailed && node.role != "witness";  // A witness serves no requests.
     } else if (node.status == Status::kAlive) {
       entries_.erase(node.node_id);
       settled_uids.insert(node.uid);  // It may be back under another node id.
@@ -42,10 +48,12 @@ void FormerMembers::Observe(int64_t wall_ms, const ClusterView& view, std::span<
   std::erase_if(entries_, [&](const auto& entry) {
     const FormerMember& member = entry.second;
     const Duration memory = member.leaf ? kFormerLeafMemory : kFormerHubMemory;
-    return settled_uids.contains(member.uid) || member.since_ms < wall_ms - memory.millis();
+    const bool has_expired = !member.MayServe() && member.since_ms < wall_ms - memory.millis();
+    return has_expired || settled_uids.contains(member.uid);
   });
-  DropOldest(/*leaf=*/false);
-  DropOldest(/*leaf=*/true);
+  DropOldest(kFormerMembersMax, [](const FormerMember& member) { return !member.MayServe() && !member.leaf; });
+  DropOldest(kFormerMembersMax, [](const FormerMember& member) { return !member.MayServe() && member.leaf; });
+  DropOldest(kFailedMembersMax, &FormerMember::MayServe);
 }
 
 std::optional<FormerMember> FormerMembers::Take(const std::string& node_id) {
@@ -53,16 +61,16 @@ std::optional<FormerMember> FormerMembers::Take(const std::string& node_id) {
   return entry.empty() ? std::nullopt : std::optional(std::move(entry.mapped()));
 }
 
-void FormerMembers::DropOldest(bool leaf) {
+void FormerMembers::DropOldest(size_t kept, const std::function<bool(const FormerMember&)>& counts) {
   std::vector<std::pair<int64_t, std::string>> by_age;
   for (const auto& [node_id, member] : entries_) {
-    if (member.leaf == leaf) {
+    if (counts(member)) {
       by_age.emplace_back(member.since_ms, node_id);
     }
   }
 
   std::ranges::sort(by_age, std::greater());
-  for (size_t i = kFormerMembersMax; i < by_age.size(); ++i) {
+  for (size_t i = kept; i < by_age.size(); ++i) {
     entries_.erase(by_age[i].second);
   }
 }

@@ -1,10 +1,13 @@
 // FormerMembers: the nodes that have left or failed, and that no operator has removed. Each may start again from its
 // disk long after the member list has dropped it. Source: docs/internals/founding.md#former-members.
-// Pure. Thread: one owner. Units: Unix milliseconds. Bounds: the newest kFormerMembersMax hubs, and as many leaves.
-// Errors: none. Always: Observe drops every node that is back or was removed, whatever another hub has reported.
+// Pure. Thread: one owner. Units: Unix milliseconds. Errors: none.
+// Bounds: the newest kFormerMembersMax hubs that have left, as many leaves, and kFailedMembersMax hubs that have
+// failed. Always: Observe drops every node that is back or was removed, whatever another hub has reported. A hub that
+// has failed may still be serving, so time alone never drops it.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -15,6 +18,7 @@
 namespace aurora::roster {
 
 inline constexpr size_t kFormerMembersMax = 64;
+inline constexpr size_t kFailedMembersMax = 256;
 // This is the default lifetime of a node's certificate.
 inline constexpr Duration kFormerHubMemory = Duration::Seconds(int64_t{90} * 86400);
 // Autoscalers delete leaves without removing them.
@@ -27,6 +31,9 @@ struct FormerMember {
   std::string version;
   bool leaf = false;
   int64_t since_ms = 0;
+  std::optional<bool> failed = std::nullopt;  // absent: only version 0.6.0 has seen it go, which does not record how
+
+  bool MayServe() const { return failed.value_or(false); }
   bool operator==(const FormerMember&) const = default;
 };
 
@@ -44,7 +51,7 @@ class FormerMembers {
   const Entries& entries() const { return entries_; }
 
  private:
-  void DropOldest(bool leaf);
+  void DropOldest(size_t kept, const std::function<bool(const FormerMember&)>& counts);
 
   Entries entries_;
 };

@@ -58,6 +58,43 @@ TEST_CASE_METHOD(Former, "hubs that have restarted or joined since also mention 
   CHECK(MentionedAt(node(2)) == "");
 }
 
+TEST_CASE_METHOD(Former, "a revocation fails for a node that failed long ago, until that is removed", "[former]") {
+  SECTION("it is a hub") {
+    Form(3);
+  }
+  SECTION("it is a leaf") {
+    Form(2);
+    Join("n3", kLeaf);
+    world.RunFor(Seconds(2));
+  }
+  node(3).PowerOff();
+  AwaitListed(node(1), node(3), "failed", Seconds(90));
+  world.RunFor(Seconds(2));
+
+  // The member list forgets a node after a day, but not in the first ten minutes of a start.
+  for (Machine* const hub : {&node(1), &node(2)}) {
+    hub->SetClockError(Seconds(int64_t{100} * 86400));
+  }
+  for (Machine* const hub : {&node(1), &node(2)}) {
+    Restart(*hub);
+  }
+  world.RunFor(Seconds(700));
+  Machine& newcomer = world.Add("newcomer", {{"CLUSTER_HUB", "always"}, {"CLUSTER_BOOTSTRAP_EXPECT", "0"}});
+  newcomer.SetClockError(Seconds(int64_t{100} * 86400));
+  newcomer.Start();
+  world.Within(Seconds(30), "the newcomer is ready", [&] { return newcomer.IsReady(); });
+  for (const Machine* const hub : {&node(1), &newcomer}) {
+    const v1::Propagation report = admin.Revoke(*hub, "first-key").value();
+    INFO(hub->name() << ": " << report.ShortDebugString());
+    CHECK(absl::StrJoin(report.gone(), " ") == "n3");
+  }
+
+  REQUIRE(MessageOf(admin.Remove(node(1), "n3")) == "OK");
+  world.RunFor(Seconds(2));
+  CHECK(MentionedAt(node(2)) == "");
+  CHECK(MentionedAt(newcomer) == "");
+}
+
 TEST_CASE_METHOD(Former, "a node that returns behind a firewall serves, and degrades the status", "[former]") {
   SECTION("it is a hub") {
     Form(2);

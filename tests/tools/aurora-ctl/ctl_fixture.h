@@ -74,6 +74,9 @@ class Admin : public PartialService<Admin> {
     if (q->id() == "lonely") {
       r->mutable_propagation()->add_unreachable("n2");
     }
+    if (q->id() == "forsaken") {
+      r->mutable_propagation()->add_gone("n3");
+    }
     return Status::OK;
   }
   Status GetUsageSummary(ServerContext*, const v1::GetUsageSummaryRequest* q, v1::GetUsageSummaryResponse* r) {

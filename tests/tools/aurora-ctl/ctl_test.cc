@@ -91,6 +91,12 @@ TEST_CASE("deactivate is partial while a member is unreachable, unless only this
   CHECK(f.Ctl({"keys", "deactivate", "lonely", "--wait", "local"}) == 0);
 }
 
+TEST_CASE("deactivate is partial while a node that is gone may still serve") {
+  Fixture f;
+  CHECK(f.Ctl({"keys", "deactivate", "forsaken"}) == 8);
+  CHECK_THAT(f.err.str(), Catch::Contains("without this change: n3") && Catch::Contains("aurora-ctl nodes remove"));
+}
+
 TEST_CASE("apply creates once and changes nothing the second time") {
   Fixture f;
   const std::string text = "kind: Alias\nname: fast\nspec:\n  targets: [{model: a/b}]\n";

@@ -5,6 +5,7 @@
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/crypto/sha256.h"
+#include "shared/fields/propagation.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
@@ -206,7 +207,7 @@ int KeysUpdate(Session& session, const std::string& key, const KeyFlags& flags,
     return session.Fail(status);
   }
   WarnOfKey(session, response);
-  return session.PrintWrite(&response.auth_key(), response.propagation(), write);
+  return session.PrintWrite(&response.auth_key(), response.propagation(), write, aurora::fields::DisablesKey(request));
 }
 
 int KeysRotate(Session& session, const std::string& key, const std::string& overlap,
@@ -266,7 +267,7 @@ int KeysDelete(Session& session, const std::string& key, const WriteFlags& write
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
-  return session.PrintWrite(nullptr, response.propagation(), write);
+  return session.PrintWrite(nullptr, response.propagation(), write, /*all_by_default=*/true);
 }
 
 }  // namespace aurora::ctl

@@ -104,16 +104,19 @@ TEST_CASE("a failed leaf that gossip still reports is not forgotten, and so not 
   }
 }
 
-TEST_CASE("a failed leaf that serves without a hub is lost until it returns or a day has passed") {
+TEST_CASE("a failed leaf that serves without a hub is lost until it returns, however long that takes") {
+  const Instant much_later = kZero + Duration::Seconds(int64_t{1000} * 86400);
   Directory directory = WithFailedLeaf();
   CHECK(!directory.Find("leaf")->IsMember());
-  directory.Tick(kZero + kLostMemory - Duration::Seconds(1));
+  directory.Tick(much_later);
   CHECK(directory.Lost() == std::vector<LostNode>{{Serving("leaf")[0], kZero}});
-  Directory returned = directory;
-  returned.SetAttached(kZero + kLostMemory, "b", Serving("leaf"));
-  CHECK(returned.Lost().empty());
-  directory.Tick(kZero + kLostMemory);
-  CHECK(directory.entries().empty());
+
+  Directory of_new_hub;
+  of_new_hub.OnLost(much_later, directory.Lost().front());
+  CHECK(of_new_hub.Lost() == directory.Lost());
+
+  directory.SetAttached(much_later, "b", Serving("leaf"));
+  CHECK(directory.Lost().empty());
 }
 
 TEST_CASE("leaves that shut down do not push a lost one out of the directory, and lost ones are bounded") {

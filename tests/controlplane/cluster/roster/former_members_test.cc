@@ -28,19 +28,38 @@ std::string IdsOf(const FormerMembers& former) {
 
 }  // namespace
 
-TEST_CASE("a hub is remembered for 90 days, and a leaf that has left for seven") {
+TEST_CASE("a hub that has left is remembered for 90 days, a leaf for seven, and a hub that has failed without end") {
   FormerMembers former;
   former.Observe(0, ViewWith("failed-hub", "1", Status::kFailed, "peer"), {});
   former.Observe(0, ViewWith("failed-leaf", "2", Status::kFailed, "leaf"), {});
   former.Observe(0, ViewWith("guest", "3", Status::kLeft, "guest"), {});
   former.Observe(0, ViewWith("left-leaf", "4", Status::kLeft, "leaf"), {});
+  former.Observe(0, ViewWith("left-hub", "5", Status::kLeft, "peer"), {});
 
   former.Observe(7 * kMsPerDay, {}, {});
-  CHECK(IdsOf(former) == "failed-hub left-leaf");
+  CHECK(IdsOf(former) == "failed-hub left-hub left-leaf");
   former.Observe(90 * kMsPerDay, {}, {});
-  CHECK(IdsOf(former) == "failed-hub");
+  CHECK(IdsOf(former) == "failed-hub left-hub");
   former.Observe(90 * kMsPerDay + 1, {}, {});
-  CHECK(IdsOf(former) == "");
+  CHECK(IdsOf(former) == "failed-hub");
+  former.Observe(1000 * kMsPerDay, {}, {});
+  CHECK(former.entries().at("failed-hub").MayServe());
+}
+
+TEST_CASE("a hub that has failed may serve until it is seen to leave") {
+  FormerMembers former;
+  former.Observe(0, ViewWith("n1", "uid", Status::kFailed, "peer"), {});
+  former.Merge({"uid", "n1", "10.0.0.1:7946", "0.6.0", /*leaf=*/false, /*since_ms=*/5});
+  for (int64_t number = 10; number < 1000; ++number) {
+    const std::string id = "hub-" + std::to_string(number);
+    former.Observe(number, ViewWith(id, id, Status::kLeft, "peer"), {});
+  }
+  CHECK(former.entries().at("n1").MayServe());
+
+  former = {};
+  former.Observe(0, ViewWith("n1", "uid", Status::kFailed, "peer"), {});
+  former.Observe(1, ViewWith("n1", "uid", Status::kLeft, "peer"), {});
+  CHECK_FALSE(former.entries().at("n1").MayServe());
 }
 
 TEST_CASE("a former member is dropped when it is back, renamed, replaced or removed, whatever another hub says") {
