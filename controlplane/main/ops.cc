@@ -1,6 +1,9 @@
 #include "controlplane/main/ops.h"
 
+#include <algorithm>
+#include <array>
 #include <filesystem>
+#include <map>
 #include <system_error>
 #include <utility>
 
@@ -10,6 +13,14 @@
 
 namespace aurora::node {
 namespace {
+
+// The names of other kinds, such as keys and budgets, may be those of people. `aurora-ctl status` has them.
+std::string EntityLabel(const std::string& entity) {
+  constexpr std::array<std::string_view, 7> kNamedKinds = {"Alias",     "Capacity", "Error",   "Guardrail",
+                                                           "McpServer", "Model",    "Provider"};
+  std::string kind = entity.substr(0, entity.find(' '));
+  return std::ranges::contains(kNamedKinds, kind) ? entity : kind;
+}
 
 double FileBytes(const std::string& path) {
   std::error_code missing;
@@ -38,13 +49,18 @@ void NodeMetrics::SetAlarms(std::vector<v1::FailureAlarm> alarms) {
 void NodeMetrics::CollectAlarms(metrics::Families& families) const {
   const std::lock_guard lock(mutex_);
   // Without an alarm, one series without labels shows that this node watches.
+  std::map<metrics::Labels, double> ratios;
   for (const v1::FailureAlarm& alarm : alarms_.empty() ? std::vector<v1::FailureAlarm>(1) : alarms_) {
     const std::string status = alarm.status() == 0 ? "" : std::to_string(alarm.status());
     const std::string change = alarm.undoable() ? alarm.change_id() : "";  // The alert advises undoing it.
+    double& ratio = ratios[{{"entity", EntityLabel(alarm.entity())}, {"status", status}, {"change", change}}];
+    ratio = std::max(ratio, alarm.ratio());
+  }
+
+  for (const auto& [labels, ratio] : ratios) {
     families.Gauge("aurora_requests_failing_ratio",
-                   "Share of the cluster's requests that fail, for each alarm requests_failing; 0 without one.",
-                   {{"entity", alarm.entity()}, {"status", status}, {"change", change}, {"actor", alarm.actor()}},
-                   alarm.ratio());
+                   "Share of the cluster's requests that fail, for each alarm requests_failing; 0 without one.", labels,
+                   ratio);
   }
 }
 

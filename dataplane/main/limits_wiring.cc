@@ -68,7 +68,7 @@ void LimitsWiring::WatchBudgets(ProcessMetrics& metrics) {
   if (driver_->speaks()) {
     Report(news, *snapshot);
   }
-  metrics.SetLimits(driver_->counts(), budget_watch_.uses());
+  metrics.SetLimits(driver_->counts(), budget_labels_.Apply(budget_watch_.uses(), *snapshot));
 }
 
 }  // namespace aurora::server

@@ -8,6 +8,7 @@
 #include <span>
 
 #include "dataplane/limits/driver/budget_corrector.h"
+#include "dataplane/limits/driver/budget_labels.h"
 #include "dataplane/limits/driver/budget_watch.h"
 #include "dataplane/limits/driver/driver.h"
 #include "dataplane/main/capacity_wiring.h"
@@ -41,6 +42,7 @@ class LimitsWiring {
   const PublishedSnapshots& snapshots_;
   const MeteringWiring& metering_;
   limits::BudgetWatch budget_watch_;
+  limits::BudgetLabels budget_labels_;
   std::unique_ptr<limits::Driver> driver_;
   std::unique_ptr<limits::BudgetCorrector> corrector_;
 };

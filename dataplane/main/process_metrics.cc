@@ -103,7 +103,8 @@ void ProcessMetrics::CollectInto(metrics::Families& families) const {
   for (const limits::BudgetUse& budget : budgets_) {
     families.Gauge(
         "aurora_budget_spent_ratio",
-        "Fraction of a budget spent in this period, for the 500 fullest and up to 5000 that are nearly spent.",
+        "Fraction of a budget spent in this period, for the 500 fullest and up to 5000 that are nearly spent. "
+        "`path:/eng/*` is the fullest one below /eng that belongs to no declared team, such as a person's.",
         {{"budget", budget.name}}, budget.spent);
   }
 }

@@ -26,21 +26,21 @@ tests:
   # AuroraRequestsFailing
   - interval: 1m
     input_series:
-      - {series: 'aurora_requests_failing_ratio{entity="Alias chat",change="7f3a",actor="ci",instance="a",namespace="ai",job="aurora"}', values: '1x5'}
-      - {series: 'aurora_requests_failing_ratio{entity="Alias chat",change="7f3a",actor="ci",instance="b",namespace="ai",job="aurora"}', values: '1x5'}
+      - {series: 'aurora_requests_failing_ratio{entity="Alias chat",change="7f3a",instance="a",namespace="ai",job="aurora"}', values: '1x5'}
+      - {series: 'aurora_requests_failing_ratio{entity="Alias chat",change="7f3a",instance="b",namespace="ai",job="aurora"}', values: '1x5'}
     promql_expr_test:
       - expr: ALERTS{alertname="AuroraRequestsFailing", alertstate="firing"}
         eval_time: 1m
         exp_samples:
-          - labels: 'ALERTS{alertname="AuroraRequestsFailing",alertstate="firing",namespace="ai",job="aurora",severity="critical",entity="Alias chat",change="7f3a",actor="ci"}'
+          - labels: 'ALERTS{alertname="AuroraRequestsFailing",alertstate="firing",namespace="ai",job="aurora",severity="critical",entity="Alias chat",change="7f3a"}'
             value: 1
     alert_rule_test:
       - alertname: AuroraRequestsFailing
         eval_time: 1m
         exp_alerts:
-          - exp_labels: {namespace: ai, job: aurora, severity: critical, entity: Alias chat, change: 7f3a, actor: ci}
+          - exp_labels: {namespace: ai, job: aurora, severity: critical, entity: Alias chat, change: 7f3a}
             exp_annotations:
-              summary: "Alias chat: 100% of requests fail. The last change is by ci. Undo: aurora-ctl undo 7f3a"
+              summary: "Alias chat: 100% of requests fail. Undo the last change: aurora-ctl undo 7f3a"
               runbook: docs/reference/runbooks.md#aurorarequestsfailing
   - interval: 1m
     input_series:

@@ -64,3 +64,20 @@ def test_hubs_and_leaves_reach_each_others_peer_port() -> None:
         for direction, side in (("ingress", "from"), ("egress", "to")):
             (rule,) = [rule for rule in policy[direction] if {"port": 7950, "protocol": "TCP"} in rule["ports"]]
             assert rule[side][0]["podSelector"]["matchLabels"].items() <= template["metadata"]["labels"].items()
+
+
+@needs_helm
+def test_the_metrics_ports_admit_only_their_namespace_and_that_of_prometheus() -> None:
+    def admitted(**values: object) -> object:
+        (policy,) = [doc["spec"] for doc in render({"networkPolicy": values}) if doc["kind"] == "NetworkPolicy"]
+        (rule,) = [rule for rule in policy["ingress"] if {9091, 9092} & {one["port"] for one in rule["ports"]}]
+        return rule["from"]
+
+    def namespace(name: str) -> object:
+        return {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": name}}}
+
+    own = {"podSelector": {}}
+    assert admitted() == [own, namespace("monitoring")]
+    assert admitted(prometheusNamespace="observability") == [own, namespace("observability")]
+    assert admitted(prometheusNamespace="") == [own]
+    assert admitted(metricsFrom=[namespace("other")]) == [namespace("other")]

@@ -241,7 +241,7 @@ SINCE_0_1_0: dict[str, tuple[str, ...]] = {
         "policy",
         "hooks",
     ),
-    "networkPolicy": ("podIdentity",),
+    "networkPolicy": ("podIdentity", "prometheusNamespace"),
     "cluster": ("providerForwarding", "primaryRegion", "withoutQuorum"),
     "auth": ("oidc", "signIn"),
     "persistence": ("annotations",),

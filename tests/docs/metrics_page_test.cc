@@ -35,10 +35,11 @@ node ([alerts](runbooks.md), [dashboards](helm-chart.md#dashboards)).
 
 // Labels whose values come from traffic, settings or other nodes, or are too many for a table.
 const std::set<std::string_view> kOpen = {
-    "advertise_url", "budget", "code", "component", "from_provider", "grpc_code", "grpc_method", "grpc_service",
-    "key_id", "loop", "method", "model", "node_id", "node_name", "operation", "peer", "provider", "region",
-    "revision", "route", "team", "to_provider", "version", "zone", "address", "capacity", "credential", "parameter",
-    "guardrail", "rule", "entity", "status", "change", "actor"};
+    "advertise_url", "budget",  "code",     "component", "from_provider", "grpc_code",  "grpc_method",
+    "grpc_service",  "key_id",  "loop",     "method",    "model",         "node_id",    "node_name",
+    "operation",     "peer",    "provider", "region",    "revision",      "route",      "team",
+    "to_provider",   "version", "zone",     "address",   "capacity",      "credential", "parameter",
+    "guardrail",     "rule",    "entity",   "status",    "change"};
 
 struct Row {
   prometheus::MetricType type = prometheus::MetricType::Gauge;

@@ -61,8 +61,9 @@ void BudgetWatch::KeepFullest() {
   std::ranges::nth_element(fills_, end, std::greater(), rank);
   std::ranges::sort(fills_.begin(), end, std::greater(), rank);
   uses_.clear();
-  std::for_each(fills_.begin(), end,
-                [this](const Fill& fill) { uses_.push_back({BudgetName(*fill.limit, fill.key_id), fill.spent}); });
+  std::for_each(fills_.begin(), end, [this](const Fill& fill) {
+    uses_.push_back({BudgetName(*fill.limit, fill.key_id), fill.spent, fill.limit->path});
+  });
   fills_.clear();
 }
 

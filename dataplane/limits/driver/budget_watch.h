@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -36,8 +37,9 @@ int PercentOf(const model::CountedLimit& limit, int64_t spent);
 std::string BudgetName(const model::CountedLimit& limit, std::string_view key_id);
 
 struct BudgetUse {
-  std::string name;  // of the Budget: "path:/team@month"
-  double spent = 0;  // its part; 1 = all
+  std::string name;                                   // of the Budget: "path:/team@month"
+  double spent = 0;                                   // its part; 1 = all
+  std::shared_ptr<const std::string> path = nullptr;  // as in CountedLimit
 };
 
 class BudgetWatch {

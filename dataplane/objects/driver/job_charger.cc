@@ -230,11 +230,13 @@ std::vector<model::UsageRecord> JobCharger::Spend(const Claim& claim) const {
   const Object& object = *claim.bill.object;
   const Job& job = *object.job;
   const bool counts = options_.charges != nullptr && snapshot().counts;
-  const std::shared_ptr<const model::AuthKey> key = counts ? KeyOf(snapshot(), object) : nullptr;
+  const std::shared_ptr<const model::AuthKey> key = KeyOf(snapshot(), object);
+  const bool has_path_of_team = key->owner_hash == 0 && key->user_path == job.user_path;
 
   std::vector<model::UsageRecord> rows;
   for (const Usage& usage : SumByModel(claim.bill.usage, claim.from)) {
-    const model::UsageRecord& record = rows.emplace_back(RecordOf(claim.bill, usage, options_.refresh()));
+    model::UsageRecord& record = rows.emplace_back(RecordOf(claim.bill, usage, options_.refresh()));
+    record.names_person = !has_path_of_team;
     if (record.unread) {
       log::Warn("the usage of a job is unknown",
                 {{"provider", object.provider}, {"object", object.id}, {"why", usage.unread}});

@@ -86,6 +86,7 @@ Rejected Admission::NameEndUsers(std::span<const std::string> names, model::Usag
 void Admission::SetPerson(std::string_view segment, model::UsageRecord& record) {
   if (const std::string path = model::PersonPath(key().user_path, segment); !path.empty()) {
     record.user_path = path;
+    record.names_person = true;
     person_ = Person::kNamed;
     const size_t hash = std::hash<std::string_view>()(segment) + ShareOf(key_hash());
     person_share_ = static_cast<uint16_t>(1 + hash % UINT16_MAX);

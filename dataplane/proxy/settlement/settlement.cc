@@ -25,6 +25,7 @@ void Settlement::Attribute(const admission::Caller& caller, bool authenticated) 
   }
   record_.auth_key_id = caller.key->id;
   record_.user_path = caller.key->user_path;
+  record_.names_person = caller.key->owner_hash != 0 && caller.key->owner.empty();
   record_.tags = caller.key->tags;
   if (!authenticated) [[unlikely]] {
     if (environment_.now < environment_.next_refusal_row) {

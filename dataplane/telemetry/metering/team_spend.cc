@@ -13,6 +13,14 @@ uint64_t NotNegative(int64_t number) {
   return static_cast<uint64_t>(std::max<int64_t>(number, 0));
 }
 
+// A person who is in no team counts under "/", like a key without a team.
+std::string_view TeamLabelOf(const model::UsageRecord& record) {
+  const std::string_view path = record.user_path.view();
+  const std::string_view top = path.substr(0, path.find('/', 1));
+  const bool is_person = top.contains('@') || (record.names_person && top == path);
+  return is_person ? "/" : top;
+}
+
 }  // namespace
 
 TeamSpend::Series& TeamSpend::Find(std::string_view team, std::string_view provider, std::string_view model) {
@@ -45,8 +53,7 @@ void TeamSpend::Add(const UsageRing& ring, size_t count) {
     if (!record.metered || (record.tokens.input | record.tokens.output | record.cost_nano_usd) == 0) {
       continue;
     }
-    const std::string_view path = record.user_path.view();
-    Series& series = Find(path.substr(0, path.find('/', 1)), record.provider.view(), record.model.view());
+    Series& series = Find(TeamLabelOf(record), record.provider.view(), record.model.view());
     series.input_tokens += NotNegative(record.tokens.input);
     series.output_tokens += NotNegative(record.tokens.output);
     series.cost_nano_usd += NotNegative(record.cost_nano_usd);

@@ -1,6 +1,7 @@
 // TeamSpend: tokens and cost by top-level team, provider and model, for the metrics.
 // Thread: Add on one; Read on any. Bounds: the first kTeamsMax teams and kSeriesMax combinations that this process
 // sees. Later ones count under "other", so the series still add up to the total.
+// Always: no label names a person.
 #pragma once
 
 #include <cstddef>

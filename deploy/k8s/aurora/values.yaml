@@ -389,9 +389,12 @@ metrics:
 # Only the ports in use, in and out.
 networkPolicy:
   enabled: true
-  # Who may reach the client API, the admin API and the metrics: lists of NetworkPolicy peers; empty = everyone.
+  # Who may reach the client API and the admin API: lists of NetworkPolicy peers; empty = everyone.
   clientsFrom: []
   adminFrom: []
+  # The metrics ports have no authentication, so they admit only the release's namespace and this one. Empty: no other one.
+  prometheusNamespace: monitoring
+  # NetworkPolicy peers that may reach the metrics ports instead of those two namespaces.
   metricsFrom: []
   # Peers (ipBlock) beside this release's pods that are nodes of the same cluster.
   nodesFrom: []

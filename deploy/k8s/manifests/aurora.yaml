@@ -19,6 +19,11 @@ spec:
   ingress:
     - ports: [{port: 8080, protocol: TCP}]
     - ports: [{port: 9091, protocol: TCP}, {port: 9092, protocol: TCP}]
+      from:
+        - podSelector: {}
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: "monitoring"
     - ports: [{port: 7948, protocol: TCP}, {port: 7949, protocol: TCP}]
     - ports: [{port: 7946, protocol: TCP}, {port: 7946, protocol: UDP}, {port: 7947, protocol: TCP}, {port: 7950, protocol: TCP}]
       from:

@@ -54,7 +54,7 @@ def test_a_dead_guardrail_shows_in_status_log_metrics_and_webhooks_also_through_
     line, *reminders = [line for line in leaf.log("dataplane").splitlines() if "a guardrail cannot check" in line]
     assert len(reminders) <= (time.monotonic() - began) // 60
     assert "dlp" in line and "connection refused" in line
-    series = f'entity="Guardrail dlp",status="400",change="{command.split()[-1]}"'
+    series = f'{{entity="Guardrail dlp",status="400",change="{command.split()[-1]}"}}'  # without the actor
     until(lambda: series in request(hub.controlplane_ops, "GET", "/metrics").body.decode(), "the metric has it")
     until(lambda: any(command in json.dumps(one.data) for one in receiver.of("requests_failing")), "it is sent", 60)
 

@@ -12,13 +12,13 @@ groups:
           summary: "Aurora target {{ $labels.instance }} cannot be scraped"
           runbook: docs/reference/runbooks.md#auroratargetdown
       - alert: AuroraRequestsFailing
-        expr: max by (namespace, job, entity, change, actor) (aurora_requests_failing_ratio) > 0
+        expr: max by (namespace, job, entity, change) (aurora_requests_failing_ratio) > 0
         for: 0m
         labels: {severity: critical}
         annotations:
           summary: >-
             {{ $labels.entity }}: {{ $value | humanizePercentage }} of requests fail{{ if $labels.change }}.
-            The last change is by {{ $labels.actor }}. Undo: aurora-ctl undo {{ $labels.change }}{{ end }}
+            Undo the last change: aurora-ctl undo {{ $labels.change }}{{ end }}
           runbook: docs/reference/runbooks.md#aurorarequestsfailing
       - alert: AuroraHighErrorRatio
         expr: |

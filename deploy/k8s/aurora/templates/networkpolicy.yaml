@@ -20,10 +20,18 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     - ports: [{port: 9091, protocol: TCP}, {port: 9092, protocol: TCP}]
-      {{- with $policy.metricsFrom }}
       from:
+        {{- with $policy.metricsFrom }}
         {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- else }}
+        - podSelector: {}
+        {{- /* `helm upgrade --reuse-values` does not add the default of a new value. */}}
+        {{- with dig "prometheusNamespace" "monitoring" $policy }}
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: {{ quote . }}
+        {{- end }}
+        {{- end }}
     {{- if .Values.adminService.enabled }}
     - ports: [{port: 7948, protocol: TCP}, {port: 7949, protocol: TCP}]
       {{- with $policy.adminFrom }}
