@@ -147,7 +147,7 @@ absl::Status Process::Open(std::string_view version) {
   providers_.emplace(config_, loop_, workers_, snapshots_, *metering_, limits_->driver(), *calls_);
   AURORA_ASSIGN_OR_RETURN(telemetry_, TelemetryWiring::Create(config_, loops_, version, *registry_));
   jwt_.emplace(config_, loops_);
-  reach_.emplace(ReachWiring::Deps{config_, *page_, workers_, snapshots_, *metering_, ops_, *mailbox_}, *calls_,
+  reach_.emplace(ReachWiring::Deps{config_, *page_, workers_, snapshots_, *metering_, ops_, *mailbox_}, loop_, *calls_,
                  *registry_);
   jobs_.emplace(JobWiring::Deps{config_, workers_, snapshots_, *metering_, ops_, *mailbox_}, loop_, *calls_);
   AURORA_RETURN_IF_ERROR(StartWorkers());

@@ -17,6 +17,9 @@ namespace {
 constexpr Duration kPeersKnownWithin = Duration::Seconds(1);
 // A control plane that has restarted names no peer until it has connected to them again.
 constexpr Duration kPeersOutlastStreams = Duration::Seconds(10);
+// A control plane that hangs still holds its lock. So its call gets a response after this time, even without news, and
+// it has as long to make the next one.
+constexpr Duration kPulse = Duration::Seconds(1);
 
 bool HasFaultOf(const std::vector<reach::Finding>& findings, const std::string& provider) {
   return std::ranges::any_of(findings, [&](const auto& one) { return one.degrades && one.provider == provider; });
@@ -47,11 +50,12 @@ class ReachWiring::LoopObserver final : public detours::Observer {
   const size_t loop_;
 };
 
-ReachWiring::ReachWiring(const Deps& deps, ControlCalls& calls, metrics::Registry& registry)
+ReachWiring::ReachWiring(const Deps& deps, uv::Loop& loop, ControlCalls& calls, metrics::Registry& registry)
     : deps_(deps),
       enabled_(deps.config.cluster.enabled && deps.config.cluster.failover_mode != config::FailoverMode::kSingleNode),
       monitor_(reach::SettingsOf(deps.config), Rng(crypto::RandomU64())),
-      state_(reach::EncodeState({})) {
+      state_(reach::EncodeState({})),
+      known_peers_(loop, deps.config.storage.state_dir) {
   if (enabled_) {
     calls.Add(DataPlaneCall::kExchangeReach, std::bind_front(&ReachWiring::OnCall, this));
     registry.Add(metrics_);
@@ -84,12 +88,15 @@ void ReachWiring::OnCall(const DataPlaneCall& call, const channel::Reply& reply)
   } else {
     alone_since_ = Instant::Never();
     monitor_.KeepPeers({news.node_ids().begin(), news.node_ids().end()});
+    known_peers_.Update(news);
   }
   heard_of_peers_ = true;
   monitor_.SetLag(reach::DecodeLag(news));
 
   // The control plane has cancelled its previous call.
   waiting_call_ = reply;
+  exchanged_at_ = uv::Loop::Now();
+  WatchControlPlane(exchanged_at_);
   Step();
   if (news.known_version() != state_.version()) {
     Respond();
@@ -98,7 +105,33 @@ void ReachWiring::OnCall(const DataPlaneCall& call, const channel::Reply& reply)
 
 void ReachWiring::Respond() {
   if (waiting_call_) {
+    exchanged_at_ = uv::Loop::Now();
     std::exchange(waiting_call_, nullptr)(state_.SerializeAsString());
+  }
+}
+
+void ReachWiring::WatchControlPlane(Instant now) {
+  if (now - exchanged_at_ >= kPulse) {
+    Respond();
+  }
+  const bool runs = deps_.page.ControlPlaneAlive() && now - exchanged_at_ < kPulse;
+  monitor_.SetControlPlane(runs, deps_.page.OthersServe(rolepage::BoottimeNs()));
+
+  // Only a control plane that keeps running can tell that the peers are gone.
+  if (!runs) {
+    alone_since_ = Instant::Never();
+  }
+  if (alone_since_ != Instant::Never() && now - alone_since_ >= kPeersOutlastStreams) {
+    monitor_.KeepPeers({});
+    known_peers_.Clear();
+  }
+}
+
+void ReachWiring::RecallPeers() {
+  heard_of_peers_ = true;
+  const v1::ReachCall stored = known_peers_.Load();
+  for (const v1::ReachPeer& peer : stored.changed()) {
+    monitor_.SetPeer(peer.node_id(), reach::DecodePeer(peer, deps_.config.cluster.region));
   }
 }
 
@@ -129,12 +162,16 @@ void ReachWiring::Tick(const PolicyWiring& policy) {
   }
 
   const Instant now = uv::Loop::Now();
-  if (alone_since_ != Instant::Never() && now - alone_since_ >= kPeersOutlastStreams) {
-    monitor_.KeepPeers({});
+  const bool ready = catalog_ != nullptr && deps_.ops.Answer("/readyz", now).status == 200;
+  monitor_.SetReady(ready);
+  // The stored reports are old, so they come after the point at which they could keep this node from becoming ready.
+  if (ready && !heard_of_peers_ && !deps_.page.ControlPlaneAlive()) {
+    RecallPeers();
   }
-  monitor_.SetReady(catalog_ != nullptr && deps_.ops.Answer("/readyz", now).status == 200);
+  known_peers_.Tick(now);
+
   monitor_.SetActive(NeedsLease(deps_.config.cluster) && deps_.page.GateOpen(rolepage::BoottimeNs()));
-  monitor_.SetControlPlane(deps_.page.ControlPlaneAlive(), deps_.page.OthersServe(rolepage::BoottimeNs()));
+  WatchControlPlane(now);
   FollowPolicy(policy);
   Step();
 }
@@ -228,9 +265,22 @@ void ReachWiring::Publish(reach::Conclusions conclusions) {
     Respond();
   }
 
+  LogOffload(*conclusions.table);
   LogChanges(conclusions.findings);
   metrics_->SetFindings(conclusions.findings);
   findings_ = std::move(conclusions.findings);
+}
+
+void ReachWiring::LogOffload(const detours::Table& table) {
+  const bool offloads = table.outdated && table.paths.contains(detours::kCurrentPolicy);
+  if (std::exchange(offloads_, offloads) == offloads) {
+    return;
+  }
+  if (offloads) {
+    log::Warn("the control plane is missing, so the policy may be outdated: forwarding requests to other nodes");
+  } else {
+    log::Info("no longer forwarding requests for lack of the control plane");
+  }
 }
 
 void ReachWiring::LogChanges(const std::vector<reach::Finding>& findings) const {

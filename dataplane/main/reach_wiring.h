@@ -1,7 +1,7 @@
 // ReachWiring: drives the reach::Monitor. It runs its probes on the loops, exchanges reports through the control
 // plane, and publishes its conclusions to the loops, /readyz, the metrics and the log. Source: docs/internals/reach.md.
 // Thread: the main thread; the loops call what Wire gives them. Errors: none.
-// Always: without a control plane the last known peers stay in use.
+// Always: without a control plane the last known peers stay in use, also after a restart.
 #pragma once
 
 #include <memory>
@@ -11,6 +11,7 @@
 
 #include "aurora/v1/reach.pb.h"
 #include "dataplane/main/control_calls.h"
+#include "dataplane/main/known_peers.h"
 #include "dataplane/main/metering_wiring.h"
 #include "dataplane/main/policy_wiring.h"
 #include "dataplane/routing/detours/detours.h"
@@ -32,7 +33,7 @@ class ReachWiring {
     uv::Mailbox& mailbox;
   };
 
-  ReachWiring(const Deps& deps, ControlCalls& calls, metrics::Registry& registry);
+  ReachWiring(const Deps& deps, uv::Loop& loop, ControlCalls& calls, metrics::Registry& registry);
 
   void Wire(Worker::Options& worker);
   // Call this on every tick, before anything that can make the node ready.
@@ -61,12 +62,15 @@ class ReachWiring {
 
   void OnCall(const DataPlaneCall& call, const channel::Reply& reply);
   void Respond();
+  void WatchControlPlane(Instant now);
+  void RecallPeers();
   void FollowPolicy(const PolicyWiring& policy);
   void Step();
   void StartProbe(const reach::Probe& probe);
   void StartPortProbe(const model::Provider& address);
   void StepSoon();
   void Publish(reach::Conclusions conclusions);
+  void LogOffload(const detours::Table& table);
   void LogChanges(const std::vector<reach::Finding>& findings) const;
 
   const Deps deps_;
@@ -81,8 +85,11 @@ class ReachWiring {
   std::vector<std::unique_ptr<detours::Observer>> observers_;
   std::vector<reach::Finding> findings_;
   v1::ReachState state_;
-  channel::Reply waiting_call_;  // empty: the control plane does not wait for a new state
+  channel::Reply waiting_call_;      // empty: the control plane does not wait for a new state
+  Instant exchanged_at_ = started_;  // the latest call or response
+  KnownPeers known_peers_;
   bool heard_of_peers_ = false;
+  bool offloads_ = false;  // as it was last logged
   Instant alone_since_ = Instant::Never();
   std::mutex mutex_;
   Inbox inbox_;  // guarded by mutex_

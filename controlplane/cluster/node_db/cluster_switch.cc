@@ -26,7 +26,7 @@ constexpr std::array kFilesOfCluster = {
     "serving",          "serving.left",  "role.pb",         "former_members.pb", "confirmed",
     "api_key",          "keys",          "limits.db",       "sessions.counts",   "restored.fingerprints",
     "traffic_index.db", "usage_sums.db", "usage_totals.db", "audit_copies.db",   "traffic.db",
-    "election.db",      "aurora.db"};
+    "peers.pb",         "election.db",   "aurora.db"};
 
 std::string JoiningPath(const std::string& state_dir) {
   return state_dir + "/joining";

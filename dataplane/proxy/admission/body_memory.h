@@ -31,4 +31,13 @@ inline Rejection NoBodyMemory(memory::Grant grant) {
       kRetrySoon};
 }
 
+// The same for a request of which nothing has been executed.
+inline Rejection NoMemoryToBegin(memory::Grant grant) {
+  Rejection rejection = NoBodyMemory(grant);
+  if (rejection.error.status == 503) {
+    rejection.headers = kRetryElsewhere;
+  }
+  return rejection;
+}
+
 }  // namespace aurora::admission

@@ -30,6 +30,8 @@ inline Rejection Forbidden(std::string_view code, std::string_view message, std:
 }
 
 inline constexpr std::string_view kRetrySoon = "Retry-After: 1\r\n";
+// The same for a request that an overloaded node has not begun. A peer that has offloaded it then serves it itself.
+inline constexpr std::string_view kRetryElsewhere = "Retry-After: 1\r\nx-aurora-not-executed: busy\r\n";
 
 // This node cannot serve the request now, but may soon.
 inline Rejection Unavailable(std::string_view code, std::string_view message) {

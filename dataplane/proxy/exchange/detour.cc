@@ -44,7 +44,18 @@ bool Detour::AfterRouting(const Rejected& rejected, Outbox& out) {
   if (rejected && rejected->error.code != "model_not_found") {
     return false;
   }
-  return Take(detours.FindForModel(s_.admission.catalog(), s_.attempts.route(), s_.request.model()), out);
+  const model::Catalog& catalog = s_.admission.catalog();
+  const routing::Route& route = s_.attempts.route();
+  if (Take(detours.FindForModel(catalog, route, s_.request.model()), out)) {
+    return true;
+  }
+
+  // No peer with all providers has taken the request at its headers, but one may have the provider that it needs.
+  if (!s_.may_offload || route.count == 0) {
+    return false;
+  }
+  const std::string& provider = catalog.providers[route.candidates[0].provider].name;
+  return Take(detours.FindOffload(provider, s_.record().requested_model.view(), catalog, s_.context.now), out);
 }
 
 bool Detour::BeforeFilters(const steps::Request& input, Outbox& out) {

@@ -148,6 +148,10 @@ void Exchange::AllowDetour() {
   state_->may_detour = true;
 }
 
+void Exchange::AllowOffload() {
+  state_->may_offload = true;
+}
+
 void Exchange::NoteDetoured() {
   state_->record().rescue = model::Rescue::kNode;
 }

@@ -52,6 +52,8 @@ class Exchange {
   void WriteRefused(Outbox& out);
   // Before RequestHead: the driver has saved the headers, so it can act on Outbox::detour.
   void AllowDetour();
+  // After AllowDetour: the request may also leave because the policy of this node is outdated.
+  void AllowOffload();
   // Before RequestHead: the node that the client has called could not use the provider.
   void NoteDetoured();
   // Context::detours has a new table.

@@ -31,7 +31,7 @@ Ended Intake::AwaitMemory(Outbox& out) {
     s_.lane->deadline = s_.lease.RetryAt(s_.context.now);
     out.pause_client = !s_.request.ended();
   } else if (grant != memory::Grant::kGranted) {
-    return admission::NoBodyMemory(grant);
+    return admission::NoMemoryToBegin(grant);
   } else if (std::exchange(s_.lane->phase, Phase::kReadBody) == Phase::kAwaitMemory) {
     out.resume_client = true;
   }

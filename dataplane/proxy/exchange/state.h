@@ -130,7 +130,8 @@ struct State {
   settlement::Settlement settlement{context};
   ClientRequest request{context};
   [[no_unique_address]] Attempts attempts{context, first_lane.latest};  // The next three fit into its padding.
-  bool may_detour = false;
+  bool may_detour : 1 = false;
+  bool may_offload : 1 = false;                    // to a current peer, if the policy of this node is outdated
   uint8_t without_responses = 0;                   // bit mask: the targets that have responded to /responses with 404
   uint16_t discard_left = 0;                       // bytes, in kDiscard
   std::unique_ptr<objects::ObjectAccess> objects;  // null: no stored object is concerned

@@ -125,7 +125,7 @@ admission::Rejected Handler::Authenticate(const http::Head& head, std::string_vi
     rejected = admission_.NamePerson("", usage());
   }
   const memory::Grant grant = context_.bodies == nullptr ? memory::Grant::kGranted : context_.bodies->Admit(owner());
-  return rejected || grant == memory::Grant::kGranted ? rejected : admission::NoBodyMemory(grant);
+  return rejected || grant == memory::Grant::kGranted ? rejected : admission::NoMemoryToBegin(grant);
 }
 
 admission::Rejected Handler::HoldMemory(uint64_t bytes) {

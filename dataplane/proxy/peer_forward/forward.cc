@@ -32,6 +32,7 @@ Forward::Forward(const Deps& deps, SavedHead head, const Caller& caller, std::st
       owner_(caller.owner),
       authenticated_(caller.authenticated),
       may_wait_(caller.authenticated || caller.key_may_be_new),
+      repeatable_(caller.repeatable),
       dialect_(caller.dialect),
       page_lines_(caller.page_lines),
       began_(deps.context.now) {
@@ -67,7 +68,7 @@ void Forward::Begin(Arrival arrival, bool greeted, Outbox& out) {
     return;
   }
   if (arrival == Arrival::kDetour) {
-    record_.rescue = model::Rescue::kNode;
+    record_.rescue = offloads() ? model::Rescue::kNone : model::Rescue::kNode;
     TryNow(out);
   } else if (arrival == Arrival::kForward) {
     Dial(*deps_.serving.peer, deps_.serving.peer_id, out);
@@ -212,10 +213,12 @@ void Forward::UpstreamReady(bool, Outbox& out) {
   state_ = State::kSending;
   first_write_ = under_way_ = true;
   if (detour_ != nullptr) {
+    detour_->sent_at = deps_.context.now;
     deps_.context.detours->observer().Forwarded();
   }
   if (head_text_.empty()) {
-    head_.AppendForPeer(head_text_, record_.request_id.view(), record_.rescue == model::Rescue::kNode);
+    const std::string_view rescue = record_.rescue == model::Rescue::kNode ? kDetourRescue : "";
+    head_.AppendForPeer(head_text_, record_.request_id.view(), offloads() ? kDetourOffload : rescue);
   }
   out.expect_no_body = head_.method() == http::Method::kHead;
   out.upstream.Add(head_text_);
@@ -367,14 +370,17 @@ void Forward::RoleChanged(Outbox& out) {
   }
 }
 
-// It may continue later and execute the request, so only the client can decide to send it again.
+// It may continue later and execute the request, so as a rule only the client can decide to send it again.
 void Forward::PeerFrozen(uint64_t peer_id, Outbox& out) {
   if (!Awaits(peer_id)) {
     return;
   }
   const llm::ApiError error{502, "active_node_lost",
                             "The active node stopped responding; the request may have been executed.", ""};
-  if (state_ == State::kSending) {
+  if (state_ == State::kSending && MayLeaveFrozenPeer()) {
+    DropUpstream(out);
+    TryNow(out);
+  } else if (state_ == State::kSending) {
     DropUpstream(out);
     Fail(error, "Retry-After: 1\r\n", Ending::kLost, out);
   } else if (!client_blocked_ && deps_.context.now - heard_at_ >= kFlowsWithin) {

@@ -8,7 +8,8 @@
 // Errors, in the caller's dialect: 503 no_active_node with x-aurora-not-executed if the request was certainly not
 // executed; 502 active_node_lost if nobody can know.
 // Always: the request is sent again only if no byte reached the active node or that node answered
-// x-aurora-not-executed: 1. The key is checked again before every attempt; a request does not wait on a node that
+// x-aurora-not-executed: 1, or if it was offloaded to a peer that was frozen already (MayLeaveFrozenPeer).
+// The key is checked again before every attempt; a request does not wait on a node that
 // has just started and knows no keys. The node that serves the request meters it, this one does not.
 #pragma once
 
@@ -136,10 +137,13 @@ class Forward {
     std::shared_ptr<const detours::Peer> peer;  // the one that was dialled last
     bool from_peer = false;
     Instant leaves_at = {};  // at the earliest
+    Instant sent_at = {};    // to `peer`
   };
 
   bool AwaitMemory(exchange::Outbox& out);
   bool FollowDetour(exchange::Outbox& out);
+  bool offloads() const { return detour_ != nullptr && detour_->ticket.offloads(); }
+  bool MayLeaveFrozenPeer() const;
   void Dial(const model::Provider& peer, uint64_t peer_id, exchange::Outbox& out);
   bool MayKeepForReplay(size_t bytes);
   void Later(Duration pause, exchange::Outbox& out);
@@ -170,6 +174,7 @@ class Forward {
   const memory::Owner owner_;
   const bool authenticated_;
   const bool may_wait_;
+  const bool repeatable_;
   model::Dialect dialect_;  // of errors
   const std::string_view page_lines_;
   model::UsageRecord record_;

@@ -19,9 +19,14 @@ namespace {
 
 constexpr uint64_t kDiscardMax = 16 * 1024;
 
-bool NotExecuted(const http::Head& head) {
+// Returns the value of kNotExecutedHeader, or "".
+std::string_view WhyNotExecuted(const http::Head& head) {
   const http::Header* header = head.status == 503 ? head.Find(kNotExecutedHeader) : nullptr;
-  return header != nullptr && header->value == "1";
+  return header == nullptr ? std::string_view() : header->value;
+}
+
+bool NotExecuted(const http::Head& head) {
+  return WhyNotExecuted(head) == "1";
 }
 
 // A peer has chosen already what a client may see.
@@ -55,7 +60,13 @@ void Forward::ResponseHead(const http::Head& head, Outbox& out) {
     Fail({502, "active_node_lost", "The active node switched protocols unexpectedly.", ""}, "", Ending::kLost, out);
     return;
   }
-  if (!NotExecuted(head) || !MayTryAgain()) {
+
+  // A node that cannot serve the request itself would only add to the load of a busy peer by trying again.
+  const bool is_returned = NotExecuted(head) || (offloads() && WhyNotExecuted(head) == "busy");
+  if (is_returned && offloads()) {
+    deps_.context.detours->PauseOffload(*detour_->peer, deps_.context.now);
+  }
+  if (!is_returned || !MayTryAgain()) {
     Commit(head, out);
     return;
   }

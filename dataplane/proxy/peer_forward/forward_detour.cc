@@ -12,7 +12,7 @@ void Forward::SetDetour(detours::Ticket ticket, bool from_peer) {
   const bool is_allowed =
       ticket.for_service ||
       (secret != nullptr && policy::ProviderAllowed(*secret->key, *snapshot.catalog, ticket.provider));
-  const bool calls_server = !ticket.lists_models && ticket.provider != detours::kCurrentPolicy;
+  const bool calls_server = !ticket.lists_models && !ticket.provider.starts_with(detours::kCurrentPolicy);
   if (calls_server && !is_allowed) {
     ticket.provider.clear();  // No node would call it for this key, so the request stays and moves no lease.
   } else if (calls_server) {
@@ -29,6 +29,13 @@ void Forward::SetDetour(detours::Ticket ticket, bool from_peer) {
 void Forward::AwaitRefund() {
   constexpr Duration kRefundKnownWithin = Duration::Millis(400);
   detour_->leaves_at = deps_.context.now + kRefundKnownWithin;
+}
+
+// A peer counts as frozen about 2.5 s after it has last reacted, so it has not begun a request that is younger. It
+// finds the connection closed when it continues, and at worst starts a call that it cancels at once.
+bool Forward::MayLeaveFrozenPeer() const {
+  constexpr Duration kFrozenKnownWithin = Duration::Seconds(3);
+  return offloads() && repeatable_ && replayable_ && deps_.context.now - detour_->sent_at <= kFrozenKnownWithin;
 }
 
 // Returns false if the detour has ended, and the request goes on like any other that has waited.

@@ -63,12 +63,22 @@ std::optional<detours::Ticket> DetourOf(const http::Head& head, const exchange::
   return std::nullopt;
 }
 
+std::optional<detours::Ticket> OffloadOf(const exchange::Context& context) {
+  if (context.snapshot == nullptr ||
+      context.detours->FindOffload("", "", *context.snapshot->catalog, context.now) == nullptr) {
+    return std::nullopt;
+  }
+  return detours::Ticket{.provider = std::string(detours::kOffload), .model = "", .since = context.now};
+}
+
 Caller CallerOf(const http::Head& head, memory::Arena& arena) {
   const std::string_view path = http::PathOf(head.target);
   const heads::EndpointInfo* info = MatchOf(head, arena).endpoint;
   Caller caller;
   caller.dialect = info == nullptr ? heads::DialectOfPath(path) : info->dialect;
   caller.endpoint = info == nullptr ? model::Endpoint::kOther : info->endpoint;
+  const bool calls_model = info != nullptr && info->handling == routes::Handling::kRelay;
+  caller.repeatable = calls_model || head.method == http::Method::kGet;
   return caller;
 }
 

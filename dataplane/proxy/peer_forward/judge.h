@@ -23,6 +23,7 @@ struct Caller {
   memory::Owner owner;
   bool authenticated = false;
   bool key_may_be_new = false;  // This node lags behind the policy, and does not know the key.
+  bool repeatable = false;      // The request only reads or calls a model, unlike the call of a tool or an upload.
   model::FixedString<40> key_id;
   model::Dialect dialect = model::Dialect::kOpenAi;
   model::Endpoint endpoint = model::Endpoint::kOther;
@@ -38,7 +39,10 @@ std::optional<Caller> Judge(const http::Head& head, const exchange::Context& con
 // Returns a ticket if the headers alone show that the request needs a provider that this node lacks. An exchange would
 // respond to such a request before its body. Requires Context::detours.
 std::optional<detours::Ticket> DetourOf(const http::Head& head, const exchange::Context& context);
-// Sets only dialect and endpoint.
+// Returns a ticket if the policy of this node is outdated, and a current peer that has all of its providers would take
+// a request now. Requires Context::detours.
+std::optional<detours::Ticket> OffloadOf(const exchange::Context& context);
+// Sets only what the route says: dialect, endpoint and repeatable.
 Caller CallerOf(const http::Head& head, memory::Arena& arena);
 
 }  // namespace aurora::forward

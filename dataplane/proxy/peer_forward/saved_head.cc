@@ -18,6 +18,11 @@ bool Kept(const http::Header& header, std::string_view connection) {
 
 }  // namespace
 
+std::string_view DetourReason(const http::Head& head) {
+  const http::Header* const header = head.Find(kDetourHeader);
+  return header == nullptr ? std::string_view() : header->value;
+}
+
 // Older nodes pass on a header of this name that a client has sent. But every version drops the client's request id and
 // writes its own after the client's headers, so what follows the id was written by a node.
 std::string_view ForwardedClient(const http::Head& head) {
@@ -105,10 +110,10 @@ void SavedHead::AppendTail(std::string& out, std::string_view request_id, std::s
   out += "\r\n";
 }
 
-void SavedHead::AppendForPeer(std::string& out, std::string_view request_id, bool detoured) const {
+void SavedHead::AppendForPeer(std::string& out, std::string_view request_id, std::string_view detour) const {
   out += text_;
-  if (detoured) {
-    http::AppendHeader(out, kDetourHeader, "1");
+  if (!detour.empty()) {
+    http::AppendHeader(out, kDetourHeader, detour);
   }
   AppendTail(out, request_id, client_);
 }

@@ -12,9 +12,15 @@
 
 namespace aurora::forward {
 
-// This header only makes the peer count the request as rescued. Like all of Aurora's, it reaches no provider.
+// Says why a request was forwarded. Like all of Aurora's headers, it reaches no provider.
 inline constexpr std::string_view kDetourHeader = "x-aurora-detour";
+// The first node cannot serve the request, so the peer counts it as rescued.
+inline constexpr std::string_view kDetourRescue = "1";
+// The policy of the first node is outdated. A peer whose policy is outdated too returns the request unexecuted.
+inline constexpr std::string_view kDetourOffload = "offload";
 
+// Returns the value of kDetourHeader, or "".
+std::string_view DetourReason(const http::Head& head);
 // Returns the client's address that another node has sent with AppendForPeer, or "".
 std::string_view ForwardedClient(const http::Head& head);
 
@@ -26,8 +32,8 @@ class SavedHead {
   // The other node records this address as that of the client.
   void SetClient(std::string address) { client_ = std::move(address); }
 
-  // Appends the head for another node, with its final blank line.
-  void AppendForPeer(std::string& out, std::string_view request_id, bool detoured = false) const;
+  // Appends the head for another node, with its final blank line. `detour` is the value of kDetourHeader, if any.
+  void AppendForPeer(std::string& out, std::string_view request_id, std::string_view detour = "") const;
   // Appends the head for our own decoder, with the client's version and Connection header.
   void AppendAsReceived(std::string& out, std::string_view request_id) const;
 

@@ -12,6 +12,16 @@ namespace {
 
 constexpr Duration kAvoidPeerFor = Duration::Seconds(5);
 
+void BeginPause(std::map<uint64_t, Instant>& pauses, uint64_t peer_id, Instant now) {
+  std::erase_if(pauses, [now](const auto& entry) { return entry.second <= now; });
+  pauses[peer_id] = now + kAvoidPeerFor;
+}
+
+bool IsPaused(const std::map<uint64_t, Instant>& pauses, uint64_t peer_id, Instant now) {
+  const auto found = pauses.find(peer_id);
+  return found != pauses.end() && now < found->second;
+}
+
 // A peer routes by its own region, so it could choose a target that only_in_regions forbids here, or get a prompt that
 // is meant to stay in this region.
 bool MayEscapeRegion(const Peer& peer, const model::Catalog& catalog, std::string_view model) {
@@ -87,6 +97,15 @@ const Path* Detours::FindForService(std::string_view server, Instant suspected_s
   return suspected != suspected_at_.end() && suspected->second >= suspected_since ? path : nullptr;
 }
 
+const Path* Detours::FindOffload(std::string_view provider, std::string_view model, const model::Catalog& catalog,
+                                 Instant now) const {
+  if (!table_->outdated) {
+    return nullptr;
+  }
+  const Ticket ticket{.provider = std::string(kOffload).append(provider), .model = std::string(model), .since = now};
+  return Next(ticket, catalog, now).peer == nullptr ? nullptr : Find(ticket.provider);
+}
+
 void Detours::Suspect(std::string_view server, Instant now) {
   observer_.Suspect(server);
   if (Find(server) != nullptr) {
@@ -128,8 +147,10 @@ bool Detours::MayTake(const Peer& peer, const Ticket& ticket, const model::Catal
     return true;  // The active node's region applies, whichever it is.
   }
 
-  const auto avoided = avoided_until_.find(peer.id);
-  if (avoided != avoided_until_.end() && now < avoided->second) {
+  if (IsPaused(avoided_until_, peer.id, now)) {
+    return false;
+  }
+  if (ticket.offloads() && IsPaused(offload_paused_until_, peer.id, now)) {
     return false;
   }
   return std::ranges::count(ticket.tried, peer.id) == 0 && !MayEscapeRegion(peer, catalog, ticket.model);
@@ -166,8 +187,15 @@ Step Detours::Next(const Ticket& ticket, const model::Catalog& catalog, Instant 
 
 void Detours::Avoid(const Peer& peer, Instant now) {
   observer_.CannotConnect(peer.address.name);
-  std::erase_if(avoided_until_, [now](const auto& entry) { return entry.second <= now; });
-  avoided_until_[peer.id] = now + kAvoidPeerFor;
+  BeginPause(avoided_until_, peer.id, now);
+}
+
+void Detours::AvoidFrozen(uint64_t peer_id, Instant now) {
+  BeginPause(avoided_until_, peer_id, now);
+}
+
+void Detours::PauseOffload(const Peer& peer, Instant now) {
+  BeginPause(offload_paused_until_, peer.id, now);
 }
 
 }  // namespace aurora::detours

@@ -2,7 +2,7 @@
 // cannot use a provider or service that they need, or because it lags behind the policy.
 // Source: docs/internals/reach.md. Thread: one loop. Pure. Errors: none.
 // Lifetime: a Path is valid until the next Adopt.
-// Always: only connections and probes decide, never a provider's response.
+// Always: only connections, probes and the peers themselves decide, never a provider's response.
 #pragma once
 
 #include <cstdint>
@@ -38,6 +38,9 @@ class Observer {
 // `caller` chooses the witness, and one that reports a problem comes last. If a peer accepts no connection within 2 s
 // or returns x-aurora-not-executed, the next one is tried, and finally this node with its fallbacks.
 struct Ticket {
+  // Returns true if this node could serve the request, and would only apply outdated policy to it.
+  bool offloads() const { return provider.starts_with(kOffload); }
+
   std::string provider;
   std::string model;  // as the client has named it; "": the request names none
   Instant since;
@@ -79,6 +82,10 @@ class Detours {
   const Path* FindForService(std::string_view server, Instant suspected_since = Instant::Never()) const;
   // Returns a path only while this node lags behind the policy.
   const Path* FindCurrentPolicy() const { return FindLost(kCurrentPolicy); }
+  // Returns a path if the policy of this node is outdated, and a current peer would take the request now. Before
+  // routing, `provider` and `model` are empty.
+  const Path* FindOffload(std::string_view provider, std::string_view model, const model::Catalog& catalog,
+                          Instant now) const;
 
   // A connection of this loop to the server has failed or is slow.
   void Suspect(std::string_view server, Instant now);
@@ -86,6 +93,10 @@ class Detours {
   Step Next(const Ticket& ticket, const model::Catalog& catalog, Instant now) const;
   // No connection to the peer could be made, so it gets no requests for a few seconds.
   void Avoid(const Peer& peer, Instant now);
+  // The same for a peer that does not react to a probe.
+  void AvoidFrozen(uint64_t peer_id, Instant now);
+  // The peer is overloaded or outdated itself. For a few seconds it gets only requests that this node cannot serve.
+  void PauseOffload(const Peer& peer, Instant now);
 
  private:
   const Path* FindForAlias(const model::Catalog& catalog, const routing::Route& route) const;
@@ -95,6 +106,7 @@ class Detours {
   std::shared_ptr<const Table> table_ = std::make_shared<const Table>();
   std::vector<const Path*> unlisted_;
   std::map<uint64_t, Instant> avoided_until_;                 // by peer
+  std::map<uint64_t, Instant> offload_paused_until_;          // by peer
   std::map<std::string, Instant, std::less<>> suspected_at_;  // by server; only those with a path
   bool troubled_ = false;
 };

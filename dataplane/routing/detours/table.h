@@ -22,6 +22,9 @@ inline constexpr model::Slot kPeerSlot = model::kFileSlot - 1;
 
 // The name of the path to the peers with the current policy. It exists only while this node lags, and counts as lost.
 inline constexpr std::string_view kCurrentPolicy = "/policy";
+// While the policy of this node is outdated, it offloads even the requests that it could serve. This path leads to the
+// current peers that have all of its providers. With a provider's name appended, it leads to the others that have that.
+inline constexpr std::string_view kOffload = "/policy/";
 
 // Nodes tell each other their models by this hash. It ignores case, as routing does.
 uint32_t ModelHash(std::string_view name);
@@ -68,6 +71,8 @@ struct Table {
   std::map<std::string, Path, std::less<>> paths;  // by provider
   // In active_passive no peer takes requests. They wait until the lease has moved to one.
   bool moves_lease = false;
+  // The control plane of this node has been missing for 10 s. With `moves_lease`, the lease has ended by then instead.
+  bool outdated = false;
 };
 
 }  // namespace aurora::detours

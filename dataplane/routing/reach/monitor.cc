@@ -98,6 +98,9 @@ void Monitor::OnPortResult(const model::Provider& address, const ProbeResult& re
 void Monitor::Expire(Instant now) {
   changed_ |= std::erase_if(view_.used, [now](const auto& use) { return now - use.second >= kInUseFor; }) > 0;
   changed_ |= !move_overdue_ && now >= move_due_;
+  outdated_at_ = has_control_plane_ ? Instant::Never() : std::min(outdated_at_, now + kOutdatedAfter);
+  const bool outdated = now >= outdated_at_;
+  changed_ |= std::exchange(view_.outdated, outdated) != outdated;
   for (auto& [provider, reachability] : view_.probed) {
     const Reachability::State before = reachability.state();
     reachability.Tick(now, rng_);

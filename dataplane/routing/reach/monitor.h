@@ -19,6 +19,9 @@
 
 namespace aurora::reach {
 
+// A control plane restarts in less time, also in an upgrade.
+inline constexpr Duration kOutdatedAfter = Duration::Seconds(10);
+
 struct Probe {
   std::string provider;
   uint64_t identity = 0;
@@ -52,6 +55,7 @@ class Monitor {
   void SetActive(bool active);
   // As the control plane has last reported it.
   void SetLag(Lag lag);
+  // `runs` is also false for one that hangs. After kOutdatedAfter without it, the policy counts as outdated.
   // `sees_others_serve` is false unless the control plane has recently confirmed that another node is ready.
   void SetControlPlane(bool runs, bool sees_others_serve);
 
@@ -81,6 +85,7 @@ class Monitor {
   bool active_ = false;
   Lag reported_lag_ = Lag::kNone;
   bool has_control_plane_ = true;
+  Instant outdated_at_ = Instant::Never();  // if the control plane does not return
   bool others_serve_ = false;
   Instant move_due_ = Instant::Never();  // by when the lease should have moved
   bool move_overdue_ = false;

@@ -180,10 +180,51 @@ std::vector<std::string> CurrentPeers(const View& view) {
   return hubs.empty() ? leaves : hubs;
 }
 
-void AddPathToCurrentPolicy(const View& view, detours::Table& table) {
+// Only the name counts, because a client that the balancer had sent to the peer would get its server of that name.
+bool CanReplace(const View& view, const Peer& peer, std::string_view provider) {
+  const ProviderReport* const report = peer.report.Find(provider);
+  return report != nullptr && (report->reached || !view.Reaches(provider));
+}
+
+void AddOffloadHop(std::string_view provider, const detours::Path::Hop& hop, detours::Table& table) {
+  const std::string name = std::string(detours::kOffload).append(provider);
+  const detours::Path first{.names = {name}, .lost = true};
+  table.paths.try_emplace(name, first).first->second.hops.push_back(hop);
+}
+
+void AddOffloadHops(const View& view, const Peer& peer, const detours::Path::Hop& hop, detours::Table& table) {
+  std::vector<std::string_view> providers;
+  bool has_all_providers = true;
+  for (const auto& [name, definition] : view.inventory.defined) {
+    const bool can_replace = CanReplace(view, peer, name);
+    if (!can_replace && definition.is_service) {
+      return;  // Any request may need a guardrail.
+    }
+    if (can_replace && !definition.is_service) {
+      providers.push_back(name);
+    }
+    has_all_providers = has_all_providers && can_replace;
+  }
+
+  if (has_all_providers) {
+    AddOffloadHop("", hop, table);
+  }
+  // Whether a request may leave its region can depend on its model, which is known only after routing.
+  if (!has_all_providers || !peer.same_region) {
+    for (const std::string_view provider : providers) {
+      AddOffloadHop(provider, hop, table);
+    }
+  }
+}
+
+void AddPathsToCurrentPolicy(const View& view, detours::Table& table) {
   detours::Path path{.names = {std::string(detours::kCurrentPolicy)}, .lost = true};
   for (const std::string& node_id : CurrentPeers(view)) {
-    path.hops.push_back({.peer = Describe(view, node_id, view.peers.at(node_id)), .confirmed = true});
+    const Peer& peer = view.peers.at(node_id);
+    path.hops.push_back({.peer = Describe(view, node_id, peer), .confirmed = true});
+    if (table.outdated) {
+      AddOffloadHops(view, peer, path.hops.back(), table);
+    }
   }
 
   // A standby needs no hop, because it forwards to the active node.
@@ -226,13 +267,14 @@ ByName<std::string> NeededPorts(const View& view) {
 detours::Table MakeTable(const View& view) {
   detours::Table table;
   table.moves_lease = view.settings.moves_lease;
+  table.outdated = view.outdated && !table.moves_lease;
   const Names in_use = ProvidersInUse(view);
   // A peer that lags may lack a new guardrail or a revocation, so it is the last resort.
   table.paths = PathsThrough(view, in_use, /*lagging=*/false);
   table.paths.merge(PathsThrough(view, in_use, /*lagging=*/true));
 
   if (view.lag != Lag::kNone && !view.peers.empty()) {
-    AddPathToCurrentPolicy(view, table);
+    AddPathsToCurrentPolicy(view, table);
   }
   return table;
 }

@@ -96,6 +96,7 @@ struct View {
   ByName<Peer> peers = {};    // by node id
   PeerPorts ports = {};
   Lag lag = Lag::kNone;
+  bool outdated = false;  // The control plane has been missing for so long that the peers should serve instead.
 };
 
 inline bool HasWitnessed(const ProviderReport& of_peer, uint64_t doubt) {

@@ -225,7 +225,10 @@ void ClientConnection::Open(const http::Head& head) {
     if (detours_left_ > 0) {
       exchange_->AllowDetour();
     }
-    if (from_peer_ && head.Find(forward::kDetourHeader) != nullptr) [[unlikely]] {
+    if (may_offload_) [[unlikely]] {
+      exchange_->AllowOffload();
+    }
+    if (from_peer_ && forward::DetourReason(head) == forward::kDetourRescue) [[unlikely]] {
       exchange_->NoteDetoured();
     }
     return;

@@ -132,6 +132,7 @@ class ClientConnection final : private loop::WireObserver,
     return loop_.failover != nullptr && loop_.context.admission != exchange::Admission::kOpen;
   }
   bool StaysHere(const http::Head& head);
+  void ReturnToPeer(const http::Head& head);
   void HandOver(const detours::Path* detour, bool for_service);
   void HandOverToPeer(const detours::Path* detour, bool for_service);
   void ServeAfterAll();
@@ -185,6 +186,7 @@ class ClientConnection final : private loop::WireObserver,
   const model::Provider* dialled_ = nullptr;  // the provider dialled last, in the exchange's snapshot
   uint8_t dial_count_ = 0;
   uint8_t detours_left_ = 0;
+  bool may_offload_ = false;  // the current request, because the policy of this node is outdated
   uint8_t last_failure_ =
       loop::kFailures;               // why the next dial is a retry; kFailures = because of the answer's status
   bool request_over_ = false;  // the end of the request was reported

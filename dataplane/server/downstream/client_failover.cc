@@ -78,6 +78,12 @@ bool ClientConnection::StaysHere(const http::Head& head) {
   exchange::Context& context = loop_.context;
   const bool has_paths = context.detours != nullptr && !context.detours->table().paths.empty();
   detours_left_ = has_paths ? kDetoursMax : 0;
+  const bool outdated = context.detours != nullptr && context.detours->table().outdated;
+  may_offload_ = outdated && !from_peer_;
+  if (outdated && from_peer_ && forward::DetourReason(head) == forward::kDetourOffload) [[unlikely]] {
+    ReturnToPeer(head);
+    return false;
+  }
 
   if (context.gate != nullptr || PassesOn() || CordonDiverts(loop_, wire_)) {
     if (!MayServe(head)) {
@@ -92,6 +98,9 @@ bool ClientConnection::StaysHere(const http::Head& head) {
   }
 
   std::optional<detours::Ticket> ticket = forward::DetourOf(head, context);
+  if (!ticket.has_value() && may_offload_) {
+    ticket = forward::OffloadOf(context);
+  }
   const bool lags = context.detours->FindCurrentPolicy() != nullptr;
   if (!ticket.has_value() && !lags) {
     return true;
@@ -114,6 +123,17 @@ bool ClientConnection::StaysHere(const http::Head& head) {
   forward_ = MakeForward(loop_, arrival_, std::move(saved_), *caller, id.view(), source_);
   forward_->SetDetour(*std::move(ticket), from_peer_);
   return false;
+}
+
+// The policy of this node is no more current than that of the peer.
+void ClientConnection::ReturnToPeer(const http::Head& head) {
+  exchange::Context& context = loop_.context;
+  model::FixedString<64> id;
+  heads::ChooseRequestId(head, context.rng, id);
+  saved_.Save(head);
+  arrival_ = Arrival::kNotHere;
+  forward_ = std::make_unique<forward::Forward>(loop_.detours->ForwardDeps(context), std::move(saved_),
+                                                forward::CallerOf(head, *context.arena), id.view());
 }
 
 void ClientConnection::HandOver(const detours::Path* detour, bool for_service) {
@@ -143,6 +163,7 @@ void ClientConnection::HandOverToPeer(const detours::Path* detour, bool for_serv
   known.dialect = session ? model::Dialect::kOpenAi : exchange_->dialect();
   known.endpoint = record.endpoint;
   known.page_lines = page_lines_;
+  known.repeatable = !record.requested_model.view().empty();
 
   const std::string_view body = session ? handler_->held_body() : exchange_->held_body();
   saved_.SetBody(body.size(), !session && exchange_->inflated());
@@ -150,7 +171,12 @@ void ClientConnection::HandOverToPeer(const detours::Path* detour, bool for_serv
   forward_ = MakeForward(loop_, arrival_, std::move(saved_), known, record.request_id.view(), source_);
   forward_->TakeBody(body, session ? handler_->lease() : exchange_->lease());
   if (detour != nullptr) {
-    --detours_left_;
+    // An offload that returns leaves the request its detours around a provider that this node cannot reach.
+    if (detour->names.provider.starts_with(detours::kOffload)) {
+      may_offload_ = false;
+    } else {
+      --detours_left_;
+    }
     forward_->SetDetour({.provider = detour->names.provider,
                          .model = std::string(record.requested_model.view()),
                          .since = loop_.context.now,

@@ -18,6 +18,9 @@ namespace aurora::server {
 namespace {
 constexpr size_t kMailboxCapacity = 1024;
 constexpr int kBacklog = 4096;
+constexpr std::string_view kBusyResponse =
+    "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nx-aurora-not-executed: busy\r\nContent-Length: 0\r\n"
+    "Connection: close\r\n\r\n";
 }  // namespace
 
 Worker::Worker(Options options)
@@ -281,6 +284,10 @@ void Worker::Accept(std::unique_ptr<uv::TcpStream> stream, const IpAddress& remo
   if (connections_.size() >= options_.server.connections_max ||
       (certificate != nullptr && budget != nullptr && budget->exhausted())) {
     state_.metrics.connection_errors[static_cast<size_t>(loop::ConnectionError::kOverLimit)].Add();
+    // Without TLS, a peer sends its request at once, and could not tell that it was never read.
+    if (from_peer && certificate == nullptr) {
+      (void)stream->TryWrite(kBusyResponse);
+    }
     return;
   }
   std::unique_ptr<tls::Session> session;
@@ -363,9 +370,15 @@ void Worker::Tick() {
 void Worker::WatchFormerPeers(loop::FormerPeers& peers) {
   loop::FormerPeers::Requests requests;
   requests.any_awaits = [this](uint64_t peer) {
+    if (detours_ != nullptr && detours_->WatchesAlways(peer)) {
+      return true;
+    }
     return std::any_of(connections_.begin(), connections_.end(), [&](const auto& c) { return c->Awaits(peer); });
   };
   requests.frozen = [this](uint64_t peer) {
+    if (detours_ != nullptr) {
+      detours_->detours().AvoidFrozen(peer, state_.context.now);
+    }
     for (size_t i = connections_.size(); i-- > 0;) {
       if (i < connections_.size()) {
         connections_[i]->PeerFrozen(peer);

@@ -1,5 +1,6 @@
 #include "dataplane/server/loop/detours.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -18,15 +19,29 @@ std::map<uint64_t, const model::Provider*> PeersOf(const detours::Table& table) 
   return peers;
 }
 
+void Watch(const detours::Table& table, FormerPeers& watched) {
+  for (const auto& [id, peer] : PeersOf(table)) {
+    if (const auto address = uv::ParseIp(peer->host, peer->port); address.ok()) {
+      watched.Add(id, *address);
+    }
+  }
+}
+
 }  // namespace
+
+bool LoopDetours::WatchesAlways(uint64_t peer_id) const {
+  const detours::Path* const current = detours_.table().outdated ? detours_.FindCurrentPolicy() : nullptr;
+  return current != nullptr &&
+         std::ranges::any_of(current->hops, [peer_id](const auto& hop) { return hop.peer->id == peer_id; });
+}
 
 void LoopDetours::Adopt(std::shared_ptr<const detours::Table> table, LoopState& loop) {
   if (!table->moves_lease) {
-    for (const auto& [id, peer] : PeersOf(detours_.table())) {
-      if (const auto address = uv::ParseIp(peer->host, peer->port); address.ok()) {
-        former_peers_.Add(id, *address);
-      }
-    }
+    Watch(detours_.table(), former_peers_);
+  }
+  if (table->outdated) {
+    Watch(*table, former_peers_);
+  } else if (!table->moves_lease) {
     for (const auto& [id, peer] : PeersOf(*table)) {
       former_peers_.Remove(id);
     }

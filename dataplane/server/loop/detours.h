@@ -21,7 +21,10 @@ class LoopDetours {
   }
   detours::Detours& detours() { return detours_; }
   // The peers that have left the table. One that is frozen would never finish the requests that it has taken.
+  // While the table is outdated it also has the current peers, because no control plane may report their failure.
   FormerPeers& former_peers() { return former_peers_; }
+  // Returns true if the peer must be probed even while no request waits for it.
+  bool WatchesAlways(uint64_t peer_id) const;
 
  private:
   detours::Detours detours_;

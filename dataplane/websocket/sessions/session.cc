@@ -57,7 +57,7 @@ Rejected Session::ReadHandshake(const http::Head& head) {
     return Rejection{{503, "too_many_sessions",
                       "This node has as many WebSocket sessions as server.limits.websocket_sessions_max allows.", ""},
                      model::Outcome::kServerError,
-                     admission::kRetrySoon};
+                     admission::kRetryElsewhere};
   }
   accept_lines_ = AcceptLines(head);
   return std::nullopt;

@@ -94,6 +94,7 @@ def test_a_data_plane_that_restarts_without_its_control_plane_serves(six):
     _, unused = new_key(nodes[0], "unused", "--rpd", "60", *PATIENT)
     for node in nodes:
         kill(node)
+        node.extra_env["CLUSTER_PROVIDER_FORWARDING"] = "off"  # so it has only its own share
         node.spawn("dataplane")
     began = time.monotonic()
     for node in nodes:
@@ -147,8 +148,7 @@ def test_leaves_that_are_cut_off_serve_and_every_hub_names_them(net, hub_setting
         assert revoke(first, key_id)[0] == 8
         eventually(lambda: revoke(first, key_id)[1]["gone"], names, 60)
         code, _, stderr = revoke(first, key_id)
-        assert code == 0 and "warning" in stderr and ", ".join(names) in stderr
-        assert revoke(first, key_id, "--strict")[0] == 8
+        assert code == 8 and ", ".join(names) in stderr
         assert_serving(leaves, keys)
         assert [leaf.models(secret).status for leaf in leaves] == [200] * 3
 
@@ -282,21 +282,20 @@ def test_the_last_of_twelve_nodes_get_the_whole_limit_in_time(survivors, control
         assert_serving(alive, keys)
 
 
-def test_a_revocation_only_warns_of_a_hub_that_is_gone_for_max_staleness():
+def test_a_revocation_fails_without_waiting_for_a_hub_that_is_gone_for_max_staleness():
     with elastic(CLUSTER_MAX_STALENESS="15s") as cluster:
         (leaf,) = add_leaves(cluster, 1, "never")
         first, _, lost = cluster.nodes
         key_id, secret = new_key(first, "revoked", *PATIENT)
         began = time.monotonic()
         lost.kill("controlplane")
-        eventually(lambda: revoke(first, key_id)[0], 0)
+        eventually(lambda: revoke(first, key_id)[1]["gone"], ["n3"])
         assert time.monotonic() - began >= 15
         for node in (first, leaf):
             code, propagation, stderr = revoke(node, key_id)
-            assert (code, lacking(propagation), propagation["members"]) == (0, ["n3"], 3)
-            assert "warning" in stderr and "n3" in stderr
-            assert revoke(node, key_id, "--strict")[0] == 8
-        assert lost.models(secret).status == 200
+            assert (code, lacking(propagation), propagation["members"]) == (8, ["n3"], 3)
+            assert "nodes remove" in stderr and "n3" in stderr
+        assert lost.models(secret).status == 401  # a peer has rejected it
         lost.spawn("controlplane")
         eventually(lambda: revoke(first, key_id, "--strict")[0], 0)
         assert lost.models(secret).status == 401

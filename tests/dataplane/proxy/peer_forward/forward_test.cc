@@ -186,6 +186,33 @@ struct Fixture {
   std::string log;
 };
 
+// A node without its control plane, which has sent a request to its only current peer.
+struct Offloading : Fixture, detours::Observer {
+  explicit Offloading(std::string_view head_text = kPost) : Fixture(head_text) {
+    auto table = std::make_shared<detours::Table>();
+    table->outdated = true;
+    const std::string name(detours::kOffload);
+    const auto current = std::make_shared<const detours::Peer>(detours::Peer{.id = 7, .address = peer});
+    table->paths[name] = {.names = {name}, .lost = true, .hops = {{current, /*confirmed=*/true}}};
+    paths.Adopt(table);
+    context.detours = &paths;
+    serving = {.leader_id = "", .here = true};
+
+    forward->SetDetour(OffloadOf(context).value(), /*from_peer=*/false);
+    Begin(Arrival::kDetour);
+    Body("body");
+    Ready();
+    REQUIRE(Log() == "dial;");
+  }
+
+  void Suspect(std::string_view /*provider*/) override {}
+  void Used(std::string_view /*provider*/) override {}
+  void Forwarded() override {}
+  void CannotConnect(std::string_view /*node_id*/) override {}
+
+  detours::Detours paths{*this};
+};
+
 constexpr std::string_view kNotYet =
     "HTTP/1.1 503 Service Unavailable\r\nx-aurora-not-executed: 1\r\nContent-Length: 2\r\n\r\n{}";
 
@@ -608,6 +635,47 @@ TEST_CASE("a stream whose leader is lost after the last event is complete") {
             .empty());
   const std::string large = "event: response.completed\ndata: \"" + std::string(100'000, 'x') + "\"\n\n";
   CHECK(EndOfLostStream("/v1/responses", kSse, large).empty());
+}
+
+TEST_CASE("an offloaded request is served here if the peer is overloaded or outdated itself") {
+  const std::string why = GENERATE("busy", "1");
+  Offloading f;
+  CHECK(f.upstream.contains("x-aurora-detour: offload\r\n"));
+  f.Answer("HTTP/1.1 503 Service Unavailable\r\nx-aurora-not-executed: " + why + "\r\nContent-Length: 2\r\n\r\n{}");
+  CHECK(f.Log() == "release;here;");
+  CHECK(f.forward->body() == "body");
+  CHECK_FALSE(OffloadOf(f.context).has_value());
+}
+
+TEST_CASE("a rejection by the peer or its provider is the response to an offloaded request") {
+  const std::string status = GENERATE("401", "429", "503");
+  Offloading f;
+  f.Answer("HTTP/1.1 " + status + " No\r\nContent-Length: 2\r\n\r\n{}");
+  CHECK(f.Log() == "release;done;");
+  CHECK(f.client.starts_with("HTTP/1.1 " + status));
+}
+
+TEST_CASE("a standby relays the rejection of a busy active node") {
+  Fixture f;
+  f.Begin(Arrival::kForward);
+  f.Body("body");
+  f.Ready();
+  f.Answer("HTTP/1.1 503 Service Unavailable\r\nx-aurora-not-executed: busy\r\nContent-Length: 2\r\n\r\n{}");
+  CHECK(f.Log() == "dial;release;done;");
+}
+
+TEST_CASE("only a call of a model that a frozen peer cannot have begun is served here after all") {
+  const auto outcome = [](std::string_view head, Duration age) {
+    Offloading f(head);
+    f.Advance(age);
+    f.Do([&] { f.forward->PeerFrozen(7, f.out); });
+    return f.Log().contains("here;") ? "here" : f.client.substr(0, 12);
+  };
+  constexpr std::string_view kBatch =
+      "POST /v1/batches HTTP/1.1\r\nHost: g\r\nAuthorization: Bearer k\r\nContent-Length: 4\r\n\r\n";
+  CHECK(outcome(kPost, Duration::Seconds(2)) == "here");
+  CHECK(outcome(kPost, Duration::Seconds(4)) == "HTTP/1.1 502");
+  CHECK(outcome(kBatch, Duration::Seconds(2)) == "HTTP/1.1 502");
 }
 
 }  // namespace aurora::forward

@@ -575,6 +575,92 @@ TEST_CASE("a node that lags relies on hubs that do not, and on leaves only if th
   CHECK(cluster.Where(0, policy) == "here");
 }
 
+// Returns "here", or the peer to which the first node would offload a request for the provider, or for any.
+std::string OffloadedTo(Cluster& cluster, const std::string& provider = "") {
+  return cluster.Where(0, {std::string(detours::kOffload) + provider, "", cluster.now});
+}
+
+void LoseControlPlane(Cluster& cluster, Duration time) {
+  cluster.nodes[0].connected = false;
+  cluster.nodes[0].monitor.SetControlPlane(/*runs=*/false, /*sees_others_serve=*/false);
+  cluster.Run(time);
+}
+
+TEST_CASE("a node offloads its requests after ten seconds without its control plane, and until that returns") {
+  Cluster cluster({}, 2);
+  LoseControlPlane(cluster, Duration::Millis(9900));
+  CHECK(OffloadedTo(cluster) == "here");
+  cluster.Run(Duration::Millis(200));
+  CHECK(OffloadedTo(cluster) == "n1");
+  CHECK_FALSE(cluster.nodes[0].latest.leaves_balancer);
+
+  cluster.nodes[0].monitor.SetControlPlane(/*runs=*/true, /*sees_others_serve=*/true);
+  cluster.Run(kStep);
+  CHECK(OffloadedTo(cluster) == "here");
+  LoseControlPlane(cluster, Duration::Seconds(5));
+  CHECK(OffloadedTo(cluster) == "here");
+}
+
+TEST_CASE("a node offloads only to a current peer to which forwarding is allowed") {
+  Settings settings;
+  bool in_other_region = false;
+  Lag lag = Lag::kNone;
+  bool port_is_closed = false;
+  SECTION("forwarding is off") {
+    settings.scope = Scope::kNone;
+  }
+  SECTION("the lease decides") {
+    settings.moves_lease = true;
+  }
+  SECTION("the peer is in another region") {
+    in_other_region = true;
+  }
+  SECTION("the peer lags") {
+    lag = Lag::kBehind;
+  }
+  SECTION("the peer's port is closed") {
+    port_is_closed = true;
+  }
+
+  Cluster cluster(settings, 1);
+  Node& peer = cluster.Add(With({"a", "b"}), in_other_region ? "us" : "eu");
+  peer.monitor.SetLag(lag);
+  peer.port_is_closed = port_is_closed;
+  cluster.Run(Duration::Seconds(1));
+  LoseControlPlane(cluster, Duration::Seconds(20));
+  CHECK(OffloadedTo(cluster) == "here");
+  CHECK(OffloadedTo(cluster, "a") == "here");
+}
+
+TEST_CASE("a peer that lacks a provider gets only the offloaded requests for the others") {
+  Cluster cluster({}, 1);
+  cluster.Add(With({"a"}));
+  cluster.Run(Duration::Seconds(1));
+  LoseControlPlane(cluster, Duration::Seconds(11));
+  CHECK(OffloadedTo(cluster) == "here");
+  CHECK(OffloadedTo(cluster, "a") == "n1");
+  CHECK(OffloadedTo(cluster, "b") == "here");
+}
+
+TEST_CASE("a busy peer gets no offloaded requests for a while, but still those that only it can serve") {
+  Cluster cluster({}, 2);
+  LoseControlPlane(cluster, Duration::Seconds(11));
+  detours::Detours detours = cluster.DetoursOf(0);
+  detours.PauseOffload(*detours.FindCurrentPolicy()->hops.front().peer, cluster.now);
+
+  CHECK(detours.FindOffload("", "", cluster.catalog, cluster.now) == nullptr);
+  const detours::Ticket unknown_key{std::string(detours::kCurrentPolicy), "", cluster.now};
+  CHECK(detours.Next(unknown_key, cluster.catalog, cluster.now).peer != nullptr);
+  CHECK(detours.FindOffload("", "", cluster.catalog, cluster.now + Duration::Seconds(5)) != nullptr);
+}
+
+TEST_CASE("a node that only lags does not offload, because an import makes all nodes lag at once") {
+  Cluster cluster;
+  cluster.nodes[0].monitor.SetLag(Lag::kOverdue);
+  cluster.Run(Duration::Seconds(20));
+  CHECK(OffloadedTo(cluster) == "here");
+}
+
 TEST_CASE("only a healthy hub of the same region replaces a node that lags in the balancer") {
   Cluster cluster({.node_id = "", .scope = Scope::kNone}, 2);
   Node& lagging = cluster.nodes[0];
