@@ -103,8 +103,8 @@ rejected Other protocols have exactly one result for each call.
   messages.content: status=running
 rejected The response would lack the output that it requests.
   : compaction
-whole Its [own vendor](translation.md#vendor-fields) gets it. Otherwise it is dropped and listed.
-  : guardrailConfig
+whole Its [own vendor](translation.md#vendor-fields) gets it. Otherwise it is rejected, unless it restricts nothing.
+  : guardrailConfig safetySettings safety_settings
 rejected The provider would not enforce this restriction.
   : inference_geo
   billing_policy: bill_to=user_profile

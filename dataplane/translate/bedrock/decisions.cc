@@ -73,6 +73,8 @@ rejected It refers to state that only the client's own vendor has.
   : promptVariables
   messages.content.image.source: {s3Location}
   messages.content.document.source: {s3Location}
+whole Its [own vendor](translation.md#vendor-fields) gets it. Otherwise it is rejected, unless it restricts nothing.
+  : safetySettings safety_settings
 rejected The provider would not enforce this restriction.
   : guardrailConfig
   messages.content: {guardContent}

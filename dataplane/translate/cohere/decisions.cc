@@ -41,6 +41,8 @@ dropped The file arrives whole, and the provider chooses its resolution.
   messages.content.image_url: detail
 dropped These modes demand no more than every provider does.
   : safety_mode=CONTEXTUAL safety_mode=OFF safety_mode=NONE
+whole Its [own vendor](translation.md#vendor-fields) gets it. Otherwise it is rejected, unless it restricts nothing.
+  : guardrailConfig safetySettings safety_settings
 rejected The provider would not enforce this restriction.
   : safety_mode
 rejected The response would lack the output that it requests.

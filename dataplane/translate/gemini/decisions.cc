@@ -81,6 +81,8 @@ rejected The response would lack the output that it requests.
   : generationOutputConfig
   generationConfig: candidateCount responseLogprobs logprobs speechConfig imageConfig responseFormat translationConfig
   generationConfig: audioTranscriptionConfig
+whole Its [own vendor](translation.md#vendor-fields) gets it. Otherwise it is rejected, unless it restricts nothing.
+  : guardrailConfig
 rejected The provider would not enforce this restriction.
   : modelArmorConfig
 rejected It selects a part of a file, and the model would read all of it.

@@ -56,11 +56,6 @@ const Decision& DecisionFor(const Decision& field, Json value) {
   return exception != nullptr ? *exception : field;
 }
 
-std::string RejectionOf(std::string_view name, std::string_view reason) {
-  return "'" + std::string(name) + "' cannot be translated for the model's provider. " + std::string(reason) +
-         " An operator can have it dropped with server.allow_unsupported.";
-}
-
 class Screen {
  public:
   Screen(const RequestFields& fields, Losses& losses) : fields_(fields), losses_(losses) {}
@@ -216,6 +211,11 @@ class Screen {
 };
 
 }  // namespace
+
+std::string RejectionOf(std::string_view name, std::string_view reason) {
+  return "'" + std::string(name) + "' cannot be translated for the model's provider. " + std::string(reason) +
+         " An operator can have it dropped with server.allow_unsupported.";
+}
 
 std::string ScreenRequest(Json body, const RequestFields& fields, Losses& losses) {
   losses.rules().table = fields.table;

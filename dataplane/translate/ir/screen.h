@@ -21,6 +21,9 @@ std::string ScreenRequest(Json body, const RequestFields& fields, Losses& losses
 void RejectLostTool(std::string_view name, const Request& request, Losses& losses,
                     std::string_view reason = "The provider does not run this tool, and the request has no other.");
 
+// The message for a part that cannot be translated. `reason` is a sentence.
+std::string RejectionOf(std::string_view name, std::string_view reason);
+
 // Whether server.allow_unsupported has the name.
 bool IsAllowed(std::string_view name, Losses& losses);
 

@@ -53,8 +53,10 @@ whole Rejected unless the provider is OpenAI.
   : moderation
 translated It becomes the [search of the provider](web-search.md), or else counts as hosted.
   : web_search_options
+whole Its [own vendor](translation.md#vendor-fields) gets it. Otherwise it is rejected, unless it restricts nothing.
+  : guardrailConfig safetySettings safety_settings
 whole Its [own vendor](translation.md#vendor-fields) gets it. Otherwise it is dropped and listed.
-  : thinking guardrailConfig safetySettings safety_settings
+  : thinking
   tools: googleSearch google_search
 translated It holds google_search.
   tools: [google_search]

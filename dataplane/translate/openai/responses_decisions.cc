@@ -112,8 +112,8 @@ rejected It refers to state that only the client's own vendor has.
 rejected The response would lack the output that it requests.
   : top_logprobs include=message.output_text.logprobs
   input: [compaction_trigger]
-whole Its [own vendor](translation.md#vendor-fields) gets it. Otherwise it is dropped and listed.
-  : guardrailConfig
+whole Its [own vendor](translation.md#vendor-fields) gets it. Otherwise it is rejected, unless it restricts nothing.
+  : guardrailConfig safetySettings safety_settings
 rejected The provider would not enforce this restriction.
   : storage_routing
 rejected Set it at the top of the request instead.

@@ -5,19 +5,71 @@
 
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/screen.h"
 #include "dataplane/translate/ir/search.h"
 
 namespace aurora::dialect {
 namespace {
 
+bool IsSet(Json value) {
+  return !SaysNothing(value) && !value.is_false() && !(value.is_object() && value.empty());
+}
+
+bool BlocksContent(Json safety_settings) {
+  bool blocks = false;
+  for (const Json setting : safety_settings) {
+    const std::string_view threshold = setting["threshold"].text();
+    blocks =
+        blocks || (threshold != "BLOCK_NONE" && threshold != "OFF" && threshold != "HARM_BLOCK_THRESHOLD_UNSPECIFIED");
+  }
+  return blocks;
+}
+
+// Most of OpenRouter's preferences only rank its providers. These exclude some.
+bool ExcludesProviders(Json preferences) {
+  return preferences["zdr"].is_true() || preferences["data_collection"].text() == "deny" ||
+         preferences["allow_fallbacks"].is_false() || IsSet(preferences["only"]) || IsSet(preferences["ignore"]);
+}
+
+// Google's endpoint for Chat Completions takes its own settings there.
+bool HasGoogleFilters(Json extra_body) {
+  return BlocksContent(extra_body["google"]["safety_settings"]);
+}
+
+bool IsStrictMode(Json mode) {
+  return mode.text() == "STRICT";
+}
+
+bool NamesRegion(Json geography) {
+  return IsSet(geography) && geography.text() != "global";
+}
+
+// A member with which a client limits what may be generated, or where its prompt may go.
+struct Restriction {
+  std::string_view name;
+  bool (*restricts)(Json value);
+};
+
+// Applications add these to the protocol of another vendor. No translation carries them.
+constexpr Restriction kForeignRestrictions[] = {
+    {"provider", ExcludesProviders},  // OpenRouter
+    {"safe_prompt", IsSet},           // Mistral
+    {"guardrails", IsSet},            // Mistral and LiteLLM
+    {"safety_mode", IsStrictMode},    // Cohere
+    {"inference_geo", NamesRegion},   // Anthropic
+    {"modelArmorConfig", IsSet},      // Google
+    {"model_armor_config", IsSet},   {"extra_body", HasGoogleFilters},
+};
+
 struct CopiedField {
   Protocol protocol;
   std::string_view name;
   std::string_view other_spelling;
+  bool (*restricts)(Json value);
 };
 
-constexpr CopiedField kGuardrailField = {Protocol::kConverse, "guardrailConfig", "guardrailConfig"};
-constexpr CopiedField kSafetyField = {Protocol::kGemini, "safetySettings", "safety_settings"};
+constexpr CopiedField kGuardrailField = {Protocol::kConverse, "guardrailConfig", "guardrailConfig", IsSet};
+constexpr CopiedField kSafetyField = {Protocol::kGemini, "safetySettings", "safety_settings", BlocksContent};
 
 bool OperatorSets(const VendorTarget& target, std::initializer_list<std::string_view> paths) {
   return std::ranges::any_of(
@@ -44,15 +96,34 @@ bool ReplacesOperatorsFilter(const VendorTarget& target, const WebSearch& search
          (has_filter && OperatorSets(target, {"search_domain_filter"}));
 }
 
+void RejectLostRestriction(std::string_view name, Losses& losses) {
+  if (!IsAllowed(name, losses)) {
+    losses.Refuse(name, RejectionOf(name, "The provider would not enforce this restriction."));
+  }
+}
+
+// A member of the target's extra_body takes the place of the client's.
+void RejectForeignRestrictions(Json body, const VendorTarget& target, Losses& losses) {
+  for (const Json member : body) {
+    const auto* const found = std::ranges::find(kForeignRestrictions, member.name(), &Restriction::name);
+    if (found != std::end(kForeignRestrictions) && found->restricts(member) && !OperatorSets(target, {found->name})) {
+      RejectLostRestriction(found->name, losses);
+    }
+  }
+}
+
 void CopyField(const CopiedField& field, Json value, const VendorTarget& target, Losses& losses, std::string& members) {
   if (value.empty()) {
     return;
   }
   if (field.protocol == target.protocol && !OperatorSets(target, {field.name, field.other_spelling})) {
     members.append(",\"").append(field.name).append("\":").append(value.raw());
-  } else {
-    losses.Drop(value.name());
+    return;
   }
+  if (field.protocol != target.protocol && field.restricts(value)) {
+    RejectLostRestriction(value.name(), losses);
+  }
+  losses.Drop(value.name());
 }
 
 }  // namespace
@@ -66,9 +137,16 @@ std::string TakeVendorFields(Json body, const VendorTarget& target, Request& req
       losses.Drop(std::exchange(request.search, {}).name);
     }
   }
+  RejectForeignRestrictions(body, target, losses);
+
+  // The readers of Converse and Gemini decide about their own members.
   std::string members;
-  if (request.client == Protocol::kMessages || request.client == Protocol::kResponses) {
+  if (request.client != Protocol::kConverse) {
     CopyField(kGuardrailField, body[kGuardrailField.name], target, losses, members);
+  }
+  if (request.client != Protocol::kGemini) {
+    const Json safety = body[kSafetyField.name];
+    CopyField(kSafetyField, safety ? safety : body[kSafetyField.other_spelling], target, losses, members);
   }
   if (request.client != Protocol::kChat) {
     return members;
@@ -79,9 +157,6 @@ std::string TakeVendorFields(Json body, const VendorTarget& target, Request& req
   if (request.search.google && OperatorSets(target, {"tools"})) {
     losses.Drop(std::exchange(request.search, {}).name);
   }
-  const Json safety = body[kSafetyField.name];
-  CopyField(kGuardrailField, body[kGuardrailField.name], target, losses, members);
-  CopyField(kSafetyField, safety ? safety : body[kSafetyField.other_spelling], target, losses, members);
   return members;
 }
 

@@ -1,6 +1,7 @@
 // The fields of other vendors that applications add to Chat Completions. Each reaches only its own vendor.
 // Source: docs/reference/translation.md#vendor-fields. Thread: pure.
 // Always: a field that the target's extra_body has is dropped whole, so a client cannot change the operator's value.
+// Apart from that, a request is rejected rather than sent without a field that restricts it.
 #pragma once
 
 #include <string>

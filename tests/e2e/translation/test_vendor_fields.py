@@ -34,8 +34,11 @@ def test_a_field_reaches_only_its_vendor_and_extra_body_wins(
 ) -> None:
     assert dropped(rig.send("chat", vendor, {field: value})) == []
     assert rig.sent[field] == value and not rig.problem(vendor)
-    (name,) = dropped(rig.send("chat", "responses", {field: value}))
-    assert name.startswith(field) and field not in rig.sent
+    if field == "guardrailConfig":
+        assert rig.send("chat", "responses", {field: value}).json()["error"]["param"] == (name := field)
+    else:
+        (name,) = dropped(rig.send("chat", "responses", {field: value}))
+        assert name.startswith(field) and field not in rig.sent
     assert dropped(through_alias(rig, vendor, {field: value}, extra_body={field: operators})) == [name]
     assert rig.sent[field] == operators
 
