@@ -7,6 +7,7 @@
 #include "controlplane/admin/handlers/budgets/team_budgets.h"
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/metadata_filter.h"
+#include "controlplane/admin/handlers/policy/new_guardrails.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/placeholder_key.h"
 #include "controlplane/admin/handlers/policy/plan.h"
@@ -58,6 +59,9 @@ MaybeWrite ReplaceEdit(const store::EditContext& ctx, PutState& state, const cry
     state.warnings = CompleteCredit(ctx, now_ms / 1000, static_cast<v1::CreditSpec&>(*state.entity));
   } else if (state.kind->name == schema::kBudget) {
     CompleteImportedSpend(ctx, now_ms / 1000, static_cast<v1::BudgetSpec&>(*state.entity));
+  } else if (state.kind->name == schema::kGuardrail) {
+    AURORA_RETURN_IF_ERROR(CheckStatesRoles(static_cast<const v1::GuardrailSpec*>(old.get()),
+                                            static_cast<const v1::GuardrailSpec&>(*state.entity)));
   }
   SetTime("created_at", now_ms, state.entity.get());
   if (old != nullptr) {
@@ -409,6 +413,9 @@ void PolicyCalls::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v
   }
   store::WriteRequest request =
       EntityWrite(deps_, c, state, ReadEntity(*state->kind, r.name(), r.entity(), now_ms / 1000 + 1), now_ms);
+  if (state->kind->name == schema::kGuardrail) {
+    request.edit = RejectShadowedGuardrail(std::move(request.edit));
+  }
   ReplyToWrite<v1::PutEntityResponse>(
       deps_, c, std::move(request), r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
       [state](store::WriteResult& result, v1::PutEntityResponse* out) {

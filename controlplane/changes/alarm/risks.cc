@@ -311,6 +311,13 @@ void CompareWorkflows(const json& before, const json& after, std::set<std::strin
     fields.insert("guardrails");
     std::ranges::set_difference(run, ran, std::inserter(names, names.end()));
   }
+  const json& still_exempt = MemberOf(after, "exempt_guardrails");
+  for (const json& name : MemberOf(before, "exempt_guardrails")) {
+    if (name.is_string() && std::find(still_exempt.begin(), still_exempt.end(), name) == still_exempt.end()) {
+      fields.insert("guardrails");
+      names.insert(name.get<std::string>());
+    }
+  }
 }
 
 void AddWorkflow(const RowValues& values, v1::RowRisks& risks) {

@@ -31,11 +31,11 @@ bool Lists(const v1::WorkflowSpec& workflow, const std::string& guardrail) {
 // Without a new scope, its requests fall to another one. Which that is depends on the request, so all are considered.
 bool AnotherScopeExempts(const std::string& id, const RevertFacts& facts) {
   return std::ranges::any_of(facts.scopes, [&](const std::string& other) {
-    const v1::WorkflowFeatures features =
-        ActiveWorkflow(facts.value_of(schema::kWorkflowScope, other).value_or(""), facts).features();
+    const v1::WorkflowSpec workflow = ActiveWorkflow(facts.value_of(schema::kWorkflowScope, other).value_or(""), facts);
+    const v1::WorkflowFeatures& features = workflow.features();
     return other != id &&
            ((features.has_budget() && !features.budget()) || (features.has_usage() && !features.usage()) ||
-            (features.has_guardrails() && !features.guardrails()));
+            (features.has_guardrails() && !features.guardrails()) || !workflow.exempt_guardrails().empty());
   });
 }
 
@@ -47,6 +47,7 @@ bool AddsOnlyDeadGuardrail(const v1::ChangedRow& scope, const RevertFacts& facts
     return listed.ref() == facts.dead_guardrail || Lists(before, listed.ref());
   };
   return Lists(after, facts.dead_guardrail) &&
+         std::ranges::equal(before.exempt_guardrails(), after.exempt_guardrails()) &&
          std::all_of(after.guardrails().begin(), after.guardrails().end(), stays) &&
          (scope.has_before() ? before.features().SerializeAsString() == after.features().SerializeAsString()
                              : !AnotherScopeExempts(scope.id(), facts));
@@ -78,7 +79,8 @@ bool LoosensNothing(const v1::ChangedRow& row, const RevertFacts& facts) {
   const std::string& kind = row.kind();
   if (kind == schema::kProvider) {
     return !HasField(row, "share_objects") && !HasField(row, "deny_unowned_objects") &&
-           !HasField(row, "client_credential") && !HasField(row, "only_in_regions") && !WithdrawsModels(row, facts);
+           !HasField(row, "client_credential") && !HasField(row, "only_in_regions") &&
+           !HasField(row, "forward_headers") && !WithdrawsModels(row, facts);
   }
   if (kind == schema::kModel) {
     return !BansModel(row, facts);

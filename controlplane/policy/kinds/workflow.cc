@@ -1,5 +1,7 @@
 // Workflow: versions that say which features and guardrails apply to a scope. WorkflowScope: the active version of a
 // scope.
+#include <algorithm>
+
 #include "controlplane/policy/kinds/declared.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/rules.h"
@@ -38,6 +40,12 @@ absl::Status CheckFeatures(const v1::WorkflowSpec& spec) {
   const v1::WorkflowFeatures& f = spec.features();
   if (!f.guardrails() && !spec.guardrails().empty()) {
     return Bad("features.guardrails", "is false, but guardrails are listed; allowed are true, or an empty list");
+  }
+  for (int i = 0; i < spec.exempt_guardrails_size(); ++i) {
+    if (std::ranges::contains(spec.guardrails(), spec.exempt_guardrails(i), &v1::WorkflowGuardrail::ref)) {
+      return Bad(Indexed("exempt_guardrails", i),
+                 Quote(spec.exempt_guardrails(i)) + " is also in guardrails; remove it from one of the two");
+    }
   }
   return absl::OkStatus();
 }

@@ -87,7 +87,8 @@ def hide_phone_numbers(node: Node, server: Detectors) -> None:
 
 def converse(node: Node, server: CountingProxy) -> None:
     path = Path(node.dir, "counted.yaml")
-    path.write_text(f'kind: Guardrail\nname: names\nspec: {{type: presidio, config: {{url: "{server.url}"}}}}\n')
+    config = f'{{url: "{server.url}", roles: [user]}}'
+    path.write_text(f"kind: Guardrail\nname: names\nspec: {{type: presidio, config: {config}}}\n")
     node.ctl("apply", "-f", str(path), "--wait", "all")
     server.reset()
     key = node.create_key("turns")[1]

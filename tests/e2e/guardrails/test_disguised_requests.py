@@ -326,6 +326,8 @@ def test_a_webhook_that_replaces_text_empties_the_citations_of_a_stream(rig):
 
 
 def test_a_replacement_makes_no_file_tokens_or_model_that_nothing_checks(rig):
+    for provider in ("first", "google"):
+        rig.put("workflows", f"{provider}/m#/one", guardrails=[{"ref": "pii", "step": 1}], exempt_guardrails=["cut"])
     rig.put("guardrails", "cut", type="webhook", user_path="/one/cut", config={"url": f"{rig.url}/hook/replace"})
     key, cut = new_key(rig.node, {}, user_path="/one/cut", denied_models=["first/phi"]), f"<{EMAIL}>"
     for member, expected in (

@@ -114,7 +114,7 @@ def placeholder_keys(node: Node) -> list[bytes]:
 def test_secrets_stay_hidden_and_survive_a_rotation_and_a_restore(node: Node, tmp_path: Path) -> None:
     key = node.create_key()[1]
     admin(node, "PUT", "guardrails/data?wait=all", HIDING)
-    admin(node, "PUT", "guardrails/g", spec_of("presidio", url=URL, headers=[HEADER]))
+    admin(node, "PUT", "guardrails/g", spec_of("presidio", url=URL, roles=["user"], headers=[HEADER]))
     before, [secret] = placeholder(node, "e2e"), placeholder_keys(node)
     exported = node.ctl("export").stdout
     (tmp_path / "all.json").write_text(exported)
@@ -147,7 +147,7 @@ def test_secrets_stay_hidden_and_survive_a_rotation_and_a_restore(node: Node, tm
         other.start().ctl("backup", "restore", "all")
         until(lambda: restores(other, key, before), "the same placeholder")
         rows = released.rows(other)
-        admin(other, "PUT", "guardrails/g", spec_of("presidio", url=URL, headers=[HEADER]))
+        admin(other, "PUT", "guardrails/g", spec_of("presidio", url=URL, roles=["user"], headers=[HEADER]))
         assert released.rows(other) == rows  # It has decrypted the header, and found it equal.
     finally:
         other.stop()

@@ -24,7 +24,7 @@ class Guarded:
 
     def __init__(self, node: Node, server: Detectors, kind: str, config: Json | None = None, **spec: str) -> None:
         defaults: dict[str, Json] = {
-            "presidio": {"url": server.url},
+            "presidio": {"url": server.url, "roles": ["user"]},
             "openai_moderation": {"model": "omni-moderation-latest"},
             "llama_guard": {"model": "oai/llama-guard"},
             "bedrock_guardrail": {"provider": "aws", "guardrail_id": ARN},

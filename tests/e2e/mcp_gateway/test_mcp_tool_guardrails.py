@@ -7,6 +7,7 @@ import pytest
 from support.detectors import NAME, Detectors
 from support.mcp_peers import LEGACY
 from support.node import request, until
+from support.released import admin
 from support.upstream import Upstream
 from support.wire import stream, whole
 
@@ -15,6 +16,13 @@ from mcp_gateway.test_mcp import write
 
 rig = test_mcp.rig
 ON, OFF = {"guardrails": [{"ref": "pii", "step": 1}]}, {"features": {"guardrails": False}}
+
+
+@pytest.fixture(autouse=True)
+def without_earlier_workflows(rig):
+    """Their lists would shadow the guardrails that this test creates."""
+    for workflow in admin(rig.node, "GET", "workflows")["workflows"]:
+        write(rig.node, f"workflows/{workflow['id']}", None, "DELETE")
 
 
 def guarded(rig, name, workflows):
@@ -73,7 +81,7 @@ def test_a_signature_exempts_no_text_from_redaction(rig, kind, padding):
 def test_a_remote_detector_checks_arguments_and_results(rig, direction):
     detectors = Detectors()
     try:
-        config = {"url": detectors.url, "restore": False}
+        config = {"url": detectors.url, "roles": ["user"], "restore": False}
         write(rig.node, "guardrails/names", {"type": "presidio", "direction": direction, "config": config})
         server, client = guarded(rig, f"names-{direction}", {"": {"guardrails": [{"ref": "names", "step": 1}]}})
         params = {"name": "echo", "arguments": {"text": "word " * 2000 + NAME}}

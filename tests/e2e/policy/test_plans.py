@@ -80,7 +80,12 @@ MISTAKES = [
     (guardrail("regex_block", {"patterns": ["."]}, direction="output"), "newly_rejected", ALL, "blocks the harmless"),
     (guardrail("length_limit", {"max_characters": 1}), "newly_rejected", ALL, "blocks the harmless text"),
     (guardrail("webhook", {"url": DEAD}), "newly_rejected", ALL, "cannot check texts"),
-    (guardrail("presidio", {"url": DEAD}, on_error="allow"), "loses_guardrail", ALL, "cannot check texts"),
+    (
+        guardrail("presidio", {"url": DEAD, "roles": ["user"]}, on_error="allow"),
+        "loses_guardrail",
+        ALL,
+        "cannot check texts",
+    ),
     (
         guardrail("llm_judge", {"model": "nope", "prompt": "Judge {{text}}."}),
         "newly_rejected",
@@ -148,7 +153,7 @@ def test_ordinary_edits_are_not_harmful(hub: Node, trio: Cluster, detectors: Det
         (guardrail("sensitive_data", {}), 0),
         (guardrail("prompt_injection", {}), 0),
         (guardrail("webhook", {"url": f"{url}/hook"}), 0),
-        (guardrail("presidio", {"url": url}), 0),
+        (guardrail("presidio", {"url": url, "roles": ["user"]}), 0),
         (document("RateLimit", "path:/", requests_per_minute=ALL), 0),
         (document("Budget", "path:/east@month", limit_usd=10), 0),
     ]:

@@ -286,6 +286,7 @@ def test_a_session_cannot_change_to_a_model_with_other_guardrails(gateway):
     with session(gateway, new_key(gateway), VOICE + "&intent=transcription") as ws:
         update(ws, audio={"input": {"transcription": {"model": "strict"}}})
         assert events_until(ws, "error")[-1]["error"]["code"] == "workflow_not_enforceable"
+    write(gateway, "workflows/voice%2Fstrict", None, "DELETE")  # Its list would shadow the guardrails of other tests.
 
 
 def test_an_alias_in_another_case_gets_the_guardrails_of_its_unlisted_target(gateway, voice):

@@ -9,6 +9,7 @@
 #include "controlplane/admin/budgets/reconciler.h"
 #include "controlplane/admin/handlers/budgets/team_budgets.h"
 #include "controlplane/admin/handlers/policy/apply_set.h"
+#include "controlplane/admin/handlers/policy/new_guardrails.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/policy/kinds/field.h"
 #include "shared/schema/kinds.h"
@@ -108,12 +109,31 @@ absl::Status UpdateSet(const Deps& deps, const store::Transaction& tx, Job& job)
   return absl::OkStatus();
 }
 
+// It follows all writes, because a later document may name the guardrail in a workflow.
+absl::Status CheckGuardrailsRun(store::Reader& reader, const Workflows& before, const Job& job) {
+  AURORA_ASSIGN_OR_RETURN(const Workflows after, ReadActiveWorkflows(reader));
+  for (size_t i = 0; i < job.rows.size(); ++i) {
+    if (const ApplySet::Row& row = job.rows[i]; row.kind == schema::kGuardrail) {
+      const store::Entry* const old = row.before.has_value() ? &*row.before : nullptr;
+      AURORA_RETURN_IF_ERROR(AtDocument(job.documents[i], CheckNotShadowed(old, row.after, before, after)));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status WriteAll(const Deps& deps, const store::Transaction& tx, Job& job) {
+  Workflows workflows;
+  if (std::ranges::contains(job.plans, schema::kGuardrail, &Plan::kind)) {
+    AURORA_ASSIGN_OR_RETURN(workflows, ReadActiveWorkflows(tx.reader));
+  }
   for (size_t i = 0; i < job.plans.size(); ++i) {
     AURORA_RETURN_IF_ERROR(AtDocument(job.documents[i], WriteDocument(deps, tx, job.plans[i], job)));
   }
   if (!job.request.owner().empty()) {
     AURORA_RETURN_IF_ERROR(UpdateSet(deps, tx, job));
+  }
+  if (!workflows.empty()) {
+    AURORA_RETURN_IF_ERROR(CheckGuardrailsRun(tx.reader, workflows, job));
   }
   return job.request.dry_run() ? absl::CancelledError("a dry run writes nothing") : absl::OkStatus();
 }

@@ -450,6 +450,12 @@ class Collector {
                        Suggestion(ref, policy_.guardrails));
       }
     }
+    for (int i = 0; i < spec.exempt_guardrails_size(); ++i) {
+      if (const std::string& name = spec.exempt_guardrails(i); !policy_.guardrails.contains(name)) {
+        Add(kinds::Indexed("exempt_guardrails", i),
+            "no guardrail " + kinds::Quote(name) + " here" + Suggestion(name, policy_.guardrails));
+      }
+    }
   }
 
  private:
