@@ -173,6 +173,9 @@ class RequestFilter {
   virtual Verdict OnReply(int /*status*/, std::string_view /*body*/, Work& /*work*/) { return Verdict::kPass; }
   // The request that the filter has returned with kReplace has been copied, so the filter may free it.
   virtual void OnRequestReplaced() {}
+  // All filters have let the request pass, and it has a header that not every provider gets. Returns the lines that
+  // take the place of these, or "" if they stay.
+  virtual std::string OnUncommonHeaders(std::string_view /*lines*/) { return ""; }
   // Whether it has put text of another server into the request.
   virtual bool took_foreign_text() const { return false; }
   // If the request uploads the file of a batch: appends the identity of each guardrail that has checked all of it.

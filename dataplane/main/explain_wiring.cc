@@ -97,8 +97,12 @@ void ExplainWiring::ServeLimits(const DataPlaneCall& call, const channel::Reply&
 
 void ExplainWiring::ServeExplain(const DataPlaneCall& call, const channel::Reply& reply) const {
   const DataPlaneCall::Explain& request = call.explain();
-  const auto asked = std::make_shared<const explain::Asked>(explain::Asked{
-      .key = request.auth_key_id(), .path = request.path(), .body = request.body(), .person = request.person()});
+  const auto asked = std::make_shared<const explain::Asked>(
+      explain::Asked{.key = request.auth_key_id(),
+                     .path = request.path(),
+                     .body = request.body(),
+                     .person = request.person(),
+                     .headers = {request.headers().begin(), request.headers().end()}});
   const auto collected = std::make_shared<Collected<explain::Explanation>>(reply);
   for (const auto& worker : workers_.all()) {
     worker->Post([loop = worker.get(), asked, collected] {

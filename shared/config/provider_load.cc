@@ -8,9 +8,10 @@
 #include "shared/config/loading.h"
 #include "shared/config/provider_variables.h"
 #include "shared/config/registry.h"
+#include "shared/provider/capabilities.h"
+#include "shared/provider/header_patterns.h"
 #include "shared/provider/identity.h"
 #include "shared/provider/placeholder.h"
-#include "shared/provider/capabilities.h"
 
 namespace aurora::config {
 namespace {
@@ -209,6 +210,11 @@ void CheckProvider(Loading& loading, const std::string& prefix, ProviderConfig& 
   for (const std::string& text : provider.capability_overrides) {
     if (const std::string problem = provider::CheckOverride(text); !problem.empty()) {
       loading.Refuse(prefix + "capability_overrides", text, problem);
+    }
+  }
+  for (const std::string& pattern : provider.forward_headers) {
+    if (const std::string_view problem = provider::CheckHeaderPattern(pattern); !problem.empty()) {
+      loading.Refuse(prefix + "forward_headers", pattern, std::string(problem));
     }
   }
   if (provider.client_credential && !provider.api_key.empty()) {

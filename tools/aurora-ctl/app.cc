@@ -347,6 +347,8 @@ class Builder {
     explain->add_option("-f,--file", f_.explained.file, "JSON body of a new request; - for stdin");
     explain->add_option("--as", f_.explained.key, "Id or name of the sending key");
     explain->add_option("--person", f_.explained.person, "Person for whom the key sends it");
+    explain->add_option("-H,--header", f_.explained.headers, "Name of a header that the client sends; repeatable")
+        ->allow_extra_args(false);
     explain->add_option("--path", f_.explained.path, "Request path")->capture_default_str();
   }
 

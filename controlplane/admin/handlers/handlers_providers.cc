@@ -82,6 +82,7 @@ void EnvironmentToView(const config::Config& config, const config::ProviderConfi
   v->mutable_resilience()->set_cooldown_ms(p.resilience.cooldown.millis());
   v->mutable_resilience()->set_resend_unanswered(p.resilience.resend_unanswered);
   v->mutable_capability_overrides()->Add(p.capability_overrides.begin(), p.capability_overrides.end());
+  v->mutable_forward_headers()->Add(p.forward_headers.begin(), p.forward_headers.end());
   v->set_ca_file(p.ca_file);
   v->set_stamp(p.stamp);
   v->set_share_objects(p.share_objects);

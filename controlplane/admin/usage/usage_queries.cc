@@ -1,13 +1,14 @@
 #include "controlplane/admin/usage/usage_queries.h"
 
-#include <google/protobuf/util/time_util.h>
-
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <iterator>
 #include <optional>
+#include <ranges>
 #include <span>
+
+#include <google/protobuf/util/time_util.h>
 
 #include "absl/strings/str_split.h"
 #include "controlplane/admin/sums/words.h"
@@ -143,6 +144,9 @@ void FillEntry(const schema::UsageRow& row, v1::UsageEntry* e) {
   e->set_prompt_cache_savings_nano_usd(row.prompt_cache_savings_nano_usd);
   for (std::string& tag : SplitTags(row.tags)) {
     e->add_tags(std::move(tag));
+  }
+  for (const auto name : std::views::split(row.omitted_headers, ',')) {
+    e->add_omitted_headers(std::string(std::string_view(name)));
   }
   FillAttempts(row, e);
   FillFindings(row.findings, e);

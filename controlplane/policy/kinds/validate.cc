@@ -8,6 +8,7 @@
 #include "controlplane/policy/kinds/headers.h"
 #include "controlplane/policy/kinds/spending.h"
 #include "shared/base/status.h"
+#include "shared/provider/header_patterns.h"
 #include "shared/provider/identity.h"
 #include "shared/provider/types.h"
 
@@ -100,6 +101,12 @@ absl::Status Validate(const v1::ProviderSpec& spec) {
   }
   AURORA_RETURN_IF_ERROR(CheckPool(spec));
   AURORA_RETURN_IF_ERROR(CheckProviderHeaders(spec, type));
+  for (int i = 0; i < spec.forward_headers_size(); ++i) {
+    // It is not quoted, because it may be a line with its secret.
+    if (const std::string_view problem = provider::CheckHeaderPattern(spec.forward_headers(i)); !problem.empty()) {
+      return Bad(Indexed("forward_headers", i), std::string(problem));
+    }
+  }
   if (const std::string_view problem = provider::CheckRoleArn(type.type, spec.role_arn()); !problem.empty()) {
     return Bad("role_arn", Quote(spec.role_arn()) + " " + std::string(problem));
   }

@@ -230,6 +230,7 @@ absl::StatusOr<guard::Workflow> ConvertWorkflow(std::string_view scope, std::str
   for (const aurora::v1::WorkflowGuardrail* ref : refs) {
     out.refs.push_back(ref->ref());
   }
+  out.exempt.assign(proto.exempt_guardrails().begin(), proto.exempt_guardrails().end());
   return out;
 }
 

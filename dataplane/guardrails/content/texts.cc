@@ -392,8 +392,23 @@ struct Walk {
     }
   }
 
+  // Google and Amazon restrict the characters of their labels.
+  [[gnu::noinline]] void Labels(const Name& name, Json member) const {
+    const size_t first = out.list.size();
+    Free(member);
+    for (size_t i = first; i < out.list.size(); ++i) {
+      const Text& text = out.list[i];
+      out.labels.push_back({.text = text,
+                            .name = text.named ? out.list[i - 1].content : std::string_view(),
+                            .is_word = name == "labels" || name == "requestMetadata"});
+    }
+    out.list.resize(first);
+  }
+
   void BodyMember(const Parent& top, const Name& name, Json member, bool failed) const {
-    if (IsSetting(top, name, member, answer, failed)) {
+    if (!answer && name.Is(Role::kLabel)) {
+      Labels(name, member);
+    } else if (IsSetting(top, name, member, answer, failed)) {
       if (!answer && !name.Is(Role::kUnread)) {
         Setting(name, member, false);
       }
@@ -474,6 +489,10 @@ void FindTextsBeside(Json event, std::string_view except, Texts& out) {
 
 bool UsesUncheckedFile(std::string_view name) {
   return Name(name).Is(Role::kBatchFile | Role::kUploadParts);
+}
+
+bool IsLabelField(std::string_view name) {
+  return Name(name.substr(0, name.find('['))).Is(Role::kLabel);
 }
 
 // A role may depend on the type of the object that has the list.

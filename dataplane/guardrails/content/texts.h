@@ -44,8 +44,18 @@ struct Text {
   bool MayChangeShape() const { return plain || number || structural || may_be_file; }
 };
 
+// A string or a number of a request that identifies its caller or labels it, or the name of a file in a form. No model
+// reads it.
+struct RequestLabel {
+  Text text;
+  std::string_view name = {};  // of the member that it is the value of; "": none
+  bool is_word = false;        // its provider takes only lower-case letters, digits and a few signs there
+  bool is_file_name = false;
+};
+
 struct Texts {
   std::vector<Text> list;
+  std::vector<RequestLabel> labels;
   std::vector<std::string_view> logprobs;  // JSON values that repeat a text token by token
   std::vector<std::string_view> binaries;  // files that are neither text nor media, such as PDF
   size_t messages = 0;                     // in the longest conversation; a batch has many
@@ -64,7 +74,7 @@ struct Texts {
   bool HasUnchecked() const { return HasUnread() || !binaries.empty(); }
   // For what the bounds of a JSON document do not limit. Without room the rest is unreadable.
   bool HasRoom() {
-    const bool room = list.size() < 2 * dialect::kJsonValuesMax;
+    const bool room = list.size() + labels.size() < 2 * dialect::kJsonValuesMax;
     unreadable = unreadable || !room;
     return room;
   }
@@ -81,6 +91,7 @@ struct Texts {
   void Clear() {
     batch_files.clear();
     list.clear();
+    labels.clear();
     logprobs.clear();
     binaries.clear();
     messages = files = 0;
@@ -107,6 +118,9 @@ bool RepeatsText(std::string_view parent, dialect::Json member);
 // Whether the field of a form makes the provider read what no guardrail has read in that form: a stored file as
 // a batch, or the joined parts of an upload.
 bool UsesUncheckedFile(std::string_view name);
+
+// Whether the field of a form is a RequestLabel, as "user" and "metadata[team]" are.
+bool IsLabelField(std::string_view name);
 
 // Whether the texts of an object in one of this request's lists depend only on that object and the name of the list.
 bool HasIndependentLists(dialect::Json body);

@@ -96,13 +96,25 @@ FileKind KindOfPart(const llm::FormPart& part) {
   return part.content.find("%PDF-") == std::string_view::npos ? FileKind::kText : KindOfFile("text", part.content);
 }
 
+void AddFileNames(const llm::FormPart& part, Texts& out) {
+  for (const std::string_view name : {part.file_name, part.encoded_file_name}) {
+    if (!name.empty() && out.HasRoom()) {
+      const bool is_quoted = *std::prev(name.data()) == '"';
+      out.labels.push_back({.text = {.content = name, .plain = true}, .is_word = !is_quoted, .is_file_name = true});
+    }
+  }
+}
+
 void FindPartTexts(const llm::FormPart& part, bool batch, Texts& out) {
   const std::string_view content = part.content;
   const FileKind kind = KindOfPart(part);
   out.unreadable = out.unreadable || part.ambiguous || UsesUncheckedFile(part.name.substr(0, part.name.find('['))) ||
                    (kind != FileKind::kText ? HoldsPart(content) : content.find('\0') != std::string_view::npos);
+  AddFileNames(part, out);
   if (kind == FileKind::kUnreadable) {
     out.binaries.push_back(content);
+  } else if (kind == FileKind::kText && !part.file && IsLabelField(part.name) && out.HasRoom()) {
+    out.labels.push_back({.text = {.content = content, .plain = true}});
   } else if (kind == FileKind::kText && batch && part.file && part.name == "file") {
     out.batch = true;
     FindBatchTexts(content, false, out);

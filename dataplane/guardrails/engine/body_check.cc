@@ -10,6 +10,7 @@
 #include "dataplane/guardrails/content/uploads.h"
 #include "dataplane/guardrails/engine/clean_messages.h"
 #include "dataplane/guardrails/engine/conversation.h"
+#include "dataplane/guardrails/engine/labels.h"
 #include "dataplane/guardrails/engine/withholding.h"
 #include "dataplane/http/payload/sse.h"
 #include "shared/base/short_text.h"
@@ -119,6 +120,9 @@ class BodyCheck {
     if (output_ && !CheckQuotes()) {
       return false;
     }
+    if (!CheckLabels()) {
+      return false;
+    }
     messages_.Remember();
     if (!edits_.empty()) {
       edits_.HideLogprobs(work_.texts);
@@ -138,6 +142,19 @@ class BodyCheck {
   bool CheckFiles() {
     return work_.texts.binaries.empty() || (output_ ? CheckResponseFiles(plan_, work_.texts, report_)
                                                     : CheckRequestFiles(plan_, work_.texts, root_, edits_, report_));
+  }
+
+  // False: the check was cancelled.
+  bool CheckLabels() {
+    for (const RequestLabel& label : work_.texts.labels) {
+      if (work_.StopsAt(label.text.content.size())) {
+        return false;
+      }
+      if (HideInLabel(checks_, label, edits_, report_)) {
+        messages_.Exclude(label.text);
+      }
+    }
+    return true;
   }
 
   bool CheckQuotes() {
@@ -240,6 +257,9 @@ class BodyCheck {
       return true;
     }
     report_.findings.MoveTo(conversation().PlaceOf(text.content));
+    if (report_.found.has_value()) {
+      report_.found->Search(checks_.stages, plain, text.traits, MemberNameOf(text));
+    }
     if (!output_ && text.sealed) {
       return CheckUnredacted(text, plain, passing);
     }

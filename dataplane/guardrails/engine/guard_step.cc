@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "dataplane/base/scan/scan.h"
+#include "dataplane/guardrails/engine/labels.h"
 #include "dataplane/guardrails/engine/response_guard.h"
 #include "dataplane/http/headers/endpoints.h"
 #include "dataplane/http/payload/json_members.h"
@@ -138,6 +139,10 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
                             .takes_edits = request.takes_edits,
                             .recall = recall_},
                            request.body, work);
+}
+
+std::string GuardStep::OnUncommonHeaders(std::string_view lines) {
+  return HideInLabelHeaders(setting_.plan.input, lines, inspection_.report());
 }
 
 std::unique_ptr<ResponseGuard> GuardStep::GuardOf(const Plan& plan) const {

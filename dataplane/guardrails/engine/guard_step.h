@@ -24,6 +24,7 @@ class GuardStep final : public steps::RequestFilter {
     return inspection_.OnReply(status, body, work);
   }
   void OnRequestReplaced() override { inspection_.Release(); }
+  std::string OnUncommonHeaders(std::string_view lines) override;
   bool took_foreign_text() const override { return inspection_.report().rewritten; }
   void AppendFileChecks(std::vector<uint64_t>& guardrails) const override;
   std::unique_ptr<steps::ResponseFilter> ForAttempt(int status) const override;

@@ -98,8 +98,9 @@ struct Workflow {
   bool fallback = true;
   bool cache = true;
   bool budget = true;
-  bool audit = false;             // what is asked and answered is kept
-  std::vector<std::string> refs;  // names of guardrails, in the order in which they run; empty = those of the user
+  bool audit = false;               // what is asked and answered is kept
+  std::vector<std::string> refs;    // names of guardrails, in the order in which they run; empty = those of the user
+  std::vector<std::string> exempt;  // names of guardrails of the user that do not run
 };
 
 }  // namespace aurora::guard

@@ -139,6 +139,9 @@ Verdict Inspection::Act(Passage::State state, steps::Work& work) {
     return work.Ask(passage.TakeQuestion());
   }
   run_->input = nullptr;  // so that the request can be changed in place
+  if (report_.found.has_value()) {
+    setting_.found->Take(*report_.found);
+  }
   if (state == Passage::State::kBlocked) {
     return Block(work);
   }

@@ -32,16 +32,21 @@ struct Setting {
   bool for_tool = false;               // see Originals::Scope
   const LoopMemory* memory = nullptr;  // null: restored secrets are not remembered
   StoredFiles files = {};
+  FoundValues* found = nullptr;  // gets what the guardrails find; null: the request is not logged
 
   Setting With(const Plan& other) const {
-    return {catalog, other, user_path, work, offloads, choices, for_tool, memory, files};
+    return {catalog, other, user_path, work, offloads, choices, for_tool, memory, files, found};
   }
 };
 
 class Inspection {
  public:
   // `setting` outlives it.
-  Inspection(const Setting& setting, bool output) : setting_(setting), output_(output) {}
+  Inspection(const Setting& setting, bool output) : setting_(setting), output_(output) {
+    if (setting.found != nullptr) {
+      report_.found.emplace();
+    }
+  }
 
   steps::Verdict Begin(const Passage::Subject& subject, std::string_view content, steps::Work& work);
   // All events of a stream, which have passed the other checks and now go to the judges.

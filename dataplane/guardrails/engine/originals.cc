@@ -41,13 +41,13 @@ std::string Original::Unescaped(int levels) const {
   return text;
 }
 
-std::string Originals::HashedPlaceholder(std::string_view entity, std::string_view value) const {
+std::string Originals::HashedPlaceholder(std::string_view key, std::string_view entity, std::string_view value) const {
   constexpr std::string_view kDigits = "0123456789ABCDEF";
   std::string message;
   for (const std::string_view part : {scope_.key_id, scope_.user_path, value}) {
     message.append(part).push_back('\0');
   }
-  const crypto::Digest hash = crypto::HmacSha256(scope_.cluster_key, message);
+  const crypto::Digest hash = crypto::HmacSha256(key, message);
   std::string placeholder = PlainPlaceholder(entity);
   placeholder.back() = '_';
   for (size_t i = 0; i < kHashBytes; ++i) {
@@ -94,7 +94,8 @@ std::string Originals::Replace(Original original) {
   const auto earlier = known == placeholders_.end() ? values_.end() : values_.find(known->second);
   const bool repeated = earlier != values_.end() && earlier->second.spelling == original.spelling &&
                         earlier->second.entity == original.entity;
-  std::string placeholder = repeated ? earlier->first : HashedPlaceholder(original.entity, original.spelling);
+  std::string placeholder =
+      repeated ? earlier->first : HashedPlaceholder(scope_.cluster_key, original.entity, original.spelling);
   if (const auto same = values_.find(placeholder); same != values_.end()) {
     same->second.message = std::min(same->second.message, original.message);
     return same->second.spelling == original.spelling ? placeholder : PlainPlaceholder(original.entity);
@@ -123,7 +124,7 @@ std::string_view Originals::Replace(pii::Entity entity, std::string_view value) 
   std::string placeholder(pii::PlaceholderOf(entity));
   placeholder.insert(placeholder.size() - 1, "_" + std::to_string(++counts_[entity]));
   if (!numbers_) {
-    placeholder = HashedPlaceholder(pii::NameOf(entity), value);
+    placeholder = HashedPlaceholder(scope_.cluster_key, pii::NameOf(entity), value);
   }
   values_.emplace(placeholder, Original{std::string(value)});
   return AddSpelling(value, placeholder);

@@ -62,6 +62,11 @@ class Originals {
   std::string_view Replace(pii::Entity entity, std::string_view value);
   // "[EMAIL_3F9A1C2B7D4E]", which is the same in all requests of a scope.
   std::string Replace(Original original);
+  // The same form for a value that is never restored. It is keyed by the API key's id, which no provider knows, because
+  // a cluster has a key for placeholders only if some guardrail redacts.
+  std::string PlaceholderInLabel(std::string_view entity, std::string_view value) const {
+    return HashedPlaceholder(scope_.key_id, entity, value);
+  }
   // For a placeholder in the response. Null: nothing was replaced by it, or kRestoredBytesMax is reached.
   const Original* Restore(std::string_view placeholder);
   // As pii::FindPii, for any occurrence of a value. The entity of the result has no meaning.
@@ -95,7 +100,7 @@ class Originals {
   };
 
   bool TakeRoom(const Original& original);
-  std::string HashedPlaceholder(std::string_view entity, std::string_view value) const;
+  std::string HashedPlaceholder(std::string_view key, std::string_view entity, std::string_view value) const;
   std::string_view AddSpelling(std::string_view spelling, std::string_view placeholder);
 
   Scope scope_;

@@ -216,6 +216,9 @@ bool Passage::TakeTexts(const RemoteResult& result, Workspace& work, Report& rep
 
 // What a server has found counts even if it has failed on other texts. False: the content is blocked.
 bool Passage::TakeResult(const RemoteResult& result, Workspace& work, Report& report) {
+  if (report.found.has_value()) {
+    report.found->Add(judge(), result, judge().type == Type::kRemote ? decoded_ : texts_);
+  }
   if (result.blocked) {
     report.Block(judge(), "");
   }

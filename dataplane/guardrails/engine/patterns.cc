@@ -84,7 +84,8 @@ std::unique_ptr<Patterns> Patterns::Compile(std::vector<const Guardrail*> guardr
   std::unique_ptr<Patterns> out(new Patterns(std::move(guardrails), options));
   for (const Guardrail* guardrail : out->guardrails_) {
     for (size_t i = 0; i < guardrail->patterns.size(); ++i) {
-      if (out->whole_.Add(ForRe2(regex::Grouped(guardrail->patterns[i], guardrail->ignore_case)), nullptr) < 0) {
+      out->sources_.push_back(regex::Grouped(guardrail->patterns[i], guardrail->ignore_case));
+      if (out->whole_.Add(ForRe2(out->sources_.back()), nullptr) < 0) {
         return nullptr;
       }
       out->findings_.push_back(BlockBy(*guardrail, i));
@@ -187,6 +188,32 @@ Finding Patterns::CheckWhole(std::string_view text) const {
   whole_.Match(ForRe2(text), &matched);
   const auto first = std::min_element(matched.begin(), matched.end());
   return findings_[first == matched.end() ? 0 : static_cast<size_t>(*first)];
+}
+
+// A set does not say where it has matched, so each pattern with a match is compiled anew. The phrases of a prompt
+// injection are no values.
+void Patterns::FindValues(std::string_view /*name*/, std::string_view text, std::vector<ValueSpan>& out) const {
+  constexpr size_t kMatchesMax = 256;  // Each search may read the whole rest, so the last match takes all of it.
+  std::vector<int> matched;
+  if (guardrails_.front()->spares_system || (prefilter_ != nullptr && !prefilter_->MayMatch(text)) ||
+      !whole_.Match(ForRe2(text), &matched)) {
+    return;
+  }
+
+  for (const int index : matched) {
+    const Finding& finding = findings_[static_cast<size_t>(index)];
+    const RE2 pattern(sources_[static_cast<size_t>(index)], PatternOptions());
+    re2::StringPiece match;
+    for (size_t at = 0, count = 1;
+         at < text.size() && pattern.Match(ForRe2(text), at, text.size(), RE2::UNANCHORED, &match, 1); ++count) {
+      const auto begin = static_cast<size_t>(match.data() - text.data());
+      const size_t end = count == kMatchesMax ? text.size() : begin + match.size();
+      if (end > begin) {
+        out.push_back({begin, end, finding.by, finding.rule, kUnnamedEntity});
+      }
+      at = std::max(end, begin + 1);
+    }
+  }
 }
 
 // The first pattern with a match. Each is compiled anew, which only a blocked stream has to wait for.

@@ -28,6 +28,7 @@ class Patterns final : public Stage {
   }
   bool Passes(WholeText& text) const override { return CheckBothForms(text).result == Result::kPassed; }
   size_t Releases(std::string_view text, size_t from) const override;
+  void FindValues(std::string_view name, std::string_view text, std::vector<ValueSpan>& out) const override;
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
 
  private:
@@ -55,6 +56,7 @@ class Patterns final : public Stage {
   std::unique_ptr<const regex::Prefilter> prefilter_;  // null: each text is searched
   RE2::Set whole_;
   std::vector<Finding> findings_;                        // of each pattern in `whole_`
+  std::vector<std::string> sources_;                     // the same patterns as text
   std::vector<Shard> shards_;                            // empty: a text in parts is kept until it ends
   std::unique_ptr<const regex::Beginnings> beginnings_;  // null: each part is searched
 };

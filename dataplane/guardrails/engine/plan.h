@@ -8,12 +8,14 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "dataplane/guardrails/engine/clean_texts.h"
+#include "dataplane/guardrails/engine/found_values.h"
 #include "dataplane/guardrails/engine/guardrail.h"
 #include "dataplane/guardrails/engine/stage.h"
 
@@ -122,6 +124,7 @@ struct Report {
   std::string problem;      // for UsageRecord::guardrail_problem
   Findings findings;
   Originals originals;
+  std::optional<FoundValues> found;  // only if the request is logged
   StoredFiles files;
   std::shared_ptr<std::set<std::string, std::less<>>>
       judged;               // the texts that passed before a translation; may be null

@@ -21,6 +21,11 @@ void Upwards(std::string_view path, Found found) {
   }
 }
 
+// A request without a person has the path of its key.
+bool IsPersonOf(std::string_view person_path, std::string_view user_path) {
+  return person_path.size() > std::max<size_t>(user_path.size(), 1) && IsBelow(person_path, user_path);
+}
+
 // Whether a request that obeys `plan` also obeys `other`. Either may be null.
 bool Includes(const Plan* plan, const Plan* other) {
   const auto in_plan = [plan](const GuardrailPtr& one) {
@@ -53,19 +58,24 @@ Policy::Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workf
     remembers_ = remembers_ || guardrail->Remembers();
   }
   Compiler compiler(std::move(secret));
-  AddPathPlans(guardrails, compiler);
+  AddPathPlans(compiler);
   for (Workflow& workflow : workflows) {
     Add(std::move(workflow), by_name, compiler);
   }
   for (const auto& [path, plan] : path_plans_) {
-    AddChoicesForAnyModel(path, compiler);
+    any_model_[path] = ChoicesForAnyModel(path, "", compiler);
+    if (!path.empty()) {
+      any_model_of_people_[path] = ChoicesForAnyModel(path.substr(0, path.rfind('/')), path, compiler);
+    }
   }
   for (const auto& [path, providers] : workflows_) {
-    AddChoicesForAnyModel(path, compiler);
+    any_model_[path] = ChoicesForAnyModel(path, "", compiler);
   }
 }
 
-void Policy::AddChoicesForAnyModel(const std::string& user_path, Compiler& compiler) {
+// By provider.
+StringMap<Choice> Policy::ChoicesForAnyModel(std::string_view user_path, std::string_view person_path,
+                                             Compiler& compiler) {
   std::map<std::string, std::set<std::string_view>> models;  // sorted, so that all nodes use one order
   Upwards(user_path, [&](std::string_view path) {
     if (const auto found = workflows_.find(path); found != workflows_.end()) {
@@ -77,15 +87,17 @@ void Policy::AddChoicesForAnyModel(const std::string& user_path, Compiler& compi
     }
     return false;
   });
+  StringMap<Choice> choices;
   for (const auto& [provider, names] : models) {
-    const Choice common = Find(user_path, provider, "");
+    const Choice common = Find(user_path, provider, "", person_path);
     std::vector<const Plan*> plans;
     for (const std::string_view model : names) {
-      plans.push_back(Find(user_path, provider, model).plan);
+      plans.push_back(Find(user_path, provider, model, person_path).plan);
     }
     std::erase(plans, nullptr);
-    any_model_[user_path][provider] = {JoinPlans(common.plan, plans, compiler), common.workflow};
+    choices[provider] = {JoinPlans(common.plan, plans, compiler), common.workflow};
   }
+  return choices;
 }
 
 // More checks are stricter, but the system prompt of one model would displace that of another.
@@ -116,7 +128,15 @@ const Plan* Policy::JoinPlans(const Plan* common, const std::vector<const Plan*>
   return joined.get();
 }
 
-const Choice* Policy::FindForAnyModel(std::string_view user_path, std::string_view provider) const {
+const Choice* Policy::FindForAnyModel(std::string_view user_path, std::string_view provider,
+                                      std::string_view person_path) const {
+  if (const auto found =
+          IsPersonOf(person_path, user_path) ? any_model_of_people_.find(person_path) : any_model_of_people_.end();
+      found != any_model_of_people_.end()) {
+    const auto own = found->second.find(provider);
+    return own == found->second.end() ? nullptr : &own->second;
+  }
+
   const Choice* choice = nullptr;
   Upwards(user_path, [&](std::string_view path) {
     if (const auto found = any_model_.find(path); found != any_model_.end() && found->second.contains(provider)) {
@@ -128,16 +148,44 @@ const Choice* Policy::FindForAnyModel(std::string_view user_path, std::string_vi
 }
 
 // All guardrails above a path lie on the way to it. So a request obeys the plan of the deepest path above its own.
-void Policy::AddPathPlans(const std::vector<GuardrailPtr>& guardrails, Compiler& compiler) {
-  for (const GuardrailPtr& guardrail : guardrails) {
+void Policy::AddPathPlans(Compiler& compiler) {
+  for (const GuardrailPtr& guardrail : guardrails_) {
     const std::string_view path = Normal(guardrail->user_path);
-    if (!guardrail->enabled || path_plans_.contains(path)) {
+    if (guardrail->enabled && !path_plans_.contains(path)) {
+      path_plans_.emplace(std::string(path), compiler.Compile(GuardrailsOf(path), true));
+    }
+  }
+}
+
+// The enabled ones of this path and of those above it, in order.
+std::vector<GuardrailPtr> Policy::GuardrailsOf(std::string_view user_path) const {
+  std::vector<GuardrailPtr> above;
+  std::ranges::copy_if(guardrails_, std::back_inserter(above), [user_path](const GuardrailPtr& one) {
+    return one->enabled && IsBelow(user_path, one->user_path);
+  });
+  return above;
+}
+
+// The requests of a workflow have the plan of its own path, or that of a path below it.
+void Policy::AddExemptions(const Workflow& workflow, Compiler& compiler, Rule& rule) {
+  const auto is_exempt = [&workflow](const GuardrailPtr& one) {
+    return std::ranges::contains(workflow.exempt, one->name);
+  };
+  const Plan* const own = PlanOf(workflow.user_path);
+  for (const auto& [path, plan] : path_plans_) {
+    if (plan.get() != own && !IsBelow(path, workflow.user_path)) {
       continue;
     }
-    std::vector<GuardrailPtr> above;
-    std::copy_if(guardrails.begin(), guardrails.end(), std::back_inserter(above),
-                 [path](const GuardrailPtr& other) { return IsBelow(path, other->user_path); });
-    path_plans_.emplace(std::string(path), compiler.Compile(std::move(above), true));
+    std::vector<GuardrailPtr> rest = GuardrailsOf(path);
+    if (std::erase_if(rest, is_exempt) == 0) {
+      continue;
+    }
+
+    std::shared_ptr<const Plan>& reduced = reduced_plans_[rest];
+    if (reduced == nullptr && !rest.empty()) {
+      reduced = compiler.Compile(std::move(rest), true);
+    }
+    rule.without_exempt.emplace(plan.get(), reduced);
   }
 }
 
@@ -154,6 +202,8 @@ void Policy::Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Comp
       }
     }
     rule.plan = compiler.Compile(std::move(chosen), false, std::move(missing));
+  } else if (workflow.guardrails && !workflow.exempt.empty()) {
+    AddExemptions(workflow, compiler, rule);
   }
   Providers& providers = workflows_[std::string(Normal(workflow.user_path))];
   providers.disables_budgets = providers.disables_budgets || !workflow.budget;
@@ -190,20 +240,21 @@ bool Policy::MayDisableBudgets(std::string_view user_path) const {
 }
 
 std::vector<std::string_view> Policy::ModelsWithOtherGuardrails(std::string_view user_path, std::string_view provider,
-                                                                std::string_view model) const {
+                                                                std::string_view model,
+                                                                std::string_view person_path) const {
   std::vector<std::string_view> names;
   Upwards(user_path, [&](std::string_view path) {
     const auto providers = workflows_.find(path);
     if (providers == workflows_.end() || !providers->second.by_name.contains(provider)) {
       return false;
     }
-    const Plan* const applied = Find(user_path, provider, model).plan;
+    const Plan* const applied = Find(user_path, provider, model, person_path).plan;
     for (const auto& [name, rule] : providers->second.by_name.find(provider)->second.by_name) {
-      if (!Includes(applied, Find(user_path, provider, name).plan)) {
+      if (!Includes(applied, Find(user_path, provider, name, person_path).plan)) {
         names.push_back(name);
       }
     }
-    if (!Includes(applied, Find(user_path, provider, "").plan)) {
+    if (!Includes(applied, Find(user_path, provider, "", person_path).plan)) {
       names.emplace_back();
     }
     return false;
@@ -211,7 +262,8 @@ std::vector<std::string_view> Policy::ModelsWithOtherGuardrails(std::string_view
   return names;
 }
 
-Choice Policy::Find(std::string_view user_path, std::string_view provider, std::string_view model) const {
+Choice Policy::Find(std::string_view user_path, std::string_view provider, std::string_view model,
+                    std::string_view person_path) const {
   const Rule* rule = nullptr;
   Upwards(user_path, [&](std::string_view path) {
     const auto providers = workflows_.find(path);
@@ -225,11 +277,16 @@ Choice Policy::Find(std::string_view user_path, std::string_view provider, std::
     rule = rule == nullptr ? providers->second.all.get() : rule;
     return rule != nullptr;
   });
-  if (rule == nullptr) {
-    return {PlanOf(user_path), nullptr};
+  if (rule != nullptr && (!rule->workflow.guardrails || !rule->workflow.refs.empty())) {
+    return {rule->plan.get(), &rule->workflow};
   }
-  const Workflow& workflow = rule->workflow;
-  return {!workflow.guardrails ? nullptr : workflow.refs.empty() ? PlanOf(user_path) : rule->plan.get(), &workflow};
+
+  const Plan* const of_path = PlanOf(IsPersonOf(person_path, user_path) ? person_path : user_path);
+  if (rule == nullptr) {
+    return {of_path, nullptr};
+  }
+  const auto reduced = rule->without_exempt.find(of_path);
+  return {reduced == rule->without_exempt.end() ? of_path : reduced->second.get(), &rule->workflow};
 }
 
 }  // namespace aurora::guard

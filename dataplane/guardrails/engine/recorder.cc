@@ -1,6 +1,7 @@
 #include "dataplane/guardrails/engine/recorder.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "dataplane/base/json/json_limits.h"
@@ -21,6 +22,9 @@ std::string CutText(std::string text, size_t bytes_max) {
   }
   return text;
 }
+
+constexpr std::string_view kNotLogged =
+    "[Not logged: a guardrail has found something in this request or its response that cannot be taken out.]";
 
 struct ResponseReading final : steps::Job {
   ResponseReading(memory::SharedBytes response, MessageParts so_far) : body(response.view), parts(std::move(so_far)) {
@@ -68,7 +72,7 @@ class Recorder::OfResponse final : public steps::ResponseFilter {
 
 bool Recorder::NeedsJob(std::string_view body) const {
   constexpr size_t kParsedBytesMax = size_t{512} << 10;  // on the loop, in a few milliseconds at worst
-  return offloads_ && body.size() > kParsedBytesMax;
+  return offloads_ && body.size() > (found_.empty() ? kParsedBytesMax : kAsideBytes);
 }
 
 void Recorder::OfResponse::AddText(const Text& text) {
@@ -146,50 +150,95 @@ void Recorder::Settle(model::UsageRecord& record, bool responded) const {
   }
 }
 
+void Recorder::SearchAsResponse(std::string_view text, FoundValues& found) const {
+  if (plan_ == nullptr) {
+    return;
+  }
+  found.Search(plan_->output.stages, text);
+  for (const std::shared_ptr<const Plan>& monitor : plan_->monitors) {
+    found.Search(monitor->output.stages, text);
+  }
+}
+
 void Recorder::Log(const model::UsageRecord& record, const std::string& response, const MessageParts* parts) const {
   if (!record.metered || (request_.empty() && response.empty())) {
     return;  // without a row in the usage log nobody would find it
   }
-  const auto redact = [this](std::string_view text) {
-    return guard_ == nullptr ? std::string(text) : guard_->originals().TakenOutOf(text);
+
+  // The request is filtered again, because a value may have been found only in its response.
+  FoundValues found = found_;
+  if (found.in_stream()) {
+    SearchAsResponse(request_, found);
+    SearchAsResponse(response, found);
+    for (size_t i = 0; parts != nullptr && i < parts->parts().size(); ++i) {
+      SearchAsResponse(parts->parts()[i].text, found);
+    }
+  }
+  const LogFilter filter(found);
+  const auto redact = [&](std::string_view text) {
+    const std::string taken_out = guard_ == nullptr ? std::string(text) : guard_->originals().TakenOutOf(text);
+    return filter.Hide(filter.HideInTexts(taken_out, /*output=*/true).value_or(taken_out));
   };
-  if (keeper_.transcribe) {
-    model::Transcript transcript = transcript_;
+
+  if (keeper_.transcribe && found.complete()) {
+    model::Transcript transcript;
     transcript.request_id = record.request_id.view();
     transcript.at_us = record.started_unix_us;
+    transcript.instructions = filter.Hide(transcript_.instructions);
+    transcript.input = filter.Hide(transcript_.input);
     transcript.output = parts == nullptr ? "" : parts->Output(redact, record.outcome != model::Outcome::kSuccess);
     keeper_.transcribe(std::move(transcript));
   }
+
   model::KeptText kept;
   kept.at_us = record.started_unix_us;
   kept.request_id = record.request_id.view();
   kept.auth_key_id = record.auth_key_id.view();
-  kept.request = CutText(request_, keeper_.bytes_max);
-  kept.answer = CutText(redact(response), keeper_.bytes_max);
+  if (found.complete()) {
+    kept.request = CutText(filter.Hide(request_), keeper_.bytes_max);
+    kept.answer = redact(response);
+
+    // A long response was cut off, perhaps inside a value, and placeholders may have moved that end into the log.
+    const bool may_end_in_value = !found.empty() && response.size() >= keeper_.bytes_max + kRedactionMargin;
+    const size_t safe = kept.answer.size() - (may_end_in_value ? std::min(kept.answer.size(), kRedactionMargin) : 0);
+    kept.answer = CutText(std::move(kept.answer), std::min(safe, keeper_.bytes_max));
+  } else {
+    kept.request = kNotLogged;
+  }
   keeper_.keep(std::move(kept));
 }
 
 struct RequestRecorder::Reading final : steps::Job {
-  Reading(std::string_view request, const model::TextKeeper& keeper)
-      : body(request), bytes_max(keeper.bytes_max), transcribes(keeper.transcribe != nullptr) {}
+  Reading(std::string_view request, const Recorder& recorder)
+      : body(request),
+        bytes_max(recorder.keeper_.bytes_max),
+        transcribes(recorder.keeper_.transcribe != nullptr),
+        found(recorder.found_) {}
 
+  // The values are taken out first, because an excerpt may cut one in two.
   void Run() override {
+    const std::optional<std::string> filtered = LogFilter(found).HideInTexts(body, /*output=*/false);
+    const std::string_view text = filtered.has_value() ? std::string_view(*filtered) : body;
+
     dialect::JsonTree tree;
-    const bool is_long = body.size() > bytes_max;
-    const dialect::Json root = (is_long || transcribes) && tree.Parse(body) ? tree.root() : dialect::Json();
+    const bool is_long = text.size() > bytes_max;
+    const dialect::Json root = (is_long || transcribes) && tree.Parse(text) ? tree.root() : dialect::Json();
     excerpt = is_long ? ExcerptOfRequest(root, bytes_max) : "";
     if (excerpt.empty()) {
-      excerpt = body.substr(0, bytes_max + kRedactionMargin);
+      excerpt = text.substr(0, bytes_max + kRedactionMargin);
     }
     if (transcribes && root) {
       transcript = TranscribeRequest(root, bytes_max);
     }
   }
-  uint64_t work_bytes() const override { return dialect::TreeBytesMax(body.size()); }
+  uint64_t work_bytes() const override {
+    return found.empty() ? dialect::TreeBytesMax(body.size()) : WorkBytesFor(body.size());
+  }
 
   const std::string_view body;
   const size_t bytes_max;
   const bool transcribes;
+  const FoundValues found;
   std::string excerpt;
   model::Transcript transcript;
 };
@@ -200,12 +249,12 @@ steps::Verdict RequestRecorder::OnRequest(const steps::Request& request, steps::
   }
   if (recorder_.NeedsJob(request.body)) {
     memory::SharedBytes kept = work.Keep(request.body);
-    job_ = std::make_shared<Reading>(kept.view, recorder_.keeper_);
+    job_ = std::make_shared<Reading>(kept.view, recorder_);
     job_->input = std::move(kept.owner);
     return work.Ask({.timeout = kAsideMax, .job = job_});
   }
 
-  Reading here(request.body, recorder_.keeper_);
+  Reading here(request.body, recorder_);
   here.Run();
   Take(here);
   return steps::Verdict::kPass;
@@ -214,7 +263,7 @@ steps::Verdict RequestRecorder::OnRequest(const steps::Request& request, steps::
 steps::Verdict RequestRecorder::OnReply(int status, std::string_view /*body*/, steps::Work& /*work*/) {
   const std::shared_ptr<Reading> job = std::move(job_);
   if (status == 0) {  // Busy threads must not let a prompt escape the log.
-    Reading here(job->body, recorder_.keeper_);
+    Reading here(job->body, recorder_);
     here.Run();
     Take(here);
   } else {

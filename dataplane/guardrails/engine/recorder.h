@@ -4,7 +4,8 @@
 // them.
 // Thread: one loop; a job reads a long body.
 // Bounds: model::TextKeeper::bytes_max for each text.
-// Always: what pii_redact took out of the request stays out, also where the client's answer gets it back.
+// Always: no value that a guardrail has found is logged, whatever was done with it. That includes what a monitor has
+// let pass, and what the client's response gets back.
 #pragma once
 
 #include <memory>
@@ -26,7 +27,13 @@ class Recorder final : public steps::RequestFilter {
   Recorder(const model::TextKeeper& keeper, bool answers, bool offloads, Workspace& work)
       : keeper_(keeper), answers_(answers), offloads_(offloads), work_(work) {}
 
-  void SetGuard(const GuardStep* guard) { guard_ = guard; }
+  // `plan` is the one with the monitors, or null.
+  void SetGuard(const GuardStep* guard, const Plan* plan) {
+    guard_ = guard;
+    plan_ = plan;
+  }
+  // For Setting::found.
+  FoundValues* found() { return &found_; }
   // The errors of its providers with `client_credential` are not logged, because they may repeat the credential.
   void SetCatalog(const std::shared_ptr<const model::Catalog>& catalog) { catalog_ = catalog; }
 
@@ -41,6 +48,8 @@ class Recorder final : public steps::RequestFilter {
   // Whether a body is too long to be read on the loop.
   bool NeedsJob(std::string_view body) const;
 
+  // Adds what the checks of responses find in this text.
+  void SearchAsResponse(std::string_view text, FoundValues& found) const;
   void Log(const model::UsageRecord& record, const std::string& response, const MessageParts* parts = nullptr) const;
 
   const model::TextKeeper& keeper_;
@@ -48,6 +57,8 @@ class Recorder final : public steps::RequestFilter {
   const bool offloads_;
   Workspace& work_;
   const GuardStep* guard_ = nullptr;  // null: there are no guardrails
+  const Plan* plan_ = nullptr;
+  FoundValues found_;
   std::shared_ptr<const model::Catalog> catalog_;
   std::string request_;
   model::Transcript transcript_;  // without the response

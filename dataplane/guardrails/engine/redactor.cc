@@ -50,6 +50,16 @@ bool Redactor::Passes(WholeText& text) const {
          pii::FindPii(text.Decoded(text.traits().json), 0, entities_, true).match == pii::Match::kNo;
 }
 
+void Redactor::FindValues(std::string_view /*name*/, std::string_view text, std::vector<ValueSpan>& out) const {
+  for (pii::Pii found; mode_ != Mode::kKnown;) {
+    found = pii::FindPii(text, found.end, entities_, true);
+    if (found.match != pii::Match::kYes) {
+      return;
+    }
+    out.push_back({found.begin, found.end, &guardrail_, pii::NameOf(found.entity), pii::NameOf(found.entity)});
+  }
+}
+
 size_t Redactor::Releases(std::string_view text, size_t from) const {
   const pii::Pii found = pii::FindPii(text, from, entities_, false);
   return found.match == pii::Match::kNo ? text.size() : found.match == pii::Match::kOpen ? found.begin : kUndecided;

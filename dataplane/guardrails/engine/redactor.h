@@ -19,6 +19,7 @@ class Redactor final : public Stage {
       : guardrail_(guardrail), entities_(guardrail.entities), mode_(mode) {}
   bool Passes(WholeText& text) const override;
   size_t Releases(std::string_view text, size_t from) const override;
+  void FindValues(std::string_view name, std::string_view text, std::vector<ValueSpan>& out) const override;
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
 
  private:

@@ -89,6 +89,7 @@ Verdict ResponseGuard::AfterEvent(bool passed, std::string_view raw, steps::Work
       return inspection_.report().Fail(*judge, cause::kLongStream);
     });
   }
+  InformLog();
   if (!passed) {
     return inspection_.Block(work);
   }
@@ -101,7 +102,9 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
   if (!judged_) {
     text_.clear();
   }
-  if (stream_ != nullptr && !stream_->End(text_, inspection_.report())) {
+  const bool passed = stream_ == nullptr || stream_->End(text_, inspection_.report());
+  InformLog();
+  if (!passed) {
     return inspection_.Block(work);
   }
   InformTranslation();
@@ -110,6 +113,14 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
   }
   work.text = text_;
   return text_.empty() ? Verdict::kPass : Release(Verdict::kReplace, work);
+}
+
+inline void ResponseGuard::InformLog() const {
+  if (setting_.found != nullptr) [[unlikely]] {
+    if (const Report& report = inspection_.report(); report.hid_text || report.blocked != nullptr) {
+      setting_.found->NoteFindingInStream();
+    }
+  }
 }
 
 // It is called before a verdict leaves. So `behind_` starts in time to get the held end of the first text.

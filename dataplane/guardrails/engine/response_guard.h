@@ -47,6 +47,7 @@ class ResponseGuard final : public steps::ResponseFilter {
 
  private:
   void InformTranslation() const;
+  void InformLog() const;
   bool FailsInTranslation(std::string_view body) const;
   Form FormOfError(std::string_view body) const;
   steps::Verdict AfterInspection(steps::Verdict verdict, steps::Work& work);

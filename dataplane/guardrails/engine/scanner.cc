@@ -66,6 +66,18 @@ bool Scanner::FindsByName(std::string_view name, std::string_view value) const {
   return !MatchesByName(*guardrail_.detector, name, value).empty();
 }
 
+void Scanner::FindValues(std::string_view name, std::string_view text, std::vector<ValueSpan>& out) const {
+  constexpr size_t kNamedBytesMax = 1024;
+  std::vector<detect::Found> matches;
+  guardrail_.detector->Find(text, 0, true, matches);
+  if (!name.empty() && text.size() <= kNamedBytesMax) {
+    AddMatches(MatchesByName(*guardrail_.detector, name, text), matches);
+  }
+  for (const detect::Found& found : matches) {
+    out.push_back({found.begin, found.end, &guardrail_, found.rule, found.entity});
+  }
+}
+
 bool Scanner::Passes(WholeText& text) const {
   std::vector<detect::Found> found;
   const std::string_view decoded = text.Decoded(text.traits().json);

@@ -12,6 +12,7 @@ class Scanner final : public Stage {
   Scanner(const Guardrail& guardrail, bool output) : guardrail_(guardrail), restores_(guardrail.restore && !output) {}
   bool Passes(WholeText& text) const override;
   bool FindsByName(std::string_view name, std::string_view value) const override;
+  void FindValues(std::string_view name, std::string_view text, std::vector<ValueSpan>& out) const override;
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
 
  private:

@@ -14,9 +14,14 @@ bool IsUpload(const steps::Request& request) {
   return request.rules().endpoint == model::Endpoint::kFiles && request.read_target.empty();
 }
 
+Choice ChoiceForModel(const Policy& policy, const steps::Request& request, std::string_view model) {
+  return policy.Find(request.key->user_path, request.provider, model, request.person_path());
+}
+
 // Null: the request's model decides, or makes no difference.
 const Choice* ChoiceForAnyModel(const Policy& policy, const steps::Request& request) {
-  return request.any_model ? policy.FindForAnyModel(request.key->user_path, request.provider) : nullptr;
+  return request.any_model ? policy.FindForAnyModel(request.key->user_path, request.provider, request.person_path())
+                           : nullptr;
 }
 
 // `chosen` is the plan of the request's target, which may be null.
@@ -25,7 +30,7 @@ const Plan* EnforcedPlan(const Policy& policy, const steps::Request& request, co
   if (any == nullptr) {
     return chosen;
   }
-  return IsUpload(request) ? policy.Find(request.key->user_path, request.provider, "").plan : any->plan;
+  return IsUpload(request) ? ChoiceForModel(policy, request, "").plan : any->plan;
 }
 
 steps::StepSource::Callee CalleeOf(const Guardrail& guardrail, const model::Catalog& catalog) {
@@ -69,18 +74,20 @@ steps::StepSource::Workflow Source::WorkflowOf(const steps::Request& request, co
   if (policy == nullptr) {
     return {};
   }
-  const guard::Workflow* const workflow =
-      policy->Find(request.key->user_path, request.provider, request.model_there).workflow;
+  const guard::Workflow* const workflow = ChoiceForModel(*policy, request, request.model_there).workflow;
   const void* const joined = ChoiceForAnyModel(*policy, request);
-  return {joined != nullptr ? joined : workflow, workflow == nullptr || workflow->budget};
+  return {.id = joined != nullptr ? joined : workflow,
+          .budget = workflow == nullptr || workflow->budget,
+          .fallback = workflow == nullptr || workflow->fallback};
 }
 
 std::vector<std::string_view> Source::ModelsWithOtherGuardrails(const steps::Request& request,
                                                                 const model::Snapshot& snapshot) const {
   const Policy* policy = snapshot.catalog->guards.get();
-  return policy == nullptr ? std::vector<std::string_view>()
-                           : policy->ModelsWithOtherGuardrails(request.key->user_path, request.provider,
-                                                               request.any_model ? "" : request.model_there);
+  return policy == nullptr
+             ? std::vector<std::string_view>()
+             : policy->ModelsWithOtherGuardrails(request.key->user_path, request.provider,
+                                                 request.any_model ? "" : request.model_there, request.person_path());
 }
 
 std::vector<steps::StepSource::Callee> Source::CalleesOf(const steps::Request& request,
@@ -89,7 +96,7 @@ std::vector<steps::StepSource::Callee> Source::CalleesOf(const steps::Request& r
   if (policy == nullptr) {
     return {};
   }
-  const Choice choice = policy->Find(request.key->user_path, request.provider, request.model_there);
+  const Choice choice = ChoiceForModel(*policy, request, request.model_there);
   const Plan* const plan = EnforcedPlan(*policy, request, choice.plan);
   if (plan == nullptr) {
     return {};
@@ -113,7 +120,7 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
   if (policy == nullptr) {
     return;
   }
-  Choice choice = policy->Find(request.key->user_path, request.provider, request.model_there);
+  Choice choice = ChoiceForModel(*policy, request, request.model_there);
   const Plan* const monitored = choice.plan;
   choice.plan = EnforcedPlan(*policy, request, choice.plan);
   if (choice.workflow != nullptr) {
@@ -133,6 +140,7 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
     Setting setting{snapshot.catalog, *choice.plan, request.key->user_path, work_, request.offloads};
     setting.for_tool = GetsOriginals(request, choice.workflow);
     setting.memory = memory_.memory == nullptr ? nullptr : &memory_;
+    setting.found = recorder == nullptr ? nullptr : recorder->found();
     const bool may_create_batch = request.rules().endpoint == model::Endpoint::kBatches ||
                                   request.route->handling == routes::Handling::kPassthrough;
     if (may_create_batch && was_checked_ != nullptr) {
@@ -142,7 +150,7 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
     const GuardStep& guard = steps.Add<GuardStep>(setting, response_text);
     AddMonitors(monitored, false, setting, response_text, steps);
     if (recorder != nullptr) {
-      recorder->SetGuard(&guard);
+      recorder->SetGuard(&guard, monitored);
     }
   }
   if (recorder != nullptr) {

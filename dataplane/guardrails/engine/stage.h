@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "dataplane/guardrails/content/texts.h"
 #include "dataplane/guardrails/content/unescaper.h"
@@ -79,6 +80,18 @@ struct Finding {
   std::string_view rule = {};     // with kBlocked
 };
 
+// Where a stage has found a secret or personal data. The views are valid as long as the stage.
+struct ValueSpan {
+  size_t begin = 0;
+  size_t end = 0;
+  const Guardrail* by = nullptr;
+  std::string_view rule = {};
+  std::string_view entity = {};  // names the placeholder
+};
+
+// The entity of a value that was found by a rule without one.
+inline constexpr std::string_view kUnnamedEntity = "redacted";
+
 class Stage {
  public:
   static constexpr size_t kUndecided = std::string_view::npos;
@@ -90,6 +103,9 @@ class Stage {
   virtual bool Passes(WholeText&) const { return false; }
   // True: Push would find something in this value if it knew the name of its member.
   virtual bool FindsByName(std::string_view /*name*/, std::string_view /*value*/) const { return false; }
+  // Appends what it finds in a complete, decoded text, whatever its action is. `name`: as in Flow.
+  virtual void FindValues(std::string_view /*name*/, std::string_view /*text*/, std::vector<ValueSpan>& /*out*/) const {
+  }
   // `text` is the end so far of a text in parts, has no backslash, and has passed up to `from`. Returns the position up
   // to which Push would let it through unchanged, whatever follows; kUndecided: only Push can tell.
   virtual size_t Releases(std::string_view /*text*/, size_t /*from*/) const { return kUndecided; }

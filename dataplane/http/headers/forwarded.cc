@@ -96,7 +96,10 @@ bool StaysHere(std::string_view name) {
       return EqualsIgnoreCase(name, "referer") || EqualsIgnoreCase(name, "x-real-ip") || NamesPerson(name);
     case 's':
       // The SDKs send many "x-stainless-" headers with each request.
-      return StartsWithIgnoreCase(name, "sec-") || (!StartsWithIgnoreCase(name, "x-stai") && NamesPerson(name));
+      if (name.starts_with("X-Stainless-") || name.starts_with("x-stainless-")) {
+        return false;
+      }
+      return StartsWithIgnoreCase(name, "sec-") || NamesPerson(name);
     default:
       return NamesPerson(name);
   }
@@ -104,9 +107,9 @@ bool StaysHere(std::string_view name) {
 
 }  // namespace
 
-// Whether the provider may see this request header. What stays here belongs to the hop (`named`: those that Connection
-// names), to the body's framing, to the caller (credentials, cookies, addresses, names, the browser's origin) or to
-// this gateway. Those that select a project go only with the caller's own credential (AccountLines).
+// What stays here belongs to the hop (`named`: those that Connection names), to the body's framing, to the caller
+// (credentials, cookies, addresses, names, the browser's origin) or to this gateway. Those that select a project go
+// only with the caller's own credential (AccountLines).
 bool ToProvider(const http::Header& header, std::string_view named) {
   switch (header.id) {
     case http::HeaderId::kUserAgent:
@@ -204,6 +207,10 @@ std::string_view QueryToProvider(std::string_view query, bool api_version, memor
     const bool selects_project = plain == "$userProject" || plain == "userProject" || plain == "$user_project";
     return name == "key" || selects_project || (api_version && name == "api-version");
   });
+}
+
+bool GoesWithOwnCredential(const http::Header& header) {
+  return header.id == http::HeaderId::kAuthorization || operations::SelectsAccount(header.name);
 }
 
 std::string AccountLines(const http::Head& head) {

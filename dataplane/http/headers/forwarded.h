@@ -12,6 +12,7 @@
 
 namespace aurora::heads {
 
+// Whether a request header may leave this node. The allow list (allow_list.h) then says which providers get it.
 // `named`: http::NamedByConnection of the head.
 bool ToProvider(const http::Header& header, std::string_view named);
 bool ToClient(const http::Header& header);
@@ -28,6 +29,8 @@ bool ToCountedClientUnpacked(const http::Header& header);
 // clients send. A provider gets its own.
 std::string_view QueryToProvider(std::string_view query, bool api_version, memory::Arena& arena);
 
+// Whether only a provider with `client_credential` gets it.
+bool GoesWithOwnCredential(const http::Header& header);
 // Returns the header lines with which the caller selects a project or workspace of its own credential.
 std::string AccountLines(const http::Head& head);
 

@@ -84,10 +84,12 @@ bool ReadDisposition(std::string_view text, FormPart& part) {
       part.name = *value;
       clear = !std::exchange(named, true) && value->find('\\') == std::string_view::npos;
     } else if (http::EqualsIgnoreCase(key, "filename")) {
+      part.file_name = *value;
       clear = !std::exchange(plain_file, IsFileName(*value)).has_value();
     } else if (http::EqualsIgnoreCase(key, "filename*")) {
       constexpr std::string_view kUtf8 = "utf-8''";
       const bool names_file = http::StartsWithIgnoreCase(*value, kUtf8) && IsFileName(value->substr(kUtf8.size()));
+      part.encoded_file_name = names_file ? value->substr(kUtf8.size()) : *value;
       clear = !std::exchange(encoded_file, names_file).has_value();
     } else {
       clear = IsHeaderName(key);

@@ -15,7 +15,10 @@ struct FormPart {
   std::string_view headers;
   std::string_view content;
   std::string_view name;
-  std::string_view type;   // of Content-Type
+  std::string_view type;  // of Content-Type
+  // The values of `filename` and `filename*` as they are written, without quotes and without "utf-8''".
+  std::string_view file_name;
+  std::string_view encoded_file_name;
   bool file = false;       // it has a file name that is not empty
   bool ambiguous = false;  // another parser may find another name or other content
 };

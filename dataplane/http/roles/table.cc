@@ -76,6 +76,7 @@ constexpr Row kShared[] = {
     {kDefinition, "context_management response_format"},
     {kSetting, "created created_at object service_tier stop_reason thinking tool_choice usage"},
     {kSetting | kUnread, "metadata model"},
+    {kLabel, "metadata"},
     {kSetting | kUnread | kStopSequence, "stop stop_sequences"},
     {kStopSequence, "stopSequences"},
     {kResponseContent, "metadata", {.when = IsNested}},
@@ -130,7 +131,7 @@ constexpr Row kChatCompletions[] = {
     {kDefinition, "functions"},
     {kSetting, "encoding_format function_call modalities prompt_cache_retention quality reasoning_effort size "
                "stream_options style system_fingerprint verbosity voice"},
-    {kSetting | kUnread, "prompt_cache_key safety_identifier user"},
+    {kSetting | kUnread | kLabel, "prompt_cache_key safety_identifier user"},
     {kSetting | kStateful, "web_search_options"},
     {kStateful, "store"},
     {kResponseContent, "function_call", {.when = HasArguments}},
@@ -161,6 +162,7 @@ constexpr Row kResponses[] = {
     {kSetting, "conversation_id event_id include output_modalities previous_item_id reasoning response_id truncation"},
     {kSetting, "conversation", {.value = kAnyKind ^ kArray}},
     {kSetting | kStateful, "background"},
+    {kLabel, "client_metadata"},
     {kInnerRequest, "response session", {.value = kObject}},
     {kConversation | kTokenPrompt | kItemList, "input"},
     {kItemList, "items"},
@@ -228,7 +230,7 @@ constexpr Row kGemini[] = {
     {kSystemPrompt, "systemInstruction system_instruction"},
     {kSetting, "generationConfig generation_config modelVersion responseId safetySettings safety_settings tool_config "
                "usageMetadata"},
-    {kSetting | kUnread, "labels"},
+    {kSetting | kUnread | kLabel, "labels"},
     {kSetting | kReference | kAccountReference, "cachedContent cached_content"},
     {kConversation | kContent, "contents"},
     {kKeyword, "finishReason mimeType mime_type"},
@@ -268,7 +270,7 @@ constexpr Row kConverse[] = {
     {kDefinition, "outputConfig toolConfig"},
     {kSetting, "additionalModelResponseFieldPaths guardrailConfig inferenceConfig metrics p performanceConfig "
                "requestId serviceTier"},
-    {kSetting | kUnread, "requestMetadata"},
+    {kSetting | kUnread | kLabel, "requestMetadata"},
     {kClientJson, "promptVariables"},
     {kKeyword, "stopReason toolUseId"},
     {kText, "name", {.in = {"document"}}},
@@ -317,6 +319,7 @@ constexpr Row kMcp[] = {
 constexpr Row kOtherServers[] = {
     {kResponseContent, "reasoning thinking", {.value = kString | kArray}},
     {kReasoning, "reasoning reasoning_content"},
+    {kLabel, "cache_salt session_id user_id"},
     {kWhole, "executed_tools search_results"},
     {kStoredInput | kReference, "input_files"},
     {kTokenPrompt, "context input_ids input_prefix input_suffix inputs prompt_token_ids token_ids tokens"},

@@ -59,6 +59,9 @@ Cause CauseOfNoTarget(const Lane& lane, const StringSet& down) {
     return {"no_target", "they use the files, jobs or own routes of their provider",
             "only the client can turn to another provider"};
   }
+  if (!lane.falls_back) {
+    return {"no_retry", "their workflow turns fallbacks off", "remove features.fallback: false from that workflow"};
+  }
 
   const auto excluded = [&](bool forbidden) {
     return std::ranges::find_if(lane.excluded, [&](const Excluded& one) {
@@ -77,10 +80,6 @@ Cause CauseOfNoTarget(const Lane& lane, const StringSet& down) {
 }
 
 Cause CauseOfNoRetry(const Lane& lane, const StringSet& down) {
-  if (!lane.falls_back) {
-    return {"no_retry", "their workflow turns fallbacks off", "remove features.fallback: false from that workflow",
-            true};
-  }
   const auto first =
       std::ranges::find_if(lane.options, [&down](const Option& option) { return down.contains(option.provider_name); });
   const std::string provider = first == lane.options.end() ? "" : first->provider_name;

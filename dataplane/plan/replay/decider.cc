@@ -240,7 +240,9 @@ void Decider::AddRules(const model::AuthKey& key, const Group& group, Destinatio
   }
   const std::string& provider = destination.provider->name;
   const guard::Choice choice =
-      catalog_.guards == nullptr ? guard::Choice() : catalog_.guards->Find(key.user_path, provider, destination.model);
+      catalog_.guards == nullptr
+          ? guard::Choice()
+          : catalog_.guards->Find(key.user_path, provider, destination.model, record_.user_path.view());
   const bool budgets = choice.workflow == nullptr || choice.workflow->budget;
   out.falls_back &= choice.workflow == nullptr || choice.workflow->fallback;
   AddLimits(key, budgets, destination);

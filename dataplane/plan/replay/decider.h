@@ -50,7 +50,7 @@ struct Decision {
   std::vector<Excluded> excluded = {};
   bool by_model = false;   // the name in the request selects the provider
   std::string alias = {};  // "the alias chat", or alias_rule; "": the name is none
-  bool falls_back = true;  // false: a workflow allows no second target
+  bool falls_back = true;  // false: a workflow allows no later order
 };
 
 class Decider {

@@ -133,7 +133,7 @@ void Solver::Prepare(Progress& progress, const StringSet& down) {
   }
 }
 
-// Without retries or fallbacks, a request fails at a provider that is down until its circuit breaker opens, and then
+// Without retries, a request fails at a provider that is down until its circuit breaker opens, and then
 // with each probe.
 void Solver::FailFirstAttempts(const StringSet& down, size_t seconds) {
   std::map<const model::Provider*, std::vector<std::pair<Progress*, double>>> first_attempts;
@@ -142,8 +142,7 @@ void Solver::FailFirstAttempts(const StringSet& down, size_t seconds) {
     const OptionShares shares = SharesOfTier(options, OptionSet().set());
     for (size_t i = 0; i < options.size() && progress.streams[0].usable.any(); ++i) {
       const model::Provider* const provider = options[i].provider;
-      if (shares[i] > 0 && provider != nullptr && down.contains(provider->name) &&
-          !(progress.lane->falls_back && FallsBackFrom(*provider))) {
+      if (shares[i] > 0 && provider != nullptr && down.contains(provider->name) && !FallsBackFrom(*provider)) {
         first_attempts[provider].emplace_back(&progress, shares[i]);
       }
     }

@@ -251,6 +251,7 @@ class Admission {
   Rejected FindAccountTargets(const AccountCall& call, std::string_view name,
                               std::vector<AccountTarget>& targets) const;
   Rejected CheckProvider(const model::Provider& provider, model::UsageRecord& record) const;
+  Rejected ObeyFallbackSwitch(const routing::Question& question, routing::Route& route) const;
   Rejected RouteWithoutModel(const ModelCall& call, routing::Route& route) const;
   Rejection RouteError(const ModelCall& call, const routing::Route& route, model::UsageRecord& record) const;
   Rejection ModelNotFound(std::string_view name, const model::Alias* alias) const;

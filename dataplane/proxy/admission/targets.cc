@@ -13,6 +13,7 @@
 #include "dataplane/proxy/admission/client_providers.h"
 #include "dataplane/proxy/admission/other_models.h"
 #include "dataplane/routing/router/named.h"
+#include "dataplane/routing/router/orders.h"
 
 namespace aurora::admission {
 namespace {
@@ -109,10 +110,31 @@ Rejected Admission::RouteByModel(ModelCall& call, routing::Route& route, model::
     return RouteError(call, route, record);
   }
   if (catalog().has_client_credentials) [[unlikely]] {
-    return SelectClientProvider(catalog(), {client_credential_, call.route->dialect, pinned_}, route,
-                                *environment_.arena);
+    if (Rejected rejected = SelectClientProvider(catalog(), {client_credential_, call.route->dialect, pinned_}, route,
+                                                 *environment_.arena)) {
+      return rejected;
+    }
   }
-  return std::nullopt;
+  return catalog().guards == nullptr ? std::nullopt : ObeyFallbackSwitch(question, route);
+}
+
+Rejected Admission::ObeyFallbackSwitch(const routing::Question& question, routing::Route& route) const {
+  const auto falls_back = [this](std::string_view provider, std::string_view model) {
+    steps::Request target;
+    target.key = &key();
+    target.provider = provider;
+    target.model_there = model;
+    return environment_.steps == nullptr || WorkflowOf(target).fallback;
+  };
+  routing::DropLaterOrders(catalog(), question, *environment_.health, falls_back, route);
+  if (route.count > 0) {
+    return std::nullopt;
+  }
+  return ClientError(404, "model_not_found",
+                     environment_.arena->Join({"The first target of the alias '", question.asked,
+                                               "' is disabled or does not exist, and the workflow of this request has "
+                                               "fallback: false."}),
+                     "model");
 }
 
 // Neither the key's rules nor the provider's path may need a model.

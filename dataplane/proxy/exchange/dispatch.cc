@@ -1,7 +1,10 @@
 // From the choice of a target until the request is written.
 #include <algorithm>
+#include <array>
 #include <utility>
 
+#include "dataplane/base/types/unknown_names.h"
+#include "dataplane/http/headers/allow_list.h"
 #include "dataplane/http/headers/betas.h"
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/proxy/exchange/attempts/correcting.h"
@@ -70,6 +73,36 @@ bool NeedsPreview(const State& s) {
          (listed != nullptr && listed->capabilities.rejected_limit == provider::Capabilities::LimitName::kMaxTokens);
 }
 
+// Whether the client names a guardrail of Bedrock in its headers, and this attempt would run without it.
+bool LosesGuardrail(const State& s) {
+  const model::UnknownNames* const settings = s.context.options.unknown_names.get();
+  return s.request.by_model() && s.request.route().action == routes::Action::kGenerate &&
+         !clouds::GuardrailConfigOf(s.request.headers()).empty() &&
+         !heads::IsAllowedAt(*s.attempts.provider(), "x-amzn-bedrock-guardrailidentifier") &&
+         (settings == nullptr || !settings->Allows("guardrailConfig"));
+}
+
+// Notes the headers that the allow list keeps from this attempt's provider. A result means that the attempt is not
+// made, because it would lose a restriction.
+[[gnu::cold]] std::optional<Ended> CheckOmittedHeaders(State& s, Outbox& out) {
+  constexpr size_t kNamesBytesMax = 256;
+  std::array<char, kNamesBytesMax> names{};
+  s.record().omitted_headers = heads::OmittedNames(*s.attempts.provider(), s.request.headers(), names);
+  if (!LosesGuardrail(s)) {
+    return std::nullopt;
+  }
+
+  Fallback fallback(s.attempts);
+  if (fallback.Skip(/*for_search=*/false)) {
+    return Dispatch(s).Retry(fallback.Delay(), out);
+  }
+  return Ended(fallback.SkipError({400, "unsupported_parameter",
+                                   "The model's provider would not enforce the guardrail that the header "
+                                   "X-Amzn-Bedrock-GuardrailIdentifier names. An operator can have it dropped by "
+                                   "adding guardrailConfig to server.allow_unsupported.",
+                                   "guardrailConfig"}));
+}
+
 }  // namespace
 
 Destination Dispatch::destination() const {
@@ -124,6 +157,11 @@ Ended Dispatch::Start(Outbox& out) {
   s_.lane->attempt.emplace(s_.context, s_.request, s_.client, s_.tracer).permit = std::move(permit);
   RecordTarget();
   s_.KeepAlive();
+  if (s_.request.has_uncommon_headers()) [[unlikely]] {
+    if (const std::optional<Ended> skipped = CheckOmittedHeaders(s_, out)) {
+      return *skipped;
+    }
+  }
   const model::Provider& provider = *s_.attempts.provider();
   const model::Model* const listed = s_.attempts.model();
   const model::Alias* const alias = s_.attempts.route().alias;

@@ -13,6 +13,14 @@ namespace {
 
 constexpr size_t kCopiedBytesMax = size_t{2} << 20;  // on the loop
 
+void FilterHeaders(State& s) {
+  for (const auto& filter : s.filters.policy().filters) {
+    if (std::string lines = filter->OnUncommonHeaders(s.request.forwarded_headers()); !lines.empty()) {
+      s.request.ReplaceForwardedHeaders(std::move(lines));
+    }
+  }
+}
+
 // Moving bytes within their buffer is several times as fast as copying them to new memory.
 bool EditsTakeLong(State& s, std::span<const steps::Edit> edits) {
   constexpr size_t kMovedBytesMax = size_t{5} << 20;
@@ -214,6 +222,9 @@ Ended Workflow::EditAsJob(const std::shared_ptr<EditJob>& job, Outbox& out) {
 // The filters have let the request pass.
 Ended Workflow::Proceed(Outbox& out) {
   s_.settlement.Expect(s_.request.PromptBytes() / llm::kQuartersPerToken, s_.request.max_tokens());
+  if (s_.request.has_uncommon_headers()) [[unlikely]] {
+    FilterHeaders(s_);
+  }
   const bool first = s_.workflows == nullptr || !s_.workflows->switched;
   if (s_.context.cache != nullptr && s_.filters.features().cache && s_.request.by_model() && first &&
       !s_.admission.catalog().providers[s_.attempts.target().provider].client_credential) [[unlikely]] {

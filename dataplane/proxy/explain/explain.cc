@@ -14,7 +14,9 @@
 #include "dataplane/cache/answers.h"
 #include "dataplane/guardrails/engine/applied.h"
 #include "dataplane/guardrails/engine/policy.h"
+#include "dataplane/http/headers/allow_list.h"
 #include "dataplane/http/headers/endpoints.h"
+#include "dataplane/http/headers/forwarded.h"
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/limits/admission/budgets.h"
 #include "dataplane/limits/admission/charges.h"
@@ -26,6 +28,7 @@
 #include "dataplane/proxy/explain/targets.h"
 #include "dataplane/proxy/explain/waits.h"
 #include "dataplane/routing/mcp/servers.h"
+#include "dataplane/routing/router/orders.h"
 #include "shared/http/decoder.h"
 
 namespace aurora::explain {
@@ -94,12 +97,33 @@ void ReadAnswer(const exchange::Outbox& outbox, int status, Explanation& out) {
   }
 }
 
+// The header with which the client would name the person, after the end of the previous line.
+std::string PersonLine(const model::AuthKey& key, const std::string& person) {
+  return key.person_header.empty() || person.empty() ? "" : "\r\n" + key.person_header + ": " + person;
+}
+
+std::vector<std::string> OmittedHeaders(const Asked& asked, const model::AuthKey& key,
+                                        const model::Provider& provider) {
+  std::vector<std::string> omitted;
+  for (const std::string& name : asked.headers) {
+    const http::Header header{.name = name, .value = "", .id = http::ClassifyHeader(name)};
+    const bool goes_with_credential = provider.client_credential && heads::GoesWithOwnCredential(header);
+    if (!goes_with_credential &&
+        !(heads::ToProvider(header, key.person_header) && heads::IsAllowedAt(provider, name))) {
+      omitted.push_back(name);
+    }
+  }
+  return omitted;
+}
+
 // Serves the request up to the point where it would leave this node.
-void Try(exchange::Context& context, const Peek* peek, const Asked& asked, Explanation& out) {
+void Try(exchange::Context& context, const Peek* peek, const model::AuthKey& key, const Asked& asked,
+         Explanation& out) {
   constexpr size_t kPadding = 64;  // what the decoder may read behind the head
-  std::string head =
-      "POST " + asked.path + " HTTP/1.1\r\nHost: explain\r\nAuthorization: Bearer " + std::string(kSecret) +
-      "\r\nContent-Type: application/json\r\nContent-Length: " + std::to_string(asked.body.size()) + "\r\n\r\n";
+  std::string head = "POST " + asked.path + " HTTP/1.1\r\nHost: explain\r\nAuthorization: Bearer " +
+                     std::string(kSecret) + PersonLine(key, asked.person) +
+                     "\r\nContent-Type: application/json\r\nContent-Length: " + std::to_string(asked.body.size()) +
+                     "\r\n\r\n";
   std::string_view in(head.append(kPadding, ' '));
   in.remove_suffix(kPadding);
   const http::Limits limits;
@@ -117,6 +141,11 @@ void Try(exchange::Context& context, const Peek* peek, const Asked& asked, Expla
   trial.RequestBody(asked.body, outbox);
   trial.RequestEnd(outbox);
   out.findings = trial.Findings();
+  const model::Catalog& catalog = *context.snapshot->catalog;
+  if (const auto found = catalog.provider_by_name.find(trial.record().provider.view());
+      found != catalog.provider_by_name.end()) {
+    out.omitted_headers = OmittedHeaders(asked, key, catalog.providers[found->second]);
+  }
   if (peek != nullptr && peek->found() && outbox.dial != nullptr) {
     out.result = "served from the response cache";
     out.status = 200;
@@ -219,12 +248,13 @@ void JudgeTargets(const exchange::Context& loop, const model::AuthKey& key, cons
 }
 
 // What the request's first target brings with it: guardrails and a price. False: its workflow switches budgets off.
-bool AddRules(const exchange::Context& context, const Served& served, size_t prompt_bytes, Explanation& out) {
+bool AddRules(const exchange::Context& context, const Served& served, std::string_view person_path, size_t prompt_bytes,
+              Explanation& out) {
   constexpr std::array<std::string_view, 7> kSources = {"", "stored", "provider", "catalog", "", "client", "estimate"};
   const model::Catalog& catalog = *context.snapshot->catalog;
   const auto& [provider, model, slot] = served;
   const guard::Choice choice =
-      catalog.guards == nullptr ? guard::Choice() : catalog.guards->Find(out.user_path, provider, model);
+      catalog.guards == nullptr ? guard::Choice() : catalog.guards->Find(out.user_path, provider, model, person_path);
   out.workflow = choice.workflow == nullptr ? "" : guard::ScopeOf(*choice.workflow);
   for (const guard::GuardrailPtr& guardrail : guard::AppliedGuardrails(choice.plan)) {
     out.guardrails.push_back(guardrail->name);
@@ -275,7 +305,7 @@ void ExplainToolCall(const exchange::Context& loop, const exchange::Context& con
   } else {
     out.result = "sent to MCP server " + server->name + (server->pinned ? ", if the tool still matches its pin" : "");
     const Served served{server->address.name, found.tool};
-    judged.budgets = AddRules(context, served, 0, out);
+    judged.budgets = AddRules(context, served, judged.person, 0, out);
     JudgeLimits(loop, key, served, judged, out);
   }
 }
@@ -284,6 +314,17 @@ void NameAlias(const routing::Route& route, Explanation& out) {
   if (route.alias != nullptr) {
     out.alias = route.alias->stored().name;
     out.alias_rule = route.alias->stored().condition.text;
+  }
+}
+
+void ObeyFallbackSwitch(const model::Catalog& catalog, const routing::Question& question, const health::Health& health,
+                        routing::Route& route) {
+  const auto falls_back = [&](std::string_view provider, std::string_view model) {
+    const guard::Workflow* const workflow = catalog.guards->Find(question.key->user_path, provider, model).workflow;
+    return workflow == nullptr || workflow->fallback;
+  };
+  if (catalog.guards != nullptr && route.count > 0) {
+    routing::DropLaterOrders(catalog, question, health, falls_back, route);
   }
 }
 
@@ -408,16 +449,18 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
     health::Health drawn = health;  // targets of one order are drawn at random: the trial draws the same ones
     expanded = routing::ResolveInAnyCase(catalog, question, drawn, route);
     NameAlias(route, out);
-    out.targets = TargetsOf(catalog, question, route, health);
+    const routing::Route all_orders = route;
+    ObeyFallbackSwitch(catalog, question, health, route);
+    out.targets = TargetsOf(catalog, question, route, health, all_orders);
     for (uint32_t i = 0; i < route.count; ++i) {
       out.targets[i].reason += WaitAt(loop, question, route.candidates[i], asked.body.size());
     }
     if (route.count > 0) {
       served = ServedBy(catalog, route.candidates[0], out.model);
-      judged.budgets = AddRules(context, served, asked.body.size(), out);
+      judged.budgets = AddRules(context, served, judged.person, asked.body.size(), out);
     }
   }
-  Try(context, peek.get(), asked, out);
+  Try(context, peek.get(), *key, asked, out);
   judged.cached = peek != nullptr && peek->found();
   if (JudgeLimits(loop, *key, served, judged, out)) {
     JudgeTargets(loop, *key, route, judged, out);

@@ -19,7 +19,8 @@ struct Asked {
   std::string key;  // id or name
   std::string path = "/v1/chat/completions";
   std::string body;
-  std::string person = {};  // the name; "": the one that the body names, if the key allows that
+  std::string person = {};                // the name; "": the one that the body names, if the key allows that
+  std::vector<std::string> headers = {};  // the names of further ones
 };
 
 // A model that the request's name can mean.
@@ -60,6 +61,7 @@ struct Explanation {
   int64_t input_nano_usd = 0;
   std::string changed_body;
   model::Findings findings;
+  std::vector<std::string> omitted_headers;
 };
 
 // The code of an explanation whose key does not exist.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <span>
 #include <string>
 
 #include "absl/strings/str_format.h"
@@ -106,15 +107,27 @@ std::string WhyLeftOut(const model::Catalog& catalog, const routing::Question& q
 }  // namespace
 
 std::vector<Target> TargetsOf(const model::Catalog& catalog, const routing::Question& question,
-                              const routing::Route& route, const health::Health& health) {
+                              const routing::Route& route, const health::Health& health,
+                              const routing::Route& all_orders) {
   std::vector<Target> out;
   out.reserve(route.count);
   for (uint32_t i = 0; i < route.count; ++i) {
     out.push_back(Chosen(catalog, question, route, i, health));
   }
+  for (const Candidate& candidate : std::span(all_orders.candidates).first(all_orders.count)) {
+    const auto is_same = [&candidate](const Candidate& one) {
+      return one.provider == candidate.provider && one.model == candidate.model && one.target == candidate.target;
+    };
+    if (std::ranges::none_of(std::span(route.candidates).first(route.count), is_same)) {
+      out.push_back({.provider = catalog.providers[candidate.provider].name,
+                     .model = std::string(routing::ModelName(catalog, candidate, question.asked)),
+                     .place = 0,
+                     .reason = "a workflow has fallback: false"});
+    }
+  }
   for (const routing::Named& named : routing::ModelsNamed(catalog, question.asked, route.alias)) {
-    const auto end = route.candidates.begin() + route.count;
-    if (std::none_of(route.candidates.begin(), end, [&](const Candidate& one) { return one.model == named.model; })) {
+    const auto candidates = std::span(all_orders.candidates).first(all_orders.count);
+    if (!std::ranges::contains(candidates, named.model, &Candidate::model)) {
       out.push_back({.provider = catalog.providers[named.provider].name,
                      .model = catalog.models[named.model].id,
                      .place = 0,

@@ -11,8 +11,9 @@
 
 namespace aurora::explain {
 
-// `route`: what routing::Resolve says for the question.
+// `all_orders`: what routing::Resolve says for the question. `route`: what routing::DropLaterOrders leaves of it.
 std::vector<Target> TargetsOf(const model::Catalog& catalog, const routing::Question& question,
-                              const routing::Route& route, const health::Health& health);
+                              const routing::Route& route, const health::Health& health,
+                              const routing::Route& all_orders);
 
 }  // namespace aurora::explain

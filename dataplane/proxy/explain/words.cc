@@ -73,6 +73,13 @@ std::string JsonOf(const std::vector<Explanation>& loops) {
   writer.Number("input_tokens_estimate", first.input_tokens);
   writer.Number("input_nano_usd_estimate", first.input_nano_usd);
   text("changed_body", first.changed_body);
+  if (!first.omitted_headers.empty()) {  // The control plane of 0.6.0 rejects this member.
+    writer.Array("omitted_headers");
+    for (const std::string& name : first.omitted_headers) {
+      writer.Text(dialect::Escape(name, arena));
+    }
+    writer.EndArray();
+  }
   if (!first.findings.empty()) {  // The control plane of 0.3.0 rejects this member.
     writer.Array("findings");
     for (size_t i = 0; i < first.findings.size(); ++i) {

@@ -218,6 +218,24 @@ void Targets::MoveTo(uint32_t target) {
   tried_ = 0;
 }
 
+bool Targets::HasCurrentOrder(uint32_t index) const {
+  if (index == current_ || route_.alias == nullptr) {
+    return index == current_;
+  }
+  const model::AliasTarget& current = *route_.AliasTargetAt(current_);
+  const model::AliasTarget& other = *route_.AliasTargetAt(index);
+  return current.role == model::TargetRole::kRegular && other.role == current.role && other.order == current.order;
+}
+
+void Targets::LeaveOtherOrders() {
+  while (!HasCurrentOrder(route_.count - 1)) {
+    --route_.count;
+  }
+  for (uint32_t i = 0; i < route_.count; ++i) {
+    spent_ |= static_cast<uint8_t>(HasCurrentOrder(i) ? 0 : 1U << i);
+  }
+}
+
 void Targets::LeaveCredential(AttemptFailure failure, int credential) {
   if (by_account_ && failure == AttemptFailure::kWrongAccount) {
     ++account_;

@@ -74,10 +74,9 @@ class Targets {
   void MoveTo(uint32_t target);
   void LeaveCredential(AttemptFailure failure, int credential);
   // Also those that were passed over for a cooldown or for lack of room.
-  void LeaveOthers() {
-    route_.count = current_ + 1U;
-    spent_ |= static_cast<uint8_t>((1U << current_) - 1);
-  }
+  void LeaveOtherOrders();
+  // Whether it is the current target, or one of the same order.
+  bool HasCurrentOrder(uint32_t index) const;
   // Its credentials may be tried again, after their cooldown.
   void Requeue() { tried_ = 0; }
 

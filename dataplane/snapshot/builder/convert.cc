@@ -320,6 +320,7 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
   p.models.assign(proto.models().begin(), proto.models().end());
   p.listed_models = Names(proto.has_listed_models(), proto.listed_models());
   p.capability_overrides.assign(proto.capability_overrides().begin(), proto.capability_overrides().end());
+  p.forward_headers.assign(proto.forward_headers().begin(), proto.forward_headers().end());
   p.timeouts = TimeoutsOf(proto.timeouts());
   p.resilience = ResilienceOf(proto.resilience());
   p.queue = proto.has_queue_ms() ? Duration::Millis(proto.queue_ms()) : p.queue;
@@ -367,6 +368,7 @@ absl::StatusOr<model::Provider> ConvertProvider(const config::ProviderConfig& co
   p.ca_file = config.ca_file;
   p.models = config.models;
   p.capability_overrides = config.capability_overrides;
+  p.forward_headers = config.forward_headers;
   p.timeouts = {config.timeouts.connect, config.timeouts.first_byte, config.timeouts.idle,
                 config.timeouts.total};
   p.resilience = {std::max(config.resilience.max_retries, 0), std::max(config.resilience.breaker_failures, 0),

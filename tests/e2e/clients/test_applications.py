@@ -647,7 +647,7 @@ def test_headers_that_name_a_person_stay_at_the_gateway(clouds):
     names += " X-Id-Token X-Access-Token OIDC_CLAIM_email X-Litellm-User-Id X-Vouch-User X-LibreChat-Email User-Email"
     names += " X-Ms-User-Id X-User X-Slack-User-Id X-Authenticated-Userid Remote-Groups X-End-User-Id X-Jwt-Assertion"
     names += " Auth-User Auth-Email Authenticated-User"
-    others = "x-title x-user-agent anthropic-user-profile-id x-stainless-note x-max-tokens".split()
+    others = "x-title x-codex-user-agent anthropic-user-profile-id x-stainless-note x-openai-max-tokens".split()
     headers = dict.fromkeys(names.split(), "ann@example.com") | dict.fromkeys(others, "notes")
     clouds.client().chat.completions.create(model="openai/gpt-4o", messages=HELLO, extra_headers=headers)
     assert "ann@" not in clouds.calls[-1].head

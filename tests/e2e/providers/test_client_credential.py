@@ -21,7 +21,7 @@ USAGE = {"input_tokens": 10, "output_tokens": 10}
 
 
 class Vendors(Upstream):
-    """The first segment of a path is the provider's name. The header x-fail says how `own` fails."""
+    """The first segment of a path is the provider's name. The header anthropic-fail says how `own` fails."""
 
     def __init__(self):
         super().__init__(self.respond)
@@ -31,7 +31,7 @@ class Vendors(Upstream):
         head = connection.read_head()
         connection.read_body(head)
         self.heads.append(head)
-        fail = re.search(r"(?m)^x-fail: (\w+)", head) if head.startswith("POST /own/") else None
+        fail = re.search(r"(?m)^anthropic-fail: (\w+)", head) if head.startswith("POST /own/") else None
         headers = "connection: close\r\nanthropic-ratelimit-unified-status: of-the-account\r\n"
         if fail and fail[1] == "hang":
             connection.wait_closed()
@@ -142,7 +142,7 @@ def test_the_credential_reaches_only_the_provider_for_which_it_is_meant(gateway,
         assert b"own or second" in ask(gateway, "twice").body
         assert b"second or own" in ask(gateway, "theirs").body
         assert b"own or second" in ask(gateway, path="/v1/messages/batches/b/cancel").body
-        assert ask(gateway, "twice", x_aurora_provider="own", x_fail="429").status == 429
+        assert ask(gateway, "twice", x_aurora_provider="own", anthropic_fail="429").status == 429
         assert vendors.take() == ["own*"]
     finally:
         admin(gateway, "DELETE", "providers/second")
@@ -151,13 +151,13 @@ def test_the_credential_reaches_only_the_provider_for_which_it_is_meant(gateway,
 def test_a_fallback_spends_the_budget_and_a_spent_budget_removes_only_the_fallback(gateway, vendors):
     key = new_key(gateway, "/paid")
     set_budget(gateway, "/paid")
-    assert ask(gateway, "both", key, x_fail="429").status == 200 and vendors.take() == ["own*", "company"]
+    assert ask(gateway, "both", key, anthropic_fail="429").status == 200 and vendors.take() == ["own*", "company"]
     until(lambda: spent(gateway, "/paid") == 20, "the fallback's cost")
     gateway.ctl("budgets", "set", "/paid", "--period", "month", "--usd", "0.00001", "--wait", "all")
     until(lambda: ask(gateway, "both", key, own="", text=leaks.mark()).status == 429, "a spent budget")
     vendors.take()
     assert ask(gateway, "both", key, text="x" * 100_000).status == 200
-    assert ask(gateway, "both", key, x_fail="429").status == 429 and vendors.take() == ["own*"] * 2
+    assert ask(gateway, "both", key, anthropic_fail="429").status == 429 and vendors.take() == ["own*"] * 2
 
 
 def test_a_hedge_goes_without_the_credential(gateway, vendors):
@@ -166,12 +166,12 @@ def test_a_hedge_goes_without_the_credential(gateway, vendors):
     for _ in range(20):  # they earn one hedge
         ask(gateway, "hedged")
     vendors.take()
-    assert ask(gateway, "hedged", x_fail="hang").status == 200 and vendors.take() == ["own*", "company"]
+    assert ask(gateway, "hedged", anthropic_fail="hang").status == 200 and vendors.take() == ["own*", "company"]
 
 
 @pytest.mark.parametrize("status", (401, 403, 429))
 def test_the_failures_of_one_account_affect_no_other(gateway, vendors, status):
-    assert [ask(gateway, x_fail=str(status)).status for _ in range(10)] == [status] * 10
+    assert [ask(gateway, anthropic_fail=str(status)).status for _ in range(10)] == [status] * 10
     response = ask(gateway, "both", own="Bearer of-another")
     assert response.status == 200 and vendors.take() == ["own*"] * 10 + ["own"]
     assert int(row_of(gateway, response)["queue_ms"]) == 0
@@ -199,7 +199,7 @@ def test_it_is_in_no_file_trace_or_metric_although_the_provider_repeats_it(gatew
     admin(gateway, "POST", "workflows?wait=all", {"name": "logged", "features": {"audit": True}})
     prompt = leaks.mark()
     for status in ("", "400", "401"):
-        response = ask(gateway, text=prompt, x_fail=status)
+        response = ask(gateway, text=prompt, anthropic_fail=status)
         row_of(gateway, response)
         until(lambda: gateway.collector.trace_of(response.headers["x-request-id"]), "the trace")  # noqa: B023
     assert vendors.take() == ["own*"] * 3

@@ -221,6 +221,7 @@ def test_a_fixed_header_replaces_the_clients_and_is_kept_like_a_credential(cloud
     node, file = clouds.node, tmp_path / "policy.json"
     (tmp_path / "tenant").write_text(TENANT + "\n")
     spec = clouds.spec("openai", credentials=[], headers=[{"name": "X-Tenant", "value": "file:tenant"}])
+    spec["forward_headers"] = ["x-tenant", "x-kept"]
     file.write_text(json.dumps({"kind": "Provider", "name": "fronted", "spec": spec}))
     node.ctl("apply", "-f", str(file))
     file.write_text(node.ctl("export").stdout)

@@ -76,6 +76,7 @@ struct ExplainedRequest {
   std::string key;  // id or name
   std::string person;
   std::string path = "/v1/chat/completions";
+  std::vector<std::string> headers;  // "NAME" or "NAME: VALUE"
 };
 int Explain(Session& session, const ExplainedRequest& asked);
 int WorkflowDeactivate(Session& session, const std::string& id, const WriteFlags& write);

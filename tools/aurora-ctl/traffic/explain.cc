@@ -30,6 +30,9 @@ int Explain(Session& session, const ExplainedRequest& asked) {
     request.set_auth_key(*key);
     request.set_path(asked.path);
     request.set_person(asked.person);
+    for (const std::string& header : asked.headers) {
+      request.add_headers(header.substr(0, header.find(':')));  // The value may be a secret.
+    }
     // A file ends in a line end, and what clients send does not. The response cache tells the two apart.
     request.set_body(std::string(config::Trim(*body)));
   }
@@ -47,6 +50,9 @@ int Explain(Session& session, const ExplainedRequest& asked) {
        {"targets", "limits", "served", "findings", "request_text", "answer_text", "has_texts"}) {
     head.erase(part);
   }
+  if (response.omitted_headers().empty()) {
+    head.erase("omitted_headers");
+  }
   if (response.has_served()) {  // the log does not keep these, so they would be wrongly empty
     for (const char* const part : {"workflow", "guardrails", "input_tokens_estimate", "input_nano_usd_estimate"}) {
       head.erase(part);
@@ -57,6 +63,7 @@ int Explain(Session& session, const ExplainedRequest& asked) {
     session.out << "\n";
     Json served = ShownRequest(session.format, body["served"]);
     served.erase("findings");
+    served.erase("omitted_headers");
     PrintEntity(session.out, session.format, served);
   }
   for (const char* const part : {"request_text", "answer_text"}) {

@@ -17,6 +17,7 @@
 #include "controlplane/policy/rbac/rights.h"
 #include "controlplane/policy/rbac/team_paths.h"
 #include "controlplane/service/on_worker.h"
+#include "shared/http/encoder.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 
@@ -76,13 +77,13 @@ void ReplyWithDisabled(store::Store& store, v1::ExplainResponse answer, Reply<v1
 }
 
 absl::StatusOr<v1::ExplainResponse> AskToExplain(const config::Config& config, const std::string& key,
-                                                 const std::string& path, const std::string& body,
-                                                 const std::string& person) {
+                                                 const std::string& path, const v1::ExplainRequest& request) {
   v1::DataPlaneCall call;
   call.mutable_explain()->set_auth_key_id(key);
-  call.mutable_explain()->set_person(person);
+  call.mutable_explain()->set_person(request.person());
   call.mutable_explain()->set_path(path);
-  call.mutable_explain()->set_body(body);
+  call.mutable_explain()->set_body(request.body());
+  *call.mutable_explain()->mutable_headers() = request.headers();
   AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::CallDataPlane(config, call));
   v1::ExplainResponse out;
   AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
@@ -112,6 +113,7 @@ v1::ExplainResponse Explained(v1::UsageEntry entry) {
   out.set_model(entry.model());
   out.set_cost_source(entry.cost_source());
   *out.mutable_findings() = entry.findings();
+  *out.mutable_omitted_headers() = entry.omitted_headers();
   *out.mutable_served() = std::move(entry);
   return out;
 }
@@ -279,18 +281,19 @@ void TrafficCalls::Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1
                                                : "path: \"" + path.substr(0, 100) + "\" does not begin with /"));
     return;
   }
+  if (!std::ranges::all_of(r.headers(), [](const std::string& name) { return http::IsToken(name); })) {
+    reply(InvalidArgument("headers: each must be the name of a header without its value, such as x-tenant"));
+    return;
+  }
   FindKeyId(*deps_.store, c, r.auth_key(),
-            [this, path, body = r.body(), person = r.person(),
-             reply = std::move(reply)](const absl::StatusOr<std::string>& key) mutable {
+            [this, path, r, reply = std::move(reply)](const absl::StatusOr<std::string>& key) mutable {
               if (!key.ok()) {
                 reply(key.status());
                 return;
               }
               AskTraffic<Response>(
                   std::move(reply),
-                  [&config = *deps_.config, key = *key, path, body = std::move(body), person] {
-                    return AskToExplain(config, key, path, body, person);
-                  },
+                  [&config = *deps_.config, key = *key, path, r] { return AskToExplain(config, key, path, r); },
                   [store = deps_.store](Response answer, Reply<Response> done) {
                     ReplyWithDisabled(*store, std::move(answer), std::move(done));
                   });

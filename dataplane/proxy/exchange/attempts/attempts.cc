@@ -163,9 +163,9 @@ void Attempts::Cancel() {
 }
 
 void Attempts::DisableFallback() {
-  targets_.LeaveOthers();
+  targets_.LeaveOtherOrders();
   if (log_ != nullptr) {
-    log_->suspended.clear();
+    std::erase_if(log_->suspended, [this](const Suspended& one) { return !targets_.HasCurrentOrder(one.target); });
   }
 }
 

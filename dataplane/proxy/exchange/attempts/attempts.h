@@ -70,7 +70,7 @@ class Attempts {
   void SetClientPath() { routed_ = false; }
   // Before the first attempt.
   routing::Route& mutable_route() { return targets_.route(); }
-  // No other target than the current one is tried.
+  // Only the current target and those of its order are tried.
   void DisableFallback();
 
   // Begins the next attempt.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "dataplane/http/headers/allow_list.h"
 #include "dataplane/http/headers/forwarded.h"
 #include "dataplane/http/headers/google_paths.h"
 #include "dataplane/http/headers/signature.h"
@@ -114,7 +115,7 @@ std::string_view UpstreamRequest::AppendForClaudeInCloud(std::vector<std::string
     replaced.insert(replaced.end(), {"content-type", "accept"});
   }
   buffer.Append(heads::WithoutHeaders(version, replaced));
-  buffer.Append(heads::WithoutHeaders(request_.headers(), replaced));
+  heads::AppendAllowedLines(to_.provider, heads::WithoutHeaders(request_.forwarded_headers(), replaced), buffer);
 }
 
 void UpstreamRequest::AppendHeaders(http::Buffer& buffer) const {
@@ -134,11 +135,14 @@ void UpstreamRequest::AppendHeaders(http::Buffer& buffer) const {
   const std::string_view version = request_.names_version() ? "" : provider::InfoOf(to_.provider.type).version_header;
   const bool translation_sets =
       translation_ != nullptr && (translation_->betas() || translation_->native() || media() != nullptr);
-  if (to_.provider.fixed_headers.empty() && !translation_sets) [[likely]] {
+  if (!to_.provider.fixed_headers.empty() || translation_sets) [[unlikely]] {
+    AppendUnreplaced(version, buffer);
+  } else if (request_.has_uncommon_headers()) [[unlikely]] {
+    buffer.Append(version);
+    heads::AppendAllowedLines(to_.provider, request_.forwarded_headers(), buffer);
+  } else {
     buffer.Append(version);
     buffer.Append(request_.headers());
-  } else {
-    AppendUnreplaced(version, buffer);
   }
   buffer.Append("Accept-Encoding: identity\r\n");
   if (to_.provider.stamp) {
@@ -204,7 +208,7 @@ std::string_view UpstreamRequest::Render(std::span<const std::string_view> body,
   const aws::Signer* const signer = to_.credential == nullptr ? nullptr : to_.credential->signer.get();
   const size_t bound = 2048 + (signer == nullptr ? 0 : signer->BytesMax()) + heads::TargetBytesMax(target) +
                        to_.provider.constant_lines.size() + request_.AccountLinesFor(to_.provider).size() +
-                       2 * CredentialLines().size() + to_.location.size() + request_.headers().size() +
+                       2 * CredentialLines().size() + to_.location.size() + request_.forwarded_headers().size() +
                        context_.options.node_id.size() + (with_body ? body_size : 0);
   char* text = context_.arena->Allocate(bound);
   http::Buffer head(std::span<char>(text, bound));

@@ -6,6 +6,7 @@
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/memory/body_budget.h"
+#include "dataplane/http/headers/allow_list.h"
 #include "dataplane/http/headers/forwarded.h"
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/proxy/exchange/request/body_edits.h"
@@ -108,6 +109,7 @@ void ClientRequest::SaveHeaders(const http::Head& head, const heads::Match& matc
     if (heads::ToProvider(header, hop_by_hop)) {
       forwarded.Header(header.name, header.value);
       content_type = content_type || header.id == http::HeaderId::kContentType;
+      has_uncommon_headers_ = has_uncommon_headers_ || !heads::IsForEveryProvider(header);
     }
   }
   Edit().Append(pool, forwarded.view());

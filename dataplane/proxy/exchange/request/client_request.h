@@ -48,7 +48,7 @@ class ClientRequest : public ReceivedRequest {
   // Before Accept. Providers do not get `header`, which must outlive the request. `in_body`: TakeUsers follows.
   void KeepPerson(std::string_view header, bool in_body);
   // The client's Authorization, and the header lines that select its project. They are kept apart from headers(), which
-  // every provider gets, and freed with the request.
+  // any provider may get, and freed with the request.
   void KeepCredential(std::string_view value, std::string account_lines) {
     extras().credential = "Authorization: " + std::string(value) + "\r\n";
     extras_->account_lines = std::move(account_lines);
@@ -144,6 +144,13 @@ class ClientRequest : public ReceivedRequest {
   bool may_mix_protocols() const { return may_mix_protocols_; }
   // The body has Anthropic's `thread`, so the provider stores the conversation.
   bool has_thread() const { return has_thread_; }
+  // Some providers do not get all of headers() (dataplane/http/headers/allow_list.h).
+  bool has_uncommon_headers() const { return has_uncommon_headers_; }
+  // Only for such a request: what providers get in the place of headers().
+  void ReplaceForwardedHeaders(std::string lines) { extras().forwarded_headers = std::move(lines); }
+  std::string_view forwarded_headers() const {
+    return extras_ == nullptr || extras_->forwarded_headers.empty() ? headers() : extras_->forwarded_headers;
+  }
   bool form() const { return multipart_; }
   // The client sent anthropic-version, so it speaks that protocol on every route.
   bool names_version() const { return names_version_; }
@@ -230,6 +237,7 @@ class ClientRequest : public ReceivedRequest {
     std::string second_model;
     std::string credential;
     std::string account_lines;
+    std::string forwarded_headers;  // "": no filter has changed them
     std::optional<settlement::Operation> operation;
     std::unique_ptr<Upload> upload;
     std::shared_ptr<AccountRequest> account;
@@ -268,6 +276,7 @@ class ClientRequest : public ReceivedRequest {
   bool moved_ : 1 = false;
   bool may_mix_protocols_ : 1 = false;
   bool has_thread_ : 1 = false;
+  bool has_uncommon_headers_ : 1 = false;
 };
 
 // Whether the path continues after a collection: "/v1/files/{id}", but not "/v1/files".

@@ -30,7 +30,9 @@ const guard::Plan* RealtimeSession::PresentPlan() const {
   }
   const model::KeySecret* const secret = snapshot.FindKey(admission().key_hash());
   const model::AuthKey& key = secret == nullptr || secret->key == nullptr ? admission().key() : *secret->key;
-  return snapshot.catalog->guards->Find(key.user_path, record().provider.view(), record().model.view()).plan;
+  return snapshot.catalog->guards
+      ->Find(key.user_path, record().provider.view(), record().model.view(), record().user_path.view())
+      .plan;
 }
 
 bool RealtimeSession::HasOutputGuardrails() const {

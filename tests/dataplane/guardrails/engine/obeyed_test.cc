@@ -36,9 +36,9 @@ TEST_CASE("a blocked request reaches no provider, and the error names the guardr
 TEST_CASE("a request is redacted in place, and everything else stays as it came") {
   Rig rig({Rail("pii", Type::kPiiRedact)});
   CHECK(rig.Sent("/v1/chat/completions", R"({ "model":"gpt-4o", "messages":[{"role":"user",)"
-                                         R"("content":"I\u0027m a@b.org, 4111 1111 1111 1111"}],"user":"a@b.org" })") ==
+                                         R"("content":"I\u0027m a@b.org, 4111 1111 1111 1111"}],"stop":"a@b.org" })") ==
         R"({ "model":"gpt-4o", "messages":[{"role":"user","content":"I\u0027m [EMAIL], [CREDIT_CARD]"}],)"
-        R"("user":"a@b.org" })");
+        R"("stop":"a@b.org" })");
   rig.h.Respond(Reply(200, R"({"choices":[{"message":{"content":"write to c@d.org"},"logprobs":{"content":[]}}]})"));
   CHECK(BodyOf(rig.h.client) == R"({"choices":[{"message":{"content":"write to [EMAIL]"},"logprobs":null}]})");
   CHECK(rig.record().guarded == Guarded::kRedacted);

@@ -41,6 +41,35 @@ std::string Names(const Choice& choice) {
 
 }  // namespace
 
+TEST_CASE("a person's path adds guardrails, but chooses no workflow") {
+  const Policy policy({Rule("team", "/team"), Rule("ann", "/team/ann"), Rule("eve", "/other/eve")},
+                      {Scoped("unguarded", "", "", "/team/ann")});
+  CHECK(Names(policy.Find("/team", "", "", "/team/ann")) == "ann team");
+  CHECK(Names(policy.Find("/team", "", "", "/team/bob")) == "team");
+  CHECK(Names(policy.Find("/team", "", "", "/other/eve")) == "team");
+}
+
+TEST_CASE("a person's guardrails also check a request whose model is unknown") {
+  Workflow of_model = Scoped("model", "openai", "gpt-4o", "");
+  of_model.guardrails = true;
+  of_model.refs = {"strict"};
+  const Policy policy({Rule("ann", "/team/ann"), Rule("strict", "/unused")}, {of_model});
+  CHECK(Names(*policy.FindForAnyModel("/team", "openai", "/team/ann")) == "ann strict");
+  CHECK(Names(*policy.FindForAnyModel("/team", "openai", "/team/bob")) == "strict");
+}
+
+TEST_CASE("a workflow without a list runs the guardrails of each path except those that it exempts") {
+  Workflow workflow = Scoped("exempting", "", "", "/team");
+  workflow.guardrails = true;
+  workflow.exempt = {"all", "deep", "unknown"};
+  const Policy policy({Rule("all"), Rule("deep", "/team/a"), Rule("kept", "/team/a"), Rule("ann", "/team/ann")},
+                      {workflow});
+  CHECK(policy.Find("/team", "", "").plan == nullptr);
+  CHECK(Names(policy.Find("/team/a/b", "", "")) == "kept");
+  CHECK(Names(policy.Find("/team", "", "", "/team/ann")) == "ann");
+  CHECK(Names(policy.Find("/other", "", "")) == "all");
+}
+
 TEST_CASE("without a workflow a request obeys the guardrails of its path and of all paths above, in order") {
   const Policy policy({Rule("all", "", 5), Rule("team", "/team", 1), Rule("root", "/", 7), Rule("deep", "/team/a/b"),
                        Rule("other", "/other"), Rule("off", "/team", 0, false)},

@@ -388,6 +388,9 @@ struct Walk {
 
   void BodyMember(const Parent& top, Json member, bool failed) const {
     const std::string_view name = member.name();
+    if (!answer && (name == "client_metadata" || name == "cache_salt" || name == "session_id" || name == "user_id")) {
+      return;  // These are labels, which have a list of their own.
+    }
     if (IsSetting(member, answer, failed)) {
       if (!answer && !kIsUnread.contains(name)) {
         Setting(member);

@@ -1,1 +1,2 @@
-aurora_test(heads_test SOURCES base_path_test.cc cors_test.cc origin_test.cc DEPS aurora::http_headers aurora::proxy_exchange)
+aurora_test(heads_test SOURCES allow_list_test.cc base_path_test.cc cors_test.cc origin_test.cc
+            DEPS aurora::http_headers aurora::proxy_exchange)
