@@ -118,6 +118,7 @@ class Builder {
     Backups();
     Rest();
     Local();
+    AddUpgradeCheck(*Group("upgrade", "Prepare a cluster of the previous release for this one"), action_);
     AddKubernetes(*Group("kubernetes", "Run the hooks of the Helm chart, inside a pod"), action_, f_.local);
     for (const auto& [group, name] : {std::pair("keys", "list"), {"tokens", "list"}, {"nodes", "list"},
                                       {"backup", "list"}, {"sync", "conflicts"}, {"usage", "limits"}}) {

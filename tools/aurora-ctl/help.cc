@@ -25,7 +25,7 @@ constexpr auto kHelpSections = std::to_array<HelpSection>({
     {"Rules for requests", "guardrails workflows overrides objects"},
     {"Usage and monitoring", "status usage requests explain rehearse events webhooks debug"},
     {"Policy files and history", "apply diff export import changes undo audit backup"},
-    {"Cluster and nodes", "cluster nodes failover voters sync keyring config kubernetes"},
+    {"Cluster and nodes", "cluster nodes failover voters sync keyring config upgrade kubernetes"},
     {"Administrators", "login logout whoami tokens sign-in"},
     {"This program", "context completion reference version"},
 });

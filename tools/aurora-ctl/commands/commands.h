@@ -119,6 +119,8 @@ int FailoverStatus(Session& session);
 int FailoverExplain(Session& session);
 int FailoverHistory(Session& session);
 int FailoverTo(Session& session, const std::string& node_id);  // "": the best one
+// Adds `upgrade check`.
+void AddUpgradeCheck(CLI::App& upgrade, std::function<int(Session&)>& action);
 int VotersList(Session& session);
 int VotersAdd(Session& session, const std::vector<std::string>& nodes);
 int VotersRemove(Session& session, const std::vector<std::string>& nodes);

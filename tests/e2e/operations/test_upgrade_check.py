@@ -1,0 +1,77 @@
+"""`aurora-ctl upgrade check` lists what the new defaults affect. soak_upgrade_check.py runs it on the last release."""
+
+import json
+import subprocess
+
+import pytest
+from support.node import BIN, until
+from support.released import Versioned, admin
+
+DOCUMENTS = """
+- {kind: Budget, name: "path:/@month", spec: {limit_usd: 100}}
+- {kind: Budget, name: "path:/eng/ann@example.com@month", spec: {limit_usd: 5}}
+- {kind: ModelBudget, name: "path:/eng@large", spec: {models: [gpt-4o], limit_usd: 100}}
+- {kind: Model, name: demo/gpt-4o-2024-08-06, spec: {upstream_id: demo}}
+- {kind: Model, name: "demo/ft:gpt-4.1:acme::abc", spec: {upstream_id: demo}}
+- {kind: Workflow, name: "/#/sales", spec: {features: {fallback: false}}}
+- {kind: Guardrail, name: for-ann, spec: {type: sensitive_data, user_path: /eng/ann@example.com}}
+"""
+
+
+@pytest.fixture
+def programs():
+    return BIN
+
+
+@pytest.fixture
+def node(programs):
+    made = Versioned()
+    made.provider, made.programs = made.host, programs
+    try:
+        yield made.start()
+    finally:
+        made.stop()
+
+
+def affected(node):
+    rows = json.loads(node.ctl("upgrade", "check").stdout)["affected"]
+    return {(row["id"], row["name"]) for row in rows} - {("forwarded-headers", "demo")}
+
+
+def test_a_gateway_without_teams_and_rules_is_not_affected(node):
+    assert node.chat(node.create_key("app")[1]).status == 200
+    assert affected(node) == set()
+
+
+def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_path):
+    (tmp_path / "policy.yaml").write_text(DOCUMENTS)
+    node.ctl("apply", "-f", str(tmp_path / "policy.yaml"), "--wait", "all")
+    node.create_key("intern")
+    node.create_key("bot", "--team", "sales", "--providers", "demo")
+    ann = node.create_key("laptop", "--team", "eng", "--owner", "ann@example.com")[1]
+    for model in ("gpt-4o-2024-08-06", "ft:gpt-4.1:acme::abc"):
+        assert node.chat(ann, model).status == 200
+    node.request(node.proxy, "GET", "/v1/files", None, {"authorization": f"Bearer {ann}"})
+    until(lambda: admin(node, "GET", "usage/summary?group_by=endpoint")["total_groups"] >= 3, "they are logged")
+    node.ctl("overrides", "set", "gpt-4o", "--user-paths", "/sales")
+
+    assert affected(node) == {
+        ("limits-on-root", "intern"),
+        ("keys-without-team", "intern"),
+        ("unowned-objects", "demo"),
+        ("personal-objects", "laptop"),
+        ("tuned-models", "demo/ft:gpt-4.1:acme::abc"),
+        ("override-names", "gpt-4o"),
+        ("model-budget-names", "path:/eng@large"),
+        ("no-fallback", "/#/sales"),
+        ("guardrails-of-people", "for-ann"),
+        ("guarded-identifiers", "for-ann"),
+        ("team-restrictions", "bot"),
+        ("metrics-of-people", "path:/eng/ann@example.com@month"),
+    }
+
+    viewer = tmp_path / "token"
+    viewer.write_text(json.loads(node.ctl("tokens", "create", "--name", "v", "--role", "viewer").stdout)["value"])
+    command = [f"{BIN}/aurora-ctl", "--addr", f"{node.host}:7948", "--token-file", viewer, "upgrade", "check"]
+    table = until(lambda: subprocess.run(command, capture_output=True, text=True).stdout, "a viewer may run it")
+    assert "Limits on / also count the keys without a team." in table and "counts against Budget path:/@month" in table
