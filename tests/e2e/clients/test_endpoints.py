@@ -133,7 +133,8 @@ def test_headers_pass_in_both_directions_except_those_of_one_connection(rig: Rig
     body = {"model": "one/cut_off", "messages": []}
     answer = request(node.proxy, "POST", "/v1/chat/completions", body, sent)
     got = up["one"].heads[-1].lower().split("\r\n")
-    assert {"x-goog-upload-protocol: resumable", "x-grok-conv-id: c1", "x-client-request-id: r1"} <= set(got)
+    assert "x-client-request-id: r1" in got
+    assert not {"x-goog-upload-protocol: resumable", "x-grok-conv-id: c1"} & set(got), "they are for other vendors"
     assert not [line for line in got if "of-the-client" in line or key.lower() in line]
     assert "x-hop" not in answer.headers
     assert answer.headers["x-kept"] == "2"

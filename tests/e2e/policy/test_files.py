@@ -98,6 +98,7 @@ def test_an_export_is_applied_without_a_change_and_exported_the_same(shared: Nod
     again = json.loads(ctl(shared, "apply", "-f", "-", "-o", "json", text=first.stdout).stdout)
     assert {row["result"] for row in again["applied"]} == {"unchanged"}
     assert ctl(shared, "export").stdout == first.stdout
+    shared.ctl("workflows", "delete", "/#/ex")  # Its list would shadow the guardrails of other tests.
     assert json.loads(ctl(shared, "export", "alias", "-o", "json").stdout)[0]["kind"] == "Alias"
 
 

@@ -36,7 +36,7 @@ IN_USE: dict[str, Json] = {
     "ModelOverride": {"selector": "main/mine", "enabled": True, "user_paths": ["/team"]},
     "Guardrail": {"name": "words", "type": "regex_block", "user_path": "/team", "config": {"patterns": ["zzz"]}},
     "Workflow": {
-        "provider": "main",
+        "provider": "demo",
         "model": "demo",
         "user_path": "/other",
         "guardrails": [{"ref": "words"}],

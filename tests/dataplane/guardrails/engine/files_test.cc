@@ -180,7 +180,7 @@ TEST_CASE("a request inside another one is read as a request") {
     CHECK(Rig({limit}).Sent(kAnyPath, WithText(body, "{},{}")) == WithText(body, "{},{}"));
     CHECK(Rig({limit}).Sent(kAnyPath, WithText(body, "{},{},{}")).empty());
   }
-  const std::string event = R"({"response":{"metadata":{"to":"a@b.org"},"instructions":"TEXT"}})";
+  const std::string event = R"({"response":{"stop":["a@b.org"],"instructions":"TEXT"}})";
   CHECK(SentRedacted(WithText(event, "a@b.org")) == WithText(event, "[EMAIL]"));
 }
 
@@ -201,7 +201,7 @@ TEST_CASE("a restored value is taken out again wherever the model has put it") {
 TEST_CASE("an uploaded text file is checked, and each line of a batch as a request") {
   CHECK(SentRedacted(Upload("text/csv", "to\na@b.org\n")) == Upload("text/csv", "to\n[EMAIL]\n"));
   const auto batch = [](const std::string& text) {
-    const std::string line = R"({"custom_id":"212-555-0123","body":{"user":"a@b.org","messages":[{"content":"\n)" +
+    const std::string line = R"({"custom_id":"212-555-0123","body":{"stop":"a@b.org","messages":[{"content":"\n)" +
                              text + R"("},{"file_data":")" + ToBase64(text) + "\"}]}}\n";
     return "--b\r\nContent-Disposition: form-data; name=\"purpose\"\r\n\r\nbatch\r\n" +
            Upload("application/octet-stream", line + line + "broken " + text);
@@ -286,7 +286,7 @@ TEST_CASE("no name, type or place hides prose, except the settings that are neve
                                 R"({"id":["a secret"]})", R"("data:image/png,a secret")",
                                 R"("data:image/a secret;base64,")", R"("data:image/png;base64,a secret")"}) {
         const std::string body = WithText(place, std::string("\"").append(name).append("\":").append(value));
-        const bool exempt = (place == "{TEXT}" && roles::Name(name).Is(roles::kUnread)) ||
+        const bool exempt = (place == "{TEXT}" && roles::Name(name).Is(roles::kUnread | roles::kLabel)) ||
                             (Has(place, "reasoning") && roles::Name(name).Is(roles::kStopSequence));
         INFO(body);
         CHECK((exempt || is_read(body)));
