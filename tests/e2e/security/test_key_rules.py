@@ -205,7 +205,7 @@ def test_an_administrator_assigns_a_whole_list_or_nothing(rig, tmp_path: Path):
     assert assign(rig, theirs, "--team", "archive", "--force").returncode == 0
     shown = json.loads(rig.node.ctl("objects", "list", "--team", "archive").stdout)["objects"]
     assert {one["id"] for one in shown} == team.listed() >= {theirs}
-    assert "assign" in {entry["action"] for entry in admin(rig.node, "GET", "audit")["entries"]}
+    assert "assign" in {entry["action"] for entry in admin(rig.node, "GET", "audit/log")["entries"]}
 
 
 def test_a_wrong_assignment_is_explained_and_a_team_makes_none(rig):

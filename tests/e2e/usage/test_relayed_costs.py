@@ -152,6 +152,7 @@ def test_a_spent_budget_starts_and_extends_nothing_but_can_stop_it(rig, prefix):
     team = rig.team("--usd", "1")
     cache = f"{prefix}/v1beta/" + team.call("POST", "/v1beta/cachedContents", CACHE).json()["name"]
     trigger = f"{prefix}/v1beta/triggers/" + team.call("POST", "/v1beta/triggers", {}).json()["id"]
+    rig.node.ctl("objects", "assign", "sesn_1", "--team", team.path, "--provider", "anthropic", "--force")
     spend_budget(rig, team)
 
     for method, path, body in (
