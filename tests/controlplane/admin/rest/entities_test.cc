@@ -122,8 +122,8 @@ TEST_CASE("a workflow is a new version each time, and one of a scope is active")
       R"({"id":")" + id +
       R"(","scope":"openai/#/team","active":true,"provider":"openai","model":"","user_path":"/team","name":"",)"
       R"("description":"","features":{"cache":true,"audit":false,"usage":true,"budget":true,"guardrails":true,)"
-      R"("fallback":true},"guardrails":[{"ref":"no-secrets","step":1}],"created_at":"2023-11-14T22:13:20Z",)"
-      R"("exempt_guardrails":[]})";
+      R"("fallback":true},"guardrails":[{"ref":"no-secrets","step":1}],"exempt_guardrails":[],)"
+      R"("created_at":"2023-11-14T22:13:20Z"})";
   CHECK(created.body == Written(shown));
   CHECK(rest.Call("GET", "workflows/" + id).body == shown);
   CHECK(id.starts_with("00112233445566778899aabbccddeeff-7-"));

@@ -31,12 +31,14 @@ TEST_CASE("a request reaches the provider re-serialised, with its credential and
   CHECK(h.exchange->record().term == 7);
 }
 
-TEST_CASE("headers that this gateway does not know reach the provider") {
+TEST_CASE("a provider gets the headers of agents, and not those of other vendors") {
   Harness h;
   h.Send(Post("/v1/chat/completions", R"({"model":"gpt-4o"})",
               "X-Goog-Upload-Protocol: resumable\r\nx-grok-conv-id: c1\r\nX-Client-Request-Id: r\r\n"));
   h.Ready();
-  CHECK(Has(h.upstream, "X-Goog-Upload-Protocol: resumable\r\nx-grok-conv-id: c1\r\nX-Client-Request-Id: r\r\n"));
+  CHECK(Has(h.upstream, "X-Client-Request-Id: r\r\n"));
+  CHECK_FALSE(Has(h.upstream, "X-Goog-Upload-Protocol"));
+  CHECK_FALSE(Has(h.upstream, "x-grok-conv-id"));
 }
 
 TEST_CASE("an idempotency key reaches the provider") {
