@@ -76,6 +76,9 @@ std::string Explain(const grpc::Status& status, const std::string& address) {
       }
       return message + "; look at the current state with get, then try again";
     default:
+      if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED && message.empty()) {
+        return "the node's version does not have this command; upgrade it";
+      }
       return message + (status.error_code() == grpc::StatusCode::INVALID_ARGUMENT
                             ? "; correct the value and try again"
                             : "; see the control plane's log");

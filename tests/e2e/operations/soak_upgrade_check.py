@@ -8,6 +8,7 @@ from operations.test_upgrade_check import affected
 
 node = check.node
 test_nothing_affected = check.test_a_gateway_without_teams_and_rules_is_not_affected
+test_all_nodes = check.test_only_a_node_that_is_down_is_reported_as_unchecked
 test_everything_affected = check.test_each_key_object_and_rule_that_a_new_default_affects_is_named
 
 

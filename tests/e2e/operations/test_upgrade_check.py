@@ -4,6 +4,7 @@ import json
 import subprocess
 
 import pytest
+from support.elastic import elastic, kill
 from support.node import BIN, until
 from support.released import Versioned, admin
 
@@ -43,6 +44,19 @@ def test_a_gateway_without_teams_and_rules_is_not_affected(node):
     assert affected(node) == set()
 
 
+def test_only_a_node_that_is_down_is_reported_as_unchecked(programs):
+    def make(host, **env):
+        made = Versioned(host=host, **env)
+        made.provider, made.programs = host, programs
+        return made
+
+    with elastic(make=make) as cluster:
+        first, _, third = cluster.nodes
+        assert affected(first) == set()
+        kill(third)
+        assert affected(first) == {("unreachable-nodes", third.extra_env["CLUSTER_NODE_ID"])}
+
+
 def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_path):
     (tmp_path / "policy.yaml").write_text(DOCUMENTS)
     node.ctl("apply", "-f", str(tmp_path / "policy.yaml"), "--wait", "all")
@@ -74,4 +88,4 @@ def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_
     viewer.write_text(json.loads(node.ctl("tokens", "create", "--name", "v", "--role", "viewer").stdout)["value"])
     command = [f"{BIN}/aurora-ctl", "--addr", f"{node.host}:7948", "--token-file", viewer, "upgrade", "check"]
     table = until(lambda: subprocess.run(command, capture_output=True, text=True).stdout, "a viewer may run it")
-    assert "Limits on / also count the keys without a team." in table and "counts against Budget path:/@month" in table
+    assert "Limits on / also count the keys without a team." in table and "against Budget path:/@month of $100" in table

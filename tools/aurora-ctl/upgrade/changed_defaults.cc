@@ -68,19 +68,6 @@ std::string RecentUse(int64_t requests) {
   return absl::StrCat(requests, " requests for objects or the account in ", kSurveyedDays, " days");
 }
 
-// Every provider of any node, once.
-std::map<std::string, v1::Provider> SurveyedProviders(const Survey& survey) {
-  std::map<std::string, v1::Provider> providers;
-  for (const NodeSurvey& node : survey.nodes) {
-    for (const v1::Provider& provider : node.providers) {
-      if (provider.enabled()) {
-        providers.emplace(provider.name(), provider);
-      }
-    }
-  }
-  return providers;
-}
-
 // Returns "provider/model" for the models in use that `entries` name, but not as they are written.
 template <class Concerns>
 std::set<std::string> UsedByOtherNames(const Survey& survey, const std::vector<std::string>& entries,
@@ -108,15 +95,23 @@ AllAffected FindKeysUnderRootLimits(const Survey& survey) {
   for (const std::string_view kind : {schema::kBudget, schema::kModelBudget, schema::kRateLimit, schema::kSessionCap}) {
     for (const Entity& limit : EnabledEntities(survey, kind)) {
       if (const std::string scope = TextOfEntity(limit, "scope"); scope == "path:/" || scope == "path:/*") {
-        limits.push_back(std::string(kind) + " " + NameOfLimit(limit));
+        const Entity usd = limit.value("limit_usd", Entity());
+        const std::string amount = usd.is_number() && usd > 0 ? " of " + ExactDollars(usd.get<double>()) : "";
+        limits.push_back(std::string(kind) + " " + NameOfLimit(limit) + amount);
       }
     }
+  }
+
+  std::map<std::string, double> spent;  // by key id
+  for (const v1::UsageGroup& group : survey.use_by_key_and_endpoint) {
+    spent[group.values().empty() ? "" : group.values(0)] += group.cost_usd();
   }
 
   AllAffected keys;
   for (const v1::AuthKey& key : survey.keys) {
     if (key.user_path().empty() && key.owner().empty() && !limits.empty()) {
-      keys.push_back(AffectedKey(key, "counts against " + absl::StrJoin(limits, ", ")));
+      keys.push_back(AffectedKey(key, absl::StrCat("has spent ", Dollars(spent[key.id()]), " in ", kSurveyedDays,
+                                                   " days, and counts against ", absl::StrJoin(limits, ", "))));
     }
   }
   return keys;
@@ -139,9 +134,10 @@ AllAffected FindProvidersWithUnownedObjects(const Survey& survey) {
   if (!HasTeams(survey) || AccountRequests(survey).empty()) {
     return providers;
   }
-  for (const auto& [name, provider] : SurveyedProviders(survey)) {
+  for (const v1::Provider& provider : survey.providers) {
     if (!provider.share_objects() && !provider.deny_unowned_objects() && !provider.client_credential()) {
-      providers.push_back({std::string(schema::kProvider), name, "its objects that were not created through Aurora"});
+      providers.push_back(
+          {std::string(schema::kProvider), provider.name(), "its objects that were not created through Aurora"});
     }
   }
   return providers;
@@ -211,7 +207,7 @@ AllAffected FindReplacedProviders(const Survey& survey) {
   std::map<std::string, std::vector<std::string>> replacing_nodes;
   std::set<std::string> known_as_enabled;
   for (const NodeSurvey& node : survey.nodes) {
-    for (const v1::Provider& provider : node.providers) {
+    for (const v1::ProviderStatus& provider : node.providers) {
       if (provider.source() == "stored" && provider.enabled()) {
         known_as_enabled.insert(provider.name());
       } else if (provider.source() != "stored" && survey.stored_providers.contains(provider.name())) {
@@ -294,13 +290,13 @@ AllAffected FindPresidioWithoutRoles(const Survey& survey) {
 // A vendor's own server needs no other headers, but a proxy in front of it may.
 AllAffected FindHostedProviders(const Survey& survey) {
   AllAffected providers;
-  for (const auto& [name, stored] : SurveyedProviders(survey)) {
+  for (const v1::Provider& stored : survey.providers) {
     if (!provider::Known(stored.type()) || stored.base_url().empty()) {
       continue;
     }
     const provider::TypeInfo& type = provider::InfoOf(static_cast<provider::Type>(stored.type()));
     if (!type.self_hosted && stored.base_url() != type.base_url) {
-      providers.push_back({std::string(schema::kProvider), name, "has a URL of its own"});
+      providers.push_back({std::string(schema::kProvider), stored.name(), "has a URL of its own"});
     }
   }
   return providers;
@@ -341,7 +337,7 @@ AllAffected FindNodesWithWarning(const Survey& survey, std::string_view start) {
 AllAffected FindUnreachableNodes(const Survey& survey) {
   AllAffected nodes;
   for (const NodeSurvey& node : survey.nodes) {
-    if (!node.error.empty() || node.member.may_serve_stale()) {
+    if (!node.error.empty()) {
       nodes.push_back({"Node", node.member.node_id(), "was not checked: " + node.error});
     }
   }
@@ -366,7 +362,8 @@ AllAffected FindBudgetsOfPeople(const Survey& survey) {
 
 constexpr auto kChangedDefaults = std::to_array<ChangedDefault>({
     {"limits-on-root", "Limits on / also count the keys without a team.",
-     "A budget includes what these keys have spent in its current period, so check that it has room.",
+     "A budget includes what these keys have spent in its current period. Raise it first if that would exhaust it, "
+     "because it then stops every team.",
      FindKeysUnderRootLimits},
     {"keys-without-team", "A key without a team no longer reaches the teams' objects or the provider's account.",
      "Move the key into its team, or give it --provider-admin true if it administers the account.",
@@ -376,7 +373,9 @@ constexpr auto kChangedDefaults = std::to_array<ChangedDefault>({
      FindProvidersWithUnownedObjects},
     {"personal-objects", "What a person uploads with a key of their own belongs to them.",
      "To share uploads with the team, use a key without an owner.", FindKeysOfPeople},
-    {"tuned-models", "A tuned model belongs to the team of its job.", "To share one, make it the target of an alias.",
+    {"tuned-models", "A tuned model belongs to the team of its job.",
+     "A model that was tuned before the upgrade has no owner, so it runs for every key and is missing from lists. "
+     "Give it to its team with `aurora-ctl objects assign`, and share it through an alias.",
      FindTunedModels},
     {"override-names", "An override that restricts knows a model under all its names.",
      "To keep one of the names open, give it an override of its own.", FindOverridesOfOtherNames},
@@ -403,7 +402,8 @@ constexpr auto kChangedDefaults = std::to_array<ChangedDefault>({
      "Set AURORA_MASTER_KEY on every node to the output of `openssl rand -hex 32`.",
      [](const Survey& survey) { return FindNodesWithWarning(survey, "any host that reaches port"); }},
     {"unreachable-nodes", "A revocation exits with 8 while a member that may still serve lacks it.",
-     "Start the node, or remove it with `aurora-ctl nodes remove`.", FindUnreachableNodes},
+     "Repair the node and check again. If it will not return, remove it with `aurora-ctl nodes remove`.",
+     FindUnreachableNodes},
     {"team-restrictions", "A team's administrator cannot lift the restrictions that its keys have today.",
      "An administrator with the role admin can. The team can still lift those that it sets after the upgrade.",
      FindRestrictedKeysOfTeams},

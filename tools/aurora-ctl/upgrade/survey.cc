@@ -14,15 +14,17 @@ grpc::Status SurveyPolicy(Session& session, Survey& survey) {
   v1::ListAuthKeysResponse keys;
   v1::ListModelOverridesResponse overrides;
   v1::ListModelsResponse models;
+  v1::ListProvidersResponse providers;
   for (const grpc::Status& status :
        {session.List(v1::ListAuthKeysRequest(), &keys), session.List(v1::ListModelOverridesRequest(), &overrides),
-        session.List(v1::ListModelsRequest(), &models)}) {
+        session.List(v1::ListModelsRequest(), &models), session.List(v1::ListProvidersRequest(), &providers)}) {
     if (!status.ok()) {
       return status;
     }
   }
 
   std::ranges::remove_copy_if(keys.auth_keys(), std::back_inserter(survey.keys), &v1::AuthKey::has_deactivated_at);
+  std::ranges::copy_if(providers.providers(), std::back_inserter(survey.providers), &v1::Provider::enabled);
   survey.overrides.assign(overrides.model_overrides().begin(), overrides.model_overrides().end());
   for (const v1::Model& model : models.models()) {
     survey.stored_models.push_back({model.provider(), model.id(), model.upstream_id(), model.base_model()});
@@ -77,8 +79,8 @@ grpc::Status SurveyUse(Session& session, const std::string& group_by, std::vecto
 NodeSurvey SurveyNode(Session& session, const v1::ClusterNode& member) {
   NodeSurvey node;
   node.member = member;
-  if (member.status() == "failed") {
-    node.error = "it has failed";
+  if (member.status() == "failed" || member.may_serve_stale()) {
+    node.error = "it is unreachable";
     return node;
   }
 
@@ -86,11 +88,10 @@ NodeSurvey SurveyNode(Session& session, const v1::ClusterNode& member) {
   session.client->UseNode(member.node_id());
   v1::GetNodeStatusResponse status;
   v1::GetClusterStatusResponse cluster;
-  v1::GetEffectiveConfigResponse config;
-  v1::ListProvidersResponse providers;
+  v1::GetProviderStatusResponse providers;
   for (const grpc::Status& called :
        {session.Call(v1::GetNodeStatusRequest(), &status), session.Call(v1::GetClusterStatusRequest(), &cluster),
-        session.Call(v1::GetEffectiveConfigRequest(), &config), session.List(v1::ListProvidersRequest(), &providers)}) {
+        session.Call(v1::GetProviderStatusRequest(), &providers)}) {
     if (!called.ok()) {
       node.error = called.error_message();
     }
@@ -99,9 +100,6 @@ NodeSurvey SurveyNode(Session& session, const v1::ClusterNode& member) {
 
   node.warnings.assign(status.warnings().begin(), status.warnings().end());
   node.warnings.insert(node.warnings.end(), cluster.warnings().begin(), cluster.warnings().end());
-  for (const v1::ConfigValue& value : config.values()) {
-    node.settings.emplace(value.key(), value.value());
-  }
   node.providers.assign(providers.providers().begin(), providers.providers().end());
   return node;
 }

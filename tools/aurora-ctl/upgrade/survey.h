@@ -22,13 +22,13 @@ struct NodeSurvey {
   v1::ClusterNode member;
   std::string error;  // why the rest is empty; "": the node has responded
   std::vector<std::string> warnings;
-  std::map<std::string, std::string> settings;
-  std::vector<v1::Provider> providers;
+  std::vector<v1::ProviderStatus> providers;
 };
 
 struct Survey {
   std::vector<v1::AuthKey> keys;                                             // without the revoked ones
   std::map<std::string_view, std::vector<nlohmann::ordered_json>> entities;  // by kind
+  std::vector<v1::Provider> providers;  // the enabled ones, as the called node has them
   std::vector<v1::ModelOverride> overrides;
   std::vector<provider::StoredModel> stored_models;
   // A node hides a stored provider that its own one replaces, but the audit log shows which have been stored.
