@@ -4,6 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "dataplane/base/types/counted_limit.h"
+#include "dataplane/base/types/person.h"
+
 namespace aurora::guard {
 namespace {
 
@@ -24,6 +27,13 @@ void Upwards(std::string_view path, Found found) {
 // A request without a person has the path of its key.
 bool IsPersonOf(std::string_view person_path, std::string_view user_path) {
   return person_path.size() > std::max<size_t>(user_path.size(), 1) && IsBelow(person_path, user_path);
+}
+
+// People are recorded in lower case, but a guardrail may spell their address otherwise. Other paths are case-sensitive.
+std::string AsRecorded(std::string_view path) {
+  const std::string_view name = path.substr(path.rfind('/') + 1);
+  const bool is_address = name.contains('@') && !name.contains('%');
+  return is_address ? model::PersonPath(model::ParentPath(path), model::PersonSegment(name)) : std::string(path);
 }
 
 // Whether a request that obeys `plan` also obeys `other`. Either may be null.
@@ -150,9 +160,11 @@ const Choice* Policy::FindForAnyModel(std::string_view user_path, std::string_vi
 // All guardrails above a path lie on the way to it. So a request obeys the plan of the deepest path above its own.
 void Policy::AddPathPlans(Compiler& compiler) {
   for (const GuardrailPtr& guardrail : guardrails_) {
-    const std::string_view path = Normal(guardrail->user_path);
-    if (guardrail->enabled && !path_plans_.contains(path)) {
-      path_plans_.emplace(std::string(path), compiler.Compile(GuardrailsOf(path), true));
+    const std::string written(Normal(guardrail->user_path));
+    for (const std::string& path : {written, AsRecorded(written)}) {
+      if (guardrail->enabled && !path_plans_.contains(path)) {
+        path_plans_.emplace(path, compiler.Compile(GuardrailsOf(path), true));
+      }
     }
   }
 }
@@ -161,7 +173,8 @@ void Policy::AddPathPlans(Compiler& compiler) {
 std::vector<GuardrailPtr> Policy::GuardrailsOf(std::string_view user_path) const {
   std::vector<GuardrailPtr> above;
   std::ranges::copy_if(guardrails_, std::back_inserter(above), [user_path](const GuardrailPtr& one) {
-    return one->enabled && IsBelow(user_path, one->user_path);
+    const bool is_other_spelling = user_path.contains('@') && user_path == AsRecorded(one->user_path);
+    return one->enabled && (IsBelow(user_path, one->user_path) || is_other_spelling);
   });
   return above;
 }

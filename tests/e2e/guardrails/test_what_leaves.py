@@ -115,7 +115,7 @@ def test_no_address_leaves_in_a_label_or_in_the_name_of_a_file(rig, action):
 
 
 def test_a_guardrail_on_the_path_of_a_person_checks_that_person(rig, tmp_path):
-    put(rig, "guardrails", "of-ann", type="sensitive_data", user_path=f"/app/{EMAIL}")
+    put(rig, "guardrails", "of-ann", type="sensitive_data", user_path=f"/app/{EMAIL.title()}")  # in any case
     by_header = new_key(rig.node, {}, name="by-header", user_path="/app", person_header="x-person")
     by_body = new_key(rig.node, {}, user_path="/app", person_from_body=True)
     for person, is_checked in ((EMAIL, True), ("bob", False)):

@@ -125,8 +125,8 @@ absl::Status CheckNotShadowed(const v1::GuardrailSpec* old, const v1::GuardrailS
   return kinds::Bad(old == nullptr ? "name" : "user_path",
                     absl::StrCat("guardrail ", kinds::Quote(guardrail.name()), " would not run where the ",
                                  count == 1 ? "workflow " : "workflows ", names, count == 1 ? " lists" : " list",
-                                 " other guardrails; in the same file or before, add it to guardrails or to "
-                                 "exempt_guardrails there, or replace that list by exempt_guardrails"));
+                                 " other guardrails; add it to guardrails there in the same file, or first add it to "
+                                 "exempt_guardrails, or replace that list by exempt_guardrails"));
 }
 
 absl::Status CheckNotShadowed(const store::Entry* old, const store::Entry& written, const Workflows& before,
