@@ -104,7 +104,8 @@ constexpr Operation kOpenAi[] = {
     {kPost, "responses/{id}/cancel", kFree},
     {kPost, "conversations", kFree, kCreates},
     {kGet | kPost | kDelete, "conversations/{id}", kFree},
-    {kGet | kPost | kDelete, "conversations/{id}/items/**", kFree},
+    {kGet | kDelete, "conversations/{id}/items/**", kFree},
+    {kPost, "conversations/{id}/items/**", kFree, kOnlyUses},
 
     {kGet, "files|batches|containers|vector_stores|skills|assistants|evals|videos|vaults|agents", kFree},
     {kPost, "files|uploads|skills|evals|vaults|agents", kFree, kCreates},

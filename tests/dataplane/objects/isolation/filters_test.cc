@@ -274,7 +274,8 @@ TEST_CASE("a team uses an object without an owner, but neither changes nor delet
     h.Send(method + Post("/p/openai/v1/" + path, "{}").substr(4));
     return !h.client.starts_with("HTTP/1.1 404");
   };
-  for (const char* path : {"vector_stores/vs_1/search", "threads/thread_1/runs", "videos/video_1/remix", "x/m1/run"}) {
+  for (const char* path : {"vector_stores/vs_1/search", "threads/thread_1/runs", "conversations/conv_1/items",
+                           "videos/video_1/remix", "x/m1/run"}) {
     CHECK(is_served("POST", path));
   }
   for (const char* path : {"vector_stores/vs_1", "vector_stores/vs_1/files", "batches/batch_1/cancel",
