@@ -88,7 +88,9 @@ bool NamesCredential(std::string_view name) {
 
 // The SDKs send about eight of these with each request.
 bool IsOfStainless(std::string_view name) {
-  return name.starts_with("X-Stainless-") || name.starts_with("x-stainless-") || MatchesPattern("x-stainless-*", name);
+  const bool has_prefix =
+      name.starts_with("X-Stainless-") || name.starts_with("x-stainless-") || MatchesPattern("x-stainless-*", name);
+  return has_prefix && !NamesCredential(name);
 }
 
 bool IsOfVendor(const model::Provider& provider, std::string_view name) {

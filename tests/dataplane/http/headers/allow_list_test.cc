@@ -31,7 +31,8 @@ TEST_CASE("no hosted provider gets a header that the list lacks") {
     for (const char* const name :
          {"x-vault-token", "Ocp-Apim-Subscription-Key", "x-csrf-token", "private-token", "x-tenant", "baggage",
           "x-amzn-trace-id", "x-amzn-mtls-clientcert", "x-envoy-external-address", "true-client-ip", "openai-api-key",
-          "x-goog-iam-authorization-token", "x-ms-authorization-auxiliary", "x-application", "set-cookie"}) {
+          "x-stainless-api-key", "x-goog-iam-authorization-token", "x-ms-authorization-auxiliary", "x-application",
+          "set-cookie"}) {
       CAPTURE(type.name, name);
       CHECK(Reaches(ProviderOfType(type.type), name) == type.self_hosted);
     }
