@@ -22,6 +22,7 @@ ModelOverride: [{selector: ab/}]
 AuthKey:
 - {name: app, allowed_models: [shared], allowed_providers: [a]}
 - {name: revoked, allowed_providers: [a], deactivated_at: "2026-01-01T00:00:00Z"}
+Team: [{path: /eng, allowed_providers: [ab]}]
 Pricing: [{selector: own}]
 Capacity: [{name: quota, models: [ab/both]}]
 )";
@@ -43,7 +44,9 @@ TEST_CASE("the dependents of an entity are those in effect that name it") {
         "(context_window_fallbacks), Workflow a/own#/team (provider), AuthKey app (allowed_providers), Pricing own "
         "(selector)");
   CHECK(WarningFor("Provider", "ab") ==
-        "Provider ab is used by Alias direct (targets.model), ModelOverride ab/ (selector), Capacity quota (models)");
+        "Provider ab is used by Alias direct (targets.model), ModelOverride ab/ (selector), Team /eng "
+        "(allowed_providers), "
+        "Capacity quota (models)");
   CHECK(WarningFor("Model", "a/own") ==
         "Model a/own is used by Alias direct (targets.model), Workflow a/own#/team (scope), Pricing own (selector)");
   CHECK(WarningFor("Alias", "shared") ==

@@ -49,8 +49,8 @@ TEST_CASE("usage has a column for every field of UsageEntry that is not derived"
   const auto* descriptor = v1::UsageEntry::descriptor();
   for (int i = 0; i < descriptor->field_count(); ++i) {
     const std::string name = descriptor->field(i)->name();
-    if (name == "team" || name == "person" || name == "rescued_by") {
-      continue;  // These are computed when a row is read.
+    if (name == "team" || name == "person" || name == "rescued_by" || name == "omitted_headers") {
+      continue;  // These are filled in when a row is read, and no query uses them.
     }
     INFO(name);
     CHECK(columns.count(name == "started_at"    ? "started_at_us"

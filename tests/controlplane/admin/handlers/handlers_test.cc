@@ -113,6 +113,7 @@ class Fixture {
                      v1::ProviderSpec spec;
                      spec.set_name(id);
                      spec.set_type(v1::PROVIDER_TYPE_OPENAI);
+                     spec.set_enabled(true);
                      replication::Write write;
                      write.spec = spec.SerializeAsString();
                      return write;

@@ -56,7 +56,7 @@ class TeamWrites : testing::Backend {
     REQUIRE((status.ok() || absl::IsPermissionDenied(status)));
 
     const std::string message(status.message());
-    const size_t colon = message.find(':');
+    const size_t colon = message.find(": a team");
     const size_t start = message.rfind(' ', colon) + 1;
     return status.ok() ? "ok" : message.substr(start, colon - start);
   }

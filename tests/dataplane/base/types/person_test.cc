@@ -107,7 +107,7 @@ TEST_CASE("each direct child has an instance of a default, and the path itself s
   CHECK(policy.Covering("/teams/ann").empty());
   policy.Set("/*", 3, LimitUnit::kRequests, LimitWindow::kDay);
   CHECK(policy.Covering("/team/ann") == "2/team/ann 1 3/team ");
-  CHECK(policy.Covering("").empty());
+  CHECK(policy.Covering("") == "3 ");
 }
 
 TEST_CASE("a child's budget replaces the default of its period, and its rate limit the whole default one") {

@@ -215,7 +215,7 @@ TEST_CASE("budgets cover a user path, everything below it, and nothing beside it
   CHECK(covering("x", "/team/a") == 3);
   CHECK(covering("x", "/teams") == 1);
   CHECK(covering("x", "/") == 1);
-  CHECK(covering("x", "") == 0);
+  CHECK(covering("x", "") == 1);
 }
 
 TEST_CASE("a workflow that switches budgets off leaves the rate limits of the same user path") {
