@@ -98,9 +98,11 @@ joining::Introduction Links::IntroductionOf(const Entry& entry) const {
     return out;
   }
   const Meeting& meeting = at->second;
-  out.proven = meeting.shared != nullptr;
-  out.token_id = out.proven ? meeting.shared->token_id : "";
-  out.guessable = out.proven && meeting.shared->guessable;
+  if (meeting.shared != nullptr) {
+    out.proven = true;
+    out.token_id = meeting.shared->token_id;
+    out.guessable = meeting.shared->guessable;
+  }
   out.claimed_token = meeting.claimed_token;
   out.session = meeting.exchange.session();
   return out;

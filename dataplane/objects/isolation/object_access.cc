@@ -228,6 +228,34 @@ llm::ApiError NoObjectToChange(std::string_view id, memory::Arena& arena) {
   return error;
 }
 
+// `changed`: the id of the object that the request changes or deletes, if any.
+Rejected CheckReferences(const model::Catalog& catalog, std::string_view changed, const References& named,
+                         routing::Route& route, memory::Arena& arena) {
+  const std::string_view id = Narrow(named, catalog, route);
+  if (id.empty()) {
+    return std::nullopt;
+  }
+  return id == changed ? NoObjectToChange(id, arena) : NoSuchObject(id, arena);
+}
+
+// Rejects a request that could reach the objects of others without naming them in a way that can be read.
+Rejected CheckIsolable(const Tenant& tenant, const Call& call, const Location& at) {
+  if (IsWideText(call.body)) {
+    return llm::ApiError{400, "invalid_json", "The body is UTF-16 or UTF-32, and must be UTF-8.", ""};
+  }
+  if (!tenant.MayAdministerAccount() && EvaluatesAccount(call, at)) {
+    return llm::ApiError{403, "provider_admin_required",
+                         "This evaluation reads stored responses of the provider's whole account. The API key "
+                         "needs the permission provider_admin for it, or a file as its source.",
+                         ""};
+  }
+  return std::nullopt;
+}
+
+bool StartsBatch(const Call& call, const Location& at) {
+  return call.method == http::Method::kPost && at.in("batches") && at.id.empty();
+}
+
 // Gives each response one of the filters for stored objects.
 class ObjectStep final : public steps::RequestFilter {
  public:
@@ -314,21 +342,13 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
       !AnyProvider(catalog, route, [](const model::Provider& one) { return !one.share_objects; });
   isolates_ = !shares_objects && NeedsOwner(registry, call);
   restricts_ = isolates_ || (!shares_objects && registry.has_personal_objects());
-  if (restricts_ && IsWideText(call.body)) {
-    return llm::ApiError{400, "invalid_json", "The body is UTF-16 or UTF-32, and must be UTF-8.", ""};
-  }
   record_.location = Locate(operation);
-  if (restricts_ && !tenant.MayAdministerAccount() && EvaluatesAccount(call, record_.location)) {
-    return llm::ApiError{403, "provider_admin_required",
-                         "This evaluation reads stored responses of the provider's whole account. The API key "
-                         "needs the permission provider_admin for it, or a file as its source.",
-                         ""};
+  if (Rejected rejected = restricts_ ? CheckIsolable(tenant, call, record_.location) : std::nullopt) {
+    return rejected;
   }
 
   References named(registry, tenant);
-  for (const std::string& model : call.models) {
-    named.AllowModel(model);
-  }
+  std::ranges::for_each(call.models, [&named](const std::string& model) { named.AllowModel(model); });
   if (restricts_) {
     ReadHeadersAndSegments(call, operation, named);
   }
@@ -339,7 +359,7 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
   if (NeedsSearch(registry, catalog, route, call) && (restricts_ || Contains(call.body, kSealMark))) {
     unsealed.body = named.ReadBody(call.body, call.form);
   }
-  if (call.method == http::Method::kPost && record_.location.in("batches") && record_.location.id.empty()) {
+  if (StartsBatch(call, record_.location)) {
     named.ReadModelsOfFiles();
   }
   if (named.too_many()) {
@@ -351,8 +371,8 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
   if (!changed.empty() && !IsOwn(registry, tenant, named, changed)) {
     named.ChangeUnowned(changed);
   }
-  if (const std::string_view id = Narrow(named, catalog, route); !id.empty()) {
-    return id == changed ? NoObjectToChange(id, arena) : NoSuchObject(id, arena);
+  if (Rejected rejected = CheckReferences(catalog, changed, named, route, arena)) {
+    return rejected;
   }
 
   checked_.route = route;
@@ -366,21 +386,26 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
     }
   }
 
-  const bool lists_models = restricts_ && ReadsModels(call, operation);
-  if (InPath(call)) {
-    PlanCollection(registry, call, operation, catalog.providers[route.candidates[0].provider]);
-    PlanUnknown(call, std::move(operation));
-    PlanJob(registry, call, catalog.providers[route.candidates[0].provider]);
-  } else {
-    record_.named_containers = named.containers();
-    PlanGeneration(registry, call, named.runs_code());
-  }
-  lists_ = lists_ || lists_models;
+  PlanResponse(registry, call, std::move(operation), catalog.providers[route.candidates[0].provider], named);
   if (results_of_ != nullptr && HasRange(call.headers)) {
     return llm::ApiError{400, "unsupported_operation",
                          "The results of a batch must be read without Range until its usage is counted.", ""};
   }
   return std::nullopt;
+}
+
+void ObjectAccess::PlanResponse(const Registry& registry, const Call& call, operations::Match operation,
+                                const model::Provider& provider, const References& named) {
+  const bool lists_models = restricts_ && ReadsModels(call, operation);
+  if (InPath(call)) {
+    PlanCollection(registry, call, operation, provider);
+    PlanUnknown(call, std::move(operation));
+    PlanJob(registry, call, provider);
+  } else {
+    record_.named_containers = named.containers();
+    PlanGeneration(registry, call, named.runs_code());
+  }
+  lists_ = lists_ || lists_models;
 }
 
 void ObjectAccess::PlanCollection(const Registry& registry, const Call& call, const operations::Match& operation,

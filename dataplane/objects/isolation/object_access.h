@@ -20,6 +20,8 @@
 
 namespace aurora::objects {
 
+class References;
+
 struct Call {
   const routes::RouteInfo& rules;
   http::Method method = http::Method::kPost;
@@ -69,6 +71,8 @@ class ObjectAccess {
   std::string_view job_model() const { return job_model_; }
 
  private:
+  void PlanResponse(const Registry& registry, const Call& call, operations::Match operation,
+                    const model::Provider& provider, const References& named);
   void PlanCollection(const Registry& registry, const Call& call, const operations::Match& operation,
                       const model::Provider& provider);
   void PlanUnknown(const Call& call, operations::Match operation);

@@ -19,6 +19,15 @@ std::string OpenElsewhere(const std::vector<Explanation>& loops, const Target& t
              : "; its circuit is open on " + std::to_string(open) + " of " + std::to_string(loops.size()) + " loops";
 }
 
+void WriteNames(std::string_view member, const std::vector<std::string>& names, memory::Arena& arena,
+                dialect::JsonWriter& writer) {
+  writer.Array(member);
+  for (const std::string& name : names) {
+    writer.Text(dialect::Escape(name, arena));
+  }
+  writer.EndArray();
+}
+
 }  // namespace
 
 std::string JsonOf(const std::vector<Explanation>& loops) {
@@ -47,11 +56,8 @@ std::string JsonOf(const std::vector<Explanation>& loops) {
     text("alias_rule", first.alias_rule);
   }
   text("workflow", first.workflow);
-  writer.Array("guardrails");
-  for (const std::string& name : first.guardrails) {
-    writer.Text(dialect::Escape(name, arena));
-  }
-  writer.EndArray().Array("targets");
+  WriteNames("guardrails", first.guardrails, arena, writer);
+  writer.Array("targets");
   for (const Target& target : first.targets) {
     writer.Object();
     text("provider", target.provider);
@@ -74,11 +80,7 @@ std::string JsonOf(const std::vector<Explanation>& loops) {
   writer.Number("input_nano_usd_estimate", first.input_nano_usd);
   text("changed_body", first.changed_body);
   if (!first.omitted_headers.empty()) {  // The control plane of 0.6.0 rejects this member.
-    writer.Array("omitted_headers");
-    for (const std::string& name : first.omitted_headers) {
-      writer.Text(dialect::Escape(name, arena));
-    }
-    writer.EndArray();
+    WriteNames("omitted_headers", first.omitted_headers, arena, writer);
   }
   if (!first.findings.empty()) {  // The control plane of 0.3.0 rejects this member.
     writer.Array("findings");

@@ -10,40 +10,11 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-}  // namespace
-
-int Explain(Session& session, const ExplainedRequest& asked) {
-  v1::ExplainRequest request;
-  request.set_request_id(asked.request_id);
-  if (asked.request_id.empty()) {
-    if (asked.file.empty() || asked.key.empty()) {
-      return session.Fail(kUsage, "give the id of a request, or -f FILE and --as KEY");
-    }
-    const absl::StatusOr<std::string> body = session.ReadText(asked.file);
-    if (!body.ok()) {
-      return session.Fail(kUsage, Std(body.status().message()));
-    }
-    const absl::StatusOr<std::string> key = KeyReference(session, asked.key);
-    if (!key.ok()) {
-      return session.Fail(kUsage, Std(key.status().message()));
-    }
-    request.set_auth_key(*key);
-    request.set_path(asked.path);
-    request.set_person(asked.person);
-    for (const std::string& header : asked.headers) {
-      request.add_headers(header.substr(0, header.find(':')));  // The value may be a secret.
-    }
-    // A file ends in a line end, and what clients send does not. The response cache tells the two apart.
-    request.set_body(std::string(config::Trim(*body)));
-  }
-  v1::ExplainResponse response;
-  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
-    return session.Fail(status);
-  }
+void PrintExplanation(Session& session, const v1::ExplainResponse& response) {
   const Json body = protojson::ToJson(response);
   if (session.format == Format::kJson || session.format == Format::kYaml) {
     PrintEntity(session.out, session.format, body);
-    return kOk;
+    return;
   }
   Json head = body;
   for (const char* const part :
@@ -83,6 +54,39 @@ int Explain(Session& session, const ExplainedRequest& asked) {
     Print(session.out, session.format, body, body["limits"],
           {{"LIMIT", "scope"}, {"UNIT", "unit"}, {"WINDOW", "window"}, {"MAX", "max"}, {"LEFT", "left"}});
   }
+}
+
+}  // namespace
+
+int Explain(Session& session, const ExplainedRequest& asked) {
+  v1::ExplainRequest request;
+  request.set_request_id(asked.request_id);
+  if (asked.request_id.empty()) {
+    if (asked.file.empty() || asked.key.empty()) {
+      return session.Fail(kUsage, "give the id of a request, or -f FILE and --as KEY");
+    }
+    const absl::StatusOr<std::string> body = session.ReadText(asked.file);
+    if (!body.ok()) {
+      return session.Fail(kUsage, Std(body.status().message()));
+    }
+    const absl::StatusOr<std::string> key = KeyReference(session, asked.key);
+    if (!key.ok()) {
+      return session.Fail(kUsage, Std(key.status().message()));
+    }
+    request.set_auth_key(*key);
+    request.set_path(asked.path);
+    request.set_person(asked.person);
+    for (const std::string& header : asked.headers) {
+      request.add_headers(header.substr(0, header.find(':')));  // The value may be a secret.
+    }
+    // A file ends in a line end, and what clients send does not. The response cache tells the two apart.
+    request.set_body(std::string(config::Trim(*body)));
+  }
+  v1::ExplainResponse response;
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
+    return session.Fail(status);
+  }
+  PrintExplanation(session, response);
   return kOk;
 }
 

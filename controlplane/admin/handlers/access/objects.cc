@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "aurora/v1/objects.pb.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
@@ -124,7 +125,7 @@ absl::StatusOr<std::vector<v1::StoredObjectSpec>> RowsOfObject(store::Reader& re
                                                                const std::set<std::string>& providers) {
   std::vector<v1::StoredObjectSpec> rows;
   for (const std::string& name : providers) {
-    const absl::StatusOr<store::Entry> entry = GetLive(reader, schema::kStoredObject, name + "/" + id);
+    const absl::StatusOr<store::Entry> entry = GetLive(reader, schema::kStoredObject, absl::StrCat(name, "/", id));
     if (entry.ok()) {
       AURORA_ASSIGN_OR_RETURN(rows.emplace_back(), DecodeStored<v1::StoredObjectSpec>(*entry->resolved));
     } else if (!absl::IsNotFound(entry.status())) {
@@ -193,8 +194,8 @@ absl::Status AssignAll(const config::Config& config, const Assignment& assignmen
       write.spec = spec.SerializeAsString();
       return is_there ? std::nullopt : std::optional(std::move(write));
     };
-    AURORA_ASSIGN_OR_RETURN(store::WriteResult result,
-                            tx.write({std::string(schema::kStoredObject), provider_name + "/" + id, edit, audit}));
+    AURORA_ASSIGN_OR_RETURN(store::WriteResult result, tx.write({std::string(schema::kStoredObject),
+                                                                 absl::StrCat(provider_name, "/", id), edit, audit}));
     if (result.entry.seq >= out.last.seq) {
       out.last = std::move(result.entry);
     }
