@@ -78,6 +78,9 @@ std::string DisplayName(std::string_view kind, const Json& entity) {
   if (kind == schema::kModel) {
     return TextAt(entity, "provider") + "/" + TextAt(entity, "id");
   }
+  if (kind == schema::kTeam) {
+    return TextAt(entity, "path");
+  }
   const std::string selector = TextAt(entity, kind == schema::kWorkflow ? "scope" : "selector");
   return selector.empty() ? TextAt(entity, "name") : selector;
 }
