@@ -92,7 +92,7 @@ def test_a_leaked_key_stays_disabled_and_nothing_advises_otherwise(company):
     change, message = await_event(company, "change_not_reverted", [api_key("mail", enabled=False)])
     [alarm] = [text for text in events(node, "requests_failing") if change in text]
     assert "undo" not in (message + alarm).lower()
-    series = b'entity="AuthKey mail",status="401",change=""'
+    series = b'entity="AuthKey",status="401",change=""'
     until(lambda: series in node.request(node.controlplane_ops, "GET", "/metrics").body, "the alert has no change")
     plan = admin(node, "POST", f"plan/changes/{change}/undo")
     assert plan["harmful"] and "leaked" in plan["problems"][0]["message"]

@@ -279,7 +279,7 @@ TEST_CASE("a team uses an object without an owner, but neither changes nor delet
     CHECK(is_served("POST", path));
   }
   for (const char* path : {"vector_stores/vs_1", "vector_stores/vs_1/files", "batches/batch_1/cancel",
-                           "assistants/asst_1", "conversations/conv_1/items", "prefix/vector_stores/vs_1/files"}) {
+                           "assistants/asst_1", "conversations/conv_1", "prefix/vector_stores/vs_1/files"}) {
     CHECK_FALSE(is_served("POST", path));
   }
   for (const char* path : {"files/file-1", "responses/resp_1", "vector_stores/vs_1/files/f", "widgets/w_1"}) {
