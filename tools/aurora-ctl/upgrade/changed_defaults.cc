@@ -54,7 +54,7 @@ bool IsPathWithin(std::string_view path, std::string_view scope) {
 // Returns the requests of the last days that may have used stored objects or the provider's account, by key id.
 std::map<std::string, int64_t> AccountRequests(const Survey& survey) {
   constexpr auto kEndpoints =
-      std::to_array<std::string_view>({"/v1/files", "/v1/batches", "/p/{provider}", "/v1beta/cachedContents", "other"});
+      std::to_array<std::string_view>({"files", "batches", "passthrough", "cached_contents", "other"});
   std::map<std::string, int64_t> requests;
   for (const v1::UsageGroup& group : survey.use_by_key_and_endpoint) {
     if (group.values_size() == 2 && std::ranges::contains(kEndpoints, group.values(1))) {
