@@ -8,6 +8,7 @@ from support.elastic import elastic, kill
 from support.node import BIN, until
 from support.released import Versioned, admin
 
+PROVIDERS = ("demo", "demo-anthropic", "demo-gemini")
 DOCUMENTS = """
 - {kind: Budget, name: "path:/@month", spec: {limit_usd: 100}}
 - {kind: Budget, name: "path:/eng/ann@example.com@month", spec: {limit_usd: 5}}
@@ -36,7 +37,7 @@ def node(programs):
 
 def affected(node):
     rows = json.loads(node.ctl("upgrade", "check").stdout)["affected"]
-    return {(row["id"], row["name"]) for row in rows} - {("forwarded-headers", "demo")}
+    return {(row["id"], row["name"]) for row in rows} - {("forwarded-headers", name) for name in PROVIDERS}
 
 
 def test_a_gateway_without_teams_and_rules_is_not_affected(node):
@@ -72,7 +73,7 @@ def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_
     assert affected(node) == {
         ("limits-on-root", "intern"),
         ("keys-without-team", "intern"),
-        ("unowned-objects", "demo"),
+        *(("unowned-objects", name) for name in PROVIDERS),
         ("personal-objects", "laptop"),
         ("tuned-models", "demo/ft:gpt-4.1:acme::abc"),
         ("override-names", "gpt-4o"),
