@@ -133,12 +133,11 @@ TEST_CASE("a found value is not logged in a file, a label, signed reasoning, or 
   const std::string document =
       R"({"type":"document","source":{"type":"base64","media_type":"text/plain","data":")" + file + R"("}})";
   const std::string thinking = R"({"type":"thinking","signature":"c2ln","thinking":")" + kToken + R"("})";
-  const std::vector<std::string> requests = {
-      R"("messages":[{"role":"user","content":[)" + document + "]}]",
-      R"("messages":[],"metadata":{"user_id":")" + kToken + R"("})",
-      R"("messages":[{"role":"assistant","content":[)" + thinking + "]}]",
-      R"("messages":[{"role":"user","content":"mysql -px7Kq9zT2w"},)"
-      R"({"role":"user","content":"DB_PASSWORD=x7Kq9zT2w"}])"};
+  const std::vector<std::string> requests = {R"("messages":[{"role":"user","content":[)" + document + "]}]",
+                                             R"("messages":[],"metadata":{"user_id":")" + kToken + R"("})",
+                                             R"("messages":[{"role":"assistant","content":[)" + thinking + "]}]",
+                                             R"("messages":[{"role":"user","content":"mysql -px7Kq9zT2w"},)"
+                                             R"({"role":"user","content":"DB_PASSWORD=x7Kq9zT2w"}])"};
   for (const std::string& members : requests) {
     INFO(members);
     Keeping k({guardrail});
