@@ -109,6 +109,14 @@ grpc::Status SurveyNodes(Session& session, Survey& survey) {
   if (grpc::Status status = session.List(v1::ListNodesRequest(), &members); !status.ok()) {
     return status;
   }
+  if (members.nodes().empty()) {  // A node outside a cluster does not list itself.
+    v1::GetNodeStatusResponse status;
+    if (grpc::Status called = session.Call(v1::GetNodeStatusRequest(), &status); !called.ok()) {
+      return called;
+    }
+    members.add_nodes()->set_node_id(status.node_id());
+  }
+
   for (const v1::ClusterNode& member : members.nodes()) {
     if (member.status() != "left" && member.role() != "guest") {
       survey.nodes.push_back(SurveyNode(session, member));
