@@ -34,7 +34,7 @@ NEWER = {
         "credentials": [{"id": "main", "api_key": "x"}],
     },
     "aliases/newer": {"strategy": "latency", "targets": [{"model": "demo/demo", "weight": 1}]},
-    "guardrails/newer": {"type": "prompt_injection", "config": {}},
+    "guardrails/newer": {"type": "prompt_injection", "user_path": "/shared", "config": {}},
 }
 
 
