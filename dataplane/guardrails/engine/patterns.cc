@@ -190,8 +190,8 @@ Finding Patterns::CheckWhole(std::string_view text) const {
   return findings_[first == matched.end() ? 0 : static_cast<size_t>(*first)];
 }
 
-// A set does not say where it has matched, so each pattern with a match is compiled anew. The phrases of a prompt
-// injection are no values.
+// A set does not say where it has matched, so each pattern with a match is compiled again. The phrases of a prompt
+// injection are not values.
 void Patterns::FindValues(std::string_view /*name*/, std::string_view text, std::vector<ValueSpan>& out) const {
   constexpr size_t kMatchesMax = 256;  // Each search may read the whole rest, so the last match takes all of it.
   std::vector<int> matched;
