@@ -298,10 +298,10 @@ TEST_CASE("a stream that begins with anything but a Hello, or says it twice, is 
   uv::Loop loop;
   RNode::Options options;
   options.wired = false;
-  options.hello_timeout = Duration::Millis(300);
+  const int how = GENERATE(0, 1, 2, 3);
+  options.hello_timeout = how == 3 ? Duration::Millis(300) : Duration::Seconds(600);  // Only silence waits for it.
   RNode c(loop, "c", options);
   c.replicate->PeerUp({Uid("z"), "z", "", 1, false});
-  const int how = GENERATE(0, 1, 2, 3);
   RawReplicator bad(c.address(), [&](auto& stream) {
     v1::ReplicateRequest hello = HelloFrom("z", c);
     v1::ReplicateRequest ack;
@@ -316,7 +316,8 @@ TEST_CASE("a stream that begins with anything but a Hello, or says it twice, is 
       stream.Write(hello);
     }
   });
-  REQUIRE(RunUntil(loop, [&] { return bad.over(); }));
+  // A thread of gRPC ends the stream, so the peer can see its end before the loop has seen the first Hello.
+  REQUIRE(RunUntil(loop, [&] { return bad.over() && (how != 1 || !c.downs.empty()); }));
   CHECK(bad.bye().reason() == v1::Bye::REASON_BAD_FRAME);
   CHECK(c.frames == 0);
   CHECK(c.ups == (how == 1 ? 1 : 0));
