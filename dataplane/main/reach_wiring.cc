@@ -52,7 +52,7 @@ class ReachWiring::LoopObserver final : public detours::Observer {
 
 ReachWiring::ReachWiring(const Deps& deps, uv::Loop& loop, ControlCalls& calls, metrics::Registry& registry)
     : deps_(deps),
-      enabled_(deps.config.cluster.enabled && deps.config.cluster.failover_mode != config::FailoverMode::kSingleNode),
+      enabled_(deps.config.cluster.enabled),
       monitor_(reach::SettingsOf(deps.config), Rng(crypto::RandomU64())),
       state_(reach::EncodeState({})),
       known_peers_(loop, deps.config.storage.state_dir) {

@@ -157,7 +157,7 @@ constexpr Setting kSettings[] = {
     {"cluster.provider_forwarding", Enum("auto|region|any|off"), "auto", INT(cluster.provider_forwarding),
      "Which nodes serve the requests for a provider that this node cannot reach, and all requests while its control "
      "plane is down: those of its region, any, or none; "
-     "in active_active, `auto` is `off` if server.tls is set and cluster.tls is not, and otherwise `region`"},
+     "except in active_passive, `auto` is `off` if server.tls is set and cluster.tls is not, and otherwise `region`"},
     {"cluster.election_profile", Enum("lan|aggressive"), "lan", INT(cluster.election_profile),
      "active_passive: `aggressive` fails over faster but more often spuriously; the same on every node"},
     {"cluster.voter_timeout", Time(5 * kS, Duration::Max().micros()), "5m", TIME(cluster.voter_timeout),

@@ -202,7 +202,7 @@ std::vector<MetricGroup> MetricGroups() {
        "On port 9091 as well, with `cluster.failover_mode = \"active_passive\"`. With `active_active` there are all "
        "but `aurora_gate_open`.",
        Gate()},
-      {"Data plane, in a cluster", "On port 9091 as well, in `active_active` and `active_passive`.", Reach()},
+      {"Data plane, in a cluster", "On port 9091 as well, with `cluster.enabled` only.", Reach()},
       {"Control plane", "On port 9092 (`metrics.controlplane_listen`).", ControlPlane(dir)},
       {"Control plane, in a cluster", "On port 9092 as well, with `cluster.enabled` only.", Cluster(false)},
       {"Control plane, with a bucket", "On port 9092 as well, with `storage.bucket_url` only.", Bucket().Collect()},

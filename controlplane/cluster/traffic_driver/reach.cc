@@ -40,7 +40,7 @@ ReachLink::ReachLink(Deps deps)
       timer_(deps_.loop, [this] { Run(); }) {}
 
 void ReachLink::Review() {
-  if (!deps_.self.IsWitness() && deps_.self.Leads() && !timer_.active()) {
+  if (!deps_.self.IsWitness() && !timer_.active()) {
     timer_.Start(kReachBatchDelay);
   }
 }

@@ -26,7 +26,7 @@ Scope ScopeOf(const config::Config& config) {
 
   // A request that has arrived encrypted must not begin to travel in clear. Moving the lease adds no such hop.
   const bool would_expose = config.server.tls.enabled() && !cluster.tls.enabled();
-  return would_expose && cluster.failover_mode == config::FailoverMode::kActiveActive ? Scope::kNone : Scope::kRegion;
+  return would_expose && cluster.failover_mode != config::FailoverMode::kActivePassive ? Scope::kNone : Scope::kRegion;
 }
 
 std::string OriginOf(const model::Provider& server) {
