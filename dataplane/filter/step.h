@@ -93,6 +93,7 @@ struct Request {
   std::string_view headers = {};  // the lines that the provider gets
   bool any_model = false;  // it may run any model of the provider, or read what one has written
   const model::UsageRecord* record = nullptr;  // It names the person and the time. Null: no client has sent this.
+  bool is_personal = false;  // The person has signed in or owns the key, so what the request stores is theirs.
 
   const routes::RouteInfo& rules() const { return known_route != nullptr ? *known_route : *route; }
   // The key's user path, followed by the person if the request has one. "": no client has sent this.

@@ -62,7 +62,8 @@ steps::Request Workflow::FilterInput(const routing::Candidate& target) const {
           .headers = s_.request.headers(),
           .any_model =
               s_.request.any_model() && (of_job.empty() || s_.request.rules().endpoint != model::Endpoint::kResponses),
-          .record = &s_.record()};
+          .record = &s_.record(),
+          .is_personal = !s_.admission.PersonalPath(s_.record()).empty()};
 }
 
 Ended Workflow::Begin(Outbox& out) {

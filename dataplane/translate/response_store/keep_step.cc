@@ -240,7 +240,9 @@ std::unique_ptr<steps::ResponseFilter> KeepStep::ForAttempt(int /*status*/) cons
 
 void Source::StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) {
   if (request.route->response_store == routes::ResponseStore::kUsed && !request.body.empty()) {
-    steps.Add<KeepStep>(store_, peers_, now_, request.key->id);
+    // All who sign in to a key have its id.
+    const std::string_view person = request.is_personal ? request.person_path() : "";
+    steps.Add<KeepStep>(store_, peers_, now_, request.key->id + std::string(person));
   }
   if (next_ != nullptr) {
     next_->StepsFor(request, snapshot, steps);

@@ -23,7 +23,7 @@ inline constexpr size_t kPageBytes = size_t{64} << 10;
 
 // A request and its answer. Items are JSON objects with commas between them.
 struct Turn {
-  std::string_view owner;     // the id of the API key
+  std::string_view owner;     // the id of the API key, followed by the path of a person who owns it or has signed in
   std::string_view id;        // of the answer
   std::string_view previous;  // the answer before it; "" = the conversation begins here
   std::string_view input;

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 from support.elastic import Elastic, elastic, eventually, new_key, shut_down
+from support.issuer import Issuer
 from support.node import Node, Response, until
 from support.upstream import Connection, Scripted
 
@@ -19,11 +20,15 @@ def repeat_conversation(connection: Connection, head: str, body: bytes) -> bool:
     return True
 
 
+def toml_of(provider: Scripted) -> str:
+    url = f"http://{provider.host}:{provider.port}"
+    return f'[providers.up]\ntype = "anthropic"\nbase_url = "{url}"\napi_key = "k"\nmodels = ["m"]\n'
+
+
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[Elastic]:
     provider = Scripted({"m": repeat_conversation})
-    toml = f'[providers.up]\ntype = "anthropic"\nbase_url = "http://{provider.host}:{provider.port}"\n'
-    toml += 'api_key = "k"\nmodels = ["m"]\n'
+    toml = toml_of(provider)
     try:
         env = {"AURORA_SERVER_KEPT_RESPONSES_BYTES": "16MiB"}
         with elastic(lambda **more: Node(toml, **more), names=("n1", "n2"), **env) as started:
@@ -79,3 +84,19 @@ def test_another_key_finds_nothing_and_neither_does_the_owner_after_the_node_has
         assert create(node, stranger, **more).json()["error"]["code"] == "previous_response_not_found"
     shut_down(leaf)
     assert create(other_hub, owner, **more).json()["error"]["code"] == "previous_response_not_found"
+
+
+def test_people_who_sign_in_to_one_key_cannot_continue_each_others_responses() -> None:
+    provider, issuer = Scripted({"m": repeat_conversation}), Issuer()
+    node = Node(toml_of(provider), AURORA_SERVER_KEPT_RESPONSES_BYTES="16MiB", **issuer.settings("eng=signed-in"))
+    try:
+        new_key(node.start(), "signed-in", "--user-path", "/eng")
+        ann, bob = (issuer.token(email=f"{name}@example.com", groups=["eng"]) for name in ("ann", "bob"))
+        until(lambda: node.models(ann).status == 200, "the token is accepted")
+        more = {"input": "on", "previous_response_id": create(node, ann, input="secret").json()["id"]}
+        assert text_of(create(node, ann, **more)) == "6 1 2"
+        assert create(node, bob, **more).json()["error"]["code"] == "previous_response_not_found"
+    finally:
+        node.stop()
+        provider.stop()
+        issuer.stop()
