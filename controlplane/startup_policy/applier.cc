@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "shared/base/status.h"
+#include "shared/config/reload.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
@@ -36,8 +38,16 @@ void DescribeWrites(const v1::ApplyResponse& response, std::vector<std::string>&
     }
   }
 
-  if (const v1::Propagation& propagation = response.propagation(); propagation.has_not_in_bucket()) {
+  const v1::Propagation& propagation = response.propagation();
+  if (propagation.has_not_in_bucket()) {
     lines.push_back("warning: the change is not in the bucket yet: " + propagation.not_in_bucket());
+  }
+
+  std::vector<std::string> lacking(propagation.pending().begin(), propagation.pending().end());
+  lacking.append_range(propagation.unreachable());
+  lacking.append_range(propagation.gone());
+  if (propagation.revocation() && !lacking.empty()) {
+    lines.push_back(std::string(config::kLacksRevocation) + absl::StrJoin(lacking, ", "));
   }
 }
 

@@ -1,18 +1,11 @@
 // The propagation in the response to any write. Thread: stateless.
 #pragma once
 
-#include <algorithm>
 #include <string>
 
 #include "aurora/v1/admin.pb.h"
 
 namespace aurora::fields {
-
-// Returns true if the update takes a key's access away, and so waits for all nodes like a revocation.
-inline bool DisablesKey(const v1::UpdateAuthKeyRequest& request) {
-  const v1::AuthKey& key = request.auth_key();
-  return std::ranges::contains(request.update_fields(), "enabled") && key.has_enabled() && !key.enabled();
-}
 
 // Null: the response has none.
 inline v1::Propagation* PropagationIn(google::protobuf::Message& response) {

@@ -194,7 +194,10 @@ void ApplySteps::TakeResults(const Indexes& step, const v1::ApplyResponse& respo
     *(at < step.size() ? response_.mutable_documents(step[at]) : response_.add_documents()) = response.documents(i);
   }
   if (response.has_propagation()) {
-    *response_.mutable_propagation() = response.propagation();
+    // A later step does not wait for other nodes, so it says nothing about an earlier revocation.
+    if (!response_.propagation().revocation() || response.propagation().revocation()) {
+      *response_.mutable_propagation() = response.propagation();
+    }
   }
 }
 

@@ -59,6 +59,7 @@ int Session::CheckEnforced(const v1::Propagation& propagation, const WriteFlags&
         std::string(write.strict ? "" : "warning: ") +
             "the change is not in the bucket yet, and would be lost with all nodes: " + propagation.not_in_bucket());
   }
+  all_by_default = all_by_default || propagation.revocation();
   if (!write.WantsAll(all_by_default)) {
     return code;
   }

@@ -11,8 +11,10 @@
 #include "absl/strings/str_join.h"
 #include "shared/base/status.h"
 #include "shared/channel/blocking_call.h"
+#include "shared/config/reload.h"
 #include "shared/config/storage_dirs.h"
 #include "shared/config/user_state.h"
+#include "tools/aurora-ctl/exit_codes.h"
 #include "tools/aurora-ctl/mistakes.h"
 #include "tools/aurora/supervisor.h"
 
@@ -96,7 +98,7 @@ int Reload(int argc, char** argv) {
   const absl::StatusOr<std::string> result = CallReload(flags);
   if (result.ok()) {
     std::cout << "aurora: " << *result;
-    return 0;
+    return result->contains(config::kLacksRevocation) ? ctl::kPartial : 0;
   }
 
   std::cerr << "aurora: " << result.status().message() << "\n";

@@ -98,6 +98,20 @@ void ReplyEnforced(const Enforcement& enforcement, const store::Entry& entry, co
                    });
 }
 
+// For a call whose write may or may not take access away. Its client learns from the response which it was.
+template <class Response>
+void ReplyMaybeRevoked(const Enforcement& enforcement, const store::Entry& entry, const v1::WriteOptions& options,
+                       bool revokes, Response response, const Reply<Response>& reply) {
+  AwaitEnforcement(enforcement, entry, options, revokes ? v1::WAIT_FOR_ALL : v1::WAIT_FOR_LOCAL,
+                   [reply, revokes, response = std::move(response)](v1::Propagation propagation) mutable {
+                     if (revokes) {
+                       propagation.set_revocation(true);
+                     }
+                     *response.mutable_propagation() = std::move(propagation);
+                     reply(std::move(response));
+                   });
+}
+
 // Calls `then` with the answer, to which the warnings of the written row were added.
 template <class Response, class Then>
 void AddWarnings(const Deps& deps, const store::Entry& entry, Response response, Then then) {

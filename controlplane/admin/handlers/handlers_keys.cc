@@ -6,6 +6,7 @@
 #include "controlplane/admin/handlers/access/key_list.h"
 #include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/access/new_secret.h"
+#include "controlplane/admin/handlers/access/revoking.h"
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/policy/apply_set.h"
@@ -18,7 +19,6 @@
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
 #include "shared/crypto/sha256.h"
-#include "shared/fields/propagation.h"
 #include "shared/fields/values.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
@@ -310,13 +310,24 @@ void AccessCalls::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r, Rep
   }
   v1::AuthKey key = r.auth_key();
   key.clear_sha256();  // of documents only
-  store::Edit edit = [key, fields = r.update_fields(), now = deps_.unix_ms()](const store::EditContext& ctx) {
+  const int64_t now = deps_.unix_ms();
+  store::Edit edit = [key, fields = r.update_fields(), now](const store::EditContext& ctx) {
     SecretsInUse in_use;
     return UpdateEdit(ctx, key, fields, now, in_use);
   };
   edit = Guarded(deps_, c, std::move(edit));
+
+  const bool revokes = StopsKey(r, now);
+  if (revokes) {
+    reply = [next = std::move(reply)](absl::StatusOr<v1::UpdateAuthKeyResponse> response) {
+      if (response.ok()) {
+        response->mutable_propagation()->set_revocation(true);
+      }
+      next(std::move(response));
+    };
+  }
   ReplyToWrite<v1::UpdateAuthKeyResponse>(deps_, c, Request(c, "update", r.auth_key().id(), std::move(edit)),
-                                          r.options(), fields::DisablesKey(r) ? v1::WAIT_FOR_ALL : v1::WAIT_FOR_LOCAL,
+                                          r.options(), revokes ? v1::WAIT_FOR_ALL : v1::WAIT_FOR_LOCAL,
                                           std::move(reply), FillKey<v1::UpdateAuthKeyResponse>());
 }
 

@@ -37,8 +37,9 @@ def metrics(node):
 
 
 @pytest.mark.long
-def test_a_node_without_its_control_plane_rejects_revoked_keys_and_keeps_to_budgets():
-    with elastic(AURORA_QUOTA_KEEP_LOST="1s", CLUSTER_MAX_STALENESS="15s") as cluster:
+@pytest.mark.parametrize("mode", ["single_node", "active_active"])
+def test_a_node_without_its_control_plane_rejects_revoked_keys_and_keeps_to_budgets(mode):
+    with elastic(CLUSTER_FAILOVER_MODE=mode, AURORA_QUOTA_KEEP_LOST="1s", CLUSTER_MAX_STALENESS="15s") as cluster:
         first, second, lost = cluster.nodes
         set_price(first, 1)
         put_budget(first, "path:/team@month", 100)
@@ -131,6 +132,30 @@ def test_a_node_without_its_control_plane_serves_what_an_overloaded_peer_rejects
             for connection, _ in streams:
                 connection.close()
         eventually(lambda: lost.chat(revoked).status, 401)
+
+
+def test_every_write_that_stops_a_key_fails_while_a_node_lacks_it(tmp_path):
+    def apply(*keys):
+        file = tmp_path / "keys.yaml"
+        file.write_text("---\n".join(f"kind: AuthKey\nname: {name}\nspec: {{{spec}}}\n" for name, spec in keys))
+        return first.ctl("apply", "-f", str(file), "--owner", "git", "--prune", "--yes", check=False)
+
+    with elastic(names=["n1", "n2"]) as cluster:
+        first, lost = cluster.nodes
+        assert apply(("a", ""), ("b", ""), ("c", "")).returncode == 0
+        kill(lost)
+
+        assert apply(("a", "description: other"), ("b", ""), ("c", ""), ("d", "enabled: false")).returncode == 0
+        pruned = apply(("a", ""), ("b", ""))
+        assert pruned.returncode == 8 and "n2" in pruned.stderr
+        assert apply(("a", ""), ("b", "enabled: false")).returncode == 8
+        assert apply(("a", "expires_at: 2020-01-01T00:00:00Z"), ("b", "enabled: false")).returncode == 8
+
+        first.ctl("keys", "create", "--name", "new")
+        assert first.ctl("undo", "--yes", check=False).returncode == 8
+        first.ctl("keys", "create", "--name", "old")
+        first.ctl("keys", "update", "old", "--expires", "2099-01-01T00:00:00Z")
+        assert first.ctl("keys", "update", "old", "--expires", "2020-01-01T00:00:00Z", check=False).returncode == 8
 
 
 def test_a_dashboard_session_ends_with_the_secret_of_its_admin_token():

@@ -5,7 +5,6 @@
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/crypto/sha256.h"
-#include "shared/fields/propagation.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
@@ -207,7 +206,7 @@ int KeysUpdate(Session& session, const std::string& key, const KeyFlags& flags,
     return session.Fail(status);
   }
   WarnOfKey(session, response);
-  return session.PrintWrite(&response.auth_key(), response.propagation(), write, aurora::fields::DisablesKey(request));
+  return session.PrintWrite(&response.auth_key(), response.propagation(), write);
 }
 
 int KeysRotate(Session& session, const std::string& key, const std::string& overlap,

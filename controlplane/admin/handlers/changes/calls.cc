@@ -164,8 +164,8 @@ void ChangeCalls::Handle(const Caller& c, const v1::UndoChangeRequest& r, const 
       response.add_warnings("the requests since that change are repriced in the next seconds");
     }
     deps_.budgets->Hurry();
-    ReplyEnforced(deps_.enforcement, *last, r.options(), v1::WAIT_FOR_LOCAL, std::move(response),
-                  WithDependents(deps_, c, record, reply));
+    ReplyMaybeRevoked(deps_.enforcement, *last, r.options(), undo->revokes(), std::move(response),
+                      WithDependents(deps_, c, record, reply));
   };
   deps_.changes->Fetch([this, work, done](const ChangeKeeper::Hubs& /*hubs*/) { deps_.store->Transact(work, done); });
 }

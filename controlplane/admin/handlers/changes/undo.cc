@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "controlplane/admin/handlers/access/revoking.h"
 #include "controlplane/admin/handlers/changes/view.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
@@ -108,7 +109,9 @@ absl::Status Undo::Run(const store::Transaction& tx, const v1::ChangeRecord& cha
 absl::Status Undo::Restore(const store::Transaction& tx, const v1::ChangedRow& row) {
   const bool is_key = row.kind() == schema::kAuthKey;
   std::string why;
+  store::Entry before;
   store::Edit edit = [&](const store::EditContext& context) -> absl::StatusOr<std::optional<replication::Write>> {
+    before = context.current;
     why = WhyBlocked(row, context);
     const changes::RowState now{context.current.row, context.current.resolved};
     const changes::Obstacle obstacle = changes::ObstacleToUndo(row, now);
@@ -128,6 +131,7 @@ absl::Status Undo::Restore(const store::Transaction& tx, const v1::ChangedRow& r
       const store::WriteResult result,
       tx.write(team::BoundWrite(caller_,
                                 {row.kind(), row.id(), RequireUpgradedNodes(deps_.cluster, std::move(edit)), audit})));
+  revokes_ = revokes_ || (result.changed && Revokes(before, result.entry, deps_.unix_ms()));
   // Urgent rows overtake the others.
   if (result.changed && (!result.entry.row.Urgent() || !last_.has_value() || last_->row.Urgent())) {
     last_ = result.entry;

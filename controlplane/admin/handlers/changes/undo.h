@@ -27,6 +27,7 @@ class Undo final : public Reversion {
   ChangeRecorder& recorder() { return *recorder_; }
   // The row whose enforcement tells that of all; absent: nothing was written.
   const std::optional<store::Entry>& last() const { return last_; }
+  bool revokes() const { return revokes_; }
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
@@ -40,6 +41,7 @@ class Undo final : public Reversion {
   std::optional<store::Entry> last_;
   std::vector<std::string> blocked_;  // a sentence for each row
   std::vector<std::string> warnings_;
+  bool revokes_ = false;
   bool edited_ = false;  // one of blocked_ was
 };
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "controlplane/admin/budgets/reconciler.h"
+#include "controlplane/admin/handlers/access/revoking.h"
 #include "controlplane/admin/handlers/budgets/team_budgets.h"
 #include "controlplane/admin/handlers/policy/apply_set.h"
 #include "controlplane/admin/handlers/policy/new_guardrails.h"
@@ -29,6 +30,7 @@ struct Job {
   v1::ApplyResponse response;
   std::vector<ApplySet::Row> rows;
   std::optional<store::Entry> last;  // the row whose enforcement the answer reports
+  bool revokes = false;
   size_t shown_bytes = 0;
 };
 
@@ -83,6 +85,7 @@ absl::Status WriteDocument(const Deps& deps, const store::Transaction& tx, const
   if (result.changed) {
     AURORA_RETURN_IF_ERROR(ShowInto(deps, job, plan.kind, tx.reader, after, out->mutable_after()));
     NoteWritten(job, result.followed.has_value() && !result.followed->row.empty() ? *result.followed : after);
+    job.revokes = job.revokes || Revokes(before.value_or(store::Entry()), after, job.now_ms);
   } else {
     out->clear_before();
   }
@@ -104,6 +107,7 @@ absl::Status UpdateSet(const Deps& deps, const store::Transaction& tx, Job& job)
     out->set_name(row.id);
     out->set_result(row.disabled ? "disabled" : "deleted");
     NoteWritten(job, row.after);
+    job.revokes = job.revokes || Revokes(row.before, row.after, job.now_ms);
     AURORA_RETURN_IF_ERROR(ShowInto(deps, job, row.kind, tx.reader, row.before, out->mutable_before()));
   }
   return absl::OkStatus();
@@ -215,8 +219,8 @@ void Finish(const Deps& deps, const std::shared_ptr<Job>& job, const Reply<v1::A
     reply(std::move(job->response));
     return;
   }
-  ReplyEnforced(deps.enforcement, *job->last, job->request.options(), v1::WAIT_FOR_LOCAL, std::move(job->response),
-                reply);
+  ReplyMaybeRevoked(deps.enforcement, *job->last, job->request.options(), job->revokes, std::move(job->response),
+                    reply);
 }
 
 }  // namespace
