@@ -90,7 +90,8 @@ void ExplainWiring::ServeLimits(const DataPlaneCall& call, const channel::Reply&
     } else if (call.has_list_limits_of_paths()) {
       reply(explain::LinesOfInstances(context, call.list_limits_of_paths()));
     } else {
-      reply(explain::StateOfLimits(context, call.list_limits().auth_key_id(), call.list_limits().person()));
+      reply(explain::StateOfLimits(context, call.list_limits().auth_key_id(), call.list_limits().person(),
+                                   call.list_limits().states()));
     }
   });
 }

@@ -36,7 +36,8 @@ std::vector<BudgetUse> UsesOf(const Charges& charges, const Hold& hold, int64_t 
       continue;
     }
     const std::optional<int64_t> unspent = UnspentOf(charges, hold, i);
-    if (unspent.has_value() && (hold.admitted || hold.bookings[i].units > *unspent)) {
+    // Claude Code does not retry a request that is marked as rejected.
+    if (unspent.has_value() && (hold.admitted || (!hold.retryable && hold.bookings[i].units > *unspent))) {
       uses.push_back({limit.max, std::clamp<int64_t>(limit.max - *unspent, 0, limit.max), ResetOf(limit, unix_s),
                       AdjectiveOf(limit.window)});
     }
@@ -57,7 +58,7 @@ std::optional<int64_t> UnspentOf(const Charges& charges, const Hold& hold, size_
   if (hold.hub == nullptr) {
     return charges.Left(*hold.limits[index]) + charges.SetAside(*hold.limits[index]);
   }
-  return index < hold.left.size() ? std::optional(hold.left[index]) : std::nullopt;
+  return index < hold.left.size() ? std::optional(std::max<int64_t>(hold.left[index], 0)) : std::nullopt;
 }
 
 std::string AgentBudgetLines(const Charges& charges, const Hold& hold, int64_t unix_s) {

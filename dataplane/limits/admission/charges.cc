@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "dataplane/limits/admission/budget_end.h"
 #include "dataplane/limits/admission/budgets.h"
 #include "dataplane/limits/admission/hub.h"
 #include "dataplane/limits/admission/session_caps.h"
@@ -18,6 +19,9 @@ constexpr int64_t kGuessPart = 8;
 constexpr int64_t kClaimedMaxOfZero = 1;
 constexpr int64_t kTrustedCachePer1024 = 992;
 constexpr Duration kUnconfirmedRetry = Duration::Millis(200);
+// How long a request waits for running ones to release a budget, and when its client should try again after that.
+constexpr Duration kHeldWait = Duration::Seconds(1);
+constexpr Duration kHeldRetry = Duration::Seconds(5);
 
 int64_t Units(const model::CountedLimit& limit, const Cost& cost) {
   switch (limit.unit) {
@@ -86,10 +90,15 @@ std::vector<remote::Part> PartsOf(const Hold& hold, bool counted) {
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
     const model::CountedLimit& limit = *hold.limits[i];
     const int64_t units = hold.bookings[i].units;
-    parts.push_back(
-        {limit.id, units, counted ? units : 0, limit.instance ? std::max(limit.max, kClaimedMaxOfZero) : 0});
+    const int64_t max = limit.instance ? std::max(limit.max, kClaimedMaxOfZero) : 0;
+    parts.push_back({limit.id, units, counted ? units : 0, max, RangeOf(hold, i)});
   }
   return parts;
+}
+
+Refusal HeldBy(const model::CountedLimit* budget, Hold& hold) {
+  hold.confirmation_time = kHeldWait;
+  return {.limit = budget, .retry_after = kHeldRetry, .held = true};
 }
 
 void TellHub(const Hold& hold, bool end) {
@@ -135,6 +144,8 @@ Hold* Charges::Begin(const model::Snapshot& snapshot, const model::AuthKey& key,
     unused_.pop_back();
   }
   hold->record = person.record;
+  hold->least_nano_usd = hold->most_nano_usd = 0;
+  hold->guessed = hold->retryable = false;
   Add(key.counted, budgets, *hold);
   if (const model::SharedLimits* shared = snapshot.shared_limits.get(); shared != nullptr) {
     if (const auto own = shared->by_key.find(key.id); own != shared->by_key.end()) {
@@ -187,7 +198,8 @@ void Charges::AlertInstances(const Hold& hold, const Cost& cost) {
     }
     const int64_t others = hold.hub == nullptr ? words_[limit.place].Unspent() + booked : before;
     const int was = PercentSpent(limit, before);
-    const int percent = PercentSpent(limit, others - UnitsCharged(hold, limit, cost));
+    const int64_t after = others - UnitsCharged(hold, limit, cost);
+    const int percent = PercentSpent(limit, after > 0 ? after : after + HeldByOthers(hold, i));
     if ((was < 100 && percent == 100) || (was < limit.alert_percent && percent >= limit.alert_percent)) {
       keeper_.Alert(limit, percent);
     }
@@ -195,8 +207,9 @@ void Charges::AlertInstances(const Hold& hold, const Cost& cost) {
 }
 
 void Charges::Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slot, uint64_t prompt_bytes,
-                       bool has_tokens, const model::Price* price) {
+                       bool has_tokens, const model::Price* price, int64_t output_max) {
   hold.booked = {};
+  hold.least_nano_usd = hold.most_nano_usd = 0;
   hold.prompt_bytes = prompt_bytes;
   Cost prompt;
   hold.session.counts = has_tokens;
@@ -210,7 +223,10 @@ void Charges::Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slo
     hold.estimate = static_cast<uint32_t>((key_hash + model_slot * size_t{31}) % kEstimates);
     model::TokenCounts tokens = (*usual_)[hold.estimate].TokensOf(prompt_bytes);
     hold.booked.tokens = tokens.input + tokens.output;
-    hold.booked.nano_usd = price == nullptr ? 0 : model::CostOf(*price, tokens);
+    hold.guessed = (*usual_)[hold.estimate].answer.guessed();
+    if (price != nullptr) {
+      EstimateCost(hold, *price, tokens, output_max);
+    }
     if (hold.booked.nano_usd > 0) {
       (*last_costs_)[key_hash % kEstimates] = {key_hash, hold.booked.nano_usd};
     }
@@ -280,6 +296,9 @@ Refusal Charges::AdmitAtHub(Hold& hold) {
     return {};
   }
   hold.ticket = 0;
+  if (grant->kind == Kind::kHeld) {
+    return HeldBy(hold.limits[std::min(grant->position, hold.limits.size() - 1)], hold);
+  }
   hold.confirmation_time = grant->kind == Kind::kUnconfirmed ? grant->retry_after : Duration();
   return {.limit = hold.limits[std::min(grant->position, hold.limits.size() - 1)],
           .unconfirmed = grant->kind == Kind::kUnconfirmed,
@@ -304,7 +323,9 @@ void Charges::MoveToHub(Hold& hold, Hub& hub) {
 }
 
 Refusal Charges::Admit(Hold& hold) {
-  return hold.capped ? AdmitInSession(hold) : AdmitInLedger(hold);
+  const Refusal refusal = hold.capped ? AdmitInSession(hold) : AdmitInLedger(hold);
+  hold.retryable = refusal.held || refusal.unconfirmed || refusal.set_aside;
+  return refusal;
 }
 
 Refusal Charges::AdmitInLedger(Hold& hold) {
@@ -320,7 +341,8 @@ Refusal Charges::AdmitInLedger(Hold& hold) {
   if (!keeper_.ready()) {
     return {.limit = hold.limits.front(), .unconfirmed = true, .retry_after = kUnconfirmedRetry};
   }
-  const quota::Verdict verdict = admission_.Admit(hold.bookings);
+  Refusal refusal;
+  const quota::Verdict verdict = AdmitHere(hold, refusal.retry_after);
   if (verdict.wake) {
     keeper_.Wake();
   }
@@ -328,15 +350,17 @@ Refusal Charges::AdmitInLedger(Hold& hold) {
     hold.admitted = true;
     return {};
   }
-  Refusal refusal;
   refusal.limit = hold.limits[verdict.booking];
+  if (verdict.kind == quota::Verdict::Kind::kHeld) {
+    return HeldBy(refusal.limit, hold);
+  }
   refusal.unconfirmed = verdict.kind == quota::Verdict::Kind::kUnconfirmed;
   refusal.set_aside = verdict.kind == quota::Verdict::Kind::kAside;
   if (refusal.unconfirmed) {
     keeper_.Wake();  // its next frame asks the others for an answer at once
     refusal.retry_after = kUnconfirmedRetry;
     hold.confirmation_time = keeper_.ConfirmationTime();
-  } else {
+  } else if (refusal.retry_after == Duration()) {
     const quota::Booking& booking = hold.bookings[verdict.booking];
     refusal.retry_after = keeper_.RetryAfter(booking.limit, booking.units);
   }
@@ -348,7 +372,12 @@ Refusal Charges::Foresee(const Hold& hold) {
     const quota::Booking& booking = hold.bookings[i];
     const quota::Word& word = words_[booking.limit];
     const int64_t needed = word.BeyondRefunds(booking.units);
-    if (booking.units > 0 && word.LeftNow() < needed && keeper_.hub() == nullptr) {
+    if (hold.limits[i]->unit == model::LimitUnit::kMicroUsd) {
+      if (const Refusal refusal = keeper_.hub() == nullptr ? ForeseeBudget(hold, i) : Refusal();
+          refusal.limit != nullptr) {
+        return refusal;
+      }
+    } else if (booking.units > 0 && word.LeftNow() < needed && keeper_.hub() == nullptr) {
       return {.limit = hold.limits[i],
               .retry_after = keeper_.RetryAfter(booking.limit, booking.units),
               .set_aside = word.Unspent() >= needed};
@@ -365,13 +394,16 @@ bool Charges::MayPark(Hold& hold, Instant now) const {
   return options_.park > Duration() && now < hold.parked_since + options_.park + hold.confirmation_time;
 }
 
-void Charges::Settle(Hold& hold, const Cost& cost) {
+void Charges::Settle(Hold& hold, const Cost& cost, Budgets budgets) {
   if (Hub* const hub = hold.hub == nullptr ? keeper_.hub() : nullptr; hub != nullptr && !hold.limits.empty())
       [[unlikely]] {
     MoveToHub(hold, *hub);
   }
   bool wake = false;
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
+    if (budgets == Budgets::kKeep && hold.limits[i]->unit == model::LimitUnit::kMicroUsd) {
+      continue;
+    }
     if (IsCost(*hold.limits[i]) && hold.hub != nullptr) {
       hold.bookings[i].units = UnitsCharged(hold, *hold.limits[i], cost);
     } else if (IsCost(*hold.limits[i])) {
@@ -386,7 +418,8 @@ void Charges::Settle(Hold& hold, const Cost& cost) {
 
 void Charges::Progress(Hold& hold, const Cost& cost) {
   if (hold.admitted && (cost.tokens > hold.booked.tokens || cost.nano_usd > hold.booked.nano_usd)) {
-    Settle(hold, {std::max(cost.tokens, hold.booked.tokens), std::max(cost.nano_usd, hold.booked.nano_usd)});
+    Settle(hold, {std::max(cost.tokens, hold.booked.tokens), std::max(cost.nano_usd, hold.booked.nano_usd)},
+           cost.nano_usd > hold.booked.nano_usd ? Budgets::kSettle : Budgets::kKeep);
     if (hold.hub != nullptr) {
       TellHub(hold, false);
     }
@@ -454,6 +487,10 @@ void Charges::Release(Hold* hold) {
         admission_.Release(booking);
       }
     }
+  }
+  if (!owned->holds.empty()) [[unlikely]] {
+    keeper_.WithLedger([&](quota::Keeper& keeper, const quota::Moment&) { quota::ReleaseHolds(keeper, owned->holds); });
+    owned->holds.clear();
   }
   if (!owned->instances.empty()) [[unlikely]] {
     if (!std::exchange(owned->crowded, false)) {

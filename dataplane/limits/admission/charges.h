@@ -8,18 +8,22 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "dataplane/base/types/counted_limit.h"
 #include "dataplane/base/types/price.h"
 #include "dataplane/base/types/snapshot.h"
 #include "dataplane/base/types/usage_record.h"
 #include "dataplane/limits/ledger/admission.h"
 #include "dataplane/limits/ledger/estimate.h"
+#include "dataplane/limits/ledger/holds.h"
+#include "dataplane/limits/ledger/keeper.h"
 #include "shared/base/time.h"
 
 namespace aurora::agent_sessions {
@@ -73,6 +77,11 @@ struct Hold {
   SessionHold session;
   const model::UsageRecord* record = nullptr;  // see Person
   Cost booked;
+  int64_t least_nano_usd = 0;  // these three as in quota::CostRange
+  int64_t most_nano_usd = 0;
+  bool guessed = false;
+  bool retryable = false;                // its latest rejection can end before the period does
+  std::vector<quota::BudgetHold> holds;  // of `bookings`, or none if no budget needs one
   uint64_t prompt_bytes = 0;
   uint32_t estimate = 0;  // which estimate learns from this request
   bool admitted = false;
@@ -88,6 +97,8 @@ struct Hold {
 
 // Follows Charges::Estimate for a vendor's model without a price. It costs money, which a budget of 0 forbids.
 void ReserveOfZeroBudgets(Hold& hold);
+// Follows Charges::Estimate for a job, which a budget admits only if all of this estimate fits.
+void RequireWhole(Hold& hold, int64_t nano_usd);
 
 struct Refusal {
   const model::CountedLimit* limit = nullptr;  // null: admitted
@@ -97,6 +108,8 @@ struct Refusal {
   bool no_hub = false;     // on a leaf without a share: no hub has responded
   bool crowded = false;    // see Hold::crowded
   bool session = false;    // `limit` belongs to a SessionCap
+  bool held = false;       // it would fit, but for what running requests have reserved of a budget
+  int64_t least = 0;       // from Foresee: the least cost that a budget does not cover, in micro-USD
 };
 
 // The keeper's side, which has a thread of its own. Any loop may call it.
@@ -117,6 +130,8 @@ class Keeper {
   // pinned.
   virtual bool Pin(std::span<model::CountedLimit> /*instances*/) { return false; }
   virtual void Unpin(std::span<const model::CountedLimit> /*instances*/) {}
+  // Runs `call` under the keeper's lock, and not at all without a ledger.
+  virtual void WithLedger(absl::FunctionRef<void(quota::Keeper&, const quota::Moment&)> /*call*/) {}
   // While the keeper collects what loops have spent, a word shows none of it. This returns when that is over.
   virtual void AwaitCollection() {}
   // A request has taken the instance of a budget past its alert threshold, or has exhausted it.
@@ -136,8 +151,9 @@ class Charges {
   // The limits that cover a request with this key; without `budgets`, those in USD do not. Null: none do.
   Hold* Begin(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets, Person person = {});
   // `model_slot`: requests for one model of one key cost about the same. `price`: null if the model has none.
+  // `output_max`: the most tokens that the response can have; 0: its cost does not depend on such a limit.
   void Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slot, uint64_t prompt_bytes, bool has_tokens,
-                const model::Price* price);
+                const model::Price* price, int64_t output_max = 0);
   // Follows Estimate for a request that can cost although its price is not known. It reserves what the key's latest
   // priced request did, and at least one unit, so that a spent budget stops it.
   void EstimateUnpriced(Hold& hold, const model::AuthKey& key);
@@ -147,6 +163,8 @@ class Charges {
   Refusal Admit(Hold& hold);
   // What Admit would say by what is left over all nodes. Takes nothing.
   Refusal Foresee(const Hold& hold);
+  // A request is rejected with the result of Foresee. Admit reports its own rejections.
+  void NoteRejection(const Refusal& refusal);
   // Requires Hold::ticket. Runs `done` on this loop when Admit has the hub's verdict.
   void AwaitVerdict(const Hold& hold, std::function<void()> done);
   bool MayPark(Hold& hold, Instant now) const;
@@ -166,6 +184,8 @@ class Charges {
   int64_t Left(const model::CountedLimit& limit) const;
   // What is neither spent nor left: the share of nodes that are unreachable.
   int64_t SetAside(const model::CountedLimit& limit) const;
+  // `unspent`: on a leaf, what its hub has reported as left.
+  quota::BudgetState StateOf(const model::CountedLimit& budget, std::optional<int64_t> unspent = std::nullopt) const;
 
  private:
   struct Usual {
@@ -184,12 +204,18 @@ class Charges {
 
   void AddInstances(Hold& hold);
   void AlertInstances(const Hold& hold, const Cost& cost);
-  void Settle(Hold& hold, const Cost& cost);
+  enum class Budgets : uint8_t { kSettle, kKeep };
+  void Settle(Hold& hold, const Cost& cost, Budgets budgets = Budgets::kSettle);
   void Release(Hold* hold);
   Refusal AdmitInLedger(Hold& hold);
   Refusal AdmitInSession(Hold& hold);
   Refusal AdmitAtHub(Hold& hold);
   void MoveToHub(Hold& hold, Hub& hub);
+
+  // budget_end.cc
+  quota::Verdict AdmitHere(Hold& hold, Duration& retry_after);
+  Refusal ForeseeBudget(const Hold& hold, size_t index);
+  int64_t HeldByOthers(const Hold& hold, size_t index);
 
   quota::Admission admission_;
   quota::Words& words_;

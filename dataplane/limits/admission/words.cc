@@ -165,6 +165,13 @@ RefusalText TextOf(const Refusal& refusal) {
                         " Try again in ", wait_ms, " ms.");
     return text;
   }
+  if (refusal.held) {
+    text.code = "rate_limit_exceeded";
+    text.message =
+        Text(limit.Scope(), " has ", BudgetText(limit), ", and running requests have reserved the remainder.",
+             " Try again in ", Wait(refusal.retry_after), ".");
+    return text;
+  }
   if (refusal.set_aside) {
     text.code = "rate_limit_exceeded";  // not insufficient_quota, after which clients stop retrying
     text.message = Text(WhatIsUsedUp(limit), " The remaining quota is reserved for unreachable nodes.",

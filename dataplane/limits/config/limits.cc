@@ -95,6 +95,7 @@ absl::Status Limits::PlaceIn(model::Snapshot& snapshot) {
   snapshot.shared_limits = shared_.current();
   snapshot.limits_generation = generation_;
   snapshot.counts = limited_ > 0 || shared_.current() != nullptr;
+  placer_->Inspect(snapshot);
   return status.ok() ? shared_.skipped() : status;
 }
 

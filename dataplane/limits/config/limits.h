@@ -33,6 +33,8 @@ class LimitPlacer {
   };
   // See quota::Keeper::SetLimits.
   virtual absl::StatusOr<Placed> Place(std::span<const quota::Limit> limits, std::span<const quota::LimitId> gone) = 0;
+  // Each snapshot, when its limits are placed and before it is published.
+  virtual void Inspect(const model::Snapshot& /*snapshot*/) {}
 };
 
 class Limits {

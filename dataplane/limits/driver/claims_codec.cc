@@ -56,6 +56,25 @@ void EncodeReceipts(const remote::Batch& batch, v1::ClaimsFrame& out) {
   }
 }
 
+void EncodeRanges(const remote::Claim& claim, v1::LimitClaim& out) {
+  const auto is_budget = [](const remote::Part& part) { return part.range.least > 0; };
+  if (claim.kind != remote::Claim::Kind::kAdmit || std::ranges::none_of(claim.parts, is_budget)) {
+    return;
+  }
+  for (const remote::Part& part : claim.parts) {
+    out.add_least(static_cast<uint64_t>(part.range.least));
+    out.add_most(static_cast<uint64_t>(part.range.most));
+    out.add_guessed(part.range.guessed);
+  }
+}
+
+quota::CostRange DecodeRange(const v1::LimitClaim& in, int part) {
+  if (part >= std::min({in.least_size(), in.most_size(), in.guessed_size()})) {
+    return {};
+  }
+  return {BoundedUnits(in.least(part)), BoundedUnits(in.most(part)), in.guessed(part)};
+}
+
 // The keeper takes the window of a journal from its id.
 bool IsJournal(quota::LimitId id) {
   return !quota::HasZone(id) && quota::WindowOf(id) == remote::kReceiptWindow;
@@ -93,6 +112,7 @@ std::string EncodeBatch(const remote::Batch& batch) {
       to.add_counted(static_cast<uint64_t>(std::max<int64_t>(part.counted, 0)));
       to.add_max(static_cast<uint64_t>(part.max));
     }
+    EncodeRanges(claim, to);
   }
   for (const remote::Grant& grant : batch.grants) {
     v1::LimitGrant& to = *out.add_grants();
@@ -100,8 +120,12 @@ std::string EncodeBatch(const remote::Batch& batch) {
     to.set_kind(static_cast<v1::LimitGrant::Kind>(grant.kind));
     to.set_position(static_cast<uint32_t>(grant.position));
     to.set_retry_after_ms(static_cast<uint64_t>(grant.retry_after.millis()));
+    const bool over = std::ranges::any_of(grant.left, [](int64_t left) { return left < 0; });
     for (const int64_t left : grant.left) {
-      to.add_left(static_cast<uint64_t>(left));
+      to.add_left(static_cast<uint64_t>(std::max<int64_t>(left, 0)));
+      if (over) {
+        to.add_over(static_cast<uint64_t>(std::max<int64_t>(-left, 0)));
+      }
     }
   }
   if (batch.totals.has_value()) {
@@ -127,7 +151,7 @@ std::optional<remote::Batch> DecodeBatch(std::string_view bytes) {
     claim.kind = static_cast<remote::Claim::Kind>(from.kind());
     for (int i = 0; i < parts; ++i) {
       claim.parts.push_back({from.limit(i), BoundedUnits(from.units(i)), BoundedUnits(from.counted(i)),
-                             i < from.max_size() ? BoundedUnits(from.max(i)) : 0});
+                             i < from.max_size() ? BoundedUnits(from.max(i)) : 0, DecodeRange(from, i)});
     }
   }
   for (const v1::LimitGrant& from : in.grants()) {
@@ -139,8 +163,8 @@ std::optional<remote::Batch> DecodeBatch(std::string_view bytes) {
     grant.kind = static_cast<remote::Grant::Kind>(from.kind());
     grant.position = from.position();
     grant.retry_after = Duration::Millis(BoundedUnits(from.retry_after_ms()));
-    for (const uint64_t left : from.left()) {
-      grant.left.push_back(BoundedUnits(left));
+    for (int i = 0; i < from.left_size(); ++i) {
+      grant.left.push_back(BoundedUnits(from.left(i)) - (i < from.over_size() ? BoundedUnits(from.over(i)) : 0));
     }
   }
   if (!DecodeReceipts(in, batch)) {

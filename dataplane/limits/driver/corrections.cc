@@ -44,8 +44,10 @@ std::function<bool(v1::CountsConfirmation&)> Driver::WatchDelivery() {
 
 quota::Balance BalanceOf(Driver& driver, const model::CountedLimit& budget) {
   quota::Balance balance;
-  driver.WithLedger(
-      [&](quota::Keeper& keeper, const quota::Moment& now) { balance = keeper.BalanceOf(now, budget.id); });
+  driver.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
+    balance = keeper.BalanceOf(now, budget.id);
+    balance.counted -= quota::HeldOf(keeper, budget.id);
+  });
   return balance;
 }
 

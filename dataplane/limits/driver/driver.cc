@@ -133,6 +133,9 @@ void Driver::Begin(std::string_view node_uid) {
   hub_link_.Begin(*keeper_, words_, stored.share);
   rebuilt_ =
       FindUnsaved(options_.traffic, file_ == nullptr ? 0 : file_->CompleteUntil().value_or(0), own_, stored.totals);
+  if (stored.new_disk && !options_.traffic.empty()) {
+    lost_until_us_ = UnixMs() * 1000;
+  }
   if (stored.share.nodes > 0 && !alone) {
     asks_hub_ = true;  // it was a leaf, and stays one unless a control plane says otherwise
   }
@@ -159,6 +162,9 @@ void Driver::UpdateReady(const quota::Moment& now) {
     (void)mailbox_.Post([this] { Save(Saving::kChanges); });  // the next start rebuilds from here on
   }
   const bool ready = keeper_->ready() && !server_->restoration().waiting();
+  if (ready && !lost_.empty()) {
+    RebuildLost(now);
+  }
   if (ready && !ready_) {
     hub_link_.EndShare();
   }
@@ -302,6 +308,7 @@ void Driver::OnHubs(const v1::LimitsMembers& hubs) {
     round_trips_ = {};
     With([](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox&) { keeper.Resign(now); });
   }
+  WithLedger([this](quota::Keeper&, const quota::Moment&) { lost_ = {}; });  // Its hubs have counted its requests.
   hubs_.clear();
   std::vector<quota::NodeId> retiring;
   for (const v1::LimitsMember& hub : hubs.members()) {

@@ -23,6 +23,7 @@
 #include "dataplane/limits/driver/hub_link.h"
 #include "dataplane/limits/driver/hub_use.h"
 #include "dataplane/limits/driver/ledger_clock.h"
+#include "dataplane/limits/driver/lost_counters.h"
 #include "dataplane/limits/driver/session_link.h"
 #include "dataplane/limits/driver/totals_file.h"
 #include "dataplane/limits/driver/tunnel_link.h"
@@ -71,6 +72,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void Begin(std::string_view node_uid) override;
   void Announce(const model::SharedLimits& shared) override;
   absl::StatusOr<Placed> Place(std::span<const quota::Limit> limits, std::span<const quota::LimitId> gone) override;
+  void Inspect(const model::Snapshot& snapshot) override;
   // No request and no snapshot of an older generation is left.
   void Reclaim(uint32_t oldest);
 
@@ -104,8 +106,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // On a hub or single node. `done` runs on any thread; OK: the totals are enforced and on disk.
   void RestoreTotals(std::vector<quota::Total> totals, const std::function<void(absl::Status)>& done);
 
-  // For corrections of budgets, from any thread. `call` runs under the keeper's lock, and not at all before Begin.
-  void WithLedger(absl::FunctionRef<void(quota::Keeper&, const quota::Moment&)> call);
+  // From any thread. `call` runs under the keeper's lock, and not at all before Begin.
+  void WithLedger(absl::FunctionRef<void(quota::Keeper&, const quota::Moment&)> call) override;
   // Sends and saves what such calls have changed. `done` runs on any thread; OK: it is on disk.
   void CommitLedger(const std::function<void(absl::Status)>& done);
   // Returns a test of whether a hub's ledger has all that this node had counted at the time of this call.
@@ -166,7 +168,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void ReportPeers(const v1::LimitsMembers& members);
 
   // storage.cc
-  Stored Load();  // requires mu_
+  Stored Load();                               // requires mu_
+  void RebuildLost(const quota::Moment& now);  // requires mu_
   void SaveShareSoon();
   void SaveMembersSoon();
   bool MaySave();
@@ -232,12 +235,16 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   std::vector<quota::NodeId> stored_members_;
   // What earlier runs spent by the usage rows, until the keeper can take it. Guarded by mu_.
   UnsavedSpending rebuilt_;
+  // With a new limits.db: the time of this start, until the first snapshot. Guarded by mu_.
+  int64_t lost_until_us_ = 0;
+  LostCounters lost_;      // until the keeper is ready; guarded by mu_
   InstanceAlerts alerts_;  // guarded by mu_
   bool placed_ = false;    // guarded by mu_
   bool counting_ = false;  // rebuilt_ is in the books; guarded by mu_
   std::thread thread_;
 };
 
+// Without the estimates that running requests hold.
 quota::Balance BalanceOf(Driver& driver, const model::CountedLimit& budget);
 
 }  // namespace aurora::limits

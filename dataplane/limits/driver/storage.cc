@@ -40,6 +40,27 @@ void Driver::Announce(const model::SharedLimits& shared) {
   }
 }
 
+// A node without limits never saves, so only the first snapshot tells whether there were counters to lose.
+void Driver::Inspect(const model::Snapshot& snapshot) {
+  std::unique_lock lock(mu_);
+  const int64_t until_us = std::exchange(lost_until_us_, 0);
+  if (until_us == 0 || !snapshot.counts || IsClient()) {
+    return;
+  }
+  lock.unlock();
+  LostCounters lost = FindLostCounters(options_.traffic, snapshot, until_us);
+  lock.lock();
+  lost_ = std::move(lost);
+  UpdateReady(clock_.Now());
+}
+
+void Driver::RebuildLost(const quota::Moment& now) {
+  if (RestoreLostCounters(*keeper_, now, std::exchange(lost_, {}))) {
+    log::Warn("no node has the counters of daily limits and budgets; they are rebuilt from the usage", {});
+    (void)mailbox_.Post([this] { Save(Saving::kChanges); });
+  }
+}
+
 void Driver::SaveShareSoon() {
   if (!std::exchange(has_unsaved_share_, true)) {
     save_share_.StartAt(std::max(uv::Loop::Now(), share_saved_at_ + kSaveShareEvery));

@@ -51,6 +51,13 @@ void AddToLimit(const CoveringScope& scope, model::LimitUnit unit, model::LimitW
 
 }  // namespace
 
+void AddToDailyLimits(std::string_view key_id, std::string_view path, int64_t unix_s, DailyUse use, Spending& spent) {
+  for (const CoveringScope& scope : ScopesOf(key_id, path)) {
+    AddToLimit(scope, model::LimitUnit::kRequests, model::LimitWindow::kDay, unix_s, use.requests, spent);
+    AddToLimit(scope, model::LimitUnit::kTokens, model::LimitWindow::kDay, unix_s, use.tokens, spent);
+  }
+}
+
 void AddToBudgets(std::string_view key_id, std::string_view path, int64_t unix_s, int64_t micro_usd, Spending& spent) {
   using model::LimitWindow;
   for (const CoveringScope& scope : ScopesOf(key_id, path)) {
@@ -88,8 +95,6 @@ int64_t UnsavedSpending::TotalOf(const Spending::key_type& limit, int64_t base) 
 
 static absl::StatusOr<UnsavedSpending> SpentBetween(const std::string& traffic_path, int64_t after_us,
                                                     int64_t until_us) {
-  using model::LimitUnit;
-  using model::LimitWindow;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenTrafficForRead(traffic_path));
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(kSpentByQuarterHour));
   rows.Bind(1, after_us).Bind(2, until_us);
@@ -100,10 +105,7 @@ static absl::StatusOr<UnsavedSpending> SpentBetween(const std::string& traffic_p
     if (!more) {
       return all;
     }
-    for (const CoveringScope& scope : ScopesOf(rows.Text(0), rows.Text(1))) {
-      AddToLimit(scope, LimitUnit::kRequests, LimitWindow::kDay, rows.Int64(2), rows.Int64(3), spent);
-      AddToLimit(scope, LimitUnit::kTokens, LimitWindow::kDay, rows.Int64(2), rows.Int64(4), spent);
-    }
+    AddToDailyLimits(rows.Text(0), rows.Text(1), rows.Int64(2), {rows.Int64(3), rows.Int64(4)}, spent);
     AddToBudgets(rows.Text(0), rows.Text(1), rows.Int64(2), rows.Int64(5), spent);
     all.costs.push_back({std::string(rows.Text(0)), std::string(rows.Text(1)), rows.Int64(2), rows.Int64(5),
                          std::string(rows.Text(6)), std::string(rows.Text(7))});

@@ -42,6 +42,13 @@ struct UnsavedSpending {
   int64_t TotalOf(const Spending::key_type& limit, int64_t base) const;
 };
 
+struct DailyUse {
+  int64_t requests = 0;
+  int64_t tokens = 0;
+};
+
+// Adds to each daily limit that could cover requests of this key and path, whether or not that limit exists.
+void AddToDailyLimits(std::string_view key_id, std::string_view path, int64_t unix_s, DailyUse use, Spending& spent);
 // Adds a cost to each budget that could cover requests of this key and path, whether or not that budget exists.
 void AddToBudgets(std::string_view key_id, std::string_view path, int64_t unix_s, int64_t micro_usd, Spending& spent);
 // The same for those whose id only the policy tells: model budgets, budgets in another zone than UTC, and a person's

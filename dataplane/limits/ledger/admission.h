@@ -27,6 +27,7 @@ struct Verdict {
     kLimit,        // the limit is used up
     kUnconfirmed,  // it would fit; only other nodes' confirmations or a refund are missing, for milliseconds
     kAside,        // it would fit, but not beside what is kept for members that are cut off
+    kHeld,         // it would fit, but not beside what running requests have reserved of a budget
   };
   Kind kind = Kind::kAdmitted;
   bool wake = false;   // call Keeper::Step() at once instead of at its deadline

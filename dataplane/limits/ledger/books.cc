@@ -1,6 +1,7 @@
 #include "dataplane/limits/ledger/books.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "dataplane/limits/ledger/keeper_times.h"
@@ -131,6 +132,10 @@ void Books::Free(Index limit) {
 
 void Books::Gather() {
   words_.TakeDirty([&](Index limit) { Collect(limit); });
+  TakeRefunds();
+}
+
+void Books::TakeRefunds() {
   Refund refund;
   for (RefundRing& ring : words_.rings()) {
     while (ring.Pop(refund)) {
@@ -162,9 +167,22 @@ void Books::Collect(Index limit) {
     book.spent += fresh;
   }
   Change(limit, *cell, cell->units + fresh - back);
-  if ((weight_ - 1) * book.Unconfirmed() > word.max.load() / 16) {
+  if (const int64_t max = word.max.load(); max > 0 && (weight_ - 1) * book.Unconfirmed() > max / 16) {
     schedule_.PlanUrgently();
   }
+}
+
+// It does what a loop does when a concurrent request begins or ends.
+bool Books::AddRunning(LimitId id, int64_t units) {
+  if (units == 0 || !HasRoomFor(id)) {
+    return units == 0;
+  }
+  const Index limit = PlaceOf(id);
+  Word& word = words_[limit];
+  (units > 0 ? word.fresh : word.back).fetch_add(std::abs(units));
+  word.free.fetch_sub(units > 0 ? weight_ * units : units);
+  Collect(limit);
+  return true;
 }
 
 // Books of the process that ended before a refund are gone, and so is a slot that has ended: nothing goes back there.

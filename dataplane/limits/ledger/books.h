@@ -59,7 +59,9 @@ class Books {
   void Reclaim(uint32_t oldest);
   Index PlaceOf(LimitId id);
   void Gather();
+  void TakeRefunds();
   void Collect(Index limit);
+  bool AddRunning(LimitId id, int64_t units);
   Book& Open(Index limit);
   void Change(Index limit, Cell& cell, int64_t units);
   void MarkChanged(Index limit, Cell& cell);

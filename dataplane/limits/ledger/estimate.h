@@ -27,12 +27,15 @@ class Estimate {
     count_ = std::min<uint8_t>(count_ + 1, kAnswers);
   }
   uint64_t Mean() const { return count_ == 0 ? kFirst : sum_ / count_; }
+  // Too few responses have ended for the mean to say much about the next one.
+  bool guessed() const { return count_ < kTrustedFrom; }
 
   // About how many tokens some text has; also for what came so far of a stream.
   static uint64_t FromBytes(uint64_t bytes) { return bytes / 4; }
 
  private:
   static constexpr uint8_t kAnswers = 50;
+  static constexpr uint8_t kTrustedFrom = 3;
   static constexpr uint64_t kFirst = 500;
   static constexpr uint64_t kTokensMax = 10'000'000;  // more is a provider's mistake
 

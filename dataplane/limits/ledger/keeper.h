@@ -121,6 +121,22 @@ class Keeper {
   // What all owners but `except` are known to have spent of a calendar limit.
   PeriodTotal SpentByOthers(const Moment& now, LimitId id, NodeId except);
   Balance BalanceOf(const Moment& now, LimitId id);
+  // One owner's cell of a calendar limit in the current period.
+  std::optional<Total> TotalOf(LimitId id, NodeId owner) const;
+
+  // For dataplane/limits/ledger/holds.h.
+  Words& words() { return words_; }
+  std::optional<Index> Lookup(LimitId id) const { return books_.Lookup(id); }
+  // Books all refunds, and what the loops have spent of this limit.
+  void Collect(Index limit);
+  // Changes this node's part of a Window::kRunning limit that no policy names. False: there is no room for it.
+  bool AddRunning(LimitId id, int64_t units) { return books_.AddRunning(id, units); }
+  struct Running {
+    int64_t units = 0;     // on all nodes
+    int64_t weighted = 0;  // the same, but this node's unconfirmed units count N times
+  };
+  Running RunningOf(LimitId id) const;
+
   // Makes the next frame urgent, and returns its number. Members that are lost or down need not confirm it.
   uint64_t RequestConfirmation();
   bool IsConfirmed(uint64_t frame) const { return least_ >= frame; }

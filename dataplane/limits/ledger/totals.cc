@@ -83,6 +83,27 @@ PeriodTotal Keeper::SpentByOthers(const Moment& now, LimitId id, NodeId except) 
   return spent;
 }
 
+std::optional<Total> Keeper::TotalOf(LimitId id, NodeId owner) const {
+  const std::optional<Index> limit = books_.Lookup(id);
+  Book* const book = limit.has_value() ? books_[*limit].book.get() : nullptr;
+  const Cell* const cell = book == nullptr ? nullptr : book->Find(owner, time_.PeriodOf(id).number);
+  return cell == nullptr ? std::nullopt : std::optional(Total{id, cell->slot, owner, cell->units, cell->version});
+}
+
+void Keeper::Collect(Index limit) {
+  books_.TakeRefunds();
+  books_.Collect(limit);
+}
+
+Keeper::Running Keeper::RunningOf(LimitId id) const {
+  const std::optional<Index> limit = books_.Lookup(id);
+  if (!limit.has_value()) {
+    return {};
+  }
+  const Word& word = words_[*limit];  // Its maximum is 0.
+  return {.units = -word.left.load(), .weighted = -word.free.load()};
+}
+
 Balance Keeper::BalanceOf(const Moment& now, LimitId id) {
   Advance(now);
   Balance balance{.period = time_.PeriodOf(id).number};

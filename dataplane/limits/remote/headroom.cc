@@ -10,6 +10,11 @@ bool NeedsOwnVerdict(const Part& part) {
   return quota::WindowOf(part.limit) == quota::Window::kRunning || part.max != 0;
 }
 
+// What a request that starts before its verdict may take of a limit.
+int64_t UnitsAtRisk(const Part& part) {
+  return part.range.guessed ? std::max(part.units, part.range.most) : part.units;
+}
+
 }  // namespace
 
 bool Headroom::HasVerdicts(Instant now, std::span<const Part> parts) const {
@@ -39,22 +44,22 @@ std::optional<Grant> Headroom::Admit(Instant now, std::span<const Part> parts, c
   for (const Part& part : parts) {
     const std::optional<int64_t> left = Left(now, part, totals);
     const auto earlier = unconfirmed_.find(part.limit);
-    const int64_t taken = part.units + (earlier == unconfirmed_.end() ? 0 : earlier->second);
+    const int64_t taken = UnitsAtRisk(part) + (earlier == unconfirmed_.end() ? 0 : earlier->second);
     if (!left.has_value() || std::max<int64_t>(part.units, 1) > *left / kRoomForRequests ||
-        taken > *left / totals.share().Divisor()) {
+        quota::IsCloseToEnd(part.range, *left) || taken > *left / totals.share().Divisor()) {
       return std::nullopt;
     }
-    grant.left.push_back(*left - taken);
+    grant.left.push_back(*left - taken + UnitsAtRisk(part) - part.units);
   }
   for (const Part& part : parts) {
-    unconfirmed_[part.limit] += part.units;
+    unconfirmed_[part.limit] += UnitsAtRisk(part);
   }
   return grant;
 }
 
 void Headroom::Release(std::span<const Part> parts) {
   for (const Part& part : parts) {
-    if ((unconfirmed_[part.limit] -= part.units) == 0) {
+    if ((unconfirmed_[part.limit] -= UnitsAtRisk(part)) == 0) {
       unconfirmed_.erase(part.limit);
     }
   }

@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "dataplane/limits/ledger/holds.h"
 #include "dataplane/limits/ledger/report.h"
 #include "dataplane/limits/ledger/types.h"
 #include "shared/base/time.h"
@@ -29,6 +30,7 @@ struct Part {
   int64_t units = 0;
   int64_t counted = 0;  // what a hub has booked already, perhaps another one than the receiver
   int64_t max = 0;      // not 0: the limit is an instance of a default, so no policy names it
+  quota::CostRange range = {};
   bool operator==(const Part&) const = default;
 };
 
@@ -48,13 +50,14 @@ struct Grant {
     kExhausted,
     kUnconfirmed,
     kSetAside,
+    kHeld,
     kNoHub,  // never sent: no hub has responded in time, and the leaf has no share
   };
   Ticket ticket = 0;
   Kind kind = Kind::kUnknownLimit;
   size_t position = 0;             // of the part that does not fit
   Duration retry_after = {};       // kUnconfirmed: how long the confirmations may take
-  std::vector<int64_t> left = {};  // of each limit, over all nodes
+  std::vector<int64_t> left = {};  // of each limit, over all nodes; below 0 only with an admitted estimate
   bool operator==(const Grant&) const = default;
 };
 

@@ -23,6 +23,8 @@ Grant::Kind KindOf(quota::Verdict::Kind kind) {
       return Grant::Kind::kUnconfirmed;
     case quota::Verdict::Kind::kAside:
       return Grant::Kind::kSetAside;
+    case quota::Verdict::Kind::kHeld:
+      return Grant::Kind::kHeld;
   }
   return Grant::Kind::kExhausted;
 }
@@ -130,18 +132,26 @@ Grant Server::Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf) {
       return grant;
     }
     held.bookings.push_back({.limit = place, .running = IsRunning(part.limit), .units = part.units});
+    if (!quota::IsFarFromEnd(part.range, words_[place].LeftNow())) {
+      held.holds.resize(claim.parts.size());
+      held.holds[held.bookings.size() - 1] = {.budget = part.limit, .range = part.range};
+    }
   }
-  const quota::Verdict verdict = admission_.Admit(held.bookings);
+
+  const quota::Verdict verdict = quota::AdmitWithHolds(keeper_, now, admission_, held.bookings, held.holds);
   grant.kind = KindOf(verdict.kind);
   grant.position = verdict.booking;
   if (grant.kind == Grant::Kind::kExhausted || grant.kind == Grant::Kind::kSetAside) {
     const quota::Booking& booking = held.bookings[verdict.booking];
-    grant.retry_after = keeper_.RetryAfter(now, booking.limit, booking.units);
+    const int64_t least = claim.parts[verdict.booking].range.least;
+    grant.retry_after = keeper_.RetryAfter(now, booking.limit, least > 0 ? least : booking.units);
   } else if (grant.kind == Grant::Kind::kUnconfirmed) {
     grant.retry_after = confirmation_time_;
   }
-  for (const quota::Booking& booking : held.bookings) {
-    grant.left.push_back(std::max<int64_t>(0, words_[booking.limit].LeftNow()));
+  for (size_t i = 0; i < held.bookings.size(); ++i) {
+    const int64_t left = words_[held.bookings[i].limit].LeftNow();
+    const bool may_be_over = grant.kind == Grant::Kind::kAdmitted && claim.parts[i].range.least > 0;
+    grant.left.push_back(may_be_over ? left : std::max<int64_t>(0, left));
   }
   if (grant.kind == Grant::Kind::kAdmitted) {
     leaf.requests.emplace(claim.ticket, std::move(held));
@@ -177,6 +187,7 @@ Counted Server::Settle(const Claim& claim, Leaf& leaf) {
 }
 
 void Server::Release(Held& held) {
+  quota::ReleaseHolds(keeper_, held.holds);
   for (quota::Booking& booking : held.bookings) {
     if (booking.running && booking.limit != kNoPlace) {
       admission_.Release(booking);

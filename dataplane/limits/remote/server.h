@@ -38,6 +38,7 @@ class Server {
  private:
   struct Held {
     std::vector<quota::Booking> bookings;  // one for each part of the claim
+    std::vector<quota::BudgetHold> holds;  // the same, or none if no budget needs one
     std::vector<quota::Index> pinned;
     Instant taken;
   };

@@ -124,8 +124,10 @@ Grant Share::Admit(std::span<const Part> parts, Hold& hold) {
     const Part& part = parts[i];
     const Use use = UseOf(part.limit, MaxOf(part).value_or(quota::kUnitsMax));
     const int64_t share = use.free / Divisor();
-    const bool exhausted = use.own + part.units > use.free;
-    const bool fits = !exhausted && (use.own == 0 || use.own + part.units <= share);
+    const int64_t needed = part.range.least > 0 ? part.range.least : part.units;
+    const auto running = estimates_.find(part.limit);
+    const bool exhausted = use.own - (running == estimates_.end() ? 0 : running->second) + needed > use.free;
+    const bool fits = !exhausted && (use.own == 0 || use.own + needed <= share);
     if (!fits && part.units > 0 && rules_.policy != quota::Policy::kFailOpen && grant.kind == Grant::Kind::kAdmitted) {
       grant.kind = exhausted ? Grant::Kind::kExhausted : Grant::Kind::kSetAside;
       grant.position = i;
@@ -139,6 +141,10 @@ Grant Share::Admit(std::span<const Part> parts, Hold& hold) {
   for (size_t i = 0; i < parts.size(); ++i) {
     hold.units.push_back(admitted ? parts[i].units : 0);
     Book(parts[i].limit, hold.units[i]);
+    hold.estimates.push_back(parts[i].range.least > 0 ? hold.units[i] : 0);
+    if (hold.estimates[i] > 0) {
+      estimates_[parts[i].limit] += hold.estimates[i];
+    }
     grant.left[i] = std::max<int64_t>(grant.left[i] - hold.units[i], 0);
   }
   return grant;
@@ -193,6 +199,9 @@ void Share::Release(std::span<const Part> parts, const Hold& hold) {
     const auto running = running_.find(parts[i].limit);
     if (running != running_.end() && (running->second -= hold.units[i]) <= 0) {
       running_.erase(running);
+    }
+    if (i < hold.estimates.size() && hold.estimates[i] > 0 && (estimates_[parts[i].limit] -= hold.estimates[i]) <= 0) {
+      estimates_.erase(parts[i].limit);
     }
   }
 }

@@ -41,7 +41,8 @@ class Share {
   // What a running request can give back.
   struct Hold {
     Instant at;
-    std::vector<int64_t> units;  // of each part
+    std::vector<int64_t> units;           // of each part
+    std::vector<int64_t> estimates = {};  // of each part that is a budget, as admitted
   };
 
   // `seed` differs between all starts of all nodes.
@@ -136,6 +137,7 @@ class Share {
   std::map<quota::LimitId, Amount> amounts_;
   std::map<quota::LimitId, Minute> minutes_;
   std::map<quota::LimitId, int64_t> running_;
+  std::map<quota::LimitId, int64_t> estimates_;  // of the running requests, by budget
   std::map<quota::LimitId, Exhausted> exhausted_;
   std::set<quota::LimitId> changed_;  // of amounts_, since TakeStored()
   bool cleared_ = false;              // amounts_, since TakeStored()

@@ -20,10 +20,22 @@ constexpr std::string_view kChallenge = "WWW-Authenticate: Bearer\r\nx-should-re
 constexpr std::string_view kRenewToken = "WWW-Authenticate: Bearer\r\n";
 
 model::Limited LimitedBy(const charges::Refusal& refusal) {
-  if (refusal.unconfirmed) {
+  if (refusal.unconfirmed || refusal.held) {
     return model::Limited::kUnconfirmed;
   }
   return refusal.limit->unit == model::LimitUnit::kMicroUsd ? model::Limited::kBudget : model::Limited::kLimit;
+}
+
+// The most tokens that a response can have. 0: its cost does not depend on such a limit.
+int64_t OutputMaxOf(const Demand& demand, const model::Facts* facts) {
+  constexpr int64_t kOfUnknownModel = 32'000;
+  if (demand.metering == routes::Metering::kOpaque) {
+    return 0;
+  }
+  if (demand.output_max > 0) {
+    return demand.output_max;
+  }
+  return facts != nullptr && facts->output_max > 0 ? facts->output_max : kOfUnknownModel;
 }
 
 bool LacksSession(const charges::Hold& hold) {
@@ -216,7 +228,7 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
   const bool opaque = demand.metering == routes::Metering::kOpaque;
   charges.Estimate(reservation.hold(), key(), known == nullptr ? 0 : known->slot,
                    opaque ? std::min(demand.prompt_bytes, kOpaqueBytesMax) : demand.prompt_bytes,
-                   demand.metering != routes::Metering::kFree, price);
+                   demand.metering != routes::Metering::kFree, price, OutputMaxOf(demand, facts));
   if (opaque && billed != nullptr) {
     charges.EstimateUnpriced(reservation.hold(), key());
   }
@@ -254,6 +266,7 @@ Rejected Admission::Foresee(Reservation& reservation, model::UsageRecord& record
   charges::Charges& charges = *environment_.charges;
   const charges::Refusal refusal = charges.ready() ? charges.Foresee(reservation.hold()) : charges::Refusal();
   if (refusal.limit != nullptr) {
+    charges.NoteRejection(refusal);
     return OverLimit(refusal, record);
   }
   reservation.Cancel();
@@ -327,6 +340,9 @@ Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, mode
   if (Demand rest = demand; !refusal.no_hub && !refusal.crowded && DropTargets(rest, *refusal.limit)) {
     reservation.Cancel();
     return Reserve(rest, reservation, record);
+  }
+  if (refusal.held && environment_.charges->MayPark(reservation.hold(), environment_.now)) {
+    return std::nullopt;
   }
   return OverLimit(refusal, record);
 }

@@ -88,6 +88,7 @@ struct Demand {
   bool running = true;           // false: it belongs to a session, which counts as the running request
   // All targets that may serve it, from which Reserve removes those whose model budget is spent. Null: only `target`.
   routing::Route* route = nullptr;
+  uint32_t output_max = 0;  // the client's limit in tokens; 0: it set none
 };
 
 // Checks a key that was valid earlier against a snapshot, which may be null.

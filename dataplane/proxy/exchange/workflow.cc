@@ -294,7 +294,8 @@ admission::Demand Workflow::Demand(bool cached) const {
           .prompt_bytes = s_.request.PromptBytes(),
           .metering = cached ? routes::Metering::kFree : s_.request.metering(),
           .budgets = s_.budgets(),
-          .route = &s_.attempts.mutable_route()};
+          .route = &s_.attempts.mutable_route(),
+          .output_max = s_.request.max_tokens()};
 }
 
 Ended Workflow::Reserve(Outbox& out) {

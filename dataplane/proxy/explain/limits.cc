@@ -19,12 +19,15 @@ struct State {
   std::string_view key;  // its id; "" = it belongs to a path
   int64_t left;
   int64_t set_aside;
+  std::string_view state;  // "": it is no budget
 
   double LeftShare() const { return limit.max <= 0 ? 0 : static_cast<double>(left) / static_cast<double>(limit.max); }
 };
 
 State StateOf(const exchange::Context& loop, const model::CountedLimit& limit, std::string_view key) {
-  return {limit, key, loop.charges->Left(limit), loop.charges->SetAside(limit)};
+  const std::string_view state =
+      limit.unit == model::LimitUnit::kMicroUsd ? quota::NameOf(loop.charges->StateOf(limit)) : "";
+  return {limit, key, loop.charges->Left(limit), loop.charges->SetAside(limit), state};
 }
 
 std::vector<State> OfKey(const exchange::Context& loop, const model::AuthKey& key, std::string_view person) {
@@ -60,7 +63,7 @@ void SortByUse(std::vector<State>& states) {
   });
 }
 
-std::string JsonOfStates(const std::vector<State>& states) {
+std::string JsonOfStates(const std::vector<State>& states, bool with_states) {
   std::string out;
   memory::Arena arena;
   dialect::JsonWriter writer(out);
@@ -90,6 +93,9 @@ std::string JsonOfStates(const std::vector<State>& states) {
     if (limit.imported() > 0) {
       writer.Number("imported", limit.imported());
     }
+    if (with_states) {
+      writer.Text("state", state.state);
+    }
     writer.EndObject();
   }
   writer.EndArray().Number("total", static_cast<int64_t>(states.size())).EndObject();
@@ -113,6 +119,9 @@ void AppendLine(const State& state, std::string& out) {
     out.append("+\t").append(tz::NameOf(state.limit.zone)).append("\t");
     out.append(std::to_string(state.limit.imported())).append("\n");
   }
+  if (!state.state.empty()) {
+    out.append("=\t").append(state.state).append("\n");
+  }
 }
 
 bool HasSharedLimits(const exchange::Context& loop) {
@@ -122,7 +131,8 @@ bool HasSharedLimits(const exchange::Context& loop) {
 
 }  // namespace
 
-std::string StateOfLimits(const exchange::Context& loop, std::string_view key, std::string_view person) {
+std::string StateOfLimits(const exchange::Context& loop, std::string_view key, std::string_view person,
+                          bool with_states) {
   std::vector<State> states;
   const model::Snapshot* const snapshot = loop.snapshot.get();
   const std::shared_ptr<const model::AuthKey> found =
@@ -138,7 +148,7 @@ std::string StateOfLimits(const exchange::Context& loop, std::string_view key, s
     }
   }
   SortByUse(states);
-  return JsonOfStates(states);
+  return JsonOfStates(states, with_states);
 }
 
 std::string LinesOfLimits(const exchange::Context& loop) {

@@ -35,7 +35,7 @@ class KeyWriter {
       json_.Array(budgets ? "budgets" : "limits");
       for (size_t i = 0; limits != nullptr && i < limits->limits.size(); ++i) {
         if ((limits->limits[i]->unit == model::LimitUnit::kMicroUsd) == budgets) {
-          Limit(*limits->limits[i], Remaining(*limits, i));
+          Limit(*limits->limits[i], Remaining(*limits, i), limits->hub != nullptr);
         }
       }
       json_.EndArray();
@@ -75,12 +75,13 @@ class KeyWriter {
     return index < hold.left.size() ? std::optional(hold.left[index]) : std::nullopt;
   }
 
-  void Limit(const model::CountedLimit& limit, std::optional<int64_t> remaining) {
+  void Limit(const model::CountedLimit& limit, std::optional<int64_t> remaining, bool from_hub) {
     json_.Object();
     Text("scope", limit.path == nullptr ? std::string_view("key") : *limit.path);
     if (limit.unit == model::LimitUnit::kMicroUsd) {
       json_.Text("period", charges::NameOf(limit.window)).Raw("limit_usd", charges::UsdText(limit.max));
       json_.Raw("remaining_usd", remaining.has_value() ? charges::UsdText(*remaining) : "null");
+      json_.Text("state", quota::NameOf(context_.charges->StateOf(limit, from_hub ? remaining : std::nullopt)));
       if (limit.credit() > 0) {
         json_.Raw("credit_usd", charges::UsdText(limit.credit()));
       }

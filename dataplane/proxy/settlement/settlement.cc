@@ -54,6 +54,7 @@ void Settlement::Settle(const Ending& ending) {
     } else if (ending.usage_reported && ending.outcome == model::Outcome::kSuccess) {
       admission::Calibration::Entry& learned = calibration();
       learned.input.Learn(prompt_tokens_, record_.tokens.input);
+      learned.cached.Learn(record_.tokens.input, record_.tokens.cached_input);
       learned.output.Learn(record_.tokens.reasoning == 0 ? ending.streamed_output : 0, record_.tokens.output);
     }
     // A workflow may switch the usage row off, but the budget still needs the price.
@@ -89,6 +90,7 @@ void Settlement::Estimate(const Ending& ending) {
   const admission::Calibration::Entry& learned = calibration();
   if (tokens.input == 0) {
     tokens.input = learned.input.Apply(prompt_tokens_);
+    tokens.cached_input = learned.cached.Apply(tokens.input);
   }
   const int64_t output = tokens.output + learned.output.Apply(ending.unreported_output);
   tokens.output = output_max_ == 0 ? output : std::max(tokens.output, std::min<int64_t>(output, output_max_));

@@ -8,6 +8,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "shared/base/civil.h"
 #include "shared/base/status.h"
 #include "shared/policyfile/provisional.h"
 #include "shared/protojson/protojson.h"
@@ -47,6 +48,12 @@ void AddBilled(Format format, BudgetBills& bills, const v1::LimitState& budget, 
 // The amounts of a default are only those of requests that name no person, so its people are listed.
 void AddOutlook(Format format, const v1::LimitState& limit, Json& row) {
   constexpr int kNamedMax = 3;
+  row["state"] = limit.state();
+  if (limit.has_resets_at()) {
+    std::string resets;
+    AppendRfc3339(resets, limit.resets_at().seconds());
+    row["resets"] = resets;
+  }
   if (limit.has_forecast()) {
     row["forecast"] = Amount(format, limit, limit.forecast());
   }
@@ -138,7 +145,9 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
          {"FORECAST", "forecast"},
          {"PEOPLE", "people"},
          {"IMPORTED", "imported"},
-         {"TIME-ZONE", "time_zone"}});
+         {"TIME-ZONE", "time_zone"},
+         {"STATE", "state"},
+         {"RESETS", "resets"}});
   for (const std::string& node : missing) {
     session.err << "aurora-ctl: " << policyfile::ProvisionalWarning(node) << "\n";
   }

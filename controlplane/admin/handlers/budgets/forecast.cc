@@ -2,17 +2,22 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "shared/time_zone/time_zone.h"
 
 namespace aurora::admin {
 
 void SetForecast(int64_t now_s, v1::LimitState& limit) {
-  if (limit.unit() != "micro_usd" || limit.window() == kTotalPeriod) {
+  if (limit.window().empty() || limit.window() == "minute" || limit.window() == kTotalPeriod) {
     return;
   }
   const tz::Zone zone = tz::ZoneOfPeriod(limit.window(), limit.time_zone(), tz::kUtc);
   const auto [since_s, until_s] = tz::PeriodAt(limit.window(), zone, now_s);
+  limit.mutable_resets_at()->set_seconds(until_s);
+  if (limit.unit() != "micro_usd") {
+    return;
+  }
   const int64_t spent = std::max<int64_t>(limit.max() - limit.left() - limit.set_aside(), 0);
 
   // The first minutes of a period say nothing about its rate, so they count as a thirtieth of it: a day of a month.
@@ -26,23 +31,19 @@ void SetForecast(int64_t now_s, v1::LimitState& limit) {
   }
 }
 
-std::string_view StateOfBudget(const v1::LimitState& budget, const sums::Sums& usage, const v1::LimitState* other) {
-  constexpr double kNearShare = 0.8;
-  constexpr double kLowShare = 2.0 / 3;
-  const int64_t served = std::max<int64_t>(usage[sums::kRequests] - usage[sums::kErrors], 1);
-  const int64_t mean_micro_usd = std::max<int64_t>(usage[sums::kCostNanoUsd] / 1000 / served, 1);
-  const int64_t left = budget.left() + budget.set_aside();
-  const bool is_near = budget.used() >= kNearShare;
-  const bool is_low = budget.used() >= kLowShare;
-  const bool is_tightest = other == nullptr || left <= other->left() + other->set_aside();
+bool IsRejecting(const v1::LimitState& budget) {
+  return budget.state() == "exhausted" || budget.state() == "rejecting";
+}
 
-  // Admission reserves an estimate, which for a long conversation is many times the mean. Rejections are the sign of
-  // it, unless this budget is not the one that can have caused them.
-  const int64_t requests_needed = usage[sums::kRejected] > 0 && is_low && is_tightest ? 10 : 1;
-  if (budget.used() > 0 && (is_near || is_tightest) && left < requests_needed * mean_micro_usd) {
+std::string_view StateOfPerson(const v1::LimitState& budget) {
+  if (IsRejecting(budget)) {
     return kOverBudget;
   }
-  return is_near ? kNearLimit : kWithinBudget;
+  return budget.state() == kNearLimit ? kNearLimit : kWithinBudget;
+}
+
+bool IsMoreUsed(const v1::LimitState& first, const v1::LimitState& second) {
+  return std::pair(IsRejecting(first), first.used()) > std::pair(IsRejecting(second), second.used());
 }
 
 }  // namespace aurora::admin

@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "aurora/v1/admin.pb.h"
-#include "controlplane/admin/sums/cells.h"
 
 namespace aurora::admin {
 
@@ -15,10 +14,12 @@ inline constexpr std::string_view kTeamOverBudget = "team_over_budget";
 inline constexpr std::string_view kNearLimit = "near_limit";
 inline constexpr std::string_view kWithinBudget = "active";
 
-// Sets `forecast` and `exhausted_at` of a budget. Other limits stay as they are.
+// Sets `resets_at` of a calendar limit, and `forecast` and `exhausted_at` of a budget.
 void SetForecast(int64_t now_s, v1::LimitState& limit);
-// A request must fit into what is left, so a budget is used up once the person's mean request does not.
-// `other`: of the other budgets that cover the same requests, the one with the least left, or null.
-std::string_view StateOfBudget(const v1::LimitState& budget, const sums::Sums& usage, const v1::LimitState* other);
+bool IsRejecting(const v1::LimitState& budget);
+// The state of a person who has this budget.
+std::string_view StateOfPerson(const v1::LimitState& budget);
+// Whether `first` is more likely than `second` to stop a request.
+bool IsMoreUsed(const v1::LimitState& first, const v1::LimitState& second);
 
 }  // namespace aurora::admin

@@ -94,24 +94,17 @@ void PeopleRoster::Fill(Budgets& budgets, google::protobuf::RepeatedPtrField<v1:
 }
 
 void PeopleRoster::FillBudget(const Member& member, const Budgets& budgets, v1::Person& out) {
-  bool is_over = false;
   bool is_team_over = false;
   for (std::string_view path : member.paths) {
     const v1::LimitState* const own = budgets.OfPath(path);
-    if (own != nullptr && (!out.has_budget() || own->used() > out.budget().used())) {
+    if (own != nullptr && (!out.has_budget() || IsMoreUsed(*own, out.budget()))) {
       *out.mutable_budget() = *own;
     }
-
-    const v1::LimitState* const shared = budgets.TightestAbove(path);
-    is_over = is_over || (own != nullptr && StateOfBudget(*own, member.usage, shared) == kOverBudget);
-    is_team_over = is_team_over || (shared != nullptr && StateOfBudget(*shared, member.usage, own) == kOverBudget);
+    is_team_over = is_team_over || budgets.IsRejectedAbove(path);
   }
 
-  if (is_over || is_team_over) {
-    out.set_state(std::string(is_over ? kOverBudget : kTeamOverBudget));
-  } else {
-    out.set_state(std::string(StateOfBudget(out.budget(), member.usage, /*other=*/nullptr)));
-  }
+  const std::string_view own_state = StateOfPerson(out.budget());
+  out.set_state(std::string(is_team_over && own_state != kOverBudget ? kTeamOverBudget : own_state));
 }
 
 // A team learns that a wider block applies to its member, but not who made it or why.
@@ -149,26 +142,21 @@ void AddPeopleToDefaults(const Spending& spending, Budgets& budgets, v1::ListLim
   }
 
   // A child with paths below it has one instance for all of them.
-  std::map<std::string_view, sums::Sums> children;
+  std::set<std::string_view> children;
   for (const auto& [values, sums] : spending.report->groups) {
     for (std::string_view path = values.front(); !path.empty(); path = PathAbove(path)) {
       if (parents.contains(PathAbove(path))) {
-        children[path].Add(sums);
+        children.insert(path);
       }
     }
   }
-  std::vector<std::string_view> paths;
-  paths.reserve(children.size());
-  for (const auto& child : children) {
-    paths.push_back(child.first);
-  }
-  budgets.ReadInstances(paths);
+  budgets.ReadInstances(std::vector<std::string_view>(children.begin(), children.end()));
 
-  for (const auto& [path, usage] : children) {
+  for (const std::string_view path : children) {
     for (const v1::LimitState* const own : budgets.AllOfPath(path)) {
       const auto fallback = defaults.find(siblings_of(*own));
       if (fallback != defaults.end() && !spending.directory->teams().contains(path)) {
-        AddToDefault(*own, StateOfBudget(*own, usage, budgets.TightestAbove(path)), *fallback->second);
+        AddToDefault(*own, StateOfPerson(*own), *fallback->second);
       }
     }
   }

@@ -20,7 +20,7 @@ const v1::LimitState* FindBudget(const Budgets::ByName& budgets, std::string_vie
 }
 
 const v1::LimitState* MoreUsed(const v1::LimitState* first, const v1::LimitState* second) {
-  return first == nullptr || (second != nullptr && second->used() > first->used()) ? second : first;
+  return first == nullptr || (second != nullptr && IsMoreUsed(*second, *first)) ? second : first;
 }
 
 }  // namespace
@@ -57,7 +57,7 @@ void Budgets::Add(absl::StatusOr<v1::ListLimitsResponse> limits) {
     }
     if (limit.model_budget().empty() && (of_key || MaySee(limit.user_path()))) {  // rows show the spend on all models
       v1::LimitState& kept = of_key ? by_key_[limit.auth_key_id()] : by_path_[limit.user_path()];
-      if (kept.unit().empty() || limit.used() > kept.used()) {
+      if (kept.unit().empty() || IsMoreUsed(limit, kept)) {
         kept = std::move(limit);
       }
     }
@@ -96,18 +96,14 @@ std::vector<const v1::LimitState*> Budgets::AllOfPath(std::string_view path) con
   return all;
 }
 
-const v1::LimitState* Budgets::TightestAbove(std::string_view path) const {
-  const auto left_of = [](const v1::LimitState* budget) { return budget->left() + budget->set_aside(); };
-  const v1::LimitState* tightest = nullptr;
+bool Budgets::IsRejectedAbove(std::string_view path) const {
   while (path.size() > 1) {
     path = ParentOf(path);
-    for (const v1::LimitState* const budget : AllOfPath(path)) {
-      if (budget->model_budget().empty() && (tightest == nullptr || left_of(budget) < left_of(tightest))) {
-        tightest = budget;
-      }
+    if (const v1::LimitState* const budget = OfPath(path); budget != nullptr && IsRejecting(*budget)) {
+      return true;
     }
   }
-  return tightest;
+  return false;
 }
 
 const v1::LimitState* Budgets::OfKey(std::string_view id, std::string_view path) const {

@@ -35,8 +35,8 @@ class Budgets {
   const v1::LimitState* OfPath(std::string_view path) const;
   // Those of all periods, and model budgets too.
   std::vector<const v1::LimitState*> AllOfPath(std::string_view path) const;
-  // Of the budgets for all models that a path shares with others, the one with the least left.
-  const v1::LimitState* TightestAbove(std::string_view path) const;
+  // Whether a budget for all models that a path shares with others rejects requests.
+  bool IsRejectedAbove(std::string_view path) const;
   // The most used one of those that cover the requests of a key on a path.
   const v1::LimitState* OfKey(std::string_view id, std::string_view path) const;
 

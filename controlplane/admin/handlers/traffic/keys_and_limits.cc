@@ -78,6 +78,8 @@ void AddLimitLines(const std::string& text, v1::ListLimitsResponse* out) {
       SetUsed(limit);
     } else if (fields.size() == 3 && fields[0] == "+" && out->limits_size() > 0) {
       AddZoneAndImport(fields[1], NumberIn(fields[2]), *out->mutable_limits()->rbegin());
+    } else if (fields.size() == 2 && fields[0] == "=" && out->limits_size() > 0) {
+      out->mutable_limits()->rbegin()->set_state(std::string(fields[1]));
     }
   }
 }
@@ -107,6 +109,12 @@ absl::Status ReadKeys(store::Reader& reader, const std::string& path, int64_t no
 void SetUsed(v1::LimitState* limit) {
   const auto spent = static_cast<double>(limit->max() - limit->left() - limit->set_aside());
   limit->set_used(limit->max() <= 0 ? 1 : std::clamp(spent / static_cast<double>(limit->max()), 0.0, 1.0));
+
+  // The data plane reports the state of a budget. That of a rate limit follows from its use.
+  constexpr double kNearShare = 0.8;
+  if (limit->state().empty()) {
+    limit->set_state(limit->used() >= 1 ? "exhausted" : limit->used() >= kNearShare ? "near_limit" : "ok");
+  }
 }
 
 // An older data plane responds with JSON.

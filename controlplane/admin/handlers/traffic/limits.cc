@@ -60,6 +60,7 @@ absl::StatusOr<Limits> AskForLimits(const config::Config& config, const std::str
   v1::DataPlaneCall call;
   call.mutable_list_limits()->set_auth_key_id(key);
   call.mutable_list_limits()->set_person(person);
+  call.mutable_list_limits()->set_states(true);
   AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::CallDataPlane(config, call));
   if (json.empty()) {
     return NotFound("auth_key: no key is named \"" + key.substr(0, 100) + "\"");

@@ -14,7 +14,7 @@ import { addOf, kKinds, sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { useParam } from "../router";
 import { queryOf, type LimitState } from "../traffic/api";
-import { amountOf, isPerPerson, isUsedUp, stateOfLimit, UsedBar, whoseOf } from "../usage/budget";
+import { amountOf, isPerPerson, isRejecting, resetOf, stateOfLimit, UsedBar, whoseOf } from "../usage/budget";
 
 const kKeys = [["limits"]];
 const kPeopleNamed = 3;
@@ -27,6 +27,7 @@ function State({ of }: { of: LimitState }) {
   return (
     <>
       <Badge tone={stateOfLimit(of).tone}>{stateOfLimit(of).text}</Badge>
+      {isRejecting(of) && of.resets_at && <div className="muted tiny-text">{resetOf(of)}</div>}
       {named.map(({ user_path, used }) => (
         <div key={user_path} className="linked-line">
           <Link to={pageOf(personOf(user_path))}>{personOf(user_path)}</Link> {Math.floor(100 * used)}%
@@ -48,7 +49,7 @@ function Used({ of }: { of: LimitState }) {
       <span className="roomy">
         <UsedBar of={of} />
       </span>
-      <span className={isUsedUp(of) ? "share exhausted" : "share"}>{Math.floor(100 * of.used)}%</span>
+      <span className={isRejecting(of) ? "share exhausted" : "share"}>{Math.floor(100 * of.used)}%</span>
     </span>
   );
 }

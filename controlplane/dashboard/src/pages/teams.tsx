@@ -23,7 +23,7 @@ import { kBase, navigate, useParam } from "../router";
 import { useTeam } from "../session";
 import { queryOf, type LimitState, type NodePart } from "../traffic/api";
 import { Missing } from "../traffic/missing";
-import { amountOf, BudgetCell, BudgetTiles, isUsedUp, periodOf, runsOutOf, spendCell } from "../usage/budget";
+import { amountOf, BudgetCell, BudgetTiles, isRejecting, periodOf, runsOutOf, spendCell } from "../usage/budget";
 import { MonthExport, Periods, rangeOf } from "../usage/month";
 import { kPromptCacheColumn, PromptCacheTile, type PromptCacheUse } from "../usage/promptcache";
 import { CostChart, stepOf, useSplit } from "../usage/timeline";
@@ -117,7 +117,7 @@ function TeamBudget({ of }: { of: LimitState | null }) {
   return (
     <>
       <BudgetCell of={of} />
-      {of?.exhausted_at && !isUsedUp(of) && <div className="lacking tiny-text">Runs out {runsOutOf(of)}</div>}
+      {of?.exhausted_at && !isRejecting(of) && <div className="lacking tiny-text">Runs out {runsOutOf(of)}</div>}
     </>
   );
 }

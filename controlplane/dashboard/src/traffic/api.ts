@@ -87,6 +87,9 @@ export interface LimitState {
   credit?: number; // a part of max
   imported?: number; // a part of what is spent
   used: number; // from 0 to 1
+  state: "ok" | "near_limit" | "rejecting" | "exhausted" | ""; // empty from a hub of version 0.6.0
+  resets_at?: string | null;
+  time_zone?: string | null; // absent for UTC
   forecast?: number | null; // the spend at the end of a budget's period, at the present rate
   exhausted_at?: string | null; // set if that is before the end
   // These are set for a budget that each person has, such as /eng/*.

@@ -15,7 +15,7 @@ import { useProviderHealth, useRequests, type LimitState, type LoggedRequest, ty
 import { stateOfProvider } from "../traffic/health";
 import { useUsage, type UsageGroup } from "./api";
 import { requestsOf } from "./behind";
-import { isUsedUp, kNearlyUsed, runsOutOf, whoseOf } from "./budget";
+import { runsOutOf, whoseOf } from "./budget";
 import { useOutages } from "./outages";
 
 const kNamed = 4;
@@ -54,10 +54,11 @@ function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: Clu
   const all: Finding[] = [
     { tone: "bad", label: "Providers failing", names: providers.filter(isFailing).map(attemptsOf), to: "/providers", action: "See providers" },
     { tone: "bad", label: "Nodes down", names: down.map((node) => node.node_id), to: "/cluster", action: "See the cluster" },
-    { tone: "bad", label: "Budgets used up", names: budgets.filter(isUsedUp).map(whoseOf), to: "/limits", action: "See budgets" },
+    { tone: "bad", label: "Budgets used up", names: budgets.filter(({ state }) => state === "exhausted").map(whoseOf), to: "/limits", action: "See budgets" },
+    { tone: "bad", label: "Budgets rejecting requests", names: budgets.filter(({ state }) => state === "rejecting").map(whoseOf), to: "/limits", action: "See budgets" },
     { tone: "warn", label: "Providers degraded", names: providers.filter((each) => each.health === "degraded" && !isFailing(each)).map(attemptsOf), to: "/providers", action: "See providers" },
-    { tone: "warn", label: "Budgets nearly used up", names: budgets.filter((limit) => limit.used >= kNearlyUsed && !isUsedUp(limit)).map((limit) => `${whoseOf(limit)} (${Math.floor(100 * limit.used)}%)`), to: "/limits", action: "See budgets" },
-    { tone: "warn", label: "Budgets running out", names: budgets.filter((limit) => limit.exhausted_at && limit.used < kNearlyUsed).map((limit) => `${whoseOf(limit)} (${runsOutOf(limit)})`), to: "/limits", action: "See budgets" },
+    { tone: "warn", label: "Budgets nearly used up", names: budgets.filter(({ state }) => state === "near_limit").map((limit) => `${whoseOf(limit)} (${Math.floor(100 * limit.used)}%)`), to: "/limits", action: "See budgets" },
+    { tone: "warn", label: "Budgets running out", names: budgets.filter((limit) => limit.exhausted_at && limit.state === "ok").map((limit) => `${whoseOf(limit)} (${runsOutOf(limit)})`), to: "/limits", action: "See budgets" },
     {
       tone: "warn",
       label: "Models without a price",

@@ -3,11 +3,7 @@ import { Tile, type Tone } from "../components/basics";
 import { count, spentNano, usd } from "../format";
 import type { LimitState } from "../traffic/api";
 
-export const kNearlyUsed = 0.8;
-const kOneRequestMicroUsd = 50_000;
-
-// A budget rejects requests before it reaches 0, once their estimates no longer fit.
-export const isUsedUp = ({ used, unit, left }: LimitState) => used >= 1 || (unit === "micro_usd" && used >= kNearlyUsed && left < kOneRequestMicroUsd);
+export const isRejecting = ({ state }: LimitState) => state === "exhausted" || state === "rejecting";
 
 export const amountOf = (limit: LimitState, value: number) => (limit.unit === "micro_usd" ? usd(value / 1e6) : count(value));
 export const periodOf = ({ window }: LimitState) => (window === "total" ? "in total" : `per ${window}`);
@@ -24,11 +20,20 @@ export function runsOutOf({ exhausted_at, window }: LimitState): string {
   return `on ${at.toLocaleDateString("en-GB", { day: "numeric", month: "short" })}`;
 }
 
+// In the zone in which the limit's periods begin.
+export function resetOf({ resets_at, time_zone }: LimitState): string {
+  if (!resets_at) return "";
+  const timeZone = time_zone || "UTC";
+  return `Resets ${new Date(resets_at).toLocaleString("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", timeZone })} ${timeZone}`;
+}
+
 export function stateOfLimit(limit: LimitState): { tone: Tone; text: string } {
   if (limit.people_over_budget) return { tone: "bad", text: `${count(limit.people_over_budget)} over budget` };
   if (limit.people_near_limit) return { tone: "warn", text: `${count(limit.people_near_limit)} near the limit` };
-  if (isUsedUp(limit)) return { tone: "bad", text: "Used up" };
-  if (limit.used >= kNearlyUsed) return { tone: "warn", text: "Nearly used up" };
+  if (limit.state === "exhausted") return { tone: "bad", text: "Used up" };
+  if (limit.state === "rejecting") return { tone: "bad", text: "Rejecting requests" };
+  if (limit.state === "near_limit") return { tone: "warn", text: "Nearly used up" };
+  if (limit.state !== "ok") return { tone: "idle", text: "Unknown" };
   return limit.exhausted_at ? { tone: "warn", text: `Runs out ${runsOutOf(limit)}` } : { tone: "ok", text: "OK" };
 }
 
@@ -38,7 +43,7 @@ export function BudgetTiles({ of }: { of: LimitState }) {
       <Tile label="Budget now" tone={stateOfLimit(of).tone} note={`${amountOf(of, spentOf(of))} of ${amountOf(of, of.max)} ${periodOf(of)}${of.imported ? `, ${amountOf(of, of.imported)} of it imported` : ""}`}>
         {Math.floor(100 * of.used)}%
       </Tile>
-      {Boolean(of.forecast) && !isUsedUp(of) && (
+      {Boolean(of.forecast) && !isRejecting(of) && (
         <Tile label="Forecast" tone={of.exhausted_at ? "warn" : undefined} note={of.exhausted_at ? `The budget runs out ${runsOutOf(of)}` : `By the end of the ${of.window}`}>
           {amountOf(of, of.forecast ?? 0)}
         </Tile>
@@ -73,7 +78,7 @@ export function BudgetCell({ of, shared = false }: { of: LimitState | null; shar
       <span className="roomy">
         <UsedBar of={of} />
       </span>
-      <span className={isUsedUp(of) ? "share exhausted" : "share"}>{Math.floor(100 * of.used)}%</span>
+      <span className={isRejecting(of) ? "share exhausted" : "share"}>{Math.floor(100 * of.used)}%</span>
       <span className="muted roomy">
         of {amountOf(of, of.max)}
         {of.window === "total" ? " in total" : `/${of.window}`}
