@@ -182,7 +182,8 @@ struct UsageBatchEncoder::Writer {
            row.prompt_cache_savings_nano_usd != 0 || !row.findings.empty() || !row.omitted_headers.empty() ||
            (row.image_input_tokens | row.image_output_tokens | row.web_searches | row.images | row.speech_characters |
             row.audio_seconds | row.partly_priced | row.queue_ms | row.cached_audio_input_tokens | row.media) != 0 ||
-           !row.alias.empty() || !row.earlier_attempts.empty() || !row.queue_cause.empty() || !row.session.empty();
+           !row.alias.empty() || !row.earlier_attempts.empty() || !row.queue_cause.empty() || !row.session.empty() ||
+           row.us_only != 0;
   }
 
   char* at;

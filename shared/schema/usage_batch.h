@@ -75,6 +75,7 @@ struct UsageRow {
   std::string_view client_address;
   int64_t media = 0;  // shared/base/request_features.h; only for an alias or several targets. It has no column.
   std::string_view omitted_headers;  // names, separated by commas; it has no column
+  int64_t us_only = 0;               // as in TokenCounts; only for repricing, so it has no column
 };
 
 // Whether this is the row of a job whose usage could not be read. No price gives it a cost.
@@ -161,6 +162,7 @@ constexpr void ForEachField(Row& row, Visitor& visit) {
     visit.Text(row.client_address);
     visit.Number(row.media);
     visit.Text(row.omitted_headers);
+    visit.Number(row.us_only);
   }
 }
 

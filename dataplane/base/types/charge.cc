@@ -3,6 +3,7 @@
 #include <string>
 
 #include "dataplane/base/types/covering_limits.h"
+#include "dataplane/base/types/effective_price.h"
 
 namespace aurora::model {
 namespace {
@@ -53,26 +54,31 @@ bool IsPaidByClient(const Catalog& catalog, std::string_view name) {
 
 [[gnu::cold]] Charge EstimateAgent(const Catalog& catalog, const Bill& bill) {
   const Facts* const facts = FactsOf(catalog, bill.provider, kModelOfAgents);
-  const Price* const price = facts == nullptr ? nullptr : InForce(facts->prices, bill.began_s);
+  const Price* const price =
+      EffectivePrice(catalog, FindTerms(catalog.prices, bill.provider, bill.model, bill.began_s),
+                     facts == nullptr ? nullptr : InForce(facts->prices, bill.began_s), {bill.provider, bill.began_s});
   return price == nullptr ? Charge() : ChargeFrom(CostSource::kEstimate, *price, *bill.tokens);
 }
 
 Charge ChargeOfUsage(const Catalog& catalog, const Facts* facts, const Bill& bill) {
-  if (const Price* stored = FindPrice(catalog.prices, bill.provider, bill.model, bill.began_s); stored != nullptr) {
-    return ChargeFrom(CostSource::kStored, *stored, *bill.tokens);
+  const Terms terms = FindTerms(catalog.prices, bill.provider, bill.model, bill.began_s);
+  const Price* const price =
+      EffectivePrice(catalog, terms, facts == nullptr ? nullptr : InForce(facts->prices, bill.began_s),
+                     {bill.provider, bill.began_s, bill.tokens->us_only});
+  if (terms.stored != nullptr) {
+    return ChargeFrom(CostSource::kStored, *price, *bill.tokens);
   }
-  const Price* listed = facts == nullptr ? nullptr : InForce(facts->prices, bill.began_s);
   if (bill.tokens->charged_nano_usd > 0) {
     // The provider's figure does not include the cost without caching, so the savings come from the catalog.
     return {.source = CostSource::kProvider,
-            .nano_usd = bill.tokens->charged_nano_usd,
-            .prompt_cache_savings_nano_usd = listed == nullptr ? 0 : PromptCacheSavings(*listed, *bill.tokens)};
+            .nano_usd = Multiplied(bill.tokens->charged_nano_usd, terms),
+            .prompt_cache_savings_nano_usd = price == nullptr ? 0 : PromptCacheSavings(*price, *bill.tokens)};
   }
-  if (listed == nullptr) {
+  if (price == nullptr) {
     return bill.may_be_agent ? EstimateAgent(catalog, bill) : Charge();
   }
   const CostSource source = facts->estimated_from.empty() ? CostSource::kCatalog : CostSource::kEstimate;
-  return ChargeFrom(source, *listed, *bill.tokens);
+  return ChargeFrom(source, *price, *bill.tokens);
 }
 
 // Adds to the charge for the usage what the vendor bills beside it, or marks that part as unknown.
@@ -156,7 +162,8 @@ const Price* PriceOfOperation(const Catalog& catalog, std::string_view provider,
   const std::string qualified = std::string(provider).append("/").append(operation);
   for (const std::string_view selector : {std::string_view(qualified), operation}) {
     const auto found = catalog.prices.find(selector);
-    if (const Price* price = found == catalog.prices.end() ? nullptr : InForce(found->second, unix_s)) {
+    const Price* const price = found == catalog.prices.end() ? nullptr : InForce(found->second, unix_s);
+    if (price != nullptr && price->multiplier == 0) {
       return price;
     }
   }
@@ -179,8 +186,8 @@ const Price* PriceOf(const Catalog& catalog, const Facts* facts, std::string_vie
     static const Price* const kFree = new Price();
     return kFree;
   }
-  const Price* stored = FindPrice(catalog.prices, provider, model, unix_s);
-  return stored != nullptr || facts == nullptr ? stored : InForce(facts->prices, unix_s);
+  return EffectivePrice(catalog, FindTerms(catalog.prices, provider, model, unix_s),
+                        facts == nullptr ? nullptr : InForce(facts->prices, unix_s), {provider, unix_s});
 }
 
 int64_t TypicalCost(const Price* price, ProviderType type) {

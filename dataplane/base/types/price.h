@@ -1,5 +1,6 @@
 // Price: what a request costs. The most exact selector is used: "provider/model", then "model", "provider/" and "/". Of
 // its versions, the one in force when the request began applies. If none was in force, the next selector is tried.
+// A version that is only a multiplier applies to the price that the later selectors or the model catalog give.
 // Source: aurora.v1.PricingSpec. Thread: immutable. Units: pico-USD per token; one USD per million tokens is a million
 // of them. A cost is a whole number of nano-USD, so sums of costs are exact.
 // Bounds: no allocation; a cost is limited to kCostMax.
@@ -34,6 +35,25 @@ struct Rates {
   int64_t cached_audio_input = 0;
 };
 
+// Each rate, and the one that it is derived from if a price omits it. That one comes earlier; input and output have
+// none.
+struct RateKind {
+  int64_t Rates::* rate;
+  int64_t Rates::* base;
+};
+inline constexpr std::array<RateKind, 11> kRateKinds = {{{&Rates::input, nullptr},
+                                                         {&Rates::output, nullptr},
+                                                         {&Rates::cached_input, &Rates::input},
+                                                         {&Rates::cache_write, &Rates::input},
+                                                         {&Rates::cache_write_1h, &Rates::cache_write},
+                                                         {&Rates::reasoning, &Rates::output},
+                                                         {&Rates::audio_input, &Rates::input},
+                                                         {&Rates::audio_output, &Rates::output},
+                                                         {&Rates::image_input, &Rates::input},
+                                                         {&Rates::image_output, &Rates::output},
+                                                         {&Rates::cached_audio_input, &Rates::cached_input}}};
+using RateSet = uint16_t;  // a bit for each of kRateKinds
+
 // Pico-USD for one of each of the UnitCounts.
 struct UnitRates {
   static constexpr int64_t kNone = -1;  // the price does not have it
@@ -49,6 +69,22 @@ struct OtherRates {
   ServiceTier tier = ServiceTier::kStandard;
   int64_t above_input = 0;  // for requests with more input tokens than this
   Rates rates;
+  RateSet stated = 0;
+};
+
+// Where a request is processed, if a vendor charges more for that. kRegional: any location of Vertex AI but "global".
+enum class PriceRegion : uint8_t { kGlobal, kUs, kEu, kFedramp, kRegional };
+inline constexpr std::array<std::string_view, 5> kPriceRegionNames = {"", "us", "eu", "fedramp", "regional"};
+
+struct Surcharge {
+  PriceRegion region = PriceRegion::kGlobal;
+  double multiplier = 1;
+};
+
+struct OffPeak {
+  uint8_t days = 0;    // a bit for each day in UTC, from Monday on
+  uint32_t hours = 0;  // a bit for each hour of those days
+  double multiplier = 1;
 };
 
 struct Price {
@@ -57,6 +93,12 @@ struct Price {
   Rates rates;
   std::vector<OtherRates> others;
   UnitRates units = {};
+  // EffectivePrice (effective_price.h) applies the following members.
+  RateSet stated = 0;
+  bool keeps_ratios = false;  // what it does not state keeps the ratio that it has in the model catalog
+  double multiplier = 0;      // not 0: this version has no rates, and multiplies those of another price
+  std::vector<Surcharge> surcharges = {};
+  std::vector<OffPeak> off_peak = {};
 };
 
 using Versions = std::vector<Price>;
@@ -71,13 +113,17 @@ inline const Price* InForce(const Versions& versions, int64_t unix_s) {
   return after == versions.begin() ? nullptr : &*(after - 1);
 }
 
-inline const Price* FindPrice(const Prices& prices, std::string_view provider, std::string_view name, int64_t unix_s) {
-  if (prices.empty()) {
-    return nullptr;
-  }
+// What the operator has stored for a model.
+struct Terms {
+  const Price* stored = nullptr;  // the price with rates of its own; null: there is none
+  double multiplier = 0;          // of the most exact selector before that one; 0: there is none
+};
+
+inline Terms FindTerms(const Prices& prices, std::string_view provider, std::string_view name, int64_t unix_s) {
+  Terms terms;
   std::array<char, 256> text;
-  if (provider.size() + 1 + name.size() > text.size()) {
-    return nullptr;
+  if (prices.empty() || provider.size() + 1 + name.size() > text.size()) {
+    return terms;
   }
   std::copy(provider.begin(), provider.end(), text.begin());
   text[provider.size()] = '/';
@@ -87,11 +133,19 @@ inline const Price* FindPrice(const Prices& prices, std::string_view provider, s
        {qualified, name, qualified.substr(0, provider.size() + 1), std::string_view("/")}) {
     const auto found = prices.find(selector);
     const Price* price = found == prices.end() ? nullptr : InForce(found->second, unix_s);
-    if (price != nullptr) {
-      return price;
+    if (price != nullptr && price->multiplier == 0) {
+      terms.stored = price;
+      break;
+    }
+    if (price != nullptr && terms.multiplier == 0) {
+      terms.multiplier = price->multiplier;
     }
   }
-  return nullptr;
+  return terms;
+}
+
+inline const Price* FindPrice(const Prices& prices, std::string_view provider, std::string_view name, int64_t unix_s) {
+  return FindTerms(prices, provider, name, unix_s).stored;
 }
 
 inline bool HasTier(const Price& price, ServiceTier tier) {

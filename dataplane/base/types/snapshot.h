@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "dataplane/base/types/counted_limit.h"
+#include "dataplane/base/types/derived_prices.h"
 #include "dataplane/base/types/price.h"
 #include "dataplane/base/types/types.h"
 #include "shared/base/string_map.h"
@@ -75,6 +76,8 @@ struct Catalog {
   // What only nodes of other regions use: "provider/", the names of its models, aliases. The value says which regions.
   StringMap<std::string> elsewhere;
   Prices prices;  // those that the operator has stored
+  StringMap<PriceRegion> price_regions;  // of the providers whose URL shows one
+  DerivedPrices derived_prices;
   std::shared_ptr<const FactsIndex> facts;  // also of models that no provider lists; null: none are known
   bool has_client_credentials = false;  // some provider has `client_credential`
   bool has_size_rules = false;          // some rule of an alias depends on the size of a request

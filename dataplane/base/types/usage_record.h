@@ -67,6 +67,7 @@ struct TokenCounts {
   int64_t audio_output = 0;             // part of `output`
   int64_t charged_nano_usd = 0;         // the provider's own figure of the cost
   ServiceTier tier = ServiceTier::kStandard;
+  bool us_only = false;  // the response shows that the request was processed only in the United States
   UnitCounts units = {};
   int64_t image_input = 0;   // part of `input`
   int64_t image_output = 0;  // part of `output`

@@ -57,6 +57,7 @@ enum class UsageField : uint8_t {
   kTicks,         // US dollars, each 10^10 ticks
   kSeconds,       // of audio, with decimals
   kTier,          // a word that names the service tier
+  kGeography,     // a word that names where the request was processed
   kNone,
 };
 inline constexpr size_t kUsageCounters = static_cast<size_t>(UsageField::kCharged) + 1;
@@ -103,6 +104,7 @@ inline constexpr UsageName kUsageNames[] = {
     {"iterations", UsageField::kIterations},
     {"server_tool_use", UsageField::kDetails},
     {"web_search_requests", UsageField::kWebSearches},
+    {"inference_geo", UsageField::kGeography},
     // Gemini's generateContent and embedContent
     {"promptTokenCount", UsageField::kPrompt},
     {"toolUsePromptTokenCount", UsageField::kToolInput},

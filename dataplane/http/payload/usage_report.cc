@@ -201,6 +201,9 @@ const char* ReadOther(const char* at, const char* end, UsageField field, int lev
       return ReadSeconds(at, end, report);
     case UsageField::kTier:
       return ReadTier(at, end, report);
+    case UsageField::kGeography:
+      report.us_only = std::string_view(at, end).starts_with("\"us\"");
+      return SkipValue(at, end);
     case UsageField::kCost:
       return *at == '{' && level == 0 ? ReadObject(at, end, level + 1, report)
                                       : ReadCost(at, end, 1, report[UsageField::kCharged], report);
@@ -278,7 +281,7 @@ void TakeRareCounts(const UsageReport& report, model::TokenCounts& tokens) {
   const int64_t charged = report[Field::kCharged] + (report.own_key ? report.upstream_nano_usd : 0);
   if ((report[Field::kWrittenHour] | report[Field::kAudioInput] | report[Field::kAudioOutput] |
        report[Field::kImageInput] | report[Field::kImageOutput] | report[Field::kWebSearches] | report.audio_seconds |
-       static_cast<int64_t>(report.tier) | charged) == 0) [[likely]] {
+       static_cast<int64_t>(report.tier) | int64_t{report.us_only} | charged) == 0) [[likely]] {
     return;
   }
   TakeCount(tokens.cache_creation_1h_input, report[Field::kWrittenHour]);
@@ -292,6 +295,7 @@ void TakeRareCounts(const UsageReport& report, model::TokenCounts& tokens) {
   TakeCount(tokens.units.web_searches, report[Field::kWebSearches]);
   TakeCount(tokens.units.audio_seconds, report.audio_seconds);
   TakeCount(tokens.charged_nano_usd, charged);
+  tokens.us_only = tokens.us_only || report.us_only;
   tokens.tier = report.tier == model::ServiceTier::kStandard ? tokens.tier : report.tier;
 }
 

@@ -20,6 +20,7 @@ struct UsageReport {
   int64_t upstream_nano_usd = 0;
   uint32_t audio_seconds = 0;
   model::ServiceTier tier = model::ServiceTier::kStandard;
+  bool us_only = false;
   bool own_key = false;
   bool billed = false;
   bool any = false;  // a field of the table was there, even if it was 0

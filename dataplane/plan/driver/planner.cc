@@ -16,6 +16,7 @@
 #include "dataplane/plan/replay/replay.h"
 #include "shared/base/status.h"
 #include "shared/base/utf8.h"
+#include "shared/fields/stored_form.h"
 #include "shared/schema/kinds.h"
 #include "shared/uv/core_sharing.h"
 
@@ -117,8 +118,8 @@ void CheckRows(const v1::ReplayRequest& request, const Policies& policies, int64
         AddProblem(row, reason, out);
       }
     }
-    if (v1::PricingSpec price;
-        row.kind() == schema::kPricing && row.has_value() && price.ParseFromString(row.value())) {
+    if (v1::PricingSpec price; row.kind() == schema::kPricing && row.has_value() &&
+                               price.ParseFromString(fields::FromStoredForm(row.kind(), row.value()))) {
       const int64_t from_s = std::max(unix_s, price.effective_from().seconds());
       AddProblem(row, FindPriceJump(before, after, price.selector(), from_s), out);
     } else if (row.kind() == schema::kProvider && after.elsewhere.contains(row.id() + "/")) {

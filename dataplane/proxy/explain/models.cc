@@ -32,7 +32,7 @@ void WriteServed(const model::Catalog& catalog, const model::Model& model, const
   if (const model::Price* price = model::PriceOf(catalog, model.facts.get(), provider, model.id, unix_s)) {
     writer.Raw("input_per_mtok", UsdPerMillion(price->rates.input));
     writer.Raw("output_per_mtok", UsdPerMillion(price->rates.output));
-    const bool stored = price == model::FindPrice(catalog.prices, provider, model.id, unix_s);
+    const bool stored = model::FindPrice(catalog.prices, provider, model.id, unix_s) != nullptr;
     const bool estimated = model::IsEstimated(catalog, provider, model.id, unix_s);
     writer.Text("cost_source", stored ? "stored" : estimated ? "estimate" : "catalog");
   }

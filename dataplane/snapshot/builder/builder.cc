@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dataplane/base/types/aliases.h"
+#include "dataplane/base/types/effective_price.h"
 #include "dataplane/guardrails/config/convert.h"
 #include "dataplane/routing/auth/access.h"
 #include "dataplane/snapshot/builder/kind_parts.h"
@@ -74,7 +75,9 @@ void Builder::Apply(std::string_view kind, std::string_view id,
 
 void Builder::KeepRow(std::string_view kind, std::string_view id, std::optional<std::string_view> resolved) {
   if (resolved) {
-    rows_[kind].insert_or_assign(std::string(id), fields::FromStoredForm(kind, *resolved));
+    // The stored form of a price shows what its omitted rates mean.
+    rows_[kind].insert_or_assign(
+        std::string(id), kind == schema::kPricing ? std::string(*resolved) : fields::FromStoredForm(kind, *resolved));
   } else {
     rows_[kind].erase(std::string(id));
   }
@@ -375,6 +378,11 @@ void Builder::AddPrices(model::Catalog& catalog) {
     std::sort(versions.begin(), versions.end(), [](const model::Price& a, const model::Price& b) {
       return a.effective_from_s < b.effective_from_s;
     });
+  }
+  for (const model::Provider& provider : catalog.providers) {
+    if (const model::PriceRegion region = model::PriceRegionOf(provider); region != model::PriceRegion::kGlobal) {
+      catalog.price_regions.emplace(provider.name, region);
+    }
   }
 }
 

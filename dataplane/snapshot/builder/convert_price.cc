@@ -4,8 +4,11 @@
 #include <optional>
 
 #include "aurora/v1/policy.pb.h"
+#include "dataplane/base/types/effective_price.h"
 #include "dataplane/snapshot/builder/convert.h"
 #include "shared/base/status.h"
+#include "shared/fields/stored_form.h"
+#include "shared/schema/kinds.h"
 
 namespace aurora::snapshot {
 namespace {
@@ -73,6 +76,47 @@ model::Rates RatesOf(const Spec& spec, const v1::PricingSpec& standard) {
   return r;
 }
 
+// In the order of model::kRateKinds.
+template <class Spec>
+model::RateSet StatedRatesOf(const Spec& spec) {
+  const std::array<bool, model::kRateKinds.size()> stated = {spec.has_input_per_mtok(),
+                                                             spec.has_output_per_mtok(),
+                                                             spec.has_cached_input_per_mtok(),
+                                                             spec.has_cache_write_per_mtok(),
+                                                             spec.has_cache_write_1h_per_mtok(),
+                                                             spec.has_reasoning_output_per_mtok(),
+                                                             spec.has_audio_input_per_mtok(),
+                                                             spec.has_audio_output_per_mtok(),
+                                                             spec.has_image_input_per_mtok(),
+                                                             spec.has_image_output_per_mtok(),
+                                                             spec.has_cached_audio_input_per_mtok()};
+  unsigned bits = 0;
+  for (size_t i = 0; i < stated.size(); ++i) {
+    bits |= stated[i] ? 1U << i : 0U;
+  }
+  return static_cast<model::RateSet>(bits);
+}
+
+model::OffPeak OffPeakOf(const v1::PricingOffPeak& period) {
+  constexpr uint8_t kWeekdays = 0b0011111;
+  constexpr uint8_t kWeekend = 0b1100000;
+  model::OffPeak out{.days = kWeekdays | kWeekend, .multiplier = period.multiplier()};
+  if (!period.days().empty()) {
+    out.days = period.days() == "weekend" ? kWeekend : kWeekdays;
+  }
+
+  // A period that ends before it begins covers both ends of the day.
+  for (int hour = 0; hour < 24; ++hour) {
+    const bool has_begun = hour >= period.from_hour();
+    const bool has_ended = hour >= period.until_hour();
+    const bool wraps = period.until_hour() <= period.from_hour();
+    if (wraps ? has_begun || !has_ended : has_begun && !has_ended) {
+      out.hours |= 1U << hour;
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 model::Price ConvertPrice(const v1::PricingSpec& spec) {
@@ -83,18 +127,36 @@ model::Price ConvertPrice(const v1::PricingSpec& spec) {
   out.units = UnitRatesOf(spec);
   for (const v1::PricingTier& tier : spec.tiers()) {
     if (const std::optional<model::ServiceTier> known = TierOf(tier.service_tier())) {
-      out.others.push_back({*known, tier.above_input_tokens(), RatesOf(tier, spec)});
+      out.others.push_back({*known, tier.above_input_tokens(), RatesOf(tier, spec), StatedRatesOf(tier)});
     }
+  }
+  out.stated = StatedRatesOf(spec);
+
+  for (const v1::PricingSurcharge& surcharge : spec.surcharges()) {
+    const auto& names = model::kPriceRegionNames;
+    if (const auto* const at = std::ranges::find(names, surcharge.region()); at != names.end()) {
+      out.surcharges.push_back({static_cast<model::PriceRegion>(at - names.begin()), surcharge.multiplier()});
+    }
+  }
+  for (const v1::PricingOffPeak& period : spec.off_peak()) {
+    out.off_peak.push_back(OffPeakOf(period));
+  }
+  if (fields::IsOnlyMultiplier(spec)) {
+    out.multiplier = spec.multiplier();
+  } else if (spec.has_multiplier()) {
+    model::Multiply(spec.multiplier(), out);
   }
   return out;
 }
 
 absl::StatusOr<SelectorPrice> ConvertPrice(std::string_view spec) {
   v1::PricingSpec proto;
-  if (!proto.ParseFromArray(spec.data(), static_cast<int>(spec.size()))) {
+  if (!proto.ParseFromString(fields::FromStoredForm(schema::kPricing, spec))) {
     return InvalidArgument("Pricing: the stored bytes do not parse");
   }
-  return SelectorPrice{proto.selector(), ConvertPrice(proto)};
+  SelectorPrice out{proto.selector(), ConvertPrice(proto)};
+  out.price.keeps_ratios = fields::KeepsCatalogRatios(spec);
+  return out;
 }
 
 }  // namespace aurora::snapshot

@@ -29,6 +29,9 @@ bool RepriceRows(const RepriceRange& range, const ChargeFunction& charge, std::v
         row.cost_source == schema::kCostOfCacheHit) {
       continue;
     }
+    if (range.covers && !range.covers(row)) {
+      continue;
+    }
     if (schema::IsUnreadJob(row)) {
       continue;
     }
@@ -116,6 +119,7 @@ model::TokenCounts TokensOf(const schema::UsageRow& row) {
           .charged_nano_usd = row.charged_nano_usd,
           .tier = static_cast<model::ServiceTier>(
               row.service_tier > 0 && row.service_tier < std::ssize(model::kServiceTierNames) ? row.service_tier : 0),
+          .us_only = row.us_only != 0,
           .units = {.speech_characters = static_cast<uint32_t>(row.speech_characters),
                     .audio_seconds = static_cast<uint32_t>(row.audio_seconds),
                     .web_searches = static_cast<uint16_t>(row.web_searches),

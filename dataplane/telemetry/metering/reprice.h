@@ -30,6 +30,8 @@ struct RepriceRange {
   int64_t after = 0;  // Repriced::next of the call before; 0 = from the beginning
   // Called once the change is committed, also if a later batch fails. May be empty.
   std::function<void(const RepricedRequest& request)> on_change = nullptr;
+  // Whether a request of that time is repriced. Empty: each one is.
+  std::function<bool(const schema::UsageRow& row)> covers = nullptr;
 };
 
 struct Repriced {

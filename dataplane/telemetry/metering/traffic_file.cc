@@ -143,6 +143,7 @@ absl::Status TrafficFile::Add(std::span<const ClientUsage* const> records, std::
     row.partly_priced = r.partly_priced ? 1 : 0;
     row.operation = r.operation.view();
     row.charged_nano_usd = r.tokens.charged_nano_usd;
+    row.us_only = r.tokens.us_only ? 1 : 0;
     row.service_tier = static_cast<int64_t>(r.tokens.tier);
     row.cost_source =
         r.cached == model::Cached::kHit ? schema::kCostOfCacheHit : static_cast<int64_t>(r.cost_source);
