@@ -190,7 +190,7 @@ def test_a_key_shows_its_rules_and_what_is_left(alone):
         "tools": [],
         "limits": [{"scope": "key", "type": "requests_per_day", "limit": 10, "remaining": 9},
                    {"scope": "key", "type": "concurrent_requests", "limit": 3, "remaining": 3}],
-        "budgets": [{"scope": "/self/Ann", "period": "month", "limit_usd": 3, "remaining_usd": 2.5}],
+        "budgets": [{"scope": "/self/Ann", "period": "month", "limit_usd": 3, "remaining_usd": 2.5, "state": "ok"}],
     }  # fmt: skip
     eventually(shown, expected, 30)
     listed = json.loads(alone.ctl("usage", "limits", "--key", "self", "--person", "ann").stdout)["limits"]

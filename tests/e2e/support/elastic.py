@@ -111,7 +111,7 @@ def shut_down(*nodes: Node) -> None:
 
 
 def admitted(nodes: Sequence[Node], secret: str, attempts: int, at_once: int = 4) -> int:
-    """Sends the requests to the nodes in turn, and again those that only waited for a confirmation."""
+    """Sends the requests to the nodes in turn, and again those that only waited for a confirmation or for others."""
 
     headers = {"authorization": f"Bearer {secret}"}
 
@@ -120,7 +120,8 @@ def admitted(nodes: Sequence[Node], secret: str, attempts: int, at_once: int = 4
             node = nodes[i % len(nodes)]  # its own request(), which enters its network namespace if it has one
             response = node.request(node.proxy, "POST", "/v1/chat/completions", CHAT, headers)
             assert response.status in (200, 429), response.body
-            return b"have not yet confirmed" not in response.body and response
+            waited = b"have not yet confirmed" in response.body or b"have reserved the remainder" in response.body
+            return not waited and response
 
         return bool(until(decided, "a decision", 30).status == 200)
 

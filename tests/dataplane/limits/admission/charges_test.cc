@@ -54,6 +54,7 @@ class Rig final : public Keeper {
   Duration RetryAfter(quota::Index limit, int64_t units) override { return keeper.RetryAfter(Now(), limit, units); }
   bool Pin(std::span<CountedLimit> /*instances*/) override { return true; }  // They use the place of their default.
   void AwaitCollection() override { words[0].fresh += std::exchange(collected, 0); }
+  void WithLedger(absl::FunctionRef<void(quota::Keeper&, const quota::Moment&)> call) override { call(keeper, Now()); }
   void Alert(const CountedLimit& /*instance*/, int percent) override { alerted = percent; }
 
   quota::Moment Now() const { return {Instant::FromMicros(1'000'000 + ms_ * 1000), 1'767'571'200 + ms_ / 1000}; }
@@ -122,7 +123,7 @@ TEST_CASE("a request waits for a refund that is on its way, but only if it fits 
   const int64_t cost = GENERATE(475, 476);  // Each estimate is 525.
   const bool fits = cost == 475;
   Rig rig;
-  rig.key.counted = {rig.Place(1, LimitUnit::kMicroUsd, LimitWindow::kMonth, 1'000)};
+  rig.key.counted = {rig.Place(1, LimitUnit::kTokens, LimitWindow::kDay, 1'000)};
   Hold* const first = rig.Start();
   REQUIRE(rig.charges.Admit(*first).limit == nullptr);
   rig.charges.End(first, {.tokens = cost, .nano_usd = cost * 1000}, 0);
@@ -138,9 +139,38 @@ TEST_CASE("a request waits for a refund that is on its way, but only if it fits 
   rig.charges.Cancel(second);
 }
 
+TEST_CASE("a budget admits a request whose prompt fits, and lets the next one wait for it") {
+  const int64_t left = GENERATE(24, 25);  // The prompt costs 25, and its estimate is 525.
+  Rig rig;
+  rig.key.counted = {rig.Place(1, LimitUnit::kMicroUsd, LimitWindow::kMonth, 1'000)};
+  rig.charges.Spend(rig.snapshot, rig.key, true, {.nano_usd = (1'000 - left) * 1000});
+  Hold* const first = rig.Start();
+  CHECK((rig.charges.Foresee(*first).limit == nullptr) == (left == 25));
+  const Refusal refusal = rig.charges.Admit(*first);
+  if (left == 24) {
+    CHECK(TextOf(refusal).code == "insufficient_quota");
+    CHECK(rig.charges.StateOf(rig.key.counted[0]) == quota::BudgetState::kRejecting);
+    rig.charges.Cancel(first);
+    return;
+  }
+
+  REQUIRE(refusal.limit == nullptr);
+  Hold* const second = rig.Start();
+  CHECK(rig.charges.Foresee(*second).limit == nullptr);
+  const RefusalText text = TextOf(rig.charges.Admit(*second));
+  CHECK(text.code == "rate_limit_exceeded");
+  CHECK(text.lines == "Retry-After: 5\r\nretry-after-ms: 5000\r\n");
+  CHECK(rig.charges.MayPark(*second, Instant::FromMicros(0)));
+  CHECK(rig.charges.MayPark(*second, Instant::FromMicros(1'000'000)));
+  CHECK_FALSE(rig.charges.MayPark(*second, Instant::FromMicros(1'030'000)));
+  rig.charges.Cancel(first);
+  CHECK(rig.charges.Admit(*second).limit == nullptr);
+  rig.charges.Cancel(second);
+}
+
 TEST_CASE("a person's budget alerts also if the request ends while the keeper collects its estimate") {
   Rig rig;
-  model::CountedLimits each = {rig.Place(1, LimitUnit::kMicroUsd, LimitWindow::kMonth, 10'000)};
+  model::CountedLimits each = {rig.Place(1, LimitUnit::kMicroUsd, LimitWindow::kMonth, 1'000'000)};
   each[0].alert_percent = 10;
   rig.shared->defaults["/team"] = &each;
   rig.key.user_path = "/team/ann";
@@ -149,7 +179,7 @@ TEST_CASE("a person's budget alerts also if the request ends while the keeper co
 
   rig.collected = rig.words[0].fresh.exchange(0);
   REQUIRE(rig.collected > 0);
-  rig.charges.End(hold, {.tokens = 1000, .nano_usd = 1'000'000}, 10);
+  rig.charges.End(hold, {.tokens = 1000, .nano_usd = 100'000'000}, 10);
   CHECK(rig.alerted == 10);
 }
 

@@ -23,6 +23,12 @@ TEST_CASE("a batch survives its encoding") {
   CHECK(DecodeBatch(EncodeBatch(FullBatch())) == FullBatch());
 }
 
+TEST_CASE("the cost range of a claim and an exceeded budget survive their encoding") {
+  const remote::Batch batch{.claims = {{7, remote::Claim::Kind::kAdmit, {{8, 1}, {9, 30, 0, 0, {2, 600, true}}}}},
+                            .grants = {{7, remote::Grant::Kind::kHeld, 1, {}, {5, -12}}}};
+  CHECK(DecodeBatch(EncodeBatch(batch)) == batch);
+}
+
 TEST_CASE("a batch whose journal has another window than a day is rejected") {
   remote::Batch stamped = FullBatch();
   stamped.stamp.journal = quota::kMemberEntry;

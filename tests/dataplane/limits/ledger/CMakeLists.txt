@@ -4,4 +4,5 @@ aurora_test(quota_test
   DEPS aurora::limits_ledger)
 # Apart from quota_test, which also runs under TSan: these simulations have one thread and would take a minute there.
 aurora_test(quota_folding_test SOURCES folding_test.cc DEPS aurora::limits_ledger)
+aurora_test(quota_holds_test SOURCES holds_test.cc DEPS aurora::limits_ledger)
 aurora_test(quota_reconcile_test SOURCES reconcile_test.cc DEPS aurora::limits_ledger)
