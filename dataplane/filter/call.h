@@ -58,6 +58,8 @@ struct Call {
   Duration timeout = {};                // zero: only that of the question applies
   const aws::Signer* signer = nullptr;  // the driver, which knows the time, adds the signature
   Retries* retries = nullptr;           // null: the first reply counts
+  // The model of `server` that a chat request runs, whose cost the driver charges to the caller. "": there is none.
+  std::string_view billed_model = {};
 };
 
 // Several requests of which the driver keeps at_once() running.

@@ -21,8 +21,9 @@ std::optional<OperationEvents::Event> OperationEvents::Note(const model::UsageRe
     text += " has no price, and ";
     text += record.unknown_operation ? "this version does not know how it is billed"
                                      : "its response does not show all that is billed";
-    text +=
-        ", so its requests count as unpriced; store one with aurora-ctl pricing set " + selector + " --per-request USD";
+    text += record.cost_source == model::CostSource::kEstimate ? ", so its requests are charged an estimate"
+                                                               : ", so its requests count as unpriced";
+    text += "; store one with aurora-ctl pricing set " + selector + " --per-request USD";
   } else {
     text += " is unknown to this version";
   }

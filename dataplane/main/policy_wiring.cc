@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 #include "dataplane/base/types/network_hint.h"
+#include "dataplane/main/hosting_survey.h"
 #include "dataplane/main/policy_services.h"
 #include "dataplane/main/provider_wiring.h"
 #include "dataplane/telemetry/metering/earlier_run.h"
@@ -13,14 +15,15 @@
 
 namespace aurora::server {
 
-PolicyWiring::PolicyWiring(const Deps& deps, std::vector<std::string> jwt_keys)
+PolicyWiring::PolicyWiring(const Deps& deps, std::vector<std::string> jwt_keys, snapshot::HostingFindings hosting)
     : config_(deps.config),
       workers_(deps.workers),
       snapshots_(deps.snapshots),
       limits_(deps.limits),
       writer_(deps.writer),
       ops_(deps.ops),
-      metrics_(deps.metrics) {
+      metrics_(deps.metrics),
+      hosting_(std::move(hosting)) {
   for (const config::ProviderConfig& provider : config_.providers) {
     if (auto file = config::FindApiKeyFile(config_, provider); file != nullptr) {
       key_files_.push_back({provider.name, std::move(file)});
@@ -107,6 +110,7 @@ void PolicyWiring::StartReader(std::vector<std::string> jwt_keys) {
   options.placer = &limits_;
   options.region = config_.cluster.region;
   options.jwt_keys = std::move(jwt_keys);
+  options.hosting = hosting_;     // Discovery begins with the reader's first snapshot.
   if (config_.cluster.enabled) {  // a failover must not depend on an announcement
     options.announced_poll_every = Duration::Millis(100);
   }
@@ -126,6 +130,26 @@ void PolicyWiring::StartReader(std::vector<std::string> jwt_keys) {
   }
   const std::lock_guard lock(mutex_);
   reader_ = std::move(reader);
+  if (!hosting_.known_servers.empty()) {  // A provider may have responded already.
+    reader_->SetHosting(hosting_);
+  }
+}
+
+// Runs on the discovery's thread.
+void PolicyWiring::NoteServer(const model::Provider& provider, bool is_known_server) {
+  const std::string server = snapshot::ServerOf(provider);
+  std::unique_lock lock(mutex_);
+  const bool changed =
+      is_known_server ? hosting_.known_servers.insert(server).second : hosting_.known_servers.erase(server) > 0;
+  if (!changed) {
+    return;
+  }
+  const snapshot::HostingFindings findings = hosting_;
+  if (reader_ != nullptr) {
+    reader_->SetHosting(findings);
+  }
+  lock.unlock();
+  StoreHosting(config_, findings);
 }
 
 // Runs on the reader's thread.
@@ -221,6 +245,7 @@ snapshot::DiscoveryOptions PolicyWiring::DiscoveryOptions() {
       reader_->SetDiscovered(provider, models);
     }
   };
+  discovery.on_server = std::bind_front(&PolicyWiring::NoteServer, this);
   discovery.via = ProxyFor(config_);
   discovery.on_change = [this](const snapshot::ProviderDiscovery& list) {
     list.error.empty() ? log::Info("a provider's list of models can be read again",

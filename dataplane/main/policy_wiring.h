@@ -40,7 +40,7 @@ class PolicyWiring {
     ProcessMetrics& metrics;
   };
 
-  PolicyWiring(const Deps& deps, std::vector<std::string> jwt_keys);
+  PolicyWiring(const Deps& deps, std::vector<std::string> jwt_keys, snapshot::HostingFindings hosting);
   ~PolicyWiring();
   PolicyWiring(const PolicyWiring&) = delete;
   PolicyWiring& operator=(const PolicyWiring&) = delete;
@@ -70,6 +70,7 @@ class PolicyWiring {
   void StartReader(std::vector<std::string> jwt_keys);
   void Published(std::shared_ptr<const model::Snapshot> snapshot);
   void PolicyState(const snapshot::ReaderState& state);
+  void NoteServer(const model::Provider& provider, bool is_known_server);
   void NoteUnusableProviders(const snapshot::ReaderState& state);
 
   const config::Config& config_;
@@ -82,7 +83,8 @@ class PolicyWiring {
   snapshot::ReaderState logged_;  // as the log has it; of the reader's thread
   std::vector<KeyFile> key_files_;
   mutable std::mutex mutex_;
-  reach::Names unusable_providers_;  // guarded by mutex_
+  reach::Names unusable_providers_;    // guarded by mutex_
+  snapshot::HostingFindings hosting_;  // guarded by mutex_
   std::unique_ptr<snapshot::Discovery> discovery_;
   std::unique_ptr<snapshot::TokenKeeper> tokens_;
   std::unique_ptr<snapshot::Reader> reader_;  // the main thread writes it, and others read it, under mutex_

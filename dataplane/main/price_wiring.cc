@@ -59,7 +59,8 @@ model::Charge Recalculate(const model::Catalog& catalog, model::Bill bill, int64
     bill.began_s = own->effective_from_s;
   }
   const model::Charge then = model::ChargeOf(catalog, facts, bill);
-  if (then.source != model::CostSource::kNone && then.source != model::CostSource::kEstimate) {
+  using enum model::CostSource;
+  if (then.source != kNone && then.source != kEstimate && then.source != kSelfHosted) {
     return then;
   }
   bill.began_s = std::max(bill.began_s, FirstPriced(catalog, facts, bill, now_s));
@@ -89,7 +90,8 @@ void PriceWiring::SaveUnpriced() {
 
 // A request raises at most one event. The price of its operation would cover its model too.
 void PriceWiring::ReportUnpriced(const model::UsageRecord& record) {
-  const bool unpriced = record.lacks_operation_price() || record.lacks_model_price();
+  const bool unpriced = record.lacks_operation_price() || record.lacks_model_price() ||
+                        (record.cost_source == model::CostSource::kEstimate && record.partly_priced);
   if (const std::shared_ptr<const model::Snapshot> snapshot = SnapshotWithCatalog(); snapshot && unpriced) {
     unpriced_in_budgets_.Note(*snapshot, record);
   }
@@ -103,7 +105,6 @@ void PriceWiring::ReportUnpriced(const model::UsageRecord& record) {
   }
 }
 
-// Models on the operator's own machines need no price.
 void PriceWiring::ReportModel(const model::UsageRecord& record) {
   const std::string name =
       "model " + std::string(record.model.view()) + " of provider " + std::string(record.provider.view());
@@ -111,23 +112,26 @@ void PriceWiring::ReportModel(const model::UsageRecord& record) {
     return;
   }
 
-  std::string effect = "count 0";
-  if (const std::shared_ptr<const model::Catalog> catalog = snapshots_.Catalog(); catalog != nullptr) {
-    const auto found = catalog->provider_by_name.find(record.provider.view());
-    if (found != catalog->provider_by_name.end() && model::IsOwnMachine(catalog->providers[found->second].type)) {
-      return;
-    }
-    const model::Facts* const facts =
-        model::FactsOfRequest(*catalog, record.provider.view(), record.model.view(), record.response_model.view());
-    if (record.cost_source == model::CostSource::kEstimate) {
-      const bool has_relative = facts != nullptr && !facts->estimated_from.empty();
-      effect =
-          "are estimated at that of " + (has_relative ? facts->estimated_from : std::string(model::kModelOfAgents));
-    }
-  }
+  const std::shared_ptr<const model::Catalog> catalog = snapshots_.Catalog();
+  const std::string_view provider = record.provider.view();
+  const model::Facts* const facts =
+      catalog == nullptr ? nullptr
+                         : model::FactsOfRequest(*catalog, provider, record.model.view(), record.response_model.view());
+  const bool has_price = catalog != nullptr && model::PriceOf(*catalog, facts, provider, record.model.view(),
+                                                              record.started_unix_us / 1'000'000) != nullptr;
+  const bool has_relative = facts != nullptr && !facts->estimated_from.empty();
 
-  const std::string text = name + (record.partly_priced ? " has no price for what it reports" : " has no price") +
-                           ", so its requests " + effect + "; store one with aurora-ctl pricing set";
+  std::string effect = "count 0";
+  if (record.cost_source == model::CostSource::kEstimate && has_relative) {
+    effect = "are estimated at that of " + facts->estimated_from;
+  } else if (record.cost_source == model::CostSource::kEstimate) {
+    effect = record.partly_priced ? "are charged an estimate"
+                                  : "are estimated at that of " + std::string(model::kModelOfAgents);
+  }
+  const bool lacks_part = has_price && !has_relative;
+  const std::string text = name + (lacks_part ? " has no price for what it reports" : " has no price") +
+                           ", so its requests " + effect + "; store one with aurora-ctl pricing set" +
+                           (has_price ? "" : ", or set self_hosted on a provider that is your own server");
   log::Warn(text, {{"event", "model_without_price"}});
   metering_.writer().SaveEvent("warning", "model_without_price", text);
 }

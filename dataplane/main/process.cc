@@ -12,6 +12,7 @@
 #include "dataplane/http/headers/cors.h"
 #include "dataplane/main/backup_calls.h"
 #include "dataplane/main/budget_calls.h"
+#include "dataplane/main/hosting_survey.h"
 #include "dataplane/main/unknown_parameters.h"
 #include "dataplane/routing/auth/client_credential.h"
 #include "dataplane/server/upstream/outbound_proxy.h"
@@ -301,6 +302,7 @@ absl::Status Process::OpenOps() {
 }
 
 void Process::StartMetering() {
+  snapshot::HostingFindings hosting = SurveyHosting(config_);
   prices_.emplace(snapshots_, *metering_, limits_->corrector(), *calls_);
   metering_->Start([&prices = *prices_](const model::UsageRecord& record) { prices.ReportUnpriced(record); });
   metrics_ = std::make_shared<ProcessMetrics>(metering_->writer(), *page_);
@@ -314,7 +316,7 @@ void Process::StartPolicy() {
   jobs_->RecallEarlierRun();
   policy_.emplace(PolicyWiring::Deps{config_, *page_, workers_, snapshots_, limits_->driver(), metering_->writer(),
                                      ops_, *metrics_},
-                  jwt_->MappedKeys());
+                  jwt_->MappedKeys(), std::move(hosting));
   revocations_.emplace(*page_, policy_->reader(), *role_, *calls_);
   workers_.AcceptNodeHints(true);
 }

@@ -4,6 +4,7 @@
 
 #include "dataplane/base/types/charge.h"
 #include "dataplane/http/operations/match.h"
+#include "shared/schema/traffic_db.h"
 
 namespace aurora::server {
 namespace {
@@ -42,11 +43,18 @@ std::optional<std::vector<metering::ProviderModel>> UnpricedModels::TakeChange(c
     return snapshot.shared_limits == nullptr || unix_us - entry.second > kKeptFor.micros() ||
            !LacksPrice(*snapshot.catalog, entry.first, unix_us);
   });
-  if (!std::exchange(changed_, false) && erased == 0) {
+  std::vector<metering::ProviderModel> undecided;
+  for (const model::Provider& provider : snapshot.catalog->providers) {
+    if (provider.hosting == model::Hosting::kUndecided) {
+      undecided.emplace_back(provider.name, schema::kUndecidedProvider);
+    }
+  }
+  if (!std::exchange(changed_, false) && erased == 0 && undecided == undecided_) {
     return std::nullopt;
   }
-  std::vector<metering::ProviderModel> names;
-  names.reserve(used_us_.size());
+
+  undecided_ = undecided;
+  std::vector<metering::ProviderModel> names = std::move(undecided);
   for (const auto& [name, used_us] : used_us_) {
     names.push_back(name);
   }

@@ -1,4 +1,5 @@
 // UnpricedModels: the models without a price that keys with a budget have used lately, for the node's status.
+// The list also has the providers of which an administrator must decide whether they are self-hosted.
 // Thread: any. Bounds: kModelsMax; a model is forgotten once it has a price, or kKeptFor after its last use.
 #pragma once
 
@@ -28,6 +29,7 @@ class UnpricedModels {
  private:
   std::mutex mu_;
   std::map<metering::ProviderModel, int64_t> used_us_;  // guarded by mu_
+  std::vector<metering::ProviderModel> undecided_;      // guarded by mu_
   bool changed_ = true;                                 // guarded by mu_
 };
 

@@ -4,6 +4,7 @@
 // [a-z0-9][a-z0-9-]{0,62}.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -51,6 +52,7 @@ struct ProviderConfig {
   bool share_objects = false;
   bool deny_unowned_objects = false;
   bool client_credential = false;
+  std::optional<bool> self_hosted;  // absent = by its type and its list of models
   ProviderTimeouts timeouts;
   ProviderResilience resilience;
   Duration queue = Duration::Seconds(10);

@@ -14,7 +14,7 @@ struct Suffix {
   std::string_view ending;
   std::string_view key;
 };
-constexpr std::array<Suffix, 11> kSuffixes = {{{"_API_KEY_FILE", "api_key"},
+constexpr std::array<Suffix, 12> kSuffixes = {{{"_API_KEY_FILE", "api_key"},
                                                {"_API_KEY", "api_key"},
                                                {"_BASE_URL", "base_url"},
                                                {"_MODELS", "models"},
@@ -24,6 +24,7 @@ constexpr std::array<Suffix, 11> kSuffixes = {{{"_API_KEY_FILE", "api_key"},
                                                {"_PROJECT_ID", "project"},
                                                {"_QUEUE", "queue"},
                                                {"_POOL", "pool"},
+                                               {"_SELF_HOSTED", "self_hosted"},
                                                {"_ADDRESS_CONCURRENCY", "address_concurrency"}}};
 
 std::string NameOfStem(std::string_view stem) {

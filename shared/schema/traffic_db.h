@@ -32,6 +32,9 @@
 
 namespace aurora::schema {
 
+// The `model` of a row of unpriced_model whose provider is free until an administrator sets self_hosted.
+inline constexpr std::string_view kUndecidedProvider = "*";
+
 inline constexpr int64_t kTrafficVersion = 3;
 
 // The columns of `usage` in the order of the table, without `id`, for SELECT lists. First those of usage_row:

@@ -83,8 +83,23 @@ inline bool IsUnreadJob(const UsageRow& row) {
   return row.tokens_unread != 0 && row.attempts == 0 && row.input_tokens == 0 && !row.error.empty();
 }
 
-// Whether the request has used something for which there was no price, so that its cost is unknown and not 0.
+// A cost_source beyond those of CostSource: the response cache gave the answer, so there was no cost.
+inline constexpr int64_t kCostOfCacheHit = 4;
+inline constexpr int64_t kCostOfEstimate = 6;
+inline constexpr std::array kCostSources = {"", "stored", "provider", "catalog",
+                                            "", "client", "estimate", "self_hosted"};
+
+// Whether the request's cost rests on an estimate, of its price or of its usage.
+inline bool IsEstimated(const UsageRow& row) {
+  return row.cost_source == kCostOfEstimate || (row.tokens_unread != 0 && row.cost_nano_usd > 0);
+}
+
+// Whether the request has used something for which there was neither a price nor an estimate, so that its cost is
+// unknown and not 0.
 inline bool IsUnpriced(const UsageRow& row) {
+  if (row.cost_source == kCostOfEstimate) {
+    return false;
+  }
   const bool used_tokens = row.input_tokens > 0 || row.output_tokens > 0;
   const bool used_units = row.images > 0 || row.speech_characters > 0 || row.audio_seconds > 0;
   if (row.partly_priced != 0 && (row.cost_nano_usd == 0 || !row.operation.empty())) {
@@ -92,11 +107,6 @@ inline bool IsUnpriced(const UsageRow& row) {
   }
   return row.cost_source == 0 && (used_tokens || used_units || IsUnreadJob(row));
 }
-
-// A cost_source beyond those of CostSource: the response cache gave the answer, so there was no cost.
-inline constexpr int64_t kCostOfCacheHit = 4;
-inline constexpr int64_t kCostOfEstimate = 6;
-inline constexpr std::array kCostSources = {"", "stored", "provider", "catalog", "", "client", "estimate"};
 
 inline constexpr size_t kUsageNames = 10;
 

@@ -90,6 +90,9 @@ void EnvironmentToView(const config::Config& config, const config::ProviderConfi
   v->set_queue_ms(p.queue.millis());
   v->set_pool(p.pool);
   v->set_client_credential(p.client_credential);
+  if (p.self_hosted.has_value()) {
+    v->set_self_hosted(*p.self_hosted);
+  }
   v->set_address_concurrency(p.address_concurrency);
   v->set_enabled(true);
   v->set_source("environment");
@@ -271,6 +274,7 @@ store::WriteRequest ProviderWrite(const Deps& deps, const Caller& caller, const 
       NameStored(old, &provider);
     }
     v1::ProviderSpec spec = ProviderTraits::ToSpec(provider);
+    spec.set_expects_estimates(old.expects_estimates() || old.base_url() != spec.base_url());
     AURORA_RETURN_IF_ERROR(SealAll(provider, keys, old, &spec));
     AURORA_RETURN_IF_ERROR(SealHeaders(keys, old, &spec));
     AURORA_RETURN_IF_ERROR(CheckKeysOfRole(keys, spec));

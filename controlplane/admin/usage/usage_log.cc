@@ -116,7 +116,7 @@ void RowAdder::Add(const schema::UsageRow& row) {
     n[sums::kRejected] = IsRejected(row) ? 1 : 0;
     n[sums::kProviderErrors] = n[sums::kFailedAttempts] = provider_failed ? 1 : 0;
     n[sums::kUnpriced] = schema::IsUnpriced(row) ? 1 : 0;
-    if (row.cost_source == schema::kCostOfEstimate) {
+    if (schema::IsEstimated(row)) {
       n[sums::kEstimated] = 1;
       n[sums::kEstimatedCostNanoUsd] = n[sums::kCostNanoUsd];
     }

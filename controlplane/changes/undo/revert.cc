@@ -80,7 +80,7 @@ bool LoosensNothing(const v1::ChangedRow& row, const RevertFacts& facts) {
   if (kind == schema::kProvider) {
     return !HasField(row, "share_objects") && !HasField(row, "deny_unowned_objects") &&
            !HasField(row, "client_credential") && !HasField(row, "only_in_regions") &&
-           !HasField(row, "forward_headers") && !WithdrawsModels(row, facts);
+           !HasField(row, "forward_headers") && !HasField(row, "self_hosted") && !WithdrawsModels(row, facts);
   }
   if (kind == schema::kModel) {
     return !BansModel(row, facts);

@@ -4,6 +4,7 @@
 
 #include "dataplane/base/types/covering_limits.h"
 #include "dataplane/base/types/effective_price.h"
+#include "dataplane/base/types/estimates.h"
 
 namespace aurora::model {
 namespace {
@@ -40,11 +41,6 @@ Charge ChargeFrom(CostSource source, const Price& price, const TokenCounts& toke
   const bool nothing_is_priced = charge.partly && charge.nano_usd == 0 && tokens.input + tokens.output == 0;
   charge.source = nothing_is_priced ? CostSource::kNone : source;
   return charge;
-}
-
-const Provider* ProviderNamed(const Catalog& catalog, std::string_view name) {
-  const auto found = catalog.provider_by_name.find(name);
-  return found == catalog.provider_by_name.end() ? nullptr : &catalog.providers[found->second];
 }
 
 bool IsPaidByClient(const Catalog& catalog, std::string_view name) {
@@ -144,7 +140,10 @@ Charge ChargeOf(const Catalog& catalog, const Facts* facts, const Bill& bill) {
     return {CostSource::kClient};
   }
   const Charge charge = ChargeOfUsage(catalog, facts, bill);
-  return bill.operation.empty() ? charge : AddOperation(catalog, bill, charge);
+  if (charge.source != CostSource::kNone && !charge.partly && bill.operation.empty()) [[likely]] {
+    return charge;
+  }
+  return WithEstimates(catalog, facts, bill, bill.operation.empty() ? charge : AddOperation(catalog, bill, charge));
 }
 
 bool NeedsNoUsage(const Price& price) {
@@ -173,7 +172,7 @@ const Price* PriceOfOperation(const Catalog& catalog, std::string_view provider,
 // The catalog's price does not count here, because it says nothing about operations that Aurora cannot measure.
 bool CoversOperations(const Catalog& catalog, std::string_view provider, std::string_view model, int64_t unix_s) {
   const Provider* const named = ProviderNamed(catalog, provider);
-  if (named != nullptr && (IsOwnMachine(named->type) || named->client_credential)) {
+  if (named != nullptr && (named->self_hosted() || named->client_credential)) {
     return true;
   }
   const Price* const stored = FindPrice(catalog.prices, provider, model, unix_s);
@@ -190,13 +189,22 @@ const Price* PriceOf(const Catalog& catalog, const Facts* facts, std::string_vie
                         facts == nullptr ? nullptr : InForce(facts->prices, unix_s), {provider, unix_s});
 }
 
-int64_t TypicalCost(const Price* price, ProviderType type) {
+int64_t TypicalCost(const Price* price, const Provider& provider) {
+  if (price == nullptr) {
+    return provider.self_hosted() ? 0 : kCostMax;
+  }
+  return TypicalCost(*price);
+}
+
+int64_t TypicalCost(const Price& price) {
   constexpr int64_t kInput = 3000;
   constexpr int64_t kOutput = 1000;
-  if (price == nullptr) {
-    return IsOwnMachine(type) ? 0 : kCostMax;
-  }
-  return CostOf(*price, {.input = kInput, .output = kOutput});
+  return CostOf(price, {.input = kInput, .output = kOutput});
+}
+
+const Provider* ProviderNamed(const Catalog& catalog, std::string_view name) {
+  const auto found = catalog.provider_by_name.find(name);
+  return found == catalog.provider_by_name.end() ? nullptr : &catalog.providers[found->second];
 }
 
 const CountedLimit* FindBudget(const Snapshot& snapshot, std::string_view key_id, std::string_view user_path,
@@ -221,7 +229,7 @@ const CountedLimit* FindBudget(const Snapshot& snapshot, std::string_view key_id
 }
 
 bool IsUnpriced(const Catalog& catalog, const Provider& provider, std::string_view model, int64_t unix_s) {
-  return !IsOwnMachine(provider.type) &&
+  return !provider.self_hosted() &&
          PriceOf(catalog, FactsOf(catalog, provider.name, model), provider.name, model, unix_s) == nullptr;
 }
 

@@ -1,6 +1,6 @@
 // Charge: what a request costs, and who says so (docs/reference/pricing.md). The operator's price counts first, then
 // the provider's own figure, then the model catalog, then an estimate.
-// Thread: pure. Errors: none; without a price a request costs 0.
+// Thread: pure. Errors: none; without a price or an estimate (estimates.h) a request costs 0.
 // Always: a charge of 0 whose price does not cover what the request has used has no source, or is `partly`.
 #pragma once
 
@@ -31,7 +31,8 @@ struct Bill {
   std::string_view response_model = {};  // for FactsOfRequest (deployments.h)
   // The name of the operation, such as "api:videos", if the vendor bills something that `tokens` do not show.
   std::string_view operation = {};
-  bool may_be_agent = false;  // `model` is that of an interaction at Google
+  bool may_be_agent = false;             // `model` is that of an interaction at Google
+  Endpoint endpoint = Endpoint::kOther;  // It chooses among the estimates.
 };
 
 // An agent without a price is estimated at that of this model, the most expensive one that it can run.
@@ -59,18 +60,17 @@ bool CoversOperations(const Catalog& catalog, std::string_view provider, std::st
 
 // What a request costs that has three input tokens for each output token, in a unit of its own; for comparing models.
 // Models on the operator's own machines cost 0. Others without a price cost the most.
-int64_t TypicalCost(const Price* price, ProviderType type);
+int64_t TypicalCost(const Price* price, const Provider& provider);
+int64_t TypicalCost(const Price& price);
 
-// Whether models of this type run on the operator's own machines, so that nobody needs to store a price for them.
-inline bool IsOwnMachine(ProviderType type) {
-  return provider::InfoOf(type).self_hosted;
-}
+// Null: the catalog has no such provider.
+const Provider* ProviderNamed(const Catalog& catalog, std::string_view name);
 
 // A budget that covers this key; null: there is none. `rejecting`: only one with reject_unpriced counts.
 const CountedLimit* FindBudget(const Snapshot& snapshot, std::string_view key_id, std::string_view user_path,
                                bool rejecting);
 
-// Whether a request for this model would count 0 although it may cost money. `model` "": the request names none.
+// Whether this model has no price although it may cost money. `model` "": the request names none.
 bool IsUnpriced(const Catalog& catalog, const Provider& provider, std::string_view model, int64_t unix_s);
 
 // Whether the only price of this model is that of a related one.

@@ -2,6 +2,7 @@
 // Thread: a value; `place` is set before the snapshot is published. Units: requests, tokens or 0.000001 USD.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <memory>
@@ -35,6 +36,7 @@ struct BudgetTerms {
   int64_t imported = 0;             // what another gateway has spent of it; the ledger does not have this
   // The stored Models that `models` name only by their upstream or base model, as "provider/model".
   std::vector<std::string> stored_models = {};
+  int64_t held_by_jobs = 0;  // the estimates of jobs that are not charged yet; the ledger does not have them
 };
 
 struct CountedLimit {
@@ -55,6 +57,9 @@ struct CountedLimit {
   std::string_view model_budget() const { return terms == nullptr ? std::string_view() : terms->name; }
   int64_t credit() const { return terms == nullptr ? 0 : terms->credit; }
   int64_t imported() const { return terms == nullptr ? 0 : terms->imported; }
+  int64_t held_by_jobs() const { return terms == nullptr ? 0 : terms->held_by_jobs; }
+  // The limit that the ledger gets.
+  int64_t ledger_max() const { return std::max<int64_t>(max - imported() - held_by_jobs(), 0); }
 
   // How a sentence about it begins.
   std::string Scope() const { return path == nullptr ? "This API key" : "User path " + *path; }
@@ -73,6 +78,15 @@ struct Credit {
   int64_t amount = 0;
 };
 
+// The estimates of unfinished jobs with one model.
+struct HeldByJobs {
+  std::string provider;
+  std::string model;  // "": they may run any
+  int64_t amount = 0;
+
+  bool operator==(const HeldByJobs&) const = default;
+};
+
 // Its limits have no id and no place, because sessions are counted apart from the ledger. A max of 0 is no limit.
 struct SessionCap {
   CountedLimit requests;
@@ -88,11 +102,12 @@ struct SharedLimits {
   StringMap<const CountedLimits*> defaults;  // those of by_path that end in kEachChild, by the path before it
   // The paths of by_path whose last segment is not in lower case, by the path that a person of this name has.
   StringMap<std::string> spellings;
-  StringMap<std::vector<Credit>> credits;  // of the current periods, by user path, for the instances of defaults
-  StringMap<SessionCap> session_caps;      // by key id or user path
-  StringSet teams;                         // the paths of the declared ones
-  bool reject_unpriced = false;            // at least one budget does
-  bool model_budgets = false;              // there is at least one
+  StringMap<std::vector<Credit>> credits;   // of the current periods, by user path, for the instances of defaults
+  StringMap<SessionCap> session_caps;       // by key id or user path
+  StringMap<std::vector<HeldByJobs>> jobs;  // by key id, and by each user path that covers them
+  StringSet teams;                          // the paths of the declared ones
+  bool reject_unpriced = false;             // at least one budget does
+  bool model_budgets = false;               // there is at least one
 };
 
 }  // namespace aurora::model

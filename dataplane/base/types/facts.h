@@ -22,12 +22,19 @@ struct Facts {
   std::string estimated_from = {};            // the model that `prices` are taken from; "": they are its own
 };
 
+// The prices of the models in the middle of one list of the catalog.
+struct MedianPrices {
+  Price generation;
+  Price embedding;
+};
+
 // Finds the facts of a model by its name at a provider.
 class FactsIndex {
  public:
   virtual ~FactsIndex() = default;
   // Null: the catalog has neither the model nor an estimate of its price.
   virtual std::shared_ptr<const Facts> Find(const Provider& provider, std::string_view name) const = 0;
+  virtual const MedianPrices& MediansOf(const Provider& provider) const = 0;
 };
 
 }  // namespace aurora::model

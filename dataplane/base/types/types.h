@@ -84,6 +84,14 @@ inline constexpr std::string_view kFileNotPublic = "a private address, and serve
 // nullopt = any, empty = none. Sorted for binary search.
 using NameSet = std::optional<std::vector<std::string>>;
 
+// Who runs a provider's models (docs/reference/pricing.md#self-hosted-models).
+enum class Hosting : uint8_t {
+  kByType,
+  kVendor,
+  kOwn,
+  kUndecided,  // It may be the operator's own, and was free before the upgrade to 0.7.0. So it gets no estimates.
+};
+
 struct Provider {
   std::string name;
   Slot slot = kNoSlot;
@@ -96,6 +104,7 @@ struct Provider {
   bool deny_unowned_objects = false;
   bool client_credential = false;  // it gets the client's Authorization header, and has no `credentials`
   bool tls = false;
+  Hosting hosting = Hosting::kByType;
   std::string host;       // name or address to connect to
   uint16_t port = 0;
   std::string authority;  // value of the Host header
@@ -120,6 +129,9 @@ struct Provider {
   // The headers of clients that it gets besides those of the allow list. A final '*' matches any ending.
   std::vector<std::string> forward_headers;
 
+  bool self_hosted() const {
+    return hosting == Hosting::kByType ? provider::InfoOf(type).self_hosted : hosting == Hosting::kOwn;
+  }
   // Whether it takes a body in this protocol as it is.
   bool Speaks(Dialect protocol) const {
     return protocol == Dialect::kResponses ? dialect == Dialect::kChat && provider::InfoOf(type).responses

@@ -76,7 +76,15 @@ struct TokenCounts {
 
 // Where a cost comes from (docs/reference/pricing.md). kClient: the client's own account pays. traffic.db has 4 for a
 // cache hit.
-enum class CostSource : uint8_t { kNone = 0, kStored = 1, kProvider = 2, kCatalog = 3, kClient = 5, kEstimate = 6 };
+enum class CostSource : uint8_t {
+  kNone = 0,
+  kStored = 1,
+  kProvider = 2,
+  kCatalog = 3,
+  kClient = 5,
+  kEstimate = 6,
+  kSelfHosted = 7,
+};
 
 enum class Outcome : uint8_t {
   kSuccess, kClientError, kRateLimited, kServerError, kTimeout, kConnectError, kCancelled, kRejected,

@@ -35,7 +35,8 @@ steps::Call Attempts::Current() {
           .answer_bytes_max = rules_.response_bytes_max,
           .timeout = rules_.timeout - targets_[current_].spent,
           .signer = request().signer,
-          .retries = this};
+          .retries = this,
+          .billed_model = request().billed_model};
 }
 
 std::optional<Duration> Attempts::OnReply(const http::Head* head, Duration elapsed) {

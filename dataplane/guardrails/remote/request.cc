@@ -161,7 +161,11 @@ Request PostToTarget(decltype(&WriteChat) write, const model::Catalog& catalog, 
   const std::vector<FoundModel> models = FindModels(catalog, name);
   Request request = NotServed(name);
   while (request.server == nullptr && index < models.size()) {
-    request = write(catalog, models[index++], name, members);
+    const FoundModel& model = models[index++];
+    request = write(catalog, model, name, members);
+    if (write == WriteChat) {  // Moderation is free.
+      request.billed_model = model.listed == nullptr ? model.upstream_id : model.listed->id;
+    }
   }
 
   request.fallbacks = models.size() - index;

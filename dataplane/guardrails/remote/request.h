@@ -20,6 +20,7 @@ struct Request {
   // How many further targets the model has. The function writes the request for the next one, and owns what it reads.
   size_t fallbacks = 0;
   std::function<Request()> write_fallback = nullptr;
+  std::string billed_model = {};  // as in steps::Call
 };
 
 // Posts JSON to a server. A null server gives a problem. `operation` follows the path of the server's URL, unless that

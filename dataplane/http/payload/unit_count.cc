@@ -83,11 +83,12 @@ void UnitCounter::Read(std::string_view bytes) {
   const CountedWords& words = WordsOf(of_);
   const size_t before = tail_.size();
   tail_.append(bytes.substr(0, kWordMax));
-  if (of_ == Of::kPages) {
-    ReadPages(tail_);
-    ReadPages(bytes);
+  const bool is_reported = of_ == Of::kPages || of_ == Of::kSearchUnits;
+  if (is_reported) {
+    ReadNumber(tail_);
+    ReadNumber(bytes);
   }
-  for (size_t i = 0; i < kWords && of_ != Of::kPages; ++i) {
+  for (size_t i = 0; i < kWords && !is_reported; ++i) {
     const size_t reach = words[i].size() - 1;  // so that only a word with bytes in both parts fits
     const size_t begin = before - std::min(before, reach);
     const std::string_view border = std::string_view(tail_).substr(begin, before - begin + reach);
@@ -104,10 +105,10 @@ void UnitCounter::Read(std::string_view bytes) {
 }
 
 // A number that is cut between two parts is read whole from `tail_`, and that is the larger one.
-void UnitCounter::ReadPages(std::string_view bytes) {
-  constexpr std::string_view kPages = R"("pages_processed")";
-  for (size_t at = scan::Find(bytes, kPages); at != scan::kNone; at = scan::Find(bytes, kPages, at + 1)) {
-    found_[0] = std::max(found_[0], WholeNumberIn(bytes.substr(at + kPages.size(), kWordMax - kPages.size()), 0));
+void UnitCounter::ReadNumber(std::string_view bytes) {
+  const std::string_view name = of_ == Of::kPages ? R"("pages_processed")" : R"("search_units")";
+  for (size_t at = scan::Find(bytes, name); at != scan::kNone; at = scan::Find(bytes, name, at + 1)) {
+    found_[0] = std::max(found_[0], WholeNumberIn(bytes.substr(at + name.size(), kWordMax - name.size()), 0));
   }
 }
 

@@ -18,7 +18,8 @@ namespace aurora::llm {
 class UnitCounter {
  public:
   // The first two differ for Gemini: a grounded response is one search, or each of its queries is.
-  enum class Of : uint8_t { kSearches, kSearchQueries, kImages, kPages, kPaidTools };
+  // kSearchUnits are those that the response of a reranking reports as billed.
+  enum class Of : uint8_t { kSearches, kSearchQueries, kImages, kPages, kPaidTools, kSearchUnits };
   explicit UnitCounter(Of of) : of_(of) {}
 
   // The next bytes of a successful response, whether it is a stream or not.
@@ -34,7 +35,7 @@ class UnitCounter {
 
   enum class List : uint8_t { kOutside, kInside, kInString, kAfterBackslash };
 
-  void ReadPages(std::string_view bytes);
+  void ReadNumber(std::string_view bytes);
   void ReadQueries(std::string_view bytes, size_t before);
   size_t ReadList(std::string_view bytes, size_t at);
 

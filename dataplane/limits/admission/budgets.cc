@@ -23,12 +23,30 @@ void AddCredits(const model::SharedLimits& shared, std::string_view owner, model
   limit.terms = std::make_shared<const model::BudgetTerms>(std::move(terms));
 }
 
+void SetHeldByJobs(const model::SharedLimits& shared, std::string_view owner, model::CountedLimit& limit) {
+  int64_t held = 0;
+  if (const auto found = shared.jobs.find(owner); found != shared.jobs.end()) {
+    for (const model::HeldByJobs& jobs : found->second) {
+      const bool counts = jobs.model.empty() || CountsModel(limit, jobs.provider, jobs.model);
+      held = std::min(held + (counts ? jobs.amount : 0), quota::kUnitsMax);
+    }
+  }
+  if (limit.unit == model::LimitUnit::kMicroUsd && held != limit.held_by_jobs()) {
+    model::BudgetTerms terms = limit.terms == nullptr ? model::BudgetTerms() : *limit.terms;
+    terms.held_by_jobs = held;
+    limit.terms = std::make_shared<const model::BudgetTerms>(std::move(terms));
+  }
+}
+
 model::CountedLimit InstanceOf(const model::SharedLimits& shared, const model::CountedLimit& fallback,
                                std::string_view child) {
   model::CountedLimit instance = fallback;
   instance.instance = true;
   instance.path = std::make_shared<const std::string>(child);
   AddCredits(shared, child, instance);
+  if (!shared.jobs.empty()) [[unlikely]] {
+    SetHeldByJobs(shared, child, instance);
+  }
   return instance;
 }
 

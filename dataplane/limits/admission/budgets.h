@@ -28,6 +28,8 @@ void ForEachShared(const model::SharedLimits& shared, std::string_view key_id, s
 
 // Raises a budget by the credits that are meant for it. `owner`: a key id or a user path.
 void AddCredits(const model::SharedLimits& shared, std::string_view owner, model::CountedLimit& limit);
+// Sets what the owner's unfinished jobs hold of a budget.
+void SetHeldByJobs(const model::SharedLimits& shared, std::string_view owner, model::CountedLimit& limit);
 // It still has the id of the default.
 model::CountedLimit InstanceOf(const model::SharedLimits& shared, const model::CountedLimit& fallback,
                                std::string_view child);

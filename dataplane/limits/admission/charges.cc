@@ -90,7 +90,7 @@ std::vector<remote::Part> PartsOf(const Hold& hold, bool counted) {
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
     const model::CountedLimit& limit = *hold.limits[i];
     const int64_t units = hold.bookings[i].units;
-    const int64_t max = limit.instance ? std::max(limit.max, kClaimedMaxOfZero) : 0;
+    const int64_t max = limit.instance ? std::max(limit.ledger_max(), kClaimedMaxOfZero) : 0;
     parts.push_back({limit.id, units, counted ? units : 0, max, RangeOf(hold, i)});
   }
   return parts;

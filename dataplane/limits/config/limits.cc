@@ -39,7 +39,7 @@ absl::Status Limits::Place(std::span<model::CountedLimit* const> limits, std::sp
   std::vector<quota::Limit> asked;
   asked.reserve(limits.size());
   for (const model::CountedLimit* limit : limits) {
-    asked.push_back({limit->id, std::max<int64_t>(limit->max - limit->imported(), 0)});
+    asked.push_back({limit->id, limit->ledger_max()});
   }
   AURORA_ASSIGN_OR_RETURN(const LimitPlacer::Placed placed, placer_->Place(asked, gone));
   generation_ = placed.generation;

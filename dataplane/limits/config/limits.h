@@ -49,6 +49,7 @@ class Limits {
   void ApplyShared(std::string_view kind, std::string_view id, std::optional<std::string_view> spec) {
     shared_.Apply(kind, id, spec);
   }
+  void SetJobs(std::vector<HeldJob> jobs) { shared_.SetJobs(std::move(jobs)); }
   // True: other credits or imported amounts may apply now, so a new snapshot is needed.
   bool SetTime(int64_t unix_s) { return shared_.SetTime(unix_s); }
   void Clear();  // after Gone() for every key

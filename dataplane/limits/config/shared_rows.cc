@@ -184,15 +184,19 @@ bool SharedRows::SetTime(int64_t unix_s) {
 }
 
 // Which budgets a credit raises also depends on the time and on the paths of keys, so they are always converted again.
+// The same holds for those of which jobs hold a part.
 void SharedRows::ChangeCredited(const model::SharedLimits& shared) {
-  if (shared.credits.empty()) {
+  if (shared.credits.empty() && shared.jobs.empty()) {
     return;
   }
   for (const auto& [owner, credits] : shared.credits) {
     changed_.insert(owner);
   }
+  for (const auto& [owner, jobs] : shared.jobs) {
+    changed_.insert(owner);
+  }
   for (const auto& [owner, spelled] : spelled_) {
-    if (shared.credits.contains(spelled.lower)) {
+    if (shared.credits.contains(spelled.lower) || shared.jobs.contains(spelled.lower)) {
       changed_.insert(owner);
     }
   }
@@ -255,6 +259,9 @@ SharedRows::Draft SharedRows::MakeDraft() {
     AddCredit(bytes, time_.unix_s, shared);
   }
   RespellCredits(keys_on_path_, shared);
+  for (const HeldJob& job : jobs_) {
+    AddJob(job, shared);
+  }
   ChangeCredited(shared);
   for (const auto& [path, bytes] : rows_[std::string(schema::kTeam)]) {
     shared.teams.insert(path);

@@ -1,8 +1,8 @@
 // SharedRows: the stored budgets, rate limits, credits, session caps, teams and Models, from which it makes
 // SharedLimits. Source: docs/reference/limits.md. Thread: the reader thread. Bounds: a change converts the rows of the
-// owners that it concerns and of those with credits, and copies their shards. An owner is a key id or a user path.
-// Errors: skipped() names a budget that is not enforced.
-// Always: the result depends on the rows, the time and the paths of keys, and not on the order of changes.
+// owners that it concerns and of those with credits or jobs, and copies their shards. An owner is a key id or a user
+// path. Errors: skipped() names a budget that is not enforced. Always: the result depends on the rows, the time and the
+// paths of keys, and not on the order of changes.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,10 @@ class SharedRows {
   void Apply(std::string_view kind, std::string_view id, std::optional<std::string_view> spec);
   // `change`: 1 for a key that is added, -1 for one that is removed.
   void CountApiKey(const std::string& user_path, int change);
+  void SetJobs(std::vector<HeldJob> jobs) {
+    stale_ = stale_ || jobs != jobs_;
+    jobs_ = std::move(jobs);
+  }
   // True: other credits or imported amounts may apply now.
   bool SetTime(int64_t unix_s);
   void Clear();
@@ -78,6 +82,7 @@ class SharedRows {
   StringMap<std::string> spellings_;  // as in current_, but also for paths with keys
   std::vector<provider::StoredModel> stored_models_;
   bool models_changed_ = false;  // since stored_models_ was read
+  std::vector<HeldJob> jobs_;
   BudgetTime time_;
   std::map<std::pair<Kind, std::string>, absl::Status> skipped_;
   std::shared_ptr<model::SharedLimits> current_;

@@ -209,10 +209,35 @@ void RespellCredits(const StringMap<int64_t>& keys_on_path, model::SharedLimits&
   }
 }
 
+void AddJob(const HeldJob& job, model::SharedLimits& shared) {
+  const auto add = [&](std::string_view owner) {
+    std::vector<model::HeldByJobs>& all = shared.jobs[owner];
+    const auto same = std::ranges::find_if(all, [&job](const model::HeldByJobs& one) {
+      return one.provider == job.held.provider && one.model == job.held.model;
+    });
+    if (same == all.end()) {
+      all.push_back(job.held);
+    } else {
+      same->amount = std::min(same->amount + job.held.amount, quota::kUnitsMax);
+    }
+  };
+  add(job.auth_key_id);
+
+  // Jobs on a path itself, which name no person, share its default budgets.
+  const std::string_view own = job.user_path.empty() ? std::string_view("/") : job.user_path;
+  add(std::string(own == "/" ? "" : own).append(model::kEachChild));
+  for (std::string_view path = own; !path.empty(); path = model::ParentPath(path)) {
+    add(path);
+  }
+}
+
 void ApplyCredits(const StringMap<int64_t>& keys_on_path, const model::SharedLimits& shared, const std::string& owner,
                   model::CountedLimit& limit) {
   if (!shared.credits.empty()) {
     charges::AddCredits(shared, RecordedPath(keys_on_path, owner), limit);
+  }
+  if (!shared.jobs.empty()) {
+    charges::SetHeldByJobs(shared, RecordedPath(keys_on_path, owner), limit);
   }
 }
 

@@ -25,6 +25,15 @@ struct BudgetTime {
   int64_t stale_from_s = INT64_MAX;  // AddBudget lowers it to the time at which an imported amount stops counting
 };
 
+// A job whose estimate counts until it is charged.
+struct HeldJob {
+  std::string auth_key_id;
+  std::string user_path;
+  model::HeldByJobs held;
+
+  bool operator==(const HeldJob&) const = default;
+};
+
 // The key id or user path of a scope.
 std::string_view OwnerIn(std::string_view scope);
 // The path with its last segment in lower case. A key id stays as it is.
@@ -42,7 +51,9 @@ void AddCredit(const std::string& bytes, int64_t unix_s, model::SharedLimits& sh
 // Lists the credits of people under their recorded paths too. Call it after all credits have been added.
 // `keys_on_path` tells people, whose names have no case, from teams.
 void RespellCredits(const StringMap<int64_t>& keys_on_path, model::SharedLimits& shared);
-// Raises a budget by the credits of its owner.
+// Lists the job under its key, and under the paths whose budgets cover it.
+void AddJob(const HeldJob& job, model::SharedLimits& shared);
+// Raises a budget by the credits of its owner, and sets what the owner's jobs hold of it.
 void ApplyCredits(const StringMap<int64_t>& keys_on_path, const model::SharedLimits& shared, const std::string& owner,
                   model::CountedLimit& limit);
 

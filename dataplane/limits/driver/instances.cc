@@ -12,7 +12,7 @@ bool Driver::Pin(std::span<model::CountedLimit> instances) {
   }
   const std::lock_guard lock(mu_);
   for (size_t i = 0; i < instances.size(); ++i) {
-    const std::optional<quota::Index> place = keeper_->Pin({instances[i].id, instances[i].max});
+    const std::optional<quota::Index> place = keeper_->Pin({instances[i].id, instances[i].ledger_max()});
     if (!place.has_value()) {
       for (const model::CountedLimit& pinned : instances.first(i)) {
         keeper_->Unpin(pinned.place);

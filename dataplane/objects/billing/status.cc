@@ -1,6 +1,7 @@
 #include "dataplane/objects/billing/status.h"
 
 #include <algorithm>
+#include <array>
 
 #include "dataplane/objects/billing/usage.h"
 #include "dataplane/objects/registry/object_json.h"
@@ -8,9 +9,10 @@
 namespace aurora::objects {
 
 bool HasFinished(dialect::Json status) {
-  constexpr std::string_view kFinalStates[] = {
-      "completed", "incomplete",      "failed",          "cancelled",
-      "expired",   "budget_exceeded", "requires_action", "requires_continuation"};
+  // The states in capitals are those of Mistral's fine-tuning jobs.
+  constexpr auto kFinalStates = std::to_array<std::string_view>(
+      {"completed", "incomplete", "failed", "cancelled", "expired", "budget_exceeded", "requires_action",
+       "requires_continuation", "succeeded", "SUCCESS", "FAILED", "FAILED_VALIDATION", "CANCELLED"});
   if (status["done"].is_true() || status["metadata"]["state"].text() == "BATCH_STATE_SUCCEEDED") {
     return true;
   }
@@ -42,6 +44,16 @@ std::optional<Bill> BillOfStatus(const Pricing& pricing, const ObjectPtr& job, d
   }
 
   Bill bill{.object = job, .last = true, .endpoint = endpoint};
+  if (job->job->tuning) {
+    // A job that has neither trained nor made a model is free.
+    const std::string_view state = status["status"].text();
+    if (const int64_t trained = status["trained_tokens"].Int().value_or(0); trained > 0) {
+      bill.usage.push_back(UsageOfTraining(pricing, *job, trained));
+    } else if (state == "succeeded" || state == "SUCCESS") {
+      bill.usage.push_back(UsageOfTraining(pricing, *job, job->job->estimate.input_tokens));
+    }
+    return bill;
+  }
   AddUsage(pricing, *job, status, status["request_counts"]["completed"].Int().value_or(1), bill.usage);
   bool unreadable = false;
   for (const std::string_view name : {"inlinedResponses", "inlinedEmbedContentResponses"}) {

@@ -8,6 +8,7 @@
 
 #include "dataplane/base/types/charge.h"
 #include "dataplane/base/types/deployments.h"
+#include "dataplane/base/types/estimates.h"
 #include "dataplane/http/payload/unit_count.h"
 #include "dataplane/http/payload/usage.h"
 
@@ -184,7 +185,8 @@ bool AddUsage(const Pricing& pricing, const Object& object, dialect::Json holder
       usage.cost_source == model::CostSource::kNone || usage.cost_source == model::CostSource::kEstimate;
   if (lacks_price && WithoutDate(name) != name) {
     const Usage undated = Priced(pricing, object, WithoutDate(name), /*response_model=*/"", tokens, requests);
-    usage = undated.cost_source == model::CostSource::kNone ? usage : undated;
+    const bool is_median = undated.cost_source == model::CostSource::kEstimate && undated.partly_priced;
+    usage = undated.cost_source == model::CostSource::kNone || is_median ? usage : undated;
   }
   usage.partly_priced = usage.partly_priced || !CountIn(holder, llm::UnitCounter::Of::kPaidTools).PaidTool().empty();
   if (all.size() < kEntriesMax) {
@@ -202,6 +204,57 @@ ResultUsage AddResult(const Pricing& pricing, const Object& batch, dialect::Json
     return ResultUsage::kAdded;
   }
   return IsFailedResult(result) ? ResultUsage::kFailedRequest : ResultUsage::kUnreadable;
+}
+
+Usage UsageOfTraining(const Pricing& pricing, const Object& job, int64_t trained_tokens) {
+  constexpr int64_t kTokensMax = 1'000'000'000'000;
+  const std::string& name = job.job->model;
+  const model::TokenCounts tokens{.input = std::min(trained_tokens, kTokensMax)};
+  const model::Charge charge = model::ChargeOf(pricing.catalog, model::FactsOf(pricing.catalog, job.provider, name),
+                                               {.provider = job.provider,
+                                                .model = name,
+                                                .began_s = pricing.unix_s,
+                                                .tokens = &tokens,
+                                                .operation = model::kTuningOperation});
+  return {.model = name,
+          .tokens = tokens,
+          .cost_source = charge.source,
+          .nano_usd = charge.nano_usd,
+          .credential_id = pricing.credential_id,
+          .partly_priced = charge.partly};
+}
+
+std::vector<Usage> UsageToCharge(const Bill& bill, uint64_t from) {
+  std::vector<Usage> sums = SumByModel(bill.usage, from);
+  const Job& job = *bill.object->job;
+  if (job.estimate.nano_usd == 0 || from > 0 || sums.empty()) {
+    return sums;
+  }
+
+  if (bill.gives_up) {
+    Usage& usage = sums.front();
+    usage.model = job.estimate.model;
+    usage.tokens = {.input = job.estimate.input_tokens,
+                    .output = job.estimate.output_tokens,
+                    .tier = job.batch ? model::ServiceTier::kBatch : model::ServiceTier::kStandard};
+    usage.cost_source = model::CostSource::kEstimate;
+    usage.nano_usd = job.estimate.nano_usd;
+  } else if (job.given_up) {
+    const auto deduct = [](int64_t& amount, int64_t& paid) {
+      const int64_t part = std::min(amount, paid);
+      amount -= part;
+      paid -= part;
+    };
+    JobEstimate paid = job.estimate;
+    for (Usage& usage : sums) {
+      deduct(usage.tokens.input, paid.input_tokens);
+      deduct(usage.tokens.output, paid.output_tokens);
+      deduct(usage.nano_usd, paid.nano_usd);
+      usage.tokens.cached_input = std::min(usage.tokens.cached_input, usage.tokens.input);
+      usage.tokens.reasoning = std::min(usage.tokens.reasoning, usage.tokens.output);
+    }
+  }
+  return sums;
 }
 
 Usage UnreadUsage(const Object& object, std::string_view why, const char* credential_id) {

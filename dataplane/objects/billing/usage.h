@@ -26,6 +26,13 @@ enum class ResultUsage : uint8_t { kAdded, kFailedRequest, kUnreadable };
 // Adds the usage of one result of a batch, in any vendor's format, to `all`.
 ResultUsage AddResult(const Pricing& pricing, const Object& batch, dialect::Json result, std::vector<Usage>& all);
 
+// The usage of a fine-tuning job.
+Usage UsageOfTraining(const Pricing& pricing, const Object& job, int64_t trained_tokens);
+
+// Returns what a claim for `bill` charges from the line `from` on. A job whose usage cannot be read is charged its
+// estimate, which is deducted if a client reads the usage later.
+std::vector<Usage> UsageToCharge(const Bill& bill, uint64_t from);
+
 // The entry for usage that the provider charges and the gateway cannot read.
 Usage UnreadUsage(const Object& object, std::string_view why, const char* credential_id);
 inline constexpr std::string_view kResultsLackUsage = "results of the job have no readable usage";

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "dataplane/base/types/estimates.h"
 #include "dataplane/objects/billing/usage.h"
 #include "dataplane/objects/rows/rows.h"
 #include "shared/crypto/random.h"
@@ -53,7 +54,7 @@ v1::PendingCharge EntryOf(const Bill& bill, uint64_t from, uint64_t token) {
   *entry.mutable_claim() = ClaimOf(bill, from, token);
   *entry.mutable_object() = SpecOf(*bill.object);
   entry.set_interaction(bill.endpoint == model::Endpoint::kInteractions);
-  for (const Usage& usage : SumByModel(bill.usage, from)) {
+  for (const Usage& usage : UsageToCharge(bill, from)) {
     v1::PendingCharge::Usage* const to = entry.add_usage();
     const std::vector<int64_t> counts = CountsOf(usage.tokens);
     to->set_model(usage.model);
@@ -115,6 +116,10 @@ model::UsageRecord RecordOf(const Bill& bill, const Usage& usage, int64_t unix_u
   record.model = usage.model;
   record.response_model = usage.response_model;
   record.endpoint = job.batch ? model::Endpoint::kBatches : bill.endpoint;
+  if (job.tuning) {
+    record.endpoint = model::Endpoint::kOther;
+    record.operation = model::kTuningOperation;
+  }
   record.metered = job.metered;
   record.status = 200;
   record.started_unix_us = unix_us;
@@ -234,13 +239,14 @@ std::vector<model::UsageRecord> JobCharger::Spend(const Claim& claim) const {
   const bool has_path_of_team = key->owner_hash == 0 && key->user_path == job.user_path;
 
   std::vector<model::UsageRecord> rows;
-  for (const Usage& usage : SumByModel(claim.bill.usage, claim.from)) {
+  for (const Usage& usage : UsageToCharge(claim.bill, claim.from)) {
     model::UsageRecord& record = rows.emplace_back(RecordOf(claim.bill, usage, options_.refresh()));
     record.names_person = !has_path_of_team;
     if (record.unread) {
       log::Warn("the usage of a job is unknown",
                 {{"provider", object.provider}, {"object", object.id}, {"why", usage.unread}});
-    } else if (counts) {
+    }
+    if (counts && (!record.unread || usage.nano_usd > 0)) {
       const bool of_person = model::ParentPath(job.user_path) == (key->user_path.empty() ? "/" : key->user_path);
       options_.charges->Spend(snapshot(), *key, job.budgets, {usage.tokens.input + usage.tokens.output, usage.nano_usd},
                               {.path = of_person ? std::string_view(job.user_path) : "", .record = &record});

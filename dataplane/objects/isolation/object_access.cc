@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "dataplane/base/scan/scan.h"
+#include "dataplane/base/types/estimates.h"
 #include "dataplane/http/operations/headers.h"
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/objects/billing/delete_filter.h"
@@ -424,6 +425,7 @@ void ObjectAccess::PlanCollection(const Registry& registry, const Call& call, co
   record_.creates = creates && has_rows;
   if (record_.creates) {
     record_.ids = NewIds(call.target, call.body);
+    record_.tunes = operation.Name() == model::kTuningOperation;
   }
   record_.prepares = record_.creates || (seal_for_.has_value() && registry.keys().empty());
   record_.deletes = call.method == http::Method::kDelete && !at.id.empty() && at.below.empty();
@@ -431,10 +433,10 @@ void ObjectAccess::PlanCollection(const Registry& registry, const Call& call, co
   const bool may_list = at.id.empty() && (!operation.known() || call.method == http::Method::kGet);
   lists_ = may_list && restricts_;
   listed_ = lists_ ? at.collection : nullptr;
-  const bool has_jobs = at.in("batches") || at.in("responses") || at.in("interactions");
+  const bool has_jobs = at.in("batches") || at.in("responses") || at.in("interactions") || at.in("jobs");
   reads_status_ = has_jobs && !download && at.below != "input_items";
   const ObjectPtr subject = registry.Find(provider.name, at.id);
-  job_model_ = subject != nullptr && subject->job != nullptr ? subject->job->model : "";
+  job_model_ = subject != nullptr && subject->job != nullptr && !subject->job->tuning ? subject->job->model : "";
   results_of_ = download ? UnbilledBatchOf(registry, provider, at.id) : nullptr;
 }
 

@@ -63,10 +63,18 @@ class ObjectAccess {
   bool lists() const { return lists_; }
   void SetSent(std::string_view head) { sent_ = head; }
   // A job is later read at the path to which its request was sent.
-  bool may_start_job() const { return record_.background || (record_.creates && record_.location.in("batches")); }
+  bool may_start_job() const { return record_.background || starts_batch() || starts_tuning(); }
+  bool starts_batch() const { return record_.creates && record_.location.in("batches"); }
+  bool starts_tuning() const { return record_.tunes; }
+  // Of such a batch or fine-tuning job. It is stored in the job's row.
+  void SetEstimate(JobEstimate estimate) { record_.estimate = std::move(estimate); }
+  const JobEstimate& estimate() const { return record_.estimate; }
   void SetTarget(std::string target) { target_ = std::move(target); }
   // For the row of an uploaded file or a new video. It must precede the response.
-  void SetModels(std::vector<ObjectModel> models) { record_.models = std::move(models); }
+  void SetContent(std::vector<ObjectModel> models, const model::JobInput& input) {
+    record_.models = std::move(models);
+    record_.input = input;
+  }
   // The model of the background response that the request reads, whose workflow applies; or "".
   std::string_view job_model() const { return job_model_; }
 

@@ -1,5 +1,7 @@
 #include "dataplane/objects/isolation/record_filter.h"
 
+#include <algorithm>
+#include <charconv>
 #include <memory>
 
 #include "absl/time/time.h"
@@ -25,6 +27,16 @@ bool ReusesName(const Scope& scope, Json file) {
   absl::Time created;
   return absl::ParseTime(absl::RFC3339_full, std::string(file["createTime"].text()), &created, nullptr) &&
          created + kClockError >= absl::FromUnixMicros(scope.record.started_unix_us);
+}
+
+// Google writes the size as a string.
+model::JobInput InputOfFile(Json file) {
+  constexpr int64_t kBytesPerToken = 4;
+  constexpr int64_t kBytesMax = int64_t{1} << 40;
+  int64_t bytes = file["bytes"].Int().value_or(0);
+  const std::string_view digits = file["sizeBytes"].text();
+  std::from_chars(digits.begin(), digits.end(), bytes);
+  return {.tokens = std::clamp<int64_t>(bytes, 0, kBytesMax) / kBytesPerToken};
 }
 
 }  // namespace
@@ -53,12 +65,16 @@ void RecordFilter::AddCreated(Json root) {
   if (object != nullptr && chosen) {
     object->named_by_path = true;
   }
-  if (object != nullptr && task_.location.in("batches")) {
-    object->job = std::make_shared<const Job>(scope_.NewJob(true));
+  if (object != nullptr && (task_.location.in("batches") || task_.tunes)) {
+    Job job = scope_.NewJob(/*batch=*/!task_.tunes);
+    job.tuning = task_.tunes;
+    job.estimate = task_.estimate;
+    object->job = std::make_shared<const Job>(std::move(job));
     starts_job_ = true;
   }
   if (object != nullptr && task_.location.in("files")) {
     object->checked_by = task_.checked_by;
+    object->input = task_.input.requests > 0 ? task_.input : InputOfFile(root);
     object->models = task_.models;
   }
   if (object != nullptr && task_.location.in("videos")) {
@@ -112,6 +128,7 @@ void RecordFilter::AddFilesOf(Json object, const std::string& owner) {
   Add(IdIn(object["error_file"]), owner);
   if (Object* const file = Add(IdOf(object["file"]), owner); file != nullptr) {
     file->named_by_path = scope_.at_google();
+    file->input = InputOfFile(object["file"]);
   }
   for (const Json sample : object["response"]["generateVideoResponse"]["generatedSamples"]) {
     const std::string_view method = IdIn(sample["video"]["uri"]);  // "ID:download?alt=media"

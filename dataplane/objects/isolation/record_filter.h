@@ -30,12 +30,15 @@ class RecordFilter final : public steps::ResponseFilter {
     bool deletes = false;     // the object in the path
     bool reads = false;       // the response may name files or models that the provider has created
     bool background = false;  // the response may be one that still runs
+    bool tunes = false;       // the new object is a fine-tuning job
     bool runs_code = false;   // its tools may create containers and files
     bool required = false;    // the request fails if an owner cannot be recorded
     StringSet named_containers;
     NewIds ids;                        // if it creates an object
     std::vector<uint64_t> checked_by;  // of the object that it creates
     std::vector<ObjectModel> models;   // likewise
+    model::JobInput input;             // likewise
+    JobEstimate estimate;              // of the job that it creates
   };
   RecordFilter(const Scope& scope, Task task)
       : scope_(scope), owner_(Tenant::Of(scope).AsOwner()), task_(std::move(task)) {}

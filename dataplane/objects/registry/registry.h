@@ -17,12 +17,21 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "dataplane/base/types/job_input.h"
 #include "dataplane/base/types/request_tags.h"
 #include "shared/base/string_map.h"
 
 namespace aurora::objects {
 
 inline constexpr size_t kIdBytesMax = 200;
+
+// See aurora.v1.JobEstimate.
+struct JobEstimate {
+  std::string model;
+  int64_t input_tokens = 0;
+  int64_t output_tokens = 0;
+  int64_t nano_usd = 0;
+};
 
 // See aurora.v1.ObjectJob.
 struct Job {
@@ -41,6 +50,8 @@ struct Job {
   std::string credential_id = {};
   int64_t created_unix_s = 0;
   bool given_up = false;  // Its usage could not be read, and a row of the request log reports that.
+  bool tuning = false;
+  JobEstimate estimate = {};
 
   // Whether the gateway reads its status if no client does.
   bool polled() const { return !collection.empty() && !billed && !given_up; }
@@ -67,6 +78,7 @@ struct Object {
   std::vector<uint64_t> checked_by = {};     // likewise
   std::vector<ObjectModel> models = {};      // empty: they are not known
   std::string tuned_model = {};              // its whole name; "": the object is no model
+  model::JobInput input = {};                // of a file
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 

@@ -21,10 +21,19 @@ v1::ObjectJob SpecOfJob(const Job& job) {
   spec.set_collection(job.collection);
   spec.set_credential_id(job.credential_id);
   spec.set_created_unix_s(job.created_unix_s);
+  spec.set_tuning(job.tuning);
+  if (job.estimate.nano_usd > 0) {
+    v1::JobEstimate& estimate = *spec.mutable_estimate();
+    estimate.set_model(job.estimate.model);
+    estimate.set_input_tokens(job.estimate.input_tokens);
+    estimate.set_output_tokens(job.estimate.output_tokens);
+    estimate.set_nano_usd(job.estimate.nano_usd);
+  }
   return spec;
 }
 
 Job JobFrom(const v1::ObjectJob& spec) {
+  const v1::JobEstimate& estimate = spec.estimate();
   return {.auth_key_id = spec.auth_key_id(),
           .user_path = spec.user_path(),
           .model = spec.model(),
@@ -39,7 +48,9 @@ Job JobFrom(const v1::ObjectJob& spec) {
           .collection = spec.collection(),
           .credential_id = spec.credential_id(),
           .created_unix_s = spec.created_unix_s(),
-          .given_up = GivesUp(spec.claim())};
+          .given_up = GivesUp(spec.claim()),
+          .tuning = spec.tuning(),
+          .estimate = {estimate.model(), estimate.input_tokens(), estimate.output_tokens(), estimate.nano_usd()}};
 }
 
 }  // namespace
@@ -56,6 +67,11 @@ v1::StoredObjectSpec SpecOf(const Object& object) {
   for (const ObjectModel& model : object.models) {
     spec.add_models(model.name);
     spec.add_aliases(model.alias);
+  }
+  if (object.input.tokens > 0) {
+    spec.mutable_input()->set_tokens(object.input.tokens);
+    spec.mutable_input()->set_requests(object.input.requests);
+    spec.mutable_input()->set_output_tokens_max(object.input.output_tokens_max);
   }
   if (object.job != nullptr) {
     *spec.mutable_job() = SpecOfJob(*object.job);
@@ -77,7 +93,8 @@ Object ObjectFrom(const v1::StoredObjectSpec& spec) {
           .named_by_path = spec.named_by_path(),
           .checked_by = {spec.checked_by().begin(), spec.checked_by().end()},
           .models = std::move(models),
-          .tuned_model = spec.tuned_model()};
+          .tuned_model = spec.tuned_model(),
+          .input = {spec.input().tokens(), spec.input().requests(), spec.input().output_tokens_max()}};
 }
 
 }  // namespace aurora::objects

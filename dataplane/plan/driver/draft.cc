@@ -18,6 +18,7 @@ Draft::Draft(const config::Config& config, const std::string& region)
 
 absl::Status Draft::Load(int64_t unix_s, Kinds kinds) {
   builder_.SetTime(unix_s);
+  builder_.SetHosting(snapshot::LoadHosting(state_dir_).value_or(snapshot::HostingFindings()));
   if (const auto lists = metering::LoadDiscovered(state_dir_ + "/traffic.db"); lists.ok()) {
     for (const metering::DiscoveredList& list : *lists) {
       SetListed(list.provider, list.models);

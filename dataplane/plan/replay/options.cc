@@ -257,8 +257,8 @@ Costs Options::CostsAt(const model::Facts* facts, std::string_view model, const 
   };
   const model::Charge warm = charge(tokens);
   const auto usd = static_cast<double>(warm.nano_usd);
-  option.lacks_price = warm.source == model::CostSource::kNone && tokens.input + tokens.output > 0 &&
-                       !model::IsOwnMachine(option.provider->type);
+  option.lacks_price =
+      warm.source == model::CostSource::kNone && tokens.input + tokens.output > 0 && !option.provider->self_hosted();
   Costs costs{usd, usd, usd, usd};
   if (group.tokens.cached_input == 0 || tokens.charged_nano_usd > 0) {
     return costs;

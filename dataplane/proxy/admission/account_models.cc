@@ -37,7 +37,7 @@ bool MayLackRoute(const model::Provider& provider, const routes::RouteInfo& rout
   if (provider.type == model::ProviderType::kMistral) {
     return is_for_batch || route.path == "/v1/videos";
   }
-  return model::IsOwnMachine(provider.type);
+  return provider.self_hosted();
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/base/types/decider.h"
+#include "dataplane/base/types/estimates.h"
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/proxy/admission/client_providers.h"
 #include "dataplane/proxy/admission/model_budgets.h"
@@ -204,6 +205,18 @@ void Admission::ApplyWorkflow(const steps::Request& request, steps::StepList& fi
   record.metered = filters.features.usage;
 }
 
+namespace {
+
+// `self_hosted`: the target is, and has no price.
+bool IsKnownToBeFree(const Demand& demand, const model::Price* price, bool self_hosted) {
+  if (demand.whole_nano_usd.has_value()) {
+    return *demand.whole_nano_usd == 0;
+  }
+  return price == nullptr ? self_hosted : model::IsZero(*price);
+}
+
+}  // namespace
+
 // False: no limit covers the request.
 bool Admission::Estimate(const Demand& demand, Reservation& reservation, const model::UsageRecord& record) const {
   // The size of an opaque request says little about its tokens.
@@ -221,20 +234,23 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
   const std::string_view provider = routed ? catalog().providers[target.provider].name : demand.server;
   const std::string_view name = routed ? routing::ModelName(catalog(), target, demand.model) : demand.model;
   const model::Facts* facts = known != nullptr ? known->facts.get() : model::FactsOf(catalog(), provider, name);
-  const int64_t unix_s = record.started_unix_us / 1'000'000;
-  const model::Price* price = model::PriceOf(catalog(), facts, provider, name, unix_s);
+  const ExpectedPrices prices{catalog(), environment_.history, record.started_unix_us / 1'000'000, record.endpoint};
+  const model::Price* price = prices.Of(facts, provider, name);
   const bool has_fallback = demand.route != nullptr && demand.route->count > 1;
-  price = has_fallback ? FirstPriceOf(catalog(), demand, unix_s, price) : price;
+  price = has_fallback ? FirstPriceOf(prices, demand, price) : price;
   const bool opaque = demand.metering == routes::Metering::kOpaque;
   charges.Estimate(reservation.hold(), key(), known == nullptr ? 0 : known->slot,
                    opaque ? std::min(demand.prompt_bytes, kOpaqueBytesMax) : demand.prompt_bytes,
                    demand.metering != routes::Metering::kFree, price, OutputMaxOf(demand, facts));
-  if (opaque && billed != nullptr) {
+  const bool self_hosted = price == nullptr && routed && catalog().providers[target.provider].self_hosted();
+  if (opaque && billed != nullptr && (has_fallback || !IsKnownToBeFree(demand, price, self_hosted))) {
     charges.EstimateUnpriced(reservation.hold(), key());
   }
-  if (price == nullptr && routed && billed != nullptr && demand.metering != routes::Metering::kFree &&
-      !model::IsOwnMachine(catalog().providers[target.provider].type)) {
+  if (price == nullptr && routed && billed != nullptr && demand.metering != routes::Metering::kFree && !self_hosted) {
     charges::ReserveOfZeroBudgets(reservation.hold());
+  }
+  if (demand.whole_nano_usd.value_or(0) > 0) [[unlikely]] {
+    charges::RequireWhole(reservation.hold(), *demand.whole_nano_usd);
   }
   if (reservation.hold().by_model) [[unlikely]] {
     EstimateModels(demand, reservation.hold(), record);
@@ -276,17 +292,19 @@ Rejected Admission::Foresee(Reservation& reservation, model::UsageRecord& record
 // Whether the key may use a model that is known to cost nothing.
 bool Admission::HasFreeModel() const {
   const auto own_machine = [this](const model::Provider& provider) {
-    return model::IsOwnMachine(provider.type) && policy::ProviderAllowed(key(), catalog(), provider.name);
+    return (provider.self_hosted() || provider.hosting == model::Hosting::kUndecided) &&
+           policy::ProviderAllowed(key(), catalog(), provider.name);
   };
   const auto free = [this](const model::Model& listed) {
     const model::Provider& provider = catalog().providers[listed.provider_index];
     const model::Price* price =
         model::PriceOf(catalog(), listed.facts.get(), provider.name, listed.id, environment_.unix_us / 1'000'000);
-    return model::TypicalCost(price, provider.type) == 0 && !provider.client_credential &&
+    return price != nullptr && model::IsZero(*price) && !provider.client_credential &&
            policy::ProviderAllowed(key(), catalog(), provider.name);
   };
   return std::any_of(catalog().providers.begin(), catalog().providers.end(), own_machine) ||
-         std::any_of(catalog().models.begin(), catalog().models.end(), free);
+         std::any_of(catalog().models.begin(), catalog().models.end(), free) ||
+         std::ranges::any_of(catalog().prices, [](const auto& stored) { return model::IsZero(stored.second.back()); });
 }
 
 Rejected Admission::PrecheckEarly(routes::Metering metering, Reservation& reservation,
@@ -302,7 +320,7 @@ Rejected Admission::PrecheckEarly(routes::Metering metering, Reservation& reserv
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
     const model::CountedLimit& limit = *hold.limits[i];
     bool takes = costs || limit.unit != model::LimitUnit::kTokens;
-    if (limit.unit == model::LimitUnit::kMicroUsd && metering != routes::Metering::kOpaque) {
+    if (limit.unit == model::LimitUnit::kMicroUsd) {
       takes = environment_.charges->Left(limit) == 0 && !HasFreeModel();
     }
     hold.bookings[i].units = takes && limit.model_budget().empty() ? 1 : 0;

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -89,6 +90,8 @@ struct Demand {
   // All targets that may serve it, from which Reserve removes those whose model budget is spent. Null: only `target`.
   routing::Route* route = nullptr;
   uint32_t output_max = 0;  // the client's limit in tokens; 0: it set none
+  // The estimate of a job, or the cost of an operation without usage. Budgets must have room for all of it.
+  std::optional<int64_t> whole_nano_usd = {};
 };
 
 // Checks a key that was valid earlier against a snapshot, which may be null.

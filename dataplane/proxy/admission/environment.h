@@ -8,6 +8,7 @@
 #include "dataplane/base/types/snapshot.h"
 #include "dataplane/base/types/usage_clock.h"
 #include "dataplane/proxy/admission/calibration.h"
+#include "dataplane/proxy/admission/model_history.h"
 #include "shared/base/time.h"
 
 namespace aurora::charges {
@@ -44,6 +45,7 @@ struct Environment {
   steps::StepSource* steps = nullptr;   // null: no policy so far has had filters
   const model::UsageClock* usage_clock = nullptr;  // null: usage is dated by `unix_us`
   Calibration calibration;
+  ModelHistory history;
 
   int64_t UsageTimeUs() const { return usage_clock == nullptr ? unix_us : usage_clock->Correct(unix_us, now); }
 };

@@ -6,6 +6,8 @@
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/charge.h"
+#include "dataplane/base/types/deployments.h"
+#include "dataplane/base/types/estimates.h"
 #include "dataplane/limits/admission/budgets.h"
 
 namespace aurora::admission {
@@ -21,14 +23,13 @@ struct BilledModel {
     return !paid_by_client &&
            (name.empty() || budget.model_budget().empty() || charges::CountsModel(budget, provider, name));
   }
-  const model::Price* PriceAt(const model::Catalog& catalog, int64_t unix_s) const {
-    const model::Facts* const facts = listed == nullptr ? model::FactsOf(catalog, provider, name) : listed->facts.get();
-    return model::PriceOf(catalog, facts, provider, name, unix_s);
+  const model::Price* PriceAt(const ExpectedPrices& prices) const {
+    return prices.Of(listed == nullptr ? model::FactsOf(prices.catalog, provider, name) : listed->facts.get(), provider,
+                     name);
   }
-  bool CostsAt(const model::Catalog& catalog, int64_t unix_s) const {
-    const model::Price* const price = PriceAt(catalog, unix_s);
-    // Any type of provider will do, because it matters only for a model without a price.
-    return !paid_by_client && price != nullptr && model::TypicalCost(price, model::ProviderType::kOpenAi) > 0;
+  bool CostsAt(const ExpectedPrices& prices) const {
+    const model::Price* const price = PriceAt(prices);
+    return !paid_by_client && price != nullptr && model::TypicalCost(*price) > 0;
   }
 };
 
@@ -40,11 +41,24 @@ BilledModel BilledAt(const model::Catalog& catalog, const routing::Candidate& ta
 
 }  // namespace
 
-const model::Price* FirstPriceOf(const model::Catalog& catalog, const Demand& demand, int64_t unix_s,
-                                 const model::Price* otherwise) {
+const model::Price* ExpectedPrices::Of(const model::Facts* facts, std::string_view provider,
+                                       std::string_view name) const {
+  const model::Price* const price = model::PriceOf(catalog, facts, provider, name, unix_s);
+  if ((price != nullptr && (facts == nullptr || facts->estimated_from.empty())) || name.empty()) [[likely]] {
+    return price;
+  }
+  if (const std::string_view served = history.ModelOfDeployment(provider, name); !served.empty()) {
+    if (const model::Facts* const named = model::FactsByResponse(catalog, provider, name, served); named != nullptr) {
+      return model::PriceOf(catalog, named, provider, name, unix_s);
+    }
+  }
+  return price != nullptr ? price : model::MedianPrice(catalog, provider, name, endpoint, unix_s);
+}
+
+const model::Price* FirstPriceOf(const ExpectedPrices& prices, const Demand& demand, const model::Price* otherwise) {
   for (const routing::Candidate& target : std::span(demand.route->candidates).first(demand.route->count)) {
-    if (const BilledModel billed = BilledAt(catalog, target, demand.model); billed.CostsAt(catalog, unix_s)) {
-      return billed.PriceAt(catalog, unix_s);
+    if (const BilledModel billed = BilledAt(prices.catalog, target, demand.model); billed.CostsAt(prices)) {
+      return billed.PriceAt(prices);
     }
   }
   return otherwise;
@@ -65,7 +79,8 @@ void Admission::EstimateModels(const Demand& demand, charges::Hold& hold, const 
     for (uint32_t next = 1; next < targets && units == 0; ++next) {
       if (const BilledModel other = BilledAt(catalog(), demand.route->candidates[next], demand.model);
           other.IsIn(budget)) {
-        const model::Price* const price = other.PriceAt(catalog(), record.started_unix_us / 1'000'000);
+        const model::Price* const price =
+            other.PriceAt({catalog(), environment_.history, record.started_unix_us / 1'000'000, record.endpoint});
         units = std::max<int64_t>(environment_.charges->EstimateFor(hold, budget, price),
                                   demand.metering == routes::Metering::kOpaque ? 1 : 0);
       }
@@ -78,17 +93,17 @@ bool Admission::DropTargets(Demand& demand, const model::CountedLimit& budget) c
   if (demand.route == nullptr || budget.unit != model::LimitUnit::kMicroUsd) {
     return false;
   }
-  // A free first target still serves. A spent budget does not turn a request to a model that only lacks a price.
+  // A free first target still serves.
   // An opaque request reserves something whatever its price, so none of its targets is free.
-  const int64_t unix_s = environment_.unix_us / 1'000'000;
+  const ExpectedPrices prices{catalog(), environment_.history, environment_.unix_us / 1'000'000};
   const BilledModel first = BilledAt(catalog(), demand.target, demand.model);
   const bool keeps_free =
-      demand.metering != routes::Metering::kOpaque && !first.paid_by_client && !first.CostsAt(catalog(), unix_s);
+      demand.metering != routes::Metering::kOpaque && !first.paid_by_client && !first.CostsAt(prices);
   routing::Route rest = *demand.route;
   rest.count = 0;
   for (const routing::Candidate& target : std::span(demand.route->candidates).first(demand.route->count)) {
     const BilledModel billed = BilledAt(catalog(), target, demand.model);
-    if (!billed.IsIn(budget) || (keeps_free && !billed.CostsAt(catalog(), unix_s))) {
+    if (!billed.IsIn(budget) || (keeps_free && !billed.CostsAt(prices))) {
       rest.candidates[rest.count++] = target;
     }
   }

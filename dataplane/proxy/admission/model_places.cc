@@ -6,6 +6,7 @@
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/form_parts.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/http/payload/token_estimate.h"
 #include "shared/http/message.h"
 
 namespace aurora::admission {
@@ -71,6 +72,15 @@ std::vector<std::string_view> ModelOfLine(std::string_view line, dialect::JsonTr
   return places;
 }
 
+// `text`: one request of a batch. `body`: what it sends, or null if it cannot be parsed.
+model::JobInput InputOfRequest(std::string_view text, dialect::Json body, bool generates) {
+  int64_t limit = generates ? model::JobInput::kNoOutputLimit : 0;
+  for (const std::string_view name : {"max_tokens", "max_completion_tokens", "max_output_tokens"}) {
+    limit = std::min(limit, std::max<int64_t>(body[name].Int().value_or(limit), 0));
+  }
+  return {static_cast<int64_t>(llm::PromptQuarters(text) / llm::kQuartersPerToken), 1, limit};
+}
+
 bool IsBatchPurpose(std::string_view purpose) {
   return purpose == "batch" || purpose == "batch-api";
 }
@@ -113,6 +123,7 @@ ModelPlaces FindModelsInLines(std::string_view lines) {
     for (const std::string_view written : ModelOfLine(line, tree)) {
       has_model = AddModelPlace(lines, written, out);
     }
+    out.input.Add(InputOfRequest(line, tree.root()["body"], !tree.root()["url"].text().ends_with("embeddings")));
     out.is_exhaustive = out.is_exhaustive && has_model && NamesNoOtherModel(line, out.names[out.places.back().name]);
   }
   return out;
@@ -148,6 +159,7 @@ ModelPlaces FindModelsInJson(std::string_view json) {
     } else if (member.name() == "requests") {
       for (const dialect::Json request : member) {
         AddModelPlace(json, request["params"]["model"].text(), out);
+        out.input.Add(InputOfRequest(request.raw(), request["params"], /*generates=*/true));
       }
     }
   }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/types/job_input.h"
 #include "dataplane/proxy/admission/other_models.h"
 
 namespace aurora::admission {
@@ -28,6 +29,7 @@ struct ModelPlaces {
   bool is_batch_file = false;
   bool is_exhaustive = true;  // The batch file can run no other model.
   bool is_ocr_file = false;   // The form's purpose is one that only Mistral has.
+  model::JobInput input;      // of the requests of a batch
 };
 
 // Finds the field `purpose` of a form that arrives in parts.

@@ -1,6 +1,6 @@
 aurora_module(proxy_exchange
   SOURCES delivery.cc detour.cc dispatch.cc ending.cc exchange.cc filter_chain.cc filter_detour.cc hedging.cc intake.cc
-          batch_upload.cc intake_account.cc
+          advance_cost.cc batch_upload.cc intake_account.cc
           intake_body.cc intake_cloud.cc intake_objects.cc native_route.cc pacing.cc state.cc uploads.cc workflow.cc
           attempts/attempts.cc attempts/errors.cc attempts/fallback.cc attempts/text_calls.cc attempts/upstream_request.cc
           attempts/correcting.cc attempts/correction_memory.cc

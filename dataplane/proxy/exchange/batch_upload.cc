@@ -172,6 +172,7 @@ Rejected BatchUpload::Rewrite(std::string_view lines, std::string& rewritten) {
   AccountRequest& account = *s_.request.account_request();
   const admission::ModelPlaces places = admission::FindModelsInLines(lines);
   account.is_exhaustive = account.is_exhaustive && places.is_exhaustive;
+  account.input.Add(places.input);
   const admission::AccountCall call{s_.request.route(), s_.request.dialect(), s_.record()};
   for (const std::string& name : places.names) {
     if (std::ranges::count(account.models, name, &admission::AccountModel::asked) > 0) {
@@ -247,7 +248,7 @@ Ended BatchUpload::Send(Outbox& out) {
     memory::AddJoining(out.upstream, arena, http::kLastChunk);
     file.stage = BatchFile::Stage::kSent;
     if (s_.objects != nullptr) {
-      s_.objects->SetModels(s_.request.account_request()->ModelsOfObject());
+      s_.objects->SetContent(s_.request.account_request()->ModelsOfObject(), s_.request.account_request()->input);
     }
     return s_.Await(Phase::kAwaitHead, s_.attempts.timeouts().first_byte());
   }

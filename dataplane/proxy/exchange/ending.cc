@@ -189,7 +189,11 @@ void Conclude(State& s, Ending ending, Outbox& out) {
   const EndAction action = RuleOf(ending.reason, ProgressOf(s)).action;
   const bool delivered = IsDelivered(s, ending.reason, action);
   const bool cancelled = OutcomeOf(ending, delivered, s.record()) == model::Outcome::kCancelled;
-  const settlement::Ending summary = Summarize(s, cancelled, s.record());
+  settlement::Ending summary = Summarize(s, cancelled, s.record());
+  if (summary.executed && s.lane->attempt.has_value() && s.attempts.latest().sent) {
+    summary.run_time = s.context.now - s.attempts.latest().written;
+    summary.client_left = cancelled && ending.reason == EndReason::kClientGone && s.attempts.HasHealthyTarget();
+  }
   const bool responded = s.lane->phase == Phase::kSwallow;
   if (!s.request.skippable() || (responded && !s.client.keeps_connection())) {
     s.client.CloseConnection();

@@ -8,6 +8,7 @@
 #include "dataplane/proxy/exchange/attempts/upstream_request.h"
 #include "dataplane/proxy/exchange/native_route.h"
 #include "dataplane/proxy/exchange/stages.h"
+#include "dataplane/proxy/settlement/model_call.h"
 
 namespace aurora::exchange {
 namespace {
@@ -293,6 +294,10 @@ const model::SecretHash& Exchange::key_hash() const { return state_->admission.k
 model::Dialect Exchange::dialect() const { return state_->client.dialect(); }
 memory::BodyLease& Exchange::lease() { return state_->lease; }
 memory::Owner Exchange::owner() const { return state_->admission.owner(); }
+model::UsageRecord Exchange::ChargeCall(const steps::Call& call, std::string_view response) {
+  State& s = *state_;
+  return settlement::ChargeModelCall({s.context, s.admission, s.record(), s.budgets()}, call, response);
+}
 bool Exchange::awaits_body() const {
   return state_->lane->phase == Phase::kReadBody || state_->lane->phase == Phase::kAwaitMemory;
 }

@@ -71,6 +71,8 @@ class Exchange {
   // A long body is arriving, or the rest of a rejected one.
   bool reads_in_bulk() const;
   memory::Owner owner() const;
+  // A guardrail has called a model and got this response. Returns the record of that call.
+  model::UsageRecord ChargeCall(const steps::Call& call, std::string_view response);
   void UpstreamFailed(UpstreamFailure failure, std::string_view detail, Outbox& out);
   void ResponseHead(const http::Head& head, Outbox& out);
   void ResponseBody(std::string_view bytes, Outbox& out);

@@ -134,6 +134,9 @@ Ended Intake::OnModelsFound(const admission::ModelPlaces& places, Outbox& out) {
   if (!places.names.empty()) {
     AccountRequest& account = s_.request.KeepAccountRequest();
     account.is_exhaustive = creates_video || (places.is_batch_file && places.is_exhaustive);
+    if (s_.request.batch_file() == nullptr) {  // Otherwise the lines are counted while they are sent.
+      account.input = places.input;
+    }
     rejected =
         s_.admission.ChooseAccount({s_.request.route(), s_.request.dialect(), s_.record(), NamesObject(s_.request),
                                     object == nullptr ? std::string_view() : object->provider},

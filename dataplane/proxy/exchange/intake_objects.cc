@@ -5,6 +5,7 @@
 
 #include "dataplane/objects/isolation/object_check.h"
 #include "dataplane/objects/isolation/references.h"
+#include "dataplane/proxy/exchange/advance_cost.h"
 #include "dataplane/proxy/exchange/stages.h"
 
 namespace aurora::exchange {
@@ -18,9 +19,12 @@ Ended OnObjectsChecked(State& s, objects::ObjectCheck& check, Outbox& out) {
   }
   s.objects = std::move(check.access);
   if (const AccountRequest* const account = s.request.account_request(); account != nullptr) {
-    s.objects->SetModels(account->ModelsOfObject());
+    s.objects->SetContent(account->ModelsOfObject(), account->input);
   }
   s.attempts.mutable_route() = check.route;
+  if (s.objects->starts_batch() || s.objects->starts_tuning()) {
+    s.objects->SetEstimate(EstimateJob(s));
+  }
   if (check.unsealed.target.has_value()) {
     s.request.ReplaceTarget(*check.unsealed.target);
   }

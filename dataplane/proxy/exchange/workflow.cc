@@ -1,6 +1,7 @@
 // From the request's targets to the point where it may be sent: the workflow, the cache and the limits.
 #include <utility>
 
+#include "dataplane/proxy/exchange/advance_cost.h"
 #include "dataplane/proxy/exchange/request/body_edits.h"
 #include "dataplane/proxy/exchange/request/body_jobs.h"
 #include "dataplane/proxy/exchange/stages.h"
@@ -295,7 +296,8 @@ admission::Demand Workflow::Demand(bool cached) const {
           .metering = cached ? routes::Metering::kFree : s_.request.metering(),
           .budgets = s_.budgets(),
           .route = &s_.attempts.mutable_route(),
-          .output_max = s_.request.max_tokens()};
+          .output_max = s_.request.max_tokens(),
+          .whole_nano_usd = s_.request.metering() == routes::Metering::kOpaque ? WholeCostOf(s_) : std::nullopt};
 }
 
 Ended Workflow::Reserve(Outbox& out) {

@@ -250,7 +250,8 @@ void JudgeTargets(const exchange::Context& loop, const model::AuthKey& key, cons
 // What the request's first target brings with it: guardrails and a price. False: its workflow switches budgets off.
 bool AddRules(const exchange::Context& context, const Served& served, std::string_view person_path, size_t prompt_bytes,
               Explanation& out) {
-  constexpr std::array<std::string_view, 7> kSources = {"", "stored", "provider", "catalog", "", "client", "estimate"};
+  constexpr auto kSources =
+      std::to_array<std::string_view>({"", "stored", "provider", "catalog", "", "client", "estimate", "self_hosted"});
   const model::Catalog& catalog = *context.snapshot->catalog;
   const auto& [provider, model, slot] = served;
   const guard::Choice choice =

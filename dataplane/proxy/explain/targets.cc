@@ -46,7 +46,7 @@ std::string Compared(const model::Catalog& catalog, const routing::Question& que
   const model::Price* price = model::PriceOf(catalog, model::FactsOf(catalog, provider.name, name), provider.name, name,
                                              question.unix_us / 1'000'000);
   if (price == nullptr) {
-    return model::IsOwnMachine(provider.type) ? "; it is self-hosted" : "; it has no price";
+    return provider.self_hosted() ? "; it is self-hosted" : "; it has no price";
   }
   const auto usd = [](int64_t pico_usd) { return absl::StrFormat("$%g", static_cast<double>(pico_usd) / 1e6); };
   return "; a million tokens cost " + usd(price->rates.input) + " in and " + usd(price->rates.output) + " out";

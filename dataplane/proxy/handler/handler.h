@@ -15,6 +15,7 @@
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/exchange/exchange.h"
 #include "dataplane/proxy/exchange/response/client_response.h"
+#include "dataplane/proxy/settlement/model_call.h"
 #include "dataplane/proxy/settlement/settlement.h"
 
 namespace aurora::exchange {
@@ -64,6 +65,9 @@ class Handler {
   void ShutDown(Outbox& out);
 
   const model::UsageRecord& record() const { return settlement_.record(); }
+  model::UsageRecord ChargeCall(const steps::Call& call, std::string_view response) {
+    return settlement::ChargeModelCall({context_, admission_, record()}, call, response);
+  }
   memory::Owner owner() const { return admission_.owner(); }
   const model::SecretHash& key_hash() const { return admission_.key_hash(); }
   memory::BodyLease& lease() { return lease_; }

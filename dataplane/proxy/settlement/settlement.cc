@@ -6,6 +6,7 @@
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/base/types/deployments.h"
+#include "dataplane/base/types/estimates.h"
 #include "dataplane/base/types/person.h"
 #include "dataplane/http/operations/match.h"
 #include "shared/base/check.h"
@@ -16,6 +17,13 @@ namespace {
 // A request with a revoked or expired key gets a row, so that an operator finds why it failed. Such rows are rate
 // limited, because the holder of a leaked key could otherwise push all other rows out of the log.
 constexpr Duration kBetweenRejectedRows = Duration::Millis(100);
+
+// Not every provider reports reasoning apart from the other output.
+bool HidText(const model::TokenCounts& tokens, const Ending& ending) {
+  constexpr int64_t kFewTokens = 256;
+  const auto streamed = static_cast<int64_t>(ending.streamed_output);
+  return tokens.reasoning > 0 || (streamed > 0 && tokens.output > 3 * streamed + kFewTokens);
+}
 
 }  // namespace
 
@@ -49,13 +57,17 @@ void Settlement::Settle(const Ending& ending) {
   if (ending.repeats_usage) [[unlikely]] {
     record_.tokens = {};
   } else {
-    if (NeedsEstimate(ending)) [[unlikely]] {
-      Estimate(ending);
+    const int64_t by_time = ending.client_left ? OutputByTime(ending) : 0;
+    if (NeedsEstimate(ending) || by_time > record_.tokens.output) [[unlikely]] {
+      Estimate(ending, by_time);
     } else if (ending.usage_reported && ending.outcome == model::Outcome::kSuccess) {
       admission::Calibration::Entry& learned = calibration();
       learned.input.Learn(prompt_tokens_, record_.tokens.input);
       learned.cached.Learn(record_.tokens.input, record_.tokens.cached_input);
       learned.output.Learn(record_.tokens.reasoning == 0 ? ending.streamed_output : 0, record_.tokens.output);
+      if (record_.tokens.output > 0 && ending.run_time > Duration()) {
+        output_history().Learn(record_.tokens.output, ending.run_time, HidText(record_.tokens, ending));
+      }
     }
     // A workflow may switch the usage row off, but the budget still needs the price.
     if ((record_.metered || reservation_.held()) && ending.catalog != nullptr) {
@@ -76,28 +88,53 @@ bool Settlement::NeedsEstimate(const Ending& ending) const {
     return false;
   }
   if (ending.outcome == model::Outcome::kSuccess) {
-    // Without a limit that needs a number, the row says that the usage is unknown.
+    // Without a cost or a limit that needs a number, the row says that the usage is unknown.
     const bool has_tokens = ending.metering != routes::Metering::kOpaque || ending.unreported_output > 0;
-    return !ending.usage_reported && reservation_.held() && has_tokens;
+    return !ending.usage_reported && has_tokens && (reservation_.held() || MayCost(ending));
   }
   const bool ended_here =
       ending.discarded || ending.outcome == model::Outcome::kCancelled || ending.outcome == model::Outcome::kRejected;
   return ending.unreported_output > 0 || (ended_here && !ending.usage_reported);
 }
 
-void Settlement::Estimate(const Ending& ending) {
+bool Settlement::MayCost(const Ending& ending) const {
+  if (ending.route == nullptr || ending.catalog == nullptr) {
+    return false;
+  }
+  return model::MedianPrice(*ending.catalog, record_.provider.view(), record_.model.view(), record_.endpoint,
+                            record_.started_unix_us / 1'000'000) != nullptr;
+}
+
+// Returns the output that the model has written until the client left, if the text that has passed may not show it.
+[[gnu::cold]] int64_t Settlement::OutputByTime(const Ending& ending) {
+  const bool generates = ending.route != nullptr && ending.route->action == routes::Action::kGenerate;
+  // Anthropic's stream reports the usage of the prompt before any output.
+  const bool is_reported =
+      ending.usage_reported && ending.unreported_output == 0 && (ending.streamed_output > 0 || !record_.stream);
+  if (!generates || is_reported || ending.metering == routes::Metering::kFree) {
+    return 0;
+  }
+
+  const admission::ModelHistory::Output& history = output_history();
+  const model::Facts* const facts = ending.model == nullptr ? nullptr : ending.model->facts.get();
+  const bool may_reason = history.known() ? history.hides_text() : facts != nullptr && !facts->reasoning_levels.empty();
+  return may_reason || ending.streamed_output == 0 ? history.TokensIn(ending.run_time) : 0;
+}
+
+void Settlement::Estimate(const Ending& ending, int64_t least_output) {
   model::TokenCounts& tokens = record_.tokens;
   const admission::Calibration::Entry& learned = calibration();
   if (tokens.input == 0) {
     tokens.input = learned.input.Apply(prompt_tokens_);
     tokens.cached_input = learned.cached.Apply(tokens.input);
   }
-  const int64_t output = tokens.output + learned.output.Apply(ending.unreported_output);
+  const int64_t output = std::max(tokens.output + learned.output.Apply(ending.unreported_output), least_output);
   tokens.output = output_max_ == 0 ? output : std::max(tokens.output, std::min<int64_t>(output, output_max_));
   record_.unread = true;
 }
 
-// The record keeps the model that has priced a deployment, so that its cost can be recalculated.
+// The record keeps the model that has priced a deployment, so that its cost can be recalculated. A request that gets no
+// response with that name is priced like the deployment's latest one.
 const model::Facts* Settlement::FactsOfModel(const Ending& ending) {
   const std::string_view provider = record_.provider.view();
   const std::string_view name = record_.model.view();
@@ -105,13 +142,29 @@ const model::Facts* Settlement::FactsOfModel(const Ending& ending) {
     const model::Facts* const named = model::FactsByResponse(*ending.catalog, provider, name, ending.response_model);
     if (named != nullptr) {
       record_.response_model = ending.response_model;
+      if (!ending.counts_operation) {  // That of a video depends on its size.
+        environment_.history.NoteDeployment(provider, name, record_.response_model);
+      }
       return named;
     }
   }
-  if (ending.model != nullptr) {
-    return ending.model->facts.get();
+  if (name.empty()) {
+    return nullptr;
   }
-  return name.empty() ? nullptr : model::FactsOf(*ending.catalog, provider, name);
+
+  const model::Facts* const own =
+      ending.model != nullptr ? ending.model->facts.get() : model::FactsOf(*ending.catalog, provider, name);
+  if ((own != nullptr && own->estimated_from.empty()) || !ending.response_model.empty()) [[likely]] {
+    return own;
+  }
+  const std::string_view latest = environment_.history.ModelOfDeployment(provider, name);
+  const model::Facts* const named =
+      latest.empty() ? nullptr : model::FactsByResponse(*ending.catalog, provider, name, latest);
+  if (named == nullptr) {
+    return own;
+  }
+  record_.response_model = latest;
+  return named;
 }
 
 // Returns the name of the operation if the vendor has billed something that the record does not show, or else "".
@@ -179,13 +232,13 @@ void Settlement::Price(const Ending& ending) {
     const bool by_units = ending.counts_operation && ending.operation != nullptr;
     operation = by_units ? OperationOfUnits(ending, facts) : UnmeasuredOperation(ending, facts);
     NoteOperation(ending, operation);
+    if (!operation.empty() && ending.operation != nullptr && ending.operation->audio_seconds > 0) {
+      record_.tokens.units.audio_seconds = ending.operation->audio_seconds;
+      record_.unread = true;
+    }
   }
 
   const bool may_be_agent = ending.route != nullptr && ending.route->endpoint == model::Endpoint::kInteractions;
-  const bool has_prices = facts != nullptr || !catalog.prices.empty() || record_.tokens.charged_nano_usd > 0;
-  if (!has_prices && !catalog.has_client_credentials && !may_be_agent && operation.empty()) {
-    return;
-  }
   const bool failed = ending.outcome != model::Outcome::kSuccess && !ending.bills_request;
   const model::Charge charge = model::ChargeOf(catalog, facts,
                                                {.provider = record_.provider.view(),
@@ -194,7 +247,8 @@ void Settlement::Price(const Ending& ending) {
                                                 .failed = failed,
                                                 .tokens = &record_.tokens,
                                                 .operation = operation,
-                                                .may_be_agent = may_be_agent});
+                                                .may_be_agent = may_be_agent,
+                                                .endpoint = record_.endpoint});
   record_.cost_source = charge.source;
   record_.cost_nano_usd = charge.nano_usd;
   record_.prompt_cache_savings_nano_usd = charge.prompt_cache_savings_nano_usd;

@@ -22,9 +22,10 @@ namespace aurora::settlement {
 struct Operation {
   std::string name;
   bool known = true;
-  bool unmetered = false;  // The vendor bills something that the usage does not show.
-  bool free = false;       // The vendor bills nothing unless the response reports it.
-  bool updates = false;    // Its response repeats the usage of the object, which was charged when it was created.
+  bool unmetered = false;      // The vendor bills something that the usage does not show.
+  bool free = false;           // The vendor bills nothing unless the response reports it.
+  bool updates = false;        // Its response repeats the usage of the object, which was charged when it was created.
+  uint32_t audio_seconds = 0;  // of a transcription: the estimated length of its recording
 };
 
 // How a request ended.
@@ -48,6 +49,8 @@ struct Ending {
   std::string_view unmetered_tool = {};  // the operation of a tool that the provider has run and bills separately
   bool counts_operation = false;  // The units are pages or seconds of video, for which an operation's price may stand.
   bool lacks_rate = false;        // These units may cost more than the price of their model says.
+  bool client_left = false;       // The client has closed its connection while a healthy target was working.
+  Duration run_time = {};         // since the last attempt was sent; zero: it is unknown
 };
 
 class Settlement {
@@ -97,7 +100,12 @@ class Settlement {
   std::string OperationOfUnits(const Ending& ending, const model::Facts* facts);
   void NoteOperation(const Ending& ending, std::string_view name);
   bool NeedsEstimate(const Ending& ending) const;
-  void Estimate(const Ending& ending);
+  bool MayCost(const Ending& ending) const;
+  int64_t OutputByTime(const Ending& ending);
+  void Estimate(const Ending& ending, int64_t least_output);
+  admission::ModelHistory::Output& output_history() {
+    return environment_.history.OutputOf(record_.model_slot, record_.provider.view(), record_.model.view());
+  }
   admission::Calibration::Entry& calibration() {
     return environment_.calibration.Of(record_.auth_key_id.view(), record_.model_slot);
   }

@@ -132,11 +132,10 @@ const model::Price* PriceOfAlias(const Lister& lister, const routing::Route& rou
     const model::Provider& provider = catalog.providers[target.provider];
     const std::string_view name = routing::ModelName(catalog, target, alias);
     const model::Price* const price = ListedPrice(lister, FactsOfTarget(catalog, target, alias), provider.name, name);
-    if (price == nullptr && !model::IsOwnMachine(provider.type)) {
+    if (price == nullptr && !provider.self_hosted()) {
       return nullptr;
     }
-    if (price != nullptr &&
-        (highest == nullptr || model::TypicalCost(price, provider.type) > model::TypicalCost(highest, provider.type))) {
+    if (price != nullptr && (highest == nullptr || model::TypicalCost(*price) > model::TypicalCost(*highest))) {
       highest = price;
     }
   }

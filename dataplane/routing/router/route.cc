@@ -148,7 +148,7 @@ class Resolver {
     const model::Provider& provider = catalog_.providers[candidate.provider];
     const model::Facts* facts = known == nullptr ? nullptr : known->facts.get();
     const int64_t unix_s = question_.unix_us / 1'000'000;
-    return model::TypicalCost(model::PriceOf(catalog_, facts, provider.name, model, unix_s), provider.type);
+    return model::TypicalCost(model::PriceOf(catalog_, facts, provider.name, model, unix_s), provider);
   }
 
   // Behind those of the group that have the same rank. If there is no room, the last one goes.

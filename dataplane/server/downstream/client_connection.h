@@ -124,6 +124,8 @@ class ClientConnection final : private loop::WireObserver,
            : forward_ != nullptr ? forward_->owner()
                                  : memory::Owner();
   }
+  // A guardrail of the request has called a model.
+  void ChargeCall(const steps::Call& call, std::string_view body);
   void Open(const http::Head& head);
   void OnBytesAfterRequest(std::string_view in);
   bool MayServe(const http::Head& head);

@@ -198,9 +198,22 @@ void ClientConnection::Ask(std::shared_ptr<const steps::CallData> call) {
       Drain();
     }
   });
+  call_->set_biller([this](const steps::Call& billed, std::string_view body) { ChargeCall(billed, body); });
   asking_ = true;
   call_->Start();
   asking_ = false;
+}
+
+void ClientConnection::ChargeCall(const steps::Call& call, std::string_view body) {
+  if (exchange_ == nullptr && handler_ == nullptr) {
+    return;
+  }
+  const model::UsageRecord record =
+      exchange_ != nullptr ? exchange_->ChargeCall(call, body) : handler_->ChargeCall(call, body);
+  if (record.cost_source != model::CostSource::kSelfHosted) {
+    loop_.metrics.CountAttempt(record);
+    loop_.Record(record, source_.client());
+  }
 }
 
 void ClientConnection::OnUpstreamReady() {

@@ -37,6 +37,9 @@ class RunningCall {
   RunningCall(const RunningCall&) = delete;
   RunningCall& operator=(const RunningCall&) = delete;
 
+  void set_biller(const SideCall::Biller& biller) {
+    one_.has_value() ? one_->set_biller(biller) : several_->set_biller(biller);
+  }
   // It may end within this call.
   void Start() { one_.has_value() ? one_->Start() : several_->Start(); }
   bool cancelled() const { return data_->cancelled; }

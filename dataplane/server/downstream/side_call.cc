@@ -199,6 +199,9 @@ bool SideCall::Retry(int status) {
 
 void SideCall::Finish(int status) {
   loop_.timers.Disarm(*this);
+  if (status == 200 && done_ && biller_ && !call_.billed_model.empty()) {
+    biller_(call_, body_);
+  }
   if (done_ && call_.retries != nullptr && Retry(status)) {
     return;
   }

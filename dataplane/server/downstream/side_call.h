@@ -11,6 +11,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "dataplane/filter/call.h"
 #include "dataplane/server/upstream/connection.h"
@@ -23,6 +24,8 @@ class SideCall final : private upstream::UpstreamUser, private loop::TimerEntry 
   // A response is counted this often: in a string that grows, and as the receiver stores it.
   static constexpr size_t kCopies = 3;
   using Done = std::function<void(int status, std::string_view body)>;
+  // Gets each successful response to a call with a `billed_model`, before Done does.
+  using Biller = std::function<void(const steps::Call& call, std::string_view body)>;
   static constexpr size_t kAnswerBytesMax = size_t{1} << 20;
 
   // The jobs of different owners take turns. The question must outlive its job (CancelJob).
@@ -30,6 +33,7 @@ class SideCall final : private upstream::UpstreamUser, private loop::TimerEntry 
   // Also keeps the response headers. `lease` grows with the response, and must outlive the call's reading.
   SideCall(loop::LoopState& loop, const steps::Call& call, memory::BodyLease& lease, Done done);
   ~SideCall() override;
+  void set_biller(Biller biller) { biller_ = std::move(biller); }
   // The server may have to be connected to first, or cannot be.
   void Start();
   bool has_job() const { return job_ != 0; }
@@ -64,6 +68,7 @@ class SideCall final : private upstream::UpstreamUser, private loop::TimerEntry 
   const memory::Owner owner_ = {};
   memory::BodyLease* const lease_ = nullptr;
   Done done_;
+  Biller biller_;
   upstream::UpstreamConnection* upstream_ = nullptr;
   std::unique_ptr<http::KeptHead> head_;
   std::string signed_request_;

@@ -21,6 +21,7 @@ void SideCalls::Fill() {
     const size_t id = call.id;
     const auto on_reply = [this, id](int status, std::string_view body) { OnReply(id, status, body); };
     running_.push_back({id, std::make_shared<SideCall>(loop_, call, lease_, on_reply), nullptr});
+    running_.back().call->set_biller(biller_);
     running_.back().call->Start();
     call = {};
   }

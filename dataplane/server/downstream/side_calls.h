@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "dataplane/server/downstream/side_call.h"
@@ -19,6 +20,7 @@ class SideCalls {
   // The responses count for the bodies in flight of `owner` until all have arrived.
   SideCalls(loop::LoopState& loop, steps::Calls& calls, memory::Owner owner, std::function<void()> done);
   ~SideCalls();
+  void set_biller(SideCall::Biller biller) { biller_ = std::move(biller); }
   // All calls may end within this one.
   void Start() { Fill(); }
 
@@ -31,6 +33,7 @@ class SideCalls {
   steps::Calls& calls_;
   const memory::Owner owner_;
   std::function<void()> done_;
+  SideCall::Biller biller_;
   memory::BodyLease lease_;
   struct Running {
     size_t id = 0;

@@ -183,6 +183,9 @@ std::shared_ptr<const model::Snapshot> Builder::Build(uint64_t seq, std::string 
                                                        uint64_t epoch) {
   std::shared_ptr<const objects::Registry> registry = objects_.Build();
   catalog_stale_ = catalog_stale_ || registry_ == nullptr || ChangesCatalog(*registry_, *registry);
+  if (registry_ == nullptr || registry_->polled_jobs() != registry->polled_jobs()) {
+    limits_.SetJobs(HeldJobsOf(*registry));
+  }
   registry_ = std::move(registry);
 
   if (catalog_stale_) {
@@ -393,6 +396,7 @@ void Builder::AddProviders(model::Catalog& catalog) {
     }
     if (provider.ok()) {
       UseTokens(*provider);
+      provider->hosting = HostingOf(*provider, hosting_);
       catalog.has_client_credentials = catalog.has_client_credentials || provider->client_credential;
       catalog.provider_by_name.emplace(provider->name,
                                        static_cast<uint32_t>(catalog.providers.size()));

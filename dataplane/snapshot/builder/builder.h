@@ -12,19 +12,20 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
-#include <span>
 
 #include "absl/container/inlined_vector.h"
 #include "dataplane/base/types/snapshot.h"
-#include "dataplane/objects/registry/registry.h"
-#include "dataplane/snapshot/builder/convert.h"
-#include "dataplane/snapshot/builder/jwt_keys.h"
 #include "dataplane/guardrails/remote_cache/cache.h"
 #include "dataplane/limits/config/limits.h"
+#include "dataplane/objects/registry/registry.h"
+#include "dataplane/snapshot/builder/convert.h"
+#include "dataplane/snapshot/builder/hosting.h"
+#include "dataplane/snapshot/builder/jwt_keys.h"
 #include "dataplane/snapshot/builder/model_facts.h"
 #include "dataplane/snapshot/builder/sign_outs.h"
 #include "dataplane/snapshot/builder/slots.h"
@@ -36,6 +37,7 @@ namespace aurora::snapshot {
 struct DiscoveredModel {
   std::string id;
   int64_t created_s = 0;
+  bool of_known_server = false;  // IsOwnerOfKnownServer
 };
 
 class Builder {
@@ -57,6 +59,10 @@ class Builder {
   void Reserve(size_t keys);
 
   void SetDiscovered(std::string_view provider, std::vector<DiscoveredModel> models);
+  void SetHosting(HostingFindings findings) {
+    hosting_ = std::move(findings);
+    catalog_stale_ = true;
+  }
   // The latest access token of an account (model::TokenAccount::key).
   void SetToken(std::string_view account, std::string_view token);
   // Replaces the key of a provider from the environment.
@@ -124,6 +130,7 @@ class Builder {
   bool guards_stale_ = false;
   uint64_t guards_number_ = 0;
   std::map<std::string, std::vector<DiscoveredModel>, std::less<>> discovered_;
+  HostingFindings hosting_;
   ModelFacts facts_;
   objects::RegistryBuilder objects_;
   std::shared_ptr<const objects::Registry> registry_;  // of the latest snapshot

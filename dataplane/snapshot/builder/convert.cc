@@ -325,6 +325,11 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
   p.resilience = ResilienceOf(proto.resilience());
   p.queue = proto.has_queue_ms() ? Duration::Millis(proto.queue_ms()) : p.queue;
   p.pool = proto.pool();
+  if (proto.has_self_hosted()) {
+    p.hosting = proto.self_hosted() ? model::Hosting::kOwn : model::Hosting::kVendor;
+  } else if (!proto.expects_estimates()) {
+    p.hosting = model::Hosting::kUndecided;
+  }
   p.client_credential = proto.client_credential() && proto.credentials().empty();  // older nodes do not check this
   p.address_concurrency = static_cast<uint32_t>(proto.address_concurrency());
   AURORA_RETURN_IF_ERROR(SetUrl(
@@ -358,6 +363,9 @@ absl::StatusOr<model::Provider> ConvertProvider(const config::ProviderConfig& co
   p.type = config.type;
   p.dialect = provider::InfoOf(p.type).dialect;
   p.from_environment = true;
+  if (config.self_hosted.has_value()) {
+    p.hosting = *config.self_hosted ? model::Hosting::kOwn : model::Hosting::kVendor;
+  }
   p.stamp = config.stamp;
   p.share_objects = config.share_objects;
   p.deny_unowned_objects = config.deny_unowned_objects;

@@ -79,6 +79,9 @@ absl::StatusOr<ModelPage> ParseModelList(const provider::ModelList& list, std::s
     if (entry.contains("created") && entry["created"].is_number_integer()) {
       m.created_s = entry["created"].get<int64_t>();
     }
+    if (const auto owner = entry.find("owned_by"); owner != entry.end() && owner->is_string()) {
+      m.of_known_server = IsOwnerOfKnownServer(owner->get<std::string>());
+    }
     if (!m.id.empty() && m.id.size() <= kNameMax && page.models.size() < kModelsMax) {
       page.models.push_back(std::move(m));
     }
@@ -162,6 +165,9 @@ absl::StatusOr<Duration> Discovery::Ask(const model::Provider& provider) {
   const std::optional<Via> via = options_.via ? options_.via(provider) : std::nullopt;
   AURORA_ASSIGN_OR_RETURN(const std::vector<DiscoveredModel> models,
                           FetchModels(provider, via.has_value() ? &*via : nullptr));
+  if (options_.on_server && !models.empty()) {
+    options_.on_server(provider, std::ranges::all_of(models, &DiscoveredModel::of_known_server));
+  }
   options_.on_models(provider.name, models);
   const std::lock_guard lock(mu_);
   lists_[provider.name] = {models.size(), UnixMs()};

@@ -58,6 +58,8 @@ struct DiscoveryOptions {
   // Called with each new list. Pass it to Reader::SetDiscovered and store it in traffic.db.
   std::function<void(const std::string& provider, const std::vector<DiscoveredModel>& models)>
       on_models;
+  // Called before on_models unless the list is empty, with whether all of it shows a known server. May be empty.
+  std::function<void(const model::Provider& provider, bool is_known_server)> on_server;
   // Called once when a provider's list cannot be read any more, and once when it can be read again. May be empty.
   std::function<void(const ProviderDiscovery& provider)> on_change;
   // Called with all lists that cannot be read: after the first catalog, and whenever they or their errors change. May

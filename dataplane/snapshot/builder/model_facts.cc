@@ -1,11 +1,13 @@
 #include "dataplane/snapshot/builder/model_facts.h"
 
+#include <algorithm>
 #include <map>
 #include <tuple>
 #include <utility>
 
 #include "aurora/v1/policy.pb.h"
 #include "dataplane/snapshot/builder/convert.h"
+#include "dataplane/snapshot/builder/median_prices.h"
 #include "shared/catalog/catalog.h"
 #include "shared/catalog/lineage.h"
 
@@ -60,6 +62,18 @@ void AddRelative(const std::string& name, const model::Facts& facts, ModelFacts:
   service.families[lineage->family].push_back({*lineage, rates.input + rates.output, std::move(estimate)});
 }
 
+// What a vendor charges does not concern a self-hosted server, even one that has the vendor's type or name.
+std::vector<catalog::Place> PlacesAt(const model::Provider& provider, std::string_view name) {
+  const provider::TypeInfo& type = provider::InfoOf(provider.type);
+  if (!provider.self_hosted() || type.self_hosted) {
+    return catalog::PlacesOf(provider.name, type.name, name);
+  }
+  if (std::ranges::contains(catalog::Services(), provider.name)) {
+    return {};
+  }
+  return {{provider.name, std::string(name)}};
+}
+
 class ServiceIndex final : public model::FactsIndex {
  public:
   using Found = std::shared_ptr<const model::Facts>;
@@ -68,14 +82,16 @@ class ServiceIndex final : public model::FactsIndex {
       : services_(std::move(services)) {
     for (const auto& [name, service] : services_) {
       EstimateEntries(name, *service);
+      if (std::optional<model::MedianPrices> medians = MedianPricesOf(service->models)) {
+        medians_.emplace(name, *std::move(medians));
+      }
     }
   }
 
   Found Find(const model::Provider& provider, std::string_view name) const override {
-    const provider::TypeInfo& type = provider::InfoOf(provider.type);
-    const std::vector<catalog::Place> places = catalog::PlacesOf(provider.name, type.name, name);
+    const std::vector<catalog::Place> places = PlacesAt(provider, name);
     Found entry = FindEntry(places);
-    if (type.self_hosted || (entry != nullptr && !entry->prices.empty())) {
+    if (provider.self_hosted() || (entry != nullptr && !entry->prices.empty())) {
       return entry;
     }
 
@@ -84,6 +100,15 @@ class ServiceIndex final : public model::FactsIndex {
     }
     const auto estimated = estimated_entries_.find(entry.get());
     return estimated == estimated_entries_.end() ? entry : estimated->second;
+  }
+
+  const model::MedianPrices& MediansOf(const model::Provider& provider) const override {
+    for (const std::string_view service : {std::string_view(provider.name), provider::InfoOf(provider.type).name}) {
+      if (const auto found = medians_.find(service); found != medians_.end()) {
+        return found->second;
+      }
+    }
+    return DefaultMedianPrices();
   }
 
  private:
@@ -158,6 +183,7 @@ class ServiceIndex final : public model::FactsIndex {
 
   const StringMap<std::shared_ptr<const ModelFacts::Service>> services_;
   std::map<const model::Facts*, Found> estimated_entries_;
+  StringMap<model::MedianPrices> medians_;  // by service
 };
 
 }  // namespace

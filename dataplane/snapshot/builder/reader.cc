@@ -85,6 +85,7 @@ class Reader::Thread {
         builder_(options_.environment, options_.encryption_key, options_.stored_public_only, options_.placer,
                  options_.region) {
     builder_.SetJwtKeys(options_.jwt_keys);
+    builder_.SetHosting(options_.hosting);
     thread_ = std::thread([this] { Run(); });
   }
 
@@ -432,6 +433,9 @@ void Reader::SetDiscovered(std::string provider, std::vector<DiscoveredModel> mo
   thread_->Change([provider = std::move(provider), models = std::move(models)](Builder& builder) {
     builder.SetDiscovered(provider, models);
   });
+}
+void Reader::SetHosting(HostingFindings findings) {
+  thread_->Change([findings = std::move(findings)](Builder& builder) { builder.SetHosting(findings); });
 }
 void Reader::SetToken(std::string account, std::string token) {
   thread_->Change([account = std::move(account), token = std::move(token)](Builder& b) { b.SetToken(account, token); });

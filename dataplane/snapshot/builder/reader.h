@@ -45,6 +45,7 @@ struct ReaderOptions {
   LimitPlacer* placer = nullptr;    // the same
   std::string region;               // the same
   std::vector<std::string> jwt_keys;  // Builder::SetJwtKeys
+  HostingFindings hosting;            // Builder::SetHosting
   Duration poll_every = Duration::Millis(25);
   Duration announced_poll_every = Duration::Millis(500);  // instead, while Look announces the changes
   Duration watch_every = Duration::Seconds(1);
@@ -62,6 +63,7 @@ class Reader {
   // Looks for changes now instead of at the next poll. Polls are rare from then on, until one of them finds a change.
   void Look();
   void SetDiscovered(std::string provider, std::vector<DiscoveredModel> models);
+  void SetHosting(HostingFindings findings);
   void SetToken(std::string account, std::string token);  // see Builder
   void SetApiKey(std::string provider, crypto::Secret key);  // see Builder
   // Enforces revocations that the file lacks. `done` runs on the reader's thread after the snapshot was published; they

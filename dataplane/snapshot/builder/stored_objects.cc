@@ -41,4 +41,18 @@ bool ChangesCatalog(const objects::Registry& before, const objects::Registry& af
   return before.has_teams() != after.has_teams() || before.tuned_models() != after.tuned_models();
 }
 
+std::vector<HeldJob> HeldJobsOf(const objects::Registry& registry) {
+  std::vector<HeldJob> held;
+  if (registry.polled_jobs() == nullptr) {
+    return held;
+  }
+  for (const objects::ObjectPtr& object : *registry.polled_jobs()) {
+    if (const objects::Job& job = *object->job; job.budgets && job.estimate.nano_usd > 0) {
+      const int64_t micro_usd = (job.estimate.nano_usd - 1) / 1000 + 1;
+      held.push_back({job.auth_key_id, job.user_path, {object->provider, job.estimate.model, micro_usd}});
+    }
+  }
+  return held;
+}
+
 }  // namespace aurora::snapshot

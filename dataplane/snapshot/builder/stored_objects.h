@@ -4,8 +4,10 @@
 
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "dataplane/base/types/snapshot.h"
+#include "dataplane/limits/config/spending.h"
 #include "dataplane/objects/registry/registry.h"
 
 namespace aurora::snapshot {
@@ -18,5 +20,8 @@ void ApplyObjectKey(std::string_view id, std::optional<std::string_view> resolve
 void AddTunedModels(const objects::Registry& registry, model::Catalog& catalog);
 // Whether AddTunedModels would add something else for `after` than for `before`.
 bool ChangesCatalog(const objects::Registry& before, const objects::Registry& after);
+
+// The jobs whose estimates count against budgets.
+std::vector<HeldJob> HeldJobsOf(const objects::Registry& registry);
 
 }  // namespace aurora::snapshot

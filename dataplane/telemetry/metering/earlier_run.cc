@@ -4,6 +4,7 @@
 
 #include "shared/base/status.h"
 #include "shared/schema/traffic_db.h"
+#include "shared/schema/usage_batch.h"
 
 namespace aurora::metering {
 
@@ -28,6 +29,29 @@ absl::StatusOr<std::vector<DiscoveredList>> LoadDiscovered(const std::string& pa
     lists.back().models.emplace_back(rows.Text(1));
     lists.back().fetched_unix_ms = std::max(lists.back().fetched_unix_ms, rows.Int64(2));
   }
+}
+
+absl::StatusOr<std::set<std::string>> LoadProvidersWithCosts(const std::string& path) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenTrafficForRead(path));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement batches, db.Prepare("SELECT data FROM usage_batch ORDER BY last_id DESC"));
+  std::set<std::string> providers;
+  for (int64_t read = 0; read < kSurveyedRowsMax;) {
+    AURORA_ASSIGN_OR_RETURN(const bool more, batches.Step());
+    if (!more) {
+      break;
+    }
+    std::vector<schema::UsageRow> rows;
+    if (!schema::DecodeUsageBatch(batches.Blob(0), &rows).ok()) {
+      continue;
+    }
+    read += std::ssize(rows);
+    for (const schema::UsageRow& row : rows) {
+      if (row.cost_nano_usd > 0) {
+        providers.insert(std::string(row.provider));
+      }
+    }
+  }
+  return providers;
 }
 
 absl::StatusOr<std::vector<DataPlaneEvent>> LoadEvents(const std::string& path) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,10 @@ struct DiscoveredList {
 
 // The models that each provider listed.
 absl::StatusOr<std::vector<DiscoveredList>> LoadDiscovered(const std::string& path);
+
+// The providers at which one of the latest kSurveyedRowsMax requests has cost something.
+inline constexpr int64_t kSurveyedRowsMax = 1'000'000;
+absl::StatusOr<std::set<std::string>> LoadProvidersWithCosts(const std::string& path);
 
 inline constexpr int kEarlierEventsMax = 10'000;
 

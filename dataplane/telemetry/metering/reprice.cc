@@ -13,11 +13,22 @@ namespace {
 // Batches are sorted by the time at which their requests ended. None is expected to have begun longer before that.
 constexpr int64_t kLongestUs = int64_t{24} * 3600 * 1'000'000;
 
-// A row from /p/ does not show its route, but a model that had an estimate then has one now.
+// A row from /p/ does not show its route. Of the estimates for a model that the catalog lacks, only that of an agent
+// leaves nothing partly priced.
 bool MayBeAgent(const schema::UsageRow& row) {
   const bool passed_through = row.endpoint == Name(model::Endpoint::kPassthrough);
   return row.endpoint == Name(model::Endpoint::kInteractions) ||
-         (passed_through && row.cost_source == schema::kCostOfEstimate);
+         (passed_through && row.cost_source == schema::kCostOfEstimate && row.partly_priced == 0);
+}
+
+// Only those that choose among the estimates are told apart.
+model::Endpoint EndpointOfRow(const schema::UsageRow& row) {
+  for (const auto endpoint : {model::Endpoint::kEmbeddings, model::Endpoint::kRerank, model::Endpoint::kOcr}) {
+    if (row.endpoint == Name(endpoint)) {
+      return endpoint;
+    }
+  }
+  return model::Endpoint::kOther;
 }
 
 // True if a row has another cost now.
@@ -43,11 +54,15 @@ bool RepriceRows(const RepriceRange& range, const ChargeFunction& charge, std::v
                                       .tokens = &tokens,
                                       .response_model = row.response_model,
                                       .operation = row.operation,
-                                      .may_be_agent = MayBeAgent(row)});
+                                      .may_be_agent = MayBeAgent(row),
+                                      .endpoint = EndpointOfRow(row)});
     const auto source = static_cast<int64_t>(now.source);
     if (constexpr auto kClient = static_cast<int64_t>(model::CostSource::kClient);
         row.cost_source == kClient || source == kClient) {
       continue;  // a later change of the provider does not change who has paid
+    }
+    if (now.source == model::CostSource::kNone && row.cost_source == schema::kCostOfEstimate) {
+      continue;  // Its provider was deleted.
     }
     ++out.requests;
     out.before_nano_usd += row.cost_nano_usd;

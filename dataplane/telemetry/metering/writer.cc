@@ -330,8 +330,7 @@ class Writer::Thread {
   }
 
   void TellIfUnpriced(const model::UsageRecord& record) const {
-    const bool estimated =
-        record.cost_source == model::CostSource::kEstimate && record.tokens.input + record.tokens.output > 0;
+    const bool estimated = record.cost_source == model::CostSource::kEstimate && record.cost_nano_usd > 0;
     const bool notable = estimated || record.lacks_model_price() || record.lacks_operation_price() || record.ownerless;
     if (notable && record.metered && options_.on_unpriced) {
       options_.on_unpriced(record);

@@ -117,9 +117,12 @@ void ReadRanking(const Response& response, Result& result) {
     return;
   }
 
-  // The clouds bill a search for each hundred documents that it has begun.
+  // The clouds bill a search for each hundred documents that it has begun. Long documents count as several, which only
+  // a report of the provider shows.
   constexpr size_t kDocumentsPerSearch = 100;
-  const size_t searches = (plan.document_count + kDocumentsPerSearch - 1) / kDocumentsPerSearch;
+  const double reported = response.document["meta"]["billed_units"]["search_units"].Number().value_or(0);
+  const size_t searches = reported >= 1 ? static_cast<size_t>(std::min<double>(reported, UINT16_MAX))
+                                        : (plan.document_count + kDocumentsPerSearch - 1) / kDocumentsPerSearch;
   result.units.web_searches = static_cast<uint16_t>(std::min<size_t>(searches, UINT16_MAX));
   writer.EndArray().Object("meta").Object("billed_units").Number("search_units", result.units.web_searches);
   writer.EndObject().EndObject().EndObject();

@@ -19,6 +19,7 @@
 #include "shared/base/user_path.h"
 #include "shared/people/owner.h"
 #include "shared/schema/kinds.h"
+#include "shared/schema/traffic_db.h"
 
 namespace aurora::admin {
 namespace {
@@ -173,6 +174,34 @@ NameSet IdleScopes(const std::vector<ReferenceFinder::Row>& rows, const config::
   return CoverByStoredKeys(reader, keys_of_people, capitalized, scopes).ok() ? scopes : NameSet();
 }
 
+// `names`: "provider/model".
+void WarnOfUnpriced(const std::vector<std::string>& names, std::vector<std::string>& warnings) {
+  std::vector<std::string> undecided;
+  std::vector<std::string> models;
+  for (const std::string& name : names) {
+    const size_t slash = name.find('/');
+    if (name.substr(slash + 1) == schema::kUndecidedProvider) {
+      undecided.push_back(name.substr(0, slash));
+    } else {
+      models.push_back(name);
+    }
+  }
+  std::erase_if(models, [&undecided](const std::string& name) {
+    return std::ranges::contains(undecided, name.substr(0, name.find('/')));
+  });
+
+  if (!undecided.empty()) {
+    warnings.push_back(absl::StrCat("Are these providers self-hosted: ", absl::StrJoin(undecided, ", "),
+                                    "? Their models without a price cost nothing, as before the upgrade. Set "
+                                    "self_hosted to true on your own servers, and to false on the others"));
+  }
+  if (!models.empty()) {
+    warnings.push_back(absl::StrCat("Unpriced models: keys with a budget use ", absl::StrJoin(models, ", "),
+                                    ", which budgets count at an estimate; store prices with aurora-ctl pricing set, "
+                                    "or set self_hosted on a provider that is your own server"));
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<KeysByName> FindUsableKeys(store::Reader& reader, const NameSet& names) {
@@ -261,10 +290,8 @@ void ReferenceFinder::LookAtAll(std::function<void(std::vector<std::string>)> do
       all_until_us_ = end - begin > 50'000 ? end + (end - begin) * kRestFactor : 0;
     }
     std::vector<std::string> warnings = all_;
-    if (const auto models = traffic::UnpricedModels(traffic_path_); models.ok() && !models->empty()) {
-      warnings.push_back(absl::StrCat("Unpriced models: keys with a budget use ", absl::StrJoin(*models, ", "),
-                                      ", which budgets cannot count; store prices with aurora-ctl pricing set, or set "
-                                      "reject_unpriced on the budgets"));
+    if (const auto models = traffic::UnpricedModels(traffic_path_); models.ok()) {
+      WarnOfUnpriced(*models, warnings);
     }
     done(std::move(warnings));
   });

@@ -167,6 +167,10 @@ class Attempts {
     return index < 0 ? nullptr : &latest_->provider->credentials[static_cast<uint8_t>(index)];
   }
   const char* credential_id() const { return credential() == nullptr ? "" : credential()->lasting_id; }
+  // Whether the breaker of the current target is closed.
+  bool HasHealthyTarget() const {
+    return context_.health->Breaker(health_target(), context_.now) == health::BreakerState::kClosed;
+  }
   // The path and query that a redirect named; "": none did.
   std::string_view location() const { return latest_->location == nullptr ? std::string_view() : *latest_->location; }
 

@@ -43,6 +43,7 @@ struct AccountRequest {
   std::vector<admission::AccountModel> models;
   bool is_exhaustive = false;  // The object that it creates can run no model but `models`.
   bool from_file = false;      // It creates a batch, and `models` are those of its file.
+  model::JobInput input;       // of the requests in its body
   std::optional<BatchFile> file;
 };
 

@@ -8,6 +8,7 @@
 #include "dataplane/base/memory/body_budget.h"
 #include "dataplane/http/headers/allow_list.h"
 #include "dataplane/http/headers/forwarded.h"
+#include "dataplane/http/payload/audio_length.h"
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/proxy/exchange/request/body_edits.h"
 #include "dataplane/proxy/exchange/request/body_jobs.h"
@@ -298,6 +299,9 @@ void ClientRequest::KeepOperation(const operations::Match& operation) {
                         .unmetered = operation.unmetered(),
                         .free = operation.billing == operations::Billing::kFree,
                         .updates = operation.known() && operation.row->methods == operations::kPatch};
+  if (form() && extras_->operation->name.starts_with("api:audio.trans")) {
+    extras_->operation->audio_seconds = llm::EstimateAudioSeconds(body());
+  }
 }
 
 std::shared_ptr<const void> ClientRequest::Share() {

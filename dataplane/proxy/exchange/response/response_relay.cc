@@ -128,6 +128,8 @@ void ResponseRelay::BeginUnits(const model::Model* listed) {
   }
   if (route.operation == "/audio/speech") {
     tokens_.units.speech_characters = llm::SpeechCharacters(request_.body());
+  } else if (route.endpoint == model::Endpoint::kRerank) {
+    held().units.emplace(llm::UnitCounter::Of::kSearchUnits);
   } else if (route.endpoint == model::Endpoint::kOcr) {
     held().units.emplace(llm::UnitCounter::Of::kPages);
     held_->counts_operation = true;
