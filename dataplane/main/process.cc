@@ -302,7 +302,7 @@ absl::Status Process::OpenOps() {
 }
 
 void Process::StartMetering() {
-  snapshot::HostingFindings hosting = SurveyHosting(config_);
+  hosting_ = SurveyHosting(config_);
   prices_.emplace(snapshots_, *metering_, limits_->corrector(), *calls_);
   metering_->Start([&prices = *prices_](const model::UsageRecord& record) { prices.ReportUnpriced(record); });
   metrics_ = std::make_shared<ProcessMetrics>(metering_->writer(), *page_);
@@ -316,7 +316,7 @@ void Process::StartPolicy() {
   jobs_->RecallEarlierRun();
   policy_.emplace(PolicyWiring::Deps{config_, *page_, workers_, snapshots_, limits_->driver(), metering_->writer(),
                                      ops_, *metrics_},
-                  jwt_->MappedKeys(), std::move(hosting));
+                  jwt_->MappedKeys(), std::move(hosting_));
   revocations_.emplace(*page_, policy_->reader(), *role_, *calls_);
   workers_.AcceptNodeHints(true);
 }

@@ -120,6 +120,7 @@ class Process {
   std::unique_ptr<httpd::Server> httpd_;
   std::optional<PriceWiring> prices_;
   std::shared_ptr<ProcessMetrics> metrics_;
+  snapshot::HostingFindings hosting_;  // until policy_ takes them
   std::optional<PolicyWiring> policy_;
   std::optional<RevocationWiring> revocations_;
 

@@ -4,7 +4,6 @@
 
 #include "dataplane/base/types/charge.h"
 #include "dataplane/http/operations/match.h"
-#include "shared/schema/traffic_db.h"
 
 namespace aurora::server {
 namespace {
@@ -46,7 +45,7 @@ std::optional<std::vector<metering::ProviderModel>> UnpricedModels::TakeChange(c
   std::vector<metering::ProviderModel> undecided;
   for (const model::Provider& provider : snapshot.catalog->providers) {
     if (provider.hosting == model::Hosting::kUndecided) {
-      undecided.emplace_back(provider.name, schema::kUndecidedProvider);
+      undecided.push_back(metering::UndecidedProvider(provider.name));
     }
   }
   if (!std::exchange(changed_, false) && erased == 0 && undecided == undecided_) {

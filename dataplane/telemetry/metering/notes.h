@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "dataplane/base/types/kept_text.h"
+#include "shared/schema/traffic_db.h"
 
 namespace aurora::metering {
 
@@ -20,6 +21,11 @@ struct ListError {
 };
 
 using ProviderModel = std::pair<std::string, std::string>;
+
+// The entry of Notes::unpriced for a provider that is free until an administrator sets self_hosted.
+inline ProviderModel UndecidedProvider(const std::string& name) {
+  return {name, std::string(schema::kUndecidedProvider)};
+}
 
 struct DataPlaneEvent {
   int64_t at_us = 0;     // Unix time
