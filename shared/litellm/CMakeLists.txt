@@ -3,4 +3,4 @@ aurora_module(litellm PCH messages
                       keys.cc limits.cc mcp_servers.cc metadata.cc prices/price_list.cc prices/rates.cc prices/update.cc
                       parameters.cc providers.cc proxy_state.cc served.cc services.cc settings.cc source.cc summary.cc
                       teams.cc variables.cc
-              DEPS aurora::policyfile PRIVATE_DEPS aurora::crypto aurora::http aurora::json aurora::protojson aurora::provider)
+              DEPS aurora::policyfile PRIVATE_DEPS aurora::catalog aurora::crypto aurora::http aurora::json aurora::protojson aurora::provider)

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
+#include "shared/catalog/catalog.h"
 #include "shared/litellm/draft.h"
 #include "shared/litellm/earlier.h"
 
@@ -46,6 +47,7 @@ class ProviderWriter {
     for (const Connection& connection : connections_) {
       if (!connection.deployments.empty()) {
         draft_.Add("Provider", connection.name, SpecOf(connection));
+        AskIfSelfHosted(connection);
       }
     }
     std::set<std::string> described;
@@ -223,6 +225,36 @@ class ProviderWriter {
     return spec;
   }
 
+  // A hosted provider gets the prices of the large vendors' models by their names.
+  bool IsModelOfVendor(std::string_view model) {
+    return std::ranges::any_of(catalog::PlacesOf("", "openai", model), [this](const catalog::Place& place) {
+      const auto [models, is_new] = models_of_service_.try_emplace(place.service);
+      if (is_new) {
+        const v1::CatalogSpec list = catalog::BuiltIn(place.service).value_or(v1::CatalogSpec());
+        for (const v1::CatalogModel& listed : list.models()) {
+          models->second.insert(listed.id());
+        }
+      }
+      return models->second.contains(place.model);
+    });
+  }
+
+  // LiteLLM counts a model without a price as free, and calls its own servers and unknown services alike "openai".
+  void AskIfSelfHosted(const Connection& connection) {
+    for (const size_t index : connection.deployments) {
+      const Deployment& d = draft_.deployments[index];
+      const bool may_be_own = d.service->type == provider::Type::kOpenAi && d.service->url.empty() &&
+                              d.service->prefix != "azure_ai" && d.endpoint.contains("base_url");
+      if (may_be_own && !d.wildcard && d.price.empty() && !IsModelOfVendor(d.model)) {
+        d.entry.Say(Severity::kChanged,
+                    "has no price, and the import cannot tell whether its server is your own; if "
+                    "so, set self_hosted: true on the provider " +
+                        connection.name + ", or its requests are charged an estimate");
+        return;
+      }
+    }
+  }
+
   void Describe(const Deployment& d) {
     if (!d.price.empty()) {
       draft_.Add("Pricing", d.target, d.price);
@@ -253,6 +285,7 @@ class ProviderWriter {
   std::set<std::string> in_group_;
   std::map<std::string, std::set<std::string>> listed_;  // by provider
   std::set<std::string> capacity_names_;
+  std::map<std::string, std::set<std::string>> models_of_service_;  // in the model catalog
 };
 
 }  // namespace

@@ -85,7 +85,7 @@ def test_an_estimated_price_is_marked(browser: Browser) -> None:
         assert rig.send(key, "messages", "anthropic/claude-opus-9").status == 200
         rig.rows(path, 1)
         visit(browser, rig.node, "overview")
-        browser.see(".tile:has-text('Estimated price for 1 of') .tile-value:has-text('≈')")
+        browser.see(".tile:has-text('of it is estimated') .tile-value:has-text('≈')")
         browser.see("[aria-label='Needs attention'] li:has-text('Estimated prices'):has-text('claude-opus-9')")
         browser.goto(f"http://{rig.node.host}:7949/admin/dashboard/requests")
         browser.see("[data-request] td:has-text('(estimated price)')")

@@ -26,21 +26,25 @@ struct MonthlyFlags {
 };
 
 // The cell is exact, so that a spreadsheet's sum equals the bill.
-std::string CostCellOf(const v1::UsageGroup& group) {
+std::string DollarCellOf(int64_t nano_usd) {
   constexpr int64_t kNano = 1'000'000'000;
-  const int64_t cost = group.cost_nano_usd();
-  return cost == 0 && group.unpriced() > 0 ? "" : absl::StrFormat("%d.%09d", cost / kNano, cost % kNano);
+  return absl::StrFormat("%d.%09d", nano_usd / kNano, nano_usd % kNano);
+}
+
+std::string CostCellOf(const v1::UsageGroup& group) {
+  return group.cost_nano_usd() == 0 && group.unpriced() > 0 ? "" : DollarCellOf(group.cost_nano_usd());
 }
 
 std::string MonthlyCsv(const std::string& month, const v1::GetUsageSummaryResponse& usage) {
   std::string csv;
   AppendCsv({"month", "team", "person", "model", "requests", "input_tokens", "output_tokens", "cost_usd",
-             "unpriced_requests", "estimated_requests"},
+             "unpriced_requests", "estimated_requests", "estimated_cost_usd"},
             csv);
   for (const v1::UsageGroup& group : usage.groups()) {
     AppendCsv({month, group.values(0), group.values(1), group.values(2), std::to_string(group.requests()),
                std::to_string(group.input_tokens()), std::to_string(group.output_tokens()), CostCellOf(group),
-               std::to_string(group.unpriced()), std::to_string(group.estimated())},
+               std::to_string(group.unpriced()), std::to_string(group.estimated()),
+               DollarCellOf(group.estimated_cost_nano_usd())},
               csv);
   }
   return csv;

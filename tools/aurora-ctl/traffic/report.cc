@@ -14,6 +14,15 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+// Not every report has the amount.
+std::string EstimatedPart(const Json& row) {
+  const double nano_usd = row.value("estimated_cost_nano_usd", 0.0);
+  if (row.value("estimated", Json()) == row.value("requests", Json())) {
+    return " (estimated)";
+  }
+  return nano_usd > 0 ? " (" + Dollars(nano_usd / 1e9) + " estimated)" : " (partly estimated)";
+}
+
 }  // namespace
 
 Json Unpriced(Format format) {
@@ -28,8 +37,8 @@ void ShowCost(Format format, Json& row) {
   } else if (format == Format::kCsv || (estimated == 0 && row["unpriced"] == 0)) {
     row["cost_usd"] = usd;
   } else {
-    const char* const part = row["estimated"] == row["requests"] ? " (estimated)" : " (partly estimated)";
-    row["cost_usd"] = Dollars(usd) + (estimated > 0 ? part : "") + (row["unpriced"] != 0 ? "+unpriced" : "");
+    row["cost_usd"] =
+        Dollars(usd) + (estimated > 0 ? EstimatedPart(row) : "") + (row["unpriced"] != 0 ? "+unpriced" : "");
   }
 }
 

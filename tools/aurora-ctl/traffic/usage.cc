@@ -187,7 +187,10 @@ Json ShownRequest(Format format, Json entry) {
   } else {
     entry["cost_usd"] = entry["cost_nano_usd"].get<double>() / 1e9;
   }
-  if (entry["cost_source"] == "estimate" && format != Format::kCsv) {
+  const bool has_estimated_usage =
+      entry.value("tokens_unread", false) && entry["cost_usd"].is_number() && entry["cost_usd"] > 0;
+  if ((entry["cost_source"] == "estimate" || has_estimated_usage) && entry["cost_usd"].is_number() &&
+      format != Format::kCsv) {
     entry["cost_usd"] = Dollars(entry["cost_usd"].get<double>()) + " (estimated)";
   } else if (entry.value("partly_priced", false) && format != Format::kCsv && entry["cost_usd"].is_number()) {
     entry["cost_usd"] = Dollars(entry["cost_usd"].get<double>()) + " (partly priced)";

@@ -302,6 +302,24 @@ AllAffected FindHostedProviders(const Survey& survey) {
   return providers;
 }
 
+AllAffected FindProvidersWithUnpricedUse(const Survey& survey) {
+  std::map<std::string, int64_t> unpriced;  // by provider
+  for (const v1::UsageGroup& group : survey.use_by_provider_model_and_path) {
+    unpriced[group.values().empty() ? "" : group.values(0)] += group.unpriced();
+  }
+
+  AllAffected providers;
+  for (const v1::Provider& one : survey.providers) {
+    const bool is_own =
+        provider::Known(one.type()) && provider::InfoOf(static_cast<provider::Type>(one.type())).self_hosted;
+    if (const int64_t requests = unpriced[one.name()]; requests > 0 && !is_own && !one.has_self_hosted()) {
+      providers.push_back({std::string(schema::kProvider), one.name(),
+                           absl::StrCat(requests, " unpriced requests in ", kSurveyedDays, " days")});
+    }
+  }
+  return providers;
+}
+
 AllAffected FindRestrictedKeysOfTeams(const Survey& survey) {
   std::set<std::string> scopes;
   for (const std::string_view kind : {schema::kBudget, schema::kModelBudget, schema::kSessionCap}) {
@@ -395,6 +413,9 @@ constexpr auto kChangedDefaults = std::to_array<ChangedDefault>({
      "Add roles to the files that describe it, or they cannot create it again.", FindPresidioWithoutRoles},
     {"forwarded-headers", "A hosted provider gets only the client headers on an allow list.",
      "If it needs others, name them in its forward_headers after the upgrade.", FindHostedProviders},
+    {"estimated-costs", "What has no price at a hosted provider is charged an estimate, which budgets count.",
+     "Store the prices, or set self_hosted on a provider that is your own server after the upgrade.",
+     FindProvidersWithUnpricedUse},
     {"weak-master-key", "A master key that is easy to guess works only from loopback.",
      "Set AURORA_MASTER_KEY on every node to the output of `openssl rand -hex 32`.",
      [](const Survey& survey) { return FindNodesWithWarning(survey, "admin.master_key is easy to guess"); }},

@@ -7,7 +7,7 @@ import { onDemand } from "../components/ondemand";
 import { RangeChoice, useRange } from "../components/range";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
-import { compact, count, millis, percent, spent } from "../format";
+import { compact, count, millis, percent, spent, usd } from "../format";
 import { useHistory } from "../history/api";
 import { useKeyName } from "../keys/name";
 import { useParam } from "../router";
@@ -32,7 +32,7 @@ const kSplits: Record<string, string> = { "": "All together", model: "By model",
 
 function costNote(total: UsageGroup): string {
   const estimated = total.estimated ?? 0;
-  if (total.unpriced === 0) return estimated > 0 ? `Estimated price for ${compact(estimated)} of the requests` : "At the prices in effect";
+  if (total.unpriced === 0) return estimated > 0 ? `${usd((total.estimated_cost_nano_usd ?? 0) / 1e9)} of it is estimated` : "At the prices in effect";
   return partlyPriced(total) ? withoutUnpriced(total) : `No price for ${compact(total.unpriced)} of the requests`;
 }
 

@@ -29,7 +29,8 @@ export interface UsageGroup extends PromptCacheUse {
   cost_nano_usd: number;
   prompt_cache_savings_usd?: number;
   unpriced: number; // requests whose cost is not known
-  estimated?: number; // requests whose price is an estimate
+  estimated?: number; // requests whose price or usage is an estimate
+  estimated_cost_nano_usd?: number;
   latency_p50_ms: number;
   latency_p95_ms: number;
 }

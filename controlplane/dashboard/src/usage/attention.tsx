@@ -65,7 +65,8 @@ function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: Clu
       names: models.filter(({ unpriced }) => unpriced > 0).map(({ values, unpriced }) => `${values.join("/")} (${compact(unpriced)} ${unpriced === 1 ? "request" : "requests"})`),
       ...pricing,
     },
-    { tone: "warn", label: "Estimated prices", names: models.filter(({ estimated = 0 }) => estimated > 0).map(({ values }) => values.join("/")), ...pricing },
+    // A model with a price has a few estimates too, for requests whose clients have left.
+    { tone: "warn", label: "Estimated prices", names: models.filter(({ estimated = 0, requests, errors }) => estimated > 0 && 2 * estimated >= requests - errors).map(({ values }) => values.join("/")), ...pricing },
   ];
   return all.filter(({ names }) => names.length > 0);
 }

@@ -4,7 +4,7 @@ import { CsvButton, type Sheet } from "../traffic/csv";
 import { readSheet, type UsageGroup, type UsageQuery } from "./api";
 
 const kMonthsOffered = 25;
-const kColumns = ["month", "team", "person", "model", "requests", "input_tokens", "output_tokens", "cost_usd", "unpriced_requests", "estimated_requests"];
+const kColumns = ["month", "team", "person", "model", "requests", "input_tokens", "output_tokens", "cost_usd", "unpriced_requests", "estimated_requests", "estimated_cost_usd"];
 
 export function Periods({ period, choose }: { period: string; choose: (period: string) => void }) {
   const months = Array.from({ length: kMonthsOffered - 2 }, (_, i) => new Date(monthRange(i + 2).since));
@@ -34,7 +34,7 @@ export function MonthExport({ period, filter }: { period: string; filter: UsageQ
   const scope = [month, ...Object.values(filter)].join("-");
   const read = async (): Promise<Sheet> => {
     const sheet = await readSheet("nearest_team,person,model", rangeOf(period), filter);
-    const rows = (sheet.rows as UsageGroup[]).map((row) => ({ ...row, month, team: row.values[0], unpriced_requests: row.unpriced, estimated_requests: row.estimated }));
+    const rows = (sheet.rows as UsageGroup[]).map((row) => ({ ...row, month, team: row.values[0], unpriced_requests: row.unpriced, estimated_requests: row.estimated, estimated_cost_usd: (row.estimated_cost_nano_usd ?? 0) / 1e9 }));
     return { ...sheet, rows };
   };
   return <CsvButton key={scope} label="Export the month as CSV" name="usage" scope={scope} columns={kColumns} read={read} />;
