@@ -1,2 +1,2 @@
-aurora_test(model_test SOURCES findings_test.cc model_test.cc person_test.cc price_test.cc request_tags_test.cc
+aurora_test(model_test SOURCES estimates_test.cc findings_test.cc model_test.cc person_test.cc price_test.cc request_tags_test.cc
   DEPS aurora::base_types)
