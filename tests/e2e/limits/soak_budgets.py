@@ -18,6 +18,7 @@ from support.budget_kills import Kills
 from support.budgets import USD, RandomRun, billed, period_start, put_budget, reprice, set_price, spent
 from support.clock import Clock, shifted_clock
 from support.elastic import PLANES, admitted, elastic, eventually, kill, shut_down
+from support.gated_provider import gated_cluster, generate
 from support.netns import NET, Net, NetNode, probe
 from support.node import BIN, Node, until
 from support.outage import start_planes
@@ -357,3 +358,22 @@ def test_what_a_member_of_0_5_0_would_ignore_is_rejected():
         put_budget(cluster.nodes[0], "path:/a@day", 1)
         secret = new_key(cluster.nodes[0], "/a", metadata={"cost_center": "4711"})
         until(lambda: admitted(cluster.nodes[2:], secret, 1), "the older node accepts a key with metadata", 30)
+
+
+@pytest.mark.parametrize("older", [("n1", "n2", "n3"), ("n2", "leaf"), ("leaf",)], ids="+".join)
+def test_the_end_of_a_budget_beside_nodes_of_the_last_release(older):
+    class Mixed(Node):
+        def command(self, name):
+            is_older = name != "demo" and self.extra_env["CLUSTER_NODE_ID"] in older
+            return [f"{released.programs('0.6.0')}/aurora-{name}"] if is_older else super().command(name)
+
+    with gated_cluster(node_type=Mixed) as (cluster, provider):
+        nodes, name = [*cluster.nodes, cluster.join("leaf", CLUSTER_HUB="never")], "path:/mixed@month"
+        put_budget(nodes[0], name, 3)
+        key = new_key(nodes[0], "/mixed")
+        for node in nodes:
+            assert generate(node, key, 8000).status == 200
+        for node in nodes:
+            assert generate(node, key, 1, prompt_bytes=4_000_000).json()["error"]["code"] == "insufficient_quota"
+        eventually(lambda: [spent(node)[name] for node in nodes], [round(sum(provider.bill) * USD)] * 4)
+        assert len(provider.bill) == 4 and generate(nodes[3], key, 1).status == 200

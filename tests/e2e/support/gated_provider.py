@@ -64,10 +64,10 @@ def set_gated_price(node):
 
 
 @contextmanager
-def gated_cluster(**more):
+def gated_cluster(node_type=Node, **more):
     provider = GatedProvider()
     try:
-        with elastic(make=lambda **env: Node(provider.toml(), **env), **more) as cluster:
+        with elastic(make=lambda **env: node_type(provider.toml(), **env), **more) as cluster:
             set_gated_price(cluster.nodes[0])
             yield cluster, provider
     finally:

@@ -40,6 +40,15 @@ struct Running {
   std::optional<Settlement> settlement;
 };
 
+TEST_CASE("an unreported prompt counts as cached if the key's last one was") {
+  Running request;
+  request.rig.environment.calibration.Of(request.rig.key.id, request.record().model_slot).cached.Learn(1000, 1000);
+  request.settlement->Expect(1024, 0);
+  request.Settle(model::Outcome::kCancelled, false);
+  CHECK(request.record().tokens.input == 1024);
+  CHECK(request.record().tokens.cached_input == 992);
+}
+
 TEST_CASE("the reported usage replaces the estimate, and is priced") {
   Running request;
   auto facts = std::make_shared<model::Facts>();
