@@ -163,7 +163,7 @@ def test_running_requests_do_not_lower_a_budget_that_was_created_while_a_node_wa
         until(lambda: leaf.ctl("keys", "list", check=False).returncode == 0, "the leaf has a hub", 30)
         for usd in (8, 9, 10):  # each write waits for a pass
             put_budget(hub, name, usd)
-        assert spent(hub)[name] == 10 * USD and admitted([hub], key, 5) == 0
+        assert spent(hub)[name] == 10 * USD and b"have reserved the remainder" in hub.chat(key).body
         for connection, _ in streams:
             connection.close()
 
