@@ -74,9 +74,11 @@ def pytest_sessionfinish():
 
 
 @pytest.fixture(scope="module")
-def shared():
-    """A node for the tests of one file that break nothing. The policy they leave reaches no other file."""
-    node = Node()
+def shared(request):
+    """A node for the tests of one file that break nothing. The policy they leave reaches no other file.
+
+    A file that needs unpriced requests names their providers in UNDECIDED."""
+    node = Node().leave_undecided(*getattr(request.module, "UNDECIDED", ()))
     try:
         yield node.start().await_model_lists()
     finally:

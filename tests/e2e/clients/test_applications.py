@@ -365,12 +365,12 @@ def test_the_size_of_a_video_decides_its_price(clouds):
     assert [bill[1:] for bill in clouds.bills(5)] == expected
 
 
-def test_a_video_of_an_unknown_length_is_unpriced(clouds, monkeypatch):
+def test_a_video_of_an_unknown_length_gets_an_estimate(clouds, monkeypatch):
     video = clouds.client().videos.create(model="openai/sora-2", prompt="a cat")
     account = clouds.accounts["openai"]
     monkeypatch.setattr(account, "add_video", lambda *_: account.add("video_", status="queued"))
     clouds.client().videos.remix(video.id, prompt="a dog")
-    assert [bill[1] for bill in clouds.bills(2)] == [0.4, None]
+    assert [bill[1] for bill in clouds.bills(2)] == [0.4, 0.5]
 
 
 def test_a_fine_tuning_job_goes_to_its_model(clouds):

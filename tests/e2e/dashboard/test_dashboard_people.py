@@ -21,6 +21,7 @@ PEOPLE = [(f"{name}.{team}@example.com", team) for team in TEAMS for name in ("a
 ANN, BOB, CEM = (name for name, _ in PEOPLE[:3])
 MARKUP = "<img src=x> =1+1"
 SUBMIT = "dialog button[type=submit]"
+UNDECIDED = ("demo", "demo-anthropic")  # Their requests without a price are unpriced.
 
 
 def secret_of(key: str) -> str:

@@ -17,6 +17,7 @@ from support.vendors import running
 from dashboard.test_dashboard import look, quiet, sign_in
 
 pytestmark = pytest.mark.skipif(bool(why_none()), reason=why_none())
+UNDECIDED = ("demo",)  # Their requests without a price are unpriced.
 
 
 def rest(node: Node, method: str, path: str, body: object = None) -> Any:

@@ -102,7 +102,7 @@ def test_the_budget_per_person_names_who_is_out_and_spares_subteams(node):
     assert {key["name"] for key in ctl(node, "people", "get", "Ann")["keys"]} == {"laptop", "desktop"}
 
 
-def test_the_monthly_export_keeps_names_as_text_and_shows_no_unpriced_usage_as_free(node, tmp_path):
+def test_the_monthly_export_keeps_names_as_text_and_shows_what_is_estimated(node, tmp_path):
     node.ctl("teams", "create", "shop/eu")
     owned = new_key(node, "owned", "--team", "shop/eu", "--owner", "=zoë+1")
     bot = new_key(node, "bot", "--user-path", "/shop/bot")
@@ -113,10 +113,10 @@ def test_the_monthly_export_keeps_names_as_text_and_shows_no_unpriced_usage_as_f
     subprocess.run([f"{BIN}/aurora-ctl", "--addr", f"unix://{node.socket}", *export], cwd=tmp_path, check=True)
     text = Path(tmp_path, time.strftime("aurora-usage-%Y-%m-shop.csv", time.gmtime())).read_text("utf-8-sig")
     rows = {(r["team"], r["person"], r["model"]): r for r in csv.DictReader(text.splitlines())}
-    assert {names: (bool(row["cost_usd"]), row["unpriced_requests"]) for names, row in rows.items()} == {
-        ("/shop", "", "demo"): (True, "0"),
-        ("/shop/eu", "'=zoë+1", "demo"): (True, "0"),
-        ("/shop/eu", "'=zoë+1", "demo-slow"): (False, "1"),
+    assert {names: (row["estimated_cost_usd"] == row["cost_usd"], row["estimated_requests"]) for names, row in rows.items()} == {
+        ("/shop", "", "demo"): (False, "0"),
+        ("/shop/eu", "'=zoë+1", "demo"): (False, "0"),
+        ("/shop/eu", "'=zoë+1", "demo-slow"): (True, "1"),
     }
 
 

@@ -146,6 +146,12 @@ class Node:
         spawned.append(self.children[name])
         log.close()
 
+    def leave_undecided(self, *providers):
+        """Before the start: these providers were free before an upgrade, so what has no price there is unpriced."""
+        with open(f"{self.state}/hosting", "w") as file:
+            file.writelines(f"configured {name}\n" for name in providers)
+        return self
+
     def start(self):
         self.write_config()
         for name in ("demo", "controlplane", "dataplane"):

@@ -66,11 +66,15 @@ def test_an_estimate_does_not_satisfy_reject_unpriced(rig: Rig) -> None:
     assert rig.send(key, "chat", "openai/gpt-9-sol").status == 200
 
 
-def test_self_hosted_and_open_weight_models_spend_no_budget(rig: Rig) -> None:
-    path, key = rig.key(*ONE_REQUEST)
+def test_a_self_hosted_model_spends_no_budget_and_a_hosted_one_with_open_weights_gets_the_median(rig: Rig) -> None:
+    path, key = rig.key()
     models = ("ollama/claude-opus-9", "openai/gpt-oss-2-200b", "openai/Qwen3.5-27B-Claude-4.6-Opus-Distilled")
     assert [rig.send(key, "chat", model).status for model in models] == [200] * 3
-    assert {row["cost_source"] for row in rig.rows(path, 3)} == {""}
+    costs = {(row["provider"], row["cost_source"], row["cost_nano_usd"]) for row in rig.rows(path, 3)}
+    assert sorted((*cost[:2], cost[2] > 0) for cost in costs) == [
+        ("ollama", "self_hosted", False),
+        ("openai", "estimate", True),
+    ]
 
 
 def literals_in(kind: Any) -> list[str]:

@@ -192,7 +192,7 @@ def test_the_rest_of_a_stream_that_broke_off_is_charged_and_no_second_job_is_sta
     assert total == 1000 * (RESPONSE_COST + INTERACTION_COST)
 
 
-def test_a_job_without_usage_is_free_or_unread_and_its_polling_ends(rig):
+def test_a_job_without_usage_is_free_estimated_or_unread_and_its_polling_ends(rig):
     team, provider = Team(rig), rig.provider
     failed, cancelled, gone = team.response(), team.response(), team.response()
     provider.job(failed).update(status="failed", usage=None)
@@ -210,10 +210,12 @@ def test_a_job_without_usage_is_free_or_unread_and_its_polling_ends(rig):
     provider.set_results(mixed, message_result() + b'{"result":{"type":"errored"}}\n{"result":{"type":"succeeded"}}')
 
     found = lambda: {job: sorted(each) for job, each in costs(rig.node, team.path).items()}  # noqa: E731
-    expected = {expired: [BATCH_COST], mixed: [0, RESULT_COST]} | {
-        job: [0] for job in (cancelled, gone, lost_file, garbled)
-    }
-    rig.clock.until(lambda: found() == expected, found)
+    expected = {expired: [BATCH_COST], mixed: [0, RESULT_COST], cancelled: [0], gone: [0]}
+    rig.clock.until(lambda: {lost_file, garbled} <= found().keys() and expected.items() <= found().items(), found)
+
+    # A batch whose usage is lost costs its estimate.
+    expected |= {job: found()[job] for job in (lost_file, garbled)}
+    assert 0 < expected[garbled][0] < RESULT_COST < expected[lost_file][0] and found() == expected
     assert team.unread() == {
         cancelled: "the job has finished without usage",
         gone: "the provider no longer has the job",
@@ -223,7 +225,7 @@ def test_a_job_without_usage_is_free_or_unread_and_its_polling_ends(rig):
     }
 
     rig.node.ctl("usage", "reprice", "--since", "1d")
-    until(lambda: team.unpriced() == 5, team.unpriced)
+    until(lambda: team.unpriced() == 3, team.unpriced)
 
     jobs = [*expected, failed, invalid, all_errors]
     rig.pass_a_poll(Team(rig))
@@ -236,18 +238,17 @@ def test_a_job_without_usage_is_free_or_unread_and_its_polling_ends(rig):
     # The owner may still find usage that the gateway could not.
     provider.set_results(garbled, message_result())
     assert request(rig.node.proxy, "GET", f"/v1/messages/batches/{garbled}/results", None, {"x-api-key": team.key}).body
-    until(lambda: found()[garbled] == [0, RESULT_COST], found)
+    until(lambda: sum(found()[garbled]) in (RESULT_COST - 1, RESULT_COST), found)
 
 
-def test_a_job_without_a_price_is_unpriced_or_for_an_agent_estimated_and_raises_the_event(rig):
+def test_a_job_without_a_price_gets_an_estimate_and_raises_the_event(rig):
     team = Team(rig)
-    of_model, of_agent = team.response(model="oa/nameless"), team.interaction(agent="unheard-of")
+    jobs = team.response(model="oa/nameless"), team.interaction(agent="unheard-of")
     rig.clock.until(lambda: len(job_rows(rig.node, team.path)) == 2, "both are charged")
-    (unpriced,), (estimated,) = (job_rows(rig.node, team.path)[job] for job in (of_model, of_agent))
-    assert (unpriced["cost_source"], estimated["cost_source"]) == ("", "estimate") and int(estimated["cost_nano_usd"])
+    for (row,) in (job_rows(rig.node, team.path)[job] for job in jobs):
+        assert row["cost_source"] == "estimate" and int(row["cost_nano_usd"])
     for name in ("model nameless of provider oa", "model unheard-of of provider ge"):
         until(lambda name=name: f"{name} has no price" in rig.events(), rig.events)
-    until(lambda: team.unpriced() == 1, team.unpriced)
 
 
 def test_a_job_of_an_azure_deployment_is_priced_by_the_model_that_its_response_names(rig):

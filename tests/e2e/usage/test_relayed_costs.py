@@ -1,4 +1,4 @@
-"""A call that the vendor bills has its cost or counts as unpriced, also where Aurora only relays it."""
+"""A call that the vendor bills has its cost or an estimate, also where Aurora only relays it."""
 
 import json
 
@@ -24,10 +24,11 @@ def sdk(team):
     return openai.OpenAI(base_url=f"{team.node.url}/v1", api_key=team.key, max_retries=0)
 
 
-def unpriced(team, requests):
+def estimated(team, requests):
     team.rows(requests)
     until(lambda: int(team.total()["requests"]) == requests, "the report has all requests")
-    return int(team.total()["unpriced"])
+    assert int(team.total()["unpriced"]) == 0
+    return int(team.total()["estimated"])
 
 
 def spend_budget(rig, team):
@@ -54,12 +55,12 @@ def test_the_runs_of_an_agent_spend_a_budget(rig, prefix, agent):
 
 
 @pytest.mark.parametrize("form", ["text", "srt", "vtt"])
-def test_a_transcript_without_usage_counts_as_unpriced(rig, form):
+def test_a_transcript_without_usage_gets_an_estimate(rig, form):
     rig.vendor.fixed["/audio/transcriptions"] = lambda connection: send_text(connection, "hello")
     team = rig.team()
     sdk(team).audio.transcriptions.create(model="whisper-1", file=("a.mp3", b"sound"), response_format=form)
-    assert unpriced(team, 1) == 1
-    assert team.rows(1)[0]["cost_source"] == ""
+    assert estimated(team, 1) == 1
+    assert int(team.rows(1)[0]["cost_nano_usd"]) > 0
 
     with pytest.raises(openai.PermissionDeniedError, match=r"pricing set openai/api:audio\.transcriptions"):
         sdk(rig.team(*STRICT)).audio.transcriptions.create(model="whisper-1", file=b"sound", response_format=form)
@@ -69,7 +70,7 @@ def test_a_transcript_with_its_duration_has_its_cost(rig):
     rig.vendor.fixed["/audio/transcriptions"] = {"text": "hello", "usage": {"type": "duration", "seconds": 60}}
     team = rig.team(*STRICT)
     sdk(team).audio.transcriptions.create(model="whisper-1", file=("a.mp3", b"sound"))
-    assert unpriced(team, 1) == 0
+    assert estimated(team, 1) == 0
     assert int(team.rows(1)[0]["cost_nano_usd"]) == 6_000_000
 
 
@@ -81,7 +82,7 @@ WITHOUT_COST = {
     "video": ("/v1/videos", {"model": "sora-next"}, None),
     "vector store": ("/v1/vector_stores", {}, None),
     "agent session": ("/v1/agents/sessions", {"agent": {"model": "gpt-4o"}}, None),
-    "fine-tuning": ("/v1/fine_tuning/jobs", {"model": "gpt-4o"}, {"id": "ftjob-1"}),
+    "fine-tuning": ("/v1/fine_tuning/jobs", {"model": "gpt-4o"}, {"object": "a job without an id"}),
     "trigger": ("/v1beta/triggers", {}, None),
     "song": ("/v1beta/models/lyria-3.5:generateContent", PROMPT, SONG),
     "embedding": ("/v1beta/models/gemini-embedding-001:embedContent", {"content": {}}, {"embedding": {}}),
@@ -92,17 +93,17 @@ WITHOUT_COST = {
 
 
 @pytest.mark.parametrize("case", WITHOUT_COST)
-def test_a_call_whose_cost_is_unknown_is_never_a_priced_zero(rig, case):
+def test_a_call_whose_cost_is_unknown_is_never_free(rig, case):
     path, body, response = WITHOUT_COST[case]
     if response is not None:
         rig.vendor.fixed["/" + path.split("/", 4 if "/p/gemini" in path else 3 if "/p/" in path else 2)[-1]] = response
     team = rig.team()
     assert team.call("POST", path, body).status == 200
-    assert unpriced(team, 1) == 1
-    assert team.rows(1)[0]["cost_source"] == ""
+    assert estimated(team, 1) == 1
+    assert int(team.rows(1)[0]["cost_nano_usd"]) > 0
 
 
-def test_calls_that_the_vendor_does_not_bill_are_not_unpriced(rig):
+def test_calls_that_the_vendor_does_not_bill_get_no_estimate(rig):
     team = rig.team(*STRICT)
     rig.vendor.fixed |= {"/moderations": {"results": []}, "/messages/count_tokens": {"input_tokens": 1}}
     agent = team.call("POST", "/v1/agents", {"model": "gpt-4o"}).json()["id"]
@@ -113,37 +114,37 @@ def test_calls_that_the_vendor_does_not_bill_are_not_unpriced(rig):
         ("POST", "/p/anthropic/v1/messages/count_tokens", {"model": "claude-sonnet-4-6"}),
     ):
         assert team.call(method, path, body).status == 200
-    assert unpriced(team, 5) == 0
+    assert estimated(team, 5) == 0
 
 
-def test_a_failed_call_is_not_unpriced(rig):
+def test_a_failed_call_gets_no_estimate(rig):
     team = rig.team()
     assert team.call("POST", "/p/openai/v1/nothing", {}).status == 404
-    assert unpriced(team, 1) == 0
+    assert estimated(team, 1) == 0
     assert not rig.events("api:nothing")
 
 
 @pytest.mark.parametrize("tool", ["image_generation", "code_interpreter", "file_search"])
-def test_a_tool_that_the_provider_bills_beside_the_tokens_counts_as_unpriced_once_it_has_run(rig, tool):
+def test_a_tool_that_the_provider_bills_beside_the_tokens_gets_an_estimate_once_it_has_run(rig, tool):
     team = rig.team()
     response = polyglot.responses_whole(SAID)
     for output in (response["output"], [{"type": f"{tool}_call", "id": "c1"}]):
         rig.vendor.fixed["/responses"] = response | {"output": output}
         sdk(team).responses.create(model="gpt-4o", input="hello", tools=[{"type": tool}])
-    assert unpriced(team, 2) == 1
+    assert estimated(team, 2) == 1
     assert [(int(row["cost_nano_usd"]) > 0, row["partly_priced"]) for row in team.rows(2)] == [
         (True, False),
         (True, True),
     ]
 
 
-def test_the_storage_of_a_cache_counts_as_unpriced_beside_its_tokens(rig):
+def test_the_storage_of_a_cache_gets_an_estimate_beside_its_tokens(rig):
     team = rig.team()
     cache = team.call("POST", "/v1beta/cachedContents", CACHE).json()["name"]
     assert team.call("GET", f"/v1beta/{cache}").status == 200
     assert team.call("PATCH", f"/v1beta/{cache}", {"ttl": "99000s"}).status == 200
-    assert unpriced(team, 3) == 2
-    assert [int(row["cost_nano_usd"]) for row in team.rows(3)] == [3_000_000, 0, 0]
+    assert estimated(team, 3) == 2
+    assert [int(row["cost_nano_usd"]) for row in team.rows(3)] == [13_000_000, 0, 10_000_000]
     assert rig.team(*STRICT).call("POST", "/v1beta/cachedContents", CACHE).status == 403
 
 
@@ -177,12 +178,12 @@ def test_a_spent_budget_starts_and_extends_nothing_but_can_stop_it(rig, prefix):
 
 @pytest.mark.parametrize("vendor", VENDORS)
 @pytest.mark.parametrize("name", ["widgets", "conjure"])
-def test_an_invented_operation_is_served_counts_as_unpriced_and_raises_one_event(rig, vendor, name):
+def test_an_invented_operation_is_served_gets_an_estimate_and_raises_one_event(rig, vendor, name):
     team = rig.team()
     rig.vendor.fixed["/conjure"] = {"result": "done"}
     for _ in range(3):
         assert team.call("POST", f"/p/{vendor}/v1/{name}", {}).status == 200
-    assert unpriced(team, 3) == 3
+    assert estimated(team, 3) == 3
 
     (event,) = until(lambda: rig.events(f"api:{name} of provider {vendor} "), "the event")
     assert event["type"] == "model_without_price"
@@ -191,12 +192,12 @@ def test_an_invented_operation_is_served_counts_as_unpriced_and_raises_one_event
     assert rejected.status == 403 and rejected.json()["error"]["code"] == "model_not_priced"
 
 
-def test_an_invented_operation_pays_for_the_tokens_that_it_reports_and_is_still_unpriced(rig):
+def test_an_invented_operation_pays_for_the_tokens_that_it_reports_and_an_estimate(rig):
     team = rig.team()
     rig.vendor.fixed["/muse"] = {"usage": {"prompt_tokens": 1000}}
     assert team.call("POST", "/p/openai/v1/muse", {"model": "gpt-4o"}).status == 200
-    assert unpriced(team, 1) == 1
-    assert int(team.rows(1)[0]["cost_nano_usd"]) == 2_500_000
+    assert estimated(team, 1) == 1
+    assert int(team.rows(1)[0]["cost_nano_usd"]) == 12_500_000
     assert rig.team(*STRICT).call("POST", "/p/openai/v1/muse", {"model": "gpt-4o"}).status == 403
 
 
@@ -205,7 +206,7 @@ def test_the_price_of_an_operation_does_not_hide_a_model_without_one(rig):
     rig.node.ctl("pricing", "set", "api:ponder", "--per-request", "0", "--wait", "all")
     rig.vendor.fixed["/ponder"] = {"usage": {"prompt_tokens": 1000}}
     assert team.call("POST", "/p/openai/v1/ponder", {"model": "unheard-of"}).status == 200
-    assert unpriced(team, 1) == 1
+    assert estimated(team, 1) == 1
     assert rig.team(*STRICT).call("POST", "/p/openai/v1/ponder", {"model": "unheard-of"}).status == 403
 
 
@@ -237,7 +238,7 @@ def test_the_command_in_the_event_prices_an_operation_also_for_past_requests(rig
 
     rig.node.ctl("usage", "reprice", "--since", "1h")
     assert int(team.rows(1)[0]["cost_nano_usd"]) == 250_000_000
-    until(lambda: int(team.total()["unpriced"]) == 0, "the report has the price")
+    until(lambda: int(team.total()["estimated"]) == 0, "the report has the price")
 
 
 def test_the_conversations_of_mistral_are_not_free_like_those_of_openai(rig):
@@ -265,11 +266,11 @@ def test_clients_cannot_raise_more_than_a_hundred_events():
             name = "op" + "".join(chr(ord("a") + int(digit)) for digit in str(number))
             rig.vendor.fixed[f"/{name}"] = {}
             assert team.call("POST", f"/p/openai/v1/{name}", {}).status == 200
-        assert unpriced(team, 150) == 150
+        assert estimated(team, 150) == 150
 
         # The loops' requests are metered in any order, so only a request after the stored rows raises the last event.
         assert team.call("POST", "/v1/vector_stores", {}).status == 200
-        assert unpriced(team, 151) == 151
+        assert estimated(team, 151) == 151
         until(lambda: rig.events("api:vector_stores"), "a known operation is still reported")
         assert len(rig.events("api:op")) == 100, json.dumps(rig.events("api:op")[:2])
         assert len(rig.events("Further unknown operations")) == 1

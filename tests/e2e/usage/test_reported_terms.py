@@ -192,11 +192,11 @@ def test_a_stored_price_a_base_model_and_a_known_name_take_precedence(vendors):
     assert costs(vendors, 3) == [(STANDARD, False), (GPT_4O_MINI, False), (GPT_4O_MINI, False)]
 
 
-def test_a_deployment_of_a_new_model_gets_an_estimate_and_one_of_an_unknown_model_no_price(vendors):
+def test_a_deployment_of_a_new_model_or_of_an_unknown_one_gets_an_estimate(vendors):
     for deployment, model in (("new", "gpt-9"), ("odd", "something-else")):
         vendors.script = azure(model)
         vendors.send(*wire.request_of("chat", f"unlisted/{deployment}"))
-    assert [row.get("cost_source", "") for row in vendors.rows(2)] == ["estimate", ""]
+    assert [row.get("cost_source", "") for row in vendors.rows(2)] == ["estimate", "estimate"]
     until(lambda: unpriced_events(vendors, "model odd "), "the event")
     estimates = until(lambda: unpriced_events(vendors, "model new "), "the event of the estimate")
     assert "are estimated at that of gpt-" in estimates[0]

@@ -15,6 +15,8 @@ from typing import Any
 import pytest
 from support.node import BIN, Node, until
 
+UNDECIDED = ("demo",)  # Their requests without a price are unpriced.
+
 
 def command(node: Node, form: str, *args: str) -> list[str]:
     return [f"{BIN}/aurora-ctl", "--addr", f"unix://{node.socket}", "-o", form, *args]
