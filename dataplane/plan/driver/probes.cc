@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "aurora/v1/policy.pb.h"
+#include "dataplane/base/types/charge.h"
 #include "dataplane/guardrails/config/convert.h"
 #include "dataplane/snapshot/builder/discovery.h"
 #include "shared/base/status.h"
@@ -19,11 +20,6 @@
 
 namespace aurora::plan {
 namespace {
-
-const model::Provider* ProviderNamed(const model::Catalog& catalog, std::string_view name) {
-  const auto found = catalog.provider_by_name.find(name);
-  return found == catalog.provider_by_name.end() ? nullptr : &catalog.providers[found->second];
-}
 
 const mcp::Server* McpServerNamed(const model::Catalog& catalog, std::string_view name) {
   return catalog.mcp == nullptr ? nullptr : catalog.mcp->Find(name);
@@ -92,8 +88,8 @@ class Prober {
   }
 
   void StartProvider(const v1::ReplayRequest::Row& row) {
-    const model::Provider* const old = ProviderNamed(before_, row.id());
-    const model::Provider* const provider = ProviderNamed(*after_, row.id());
+    const model::Provider* const old = model::ProviderNamed(before_, row.id());
+    const model::Provider* const provider = model::ProviderNamed(*after_, row.id());
     if (provider == nullptr || (old != nullptr && IsCalledAlike(*old, *provider))) {
       return;
     }
