@@ -41,8 +41,9 @@ int64_t FirstPriced(const model::Catalog& catalog, const model::Facts* facts, co
   }
   int64_t first = 0;
   for (const model::Versions* versions : all) {
-    const int64_t from = versions->empty() ? 0 : versions->front().effective_from_s;
-    if (from <= now_s && (first == 0 || from < first)) {
+    const auto priced = std::ranges::find(*versions, 0.0, &model::Price::multiplier);
+    const int64_t from = priced == versions->end() ? 0 : priced->effective_from_s;
+    if (priced != versions->end() && from <= now_s && (first == 0 || from < first)) {
       first = from;
     }
   }
@@ -65,6 +66,24 @@ model::Charge Recalculate(const model::Catalog& catalog, model::Bill bill, int64
   }
   bill.began_s = std::max(bill.began_s, FirstPriced(catalog, facts, bill, now_s));
   return model::ChargeOf(catalog, facts, bill);
+}
+
+bool IsSelected(const StringSet& selectors, const schema::UsageRow& row) {
+  if (selectors.empty() || selectors.contains("/")) {
+    return true;
+  }
+  const std::string provider = std::string(row.provider) + "/";
+  const auto names = [&](std::string_view name) {
+    return selectors.contains(name) || selectors.contains(provider + std::string(name));
+  };
+  return names(row.model) || names(row.operation) || selectors.contains(provider);
+}
+
+// The catalog finds a model through its provider, so the request of a deleted provider would lose its cost.
+bool CanBeRepriced(const model::Catalog& catalog, const schema::UsageRow& row) {
+  return catalog.provider_by_name.contains(row.provider) ||
+         row.cost_source == static_cast<int64_t>(model::CostSource::kStored) || row.cost_nano_usd == 0 ||
+         model::FindPrice(catalog.prices, row.provider, row.model, row.started_at_us / 1'000'000) != nullptr;
 }
 
 }  // namespace
@@ -147,6 +166,10 @@ void PriceWiring::ServeReprice(const DataPlaneCall& call, const channel::Reply& 
     reply(NoPolicyYet());
     return;
   }
+  const StringSet selectors(call.reprice().selectors().begin(), call.reprice().selectors().end());
+  range.covers = [catalog, selectors](const schema::UsageRow& row) {
+    return IsSelected(selectors, row) && CanBeRepriced(*catalog, row);
+  };
   const auto changes = std::make_shared<std::vector<limits::CostChange>>();
   range.on_change = [changes, snapshot = snapshots_.Latest()](const metering::RepricedRequest& one) {
     if (!limits::IsExempt(*snapshot, one.user_path, one.provider, one.model)) {

@@ -5,4 +5,4 @@ add_library(aurora_catalog_text STATIC embed.S)
 aurora_module(catalog
               SOURCES catalog.cc lineage.cc
               DEPS aurora::base aurora::proto
-              PRIVATE_DEPS absl::strings aurora::protojson aurora::provider aurora_catalog_text)
+              PRIVATE_DEPS absl::strings absl::time aurora::protojson aurora::provider aurora_catalog_text)

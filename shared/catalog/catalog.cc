@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
+#include "absl/time/time.h"
 #include "shared/base/status.h"
 #include "shared/protojson/protojson.h"
 #include "shared/provider/inference_profile.h"
@@ -96,17 +98,6 @@ const std::vector<std::string_view>& Services() {
   return kServices;
 }
 
-std::vector<std::string_view> ServicesWith(std::string_view model) {
-  const std::string member = "\"id\":\"" + std::string(model) + "\"";
-  std::vector<std::string_view> names;
-  for (const auto& [name, line] : Lines()) {
-    if (line.find(member) != std::string_view::npos) {
-      names.push_back(name);
-    }
-  }
-  return names;
-}
-
 absl::StatusOr<v1::CatalogSpec> BuiltIn(std::string_view service) {
   constexpr std::string_view kSpec = "\"spec\":";
   const auto line = Lines().find(service);
@@ -120,6 +111,75 @@ absl::StatusOr<v1::CatalogSpec> BuiltIn(std::string_view service) {
   AURORA_RETURN_IF_ERROR(protojson::FromJsonText(spec, &out).status());
   out.set_name(std::string(service));
   return out;
+}
+
+std::optional<v1::CatalogModel> BuiltInModel(std::string_view service, std::string_view id) {
+  const auto line = Lines().find(service);
+  const size_t begin =
+      line == Lines().end() ? std::string_view::npos : line->second.find("{\"id\":\"" + std::string(id) + "\",");
+  if (begin == std::string_view::npos) {
+    return std::nullopt;
+  }
+
+  // Only models have an id, and the last one is followed by "]}}".
+  const size_t end = std::min(line->second.find(",{\"id\":", begin), line->second.rfind(']'));
+  v1::CatalogModel model;
+  if (!protojson::FromJsonText(line->second.substr(begin, end - begin), &model).ok() || model.id() != id) {
+    return std::nullopt;
+  }
+  return model;
+}
+
+void AddOmittedFields(const v1::CatalogModel& built_in, v1::CatalogModel& stored) {
+  std::vector<const google::protobuf::FieldDescriptor*> stated;
+  v1::CatalogModel::GetReflection()->ListFields(stored, &stated);
+  v1::CatalogModel omitted = built_in;
+  for (const google::protobuf::FieldDescriptor* field : stated) {
+    v1::CatalogModel::GetReflection()->ClearField(&omitted, field);
+  }
+  stored.MergeFrom(omitted);
+}
+
+void AddBuiltIn(std::string_view service, v1::CatalogSpec& stored) {
+  std::map<std::string, int> positions;
+  for (int i = 0; i < stored.models_size(); ++i) {
+    positions.emplace(stored.models(i).id(), i);
+  }
+  v1::CatalogSpec built_in = BuiltIn(service).value_or(v1::CatalogSpec());
+  for (v1::CatalogModel& model : *built_in.mutable_models()) {
+    if (const auto own = positions.find(model.id()); own != positions.end()) {
+      AddOmittedFields(model, *stored.mutable_models(own->second));
+    } else {
+      *stored.add_models() = std::move(model);
+    }
+  }
+}
+
+const v1::PricingSpec* PriceAt(const v1::CatalogModel& model, int64_t unix_s) {
+  const v1::PricingSpec* found = nullptr;
+  for (const v1::PricingSpec& price : model.prices()) {
+    found = price.effective_from().seconds() <= unix_s ? &price : found;
+  }
+  return found;
+}
+
+// "litellm 1.117.1 of 2027-01-08: …", or without the version.
+int64_t DateOfSource(std::string_view source) {
+  constexpr std::string_view kBefore = " of ";
+  constexpr size_t kDateBytes = 10;
+  const size_t at = source.find(kBefore);
+  absl::Time day;
+  const bool dated =
+      source.starts_with("litellm ") && at != std::string_view::npos &&
+      absl::ParseTime("%Y-%m-%d", Absl(source.substr(at + kBefore.size(), kDateBytes)), &day, /*err=*/nullptr);
+  return dated ? absl::ToUnixSeconds(day) : 0;
+}
+
+std::string_view SourceOfBuiltIn() {
+  constexpr std::string_view kSource = "\"source\":\"";
+  const std::string_view line = Lines().begin()->second;
+  const std::string_view rest = line.substr(line.find(kSource) + kSource.size());
+  return rest.substr(0, rest.find('"'));
 }
 
 std::vector<Place> PlacesOf(std::string_view provider, std::string_view type, std::string_view model) {

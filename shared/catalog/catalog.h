@@ -1,9 +1,11 @@
 // Catalog: the model catalog that comes with the programs, and where the facts of a model are looked for.
 // Source: shared/catalog/models.jsonl, which tools/catalog writes (docs/reference/pricing.md). A stored Catalog of the
-// same name replaces a list. Thread: any; the text is part of the binary. Memory: a list is parsed when it is asked
+// same name adds to a list. Thread: any; the text is part of the binary. Memory: a list is parsed when it is asked
 // for, and belongs to the caller. Errors: NotFound for a service that the catalog does not have.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,10 +17,23 @@ namespace aurora::catalog {
 
 // The services in the catalog, sorted.
 const std::vector<std::string_view>& Services();
-// Those that have a model of this name. It costs less than reading their lists.
-std::vector<std::string_view> ServicesWith(std::string_view model);
 
 absl::StatusOr<v1::CatalogSpec> BuiltIn(std::string_view service);
+// One model of such a list, without reading the others.
+std::optional<v1::CatalogModel> BuiltInModel(std::string_view service, std::string_view id);
+
+// Adds the built-in models of the service that `stored` lacks, and the fields that its models omit.
+void AddBuiltIn(std::string_view service, v1::CatalogSpec& stored);
+// The same for one model.
+void AddOmittedFields(const v1::CatalogModel& built_in, v1::CatalogModel& stored);
+
+// The price that applies at this time. Null: there is none.
+const v1::PricingSpec* PriceAt(const v1::CatalogModel& model, int64_t unix_s);
+
+// The day on which a list was converted from the public price list, in Unix seconds; 0: its `source` does not say.
+int64_t DateOfSource(std::string_view source);
+std::string_view SourceOfBuiltIn();
+inline constexpr int64_t kFreshDays = 60;  // after which the status asks for an import
 
 struct Place {
   std::string service;

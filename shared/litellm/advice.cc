@@ -45,6 +45,8 @@ constexpr AdviceRow kAdvice[] = {
     {"database_* proxy_batch_write_at allow_requests_on_db_unavailable", Severity::kInfo,
      "is not needed: each node keeps its own SQLite"},
     {"redis_*", Severity::kInfo, "is not needed: the nodes count limits together without Redis"},
+    {"cost_margin_config", Severity::kProtection,
+     "is not imported; for a margin in percent, store a price with aurora-ctl pricing set PROVIDER/ --multiplier"},
     {"*cost_per_* *_token_cost*", Severity::kProtection,
      "is not imported, so budgets do not count this price; see aurora-ctl pricing set"},
     {"cache cache_params cache_responses", Severity::kChanged,

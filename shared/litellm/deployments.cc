@@ -13,17 +13,6 @@ namespace {
 constexpr size_t kModelBytesMax = 110;
 constexpr Service kUnknownService = {"", provider::Type::kOpenAi, "", "", Join::kOperation, "", true};
 
-// USD per token, and USD per million tokens.
-constexpr std::pair<const char*, const char*> kPrices[] = {
-    {"input_cost_per_token", "input_per_mtok"},
-    {"output_cost_per_token", "output_per_mtok"},
-    {"cache_read_input_token_cost", "cached_input_per_mtok"},
-    {"cache_creation_input_token_cost", "cache_write_per_mtok"},
-    {"cache_creation_input_token_cost_above_1hr", "cache_write_1h_per_mtok"},
-    {"output_cost_per_reasoning_token", "reasoning_output_per_mtok"},
-    {"input_cost_per_audio_token", "audio_input_per_mtok"},
-    {"output_cost_per_audio_token", "audio_output_per_mtok"}};
-
 // Removes the prefixes by which LiteLLM selects an API of the service.
 void RemoveApiPrefix(Deployment& d) {
   using provider::Type;
@@ -74,37 +63,6 @@ bool ReadService(const std::string& text, Deployment& d) {
   return true;
 }
 
-// litellm_params takes precedence over model_info.
-Node ParamOrInfo(const Deployment& d, std::string_view name) {
-  Node info = d.entry["model_info"][name];
-  if (!d.params[name].present()) {
-    return info;
-  }
-  info.Ignore();
-  return d.params[name];
-}
-
-void ReadPrice(Deployment& d, bool from_proxy) {
-  for (const auto& [theirs, ours] : kPrices) {
-    const Node node = ParamOrInfo(d, theirs);
-    if (const std::optional<double> usd = node.Number(); usd.has_value() && *usd >= 0 && *usd <= 1) {
-      d.price[ours] = std::round(*usd * 1e15) / 1e9;  // rounding removes the error of the multiplication
-    } else if (usd.has_value()) {
-      node.Say(Severity::kProtection, "is not imported: a price is 0 to 1 USD per token");
-    }
-  }
-  if (!d.price.empty() && from_proxy) {
-    d.entry["model_info"].Say(Severity::kInfo,
-                              "has the price that LiteLLM charges now; delete its Pricing to follow Aurora's catalog");
-  }
-  const bool embeds = d.entry["model_info"]["mode"].Text() == "embedding";
-  if (!d.price.empty() && (!d.price.contains("input_per_mtok") || (!embeds && !d.price.contains("output_per_mtok")))) {
-    d.entry.Say(Severity::kProtection,
-                "lacks input_cost_per_token or output_cost_per_token, so budgets count these "
-                "tokens as free; complete its Pricing document");
-  }
-}
-
 void ReadFacts(Deployment& d) {
   const Node info = d.entry["model_info"];
   for (const auto& [theirs, ours] :
@@ -113,7 +71,7 @@ void ReadFacts(Deployment& d) {
       d.facts[ours] = static_cast<int64_t>(std::clamp(*tokens, 0.0, 1e12));
     }
   }
-  if (const std::optional<std::string> base = ParamOrInfo(d, "base_model").Text(); base.has_value()) {
+  if (const std::optional<std::string> base = d.ParamOrInfo("base_model").Text(); base.has_value()) {
     const size_t slash = base->find('/');
     d.facts["base_model"] = FindService(base->substr(0, slash)) == nullptr ? *base : base->substr(slash + 1);
   }
@@ -137,7 +95,7 @@ void ReadCapacity(Deployment& d) {
       {"max_parallel_requests", "concurrent_requests", 1e6}};
   for (const auto& [theirs, ours, max] : kQuotas) {
     const Node node =
-        d.params[theirs].present() || !d.entry[theirs].present() ? ParamOrInfo(d, theirs) : d.entry[theirs];
+        d.params[theirs].present() || !d.entry[theirs].present() ? d.ParamOrInfo(theirs) : d.entry[theirs];
     if (const std::optional<double> quota = node.Number(); quota.has_value() && *quota >= 1) {
       d.capacity[ours] = static_cast<int64_t>(std::min(*quota, max));
       node.Say(Severity::kChanged,
@@ -218,7 +176,7 @@ void AddDeployment(Deployment d, const std::string& model, Draft& draft) {
   }
   ReadCapacity(d);
   if (!d.wildcard) {  // a wildcard has no single model, so these stay unread
-    ReadPrice(d, draft.source.IsFromProxy(d.entry));
+    ReadPrice(d);
     ReadFacts(d);
   }
   if (d.routed) {

@@ -71,6 +71,15 @@ struct Deployment {
   Node Param(std::string_view name) const {
     return params[name].present() || !credential[name].present() ? params[name] : credential[name];
   }
+  // litellm_params takes precedence over model_info.
+  Node ParamOrInfo(std::string_view name) const {
+    Node info = entry["model_info"][name];
+    if (!params[name].present()) {
+      return info;
+    }
+    info.Ignore();
+    return params[name];
+  }
 };
 
 struct Target {
@@ -146,6 +155,7 @@ void ReadModelList(Draft& draft);       // deployments.cc
 void ReadRouting(Draft& draft);         // settings.cc
 void PlanRoutes(Draft& draft);          // aliases.cc
 void WriteProviders(Draft& draft);      // providers.cc
+void WritePrices(Draft& draft);         // pricing.cc
 void WriteAliases(Draft& draft);        // aliases.cc
 void ReadListedModels(Draft& draft);    // aliases.cc
 void ReadProxyLimits(Draft& draft);     // limits.cc
@@ -167,6 +177,8 @@ bool IsServedByProvider(const Route& route, const Draft& draft);
 Json ReadMetadata(const Node& holder);
 // mcp_servers.cc: the patterns of a key's `tools`.
 std::set<std::string> ReadTools(const Node& key, const Draft& draft);
+// pricing.cc
+void ReadPrice(Deployment& deployment);
 // parameters.cc
 void ReadDefaults(Deployment& deployment);
 // settings.cc: retries and cooldowns. `setting` finds one by its name.

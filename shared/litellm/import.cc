@@ -54,8 +54,8 @@ Imported Convert(Source& source, const std::vector<Node>& roots, const Environme
   Draft draft(source, sections, environment);
   draft.earlier = earlier;
   for (const auto step :
-       {ReadRouterDefaults, ReadModelList, ReadRouting, PlanRoutes, WriteProviders, WriteAliases, ReadListedModels,
-        ReadProxyLimits, ReadGuardrails, ReadMcpServers, ReadTeams, ReadKeys, ReadEndUsers}) {
+       {ReadRouterDefaults, ReadModelList, ReadRouting, PlanRoutes, WriteProviders, WritePrices, WriteAliases,
+        ReadListedModels, ReadProxyLimits, ReadGuardrails, ReadMcpServers, ReadTeams, ReadKeys, ReadEndUsers}) {
     step(draft);
     if (source.exhausted()) {
       return {};

@@ -1,4 +1,4 @@
-// Writes a provider for each address, credential and retry policy, with the prices, quotas and facts of its models.
+// Writes a provider for each address, credential and retry policy, with the quotas and facts of its models.
 // Always: no deployment gets a setting of another one. Deployments that disagree about a model get separate providers.
 #include <algorithm>
 
@@ -256,9 +256,6 @@ class ProviderWriter {
   }
 
   void Describe(const Deployment& d) {
-    if (!d.price.empty()) {
-      draft_.Add("Pricing", d.target, d.price);
-    }
     if (!d.facts.empty()) {
       draft_.Add("Model", d.target, d.facts);
     }

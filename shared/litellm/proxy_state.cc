@@ -13,9 +13,7 @@ namespace {
 
 // LiteLLM adds about a hundred members from its price list to a model_info.
 constexpr std::string_view kImportedInfo =
-    "mode max_input_tokens max_output_tokens base_model access_groups blocked team_id input_cost_per_token "
-    "output_cost_per_token cache_read_input_token_cost cache_creation_input_token_cost "
-    "cache_creation_input_token_cost_above_1hr output_cost_per_reasoning_token *put_cost_per_audio_token";
+    "mode max_input_tokens max_output_tokens base_model access_groups blocked team_id";
 
 // Null if the value is no object or lacks the member.
 template <class Value>
@@ -76,14 +74,14 @@ Json ParamsOf(const nlohmann::json& shown, const std::string& field, std::vector
 }
 
 Json InfoOf(const nlohmann::json& shown, bool is_wildcard) {
-  // LiteLLM reports 0 for a model whose price it does not know.
-  const bool priced = MemberOf(shown, "input_cost_per_token") > 0 || MemberOf(shown, "output_cost_per_token") > 0;
+  // Of all the prices that it shows, the operator has set only these.
+  const nlohmann::json& own_prices = MemberOf(shown, "pricing_overrides");
   Json out = Json::object();
   const Json info = SetMembersOf(shown);
   for (auto it = info.begin(); it != info.end(); ++it) {
-    const bool is_price = it.key().find("cost") != std::string::npos;
+    const bool is_price = std::find(own_prices.begin(), own_prices.end(), it.key()) != own_prices.end();
     const bool of_one_model = is_price || it.key().starts_with("max_") || it.key() == "mode";
-    if (MatchesAny(kImportedInfo, it.key()) && (priced || !is_price) && !(is_wildcard && of_one_model)) {
+    if ((is_price || MatchesAny(kImportedInfo, it.key())) && !(is_wildcard && of_one_model)) {
       out[it.key()] = *it;
     }
   }
@@ -92,16 +90,24 @@ Json InfoOf(const nlohmann::json& shown, bool is_wildcard) {
 
 Json ModelListOf(const nlohmann::json& deployments, bool only_database, std::vector<Note>& notes) {
   Json list = Json::array();
+  bool may_hide_prices = false;
   for (const nlohmann::json& deployment : deployments) {
     const nlohmann::json& info = MemberOf(deployment, "model_info");
     const nlohmann::json& params = MemberOf(deployment, "litellm_params");
     if (only_database && MemberOf(info, "db_model") != true) {
       continue;
     }
+    may_hide_prices |= MemberOf(info, "input_cost_per_token") > 0 && !info.contains("pricing_overrides") &&
+                       !params.contains("input_cost_per_token");
     const std::string field = "model_list[" + std::to_string(list.size()) + "].litellm_params";
     list.push_back(Json::object({{"model_name", TextOf(deployment, "model_name")},
                                  {"litellm_params", ParamsOf(params, field, notes)},
                                  {"model_info", InfoOf(info, TextOf(params, "model").ends_with('*'))}}));
+  }
+  if (may_hide_prices) {
+    notes.push_back({"/model/info",
+                     "does not show which prices in model_info are your own, so the catalog's apply; name config.yaml "
+                     "in the same command to import yours"});
   }
   return list;
 }
@@ -169,6 +175,9 @@ Json ConfigOf(const ProxyState& proxy, InFiles in_files, std::vector<Note>& note
                      Severity::kProtection});
   }
 
+  if (const Json discounts = SetMembersOf(MemberOf(proxy.discounts, "values")); !discounts.empty()) {
+    config["discounts"] = discounts;
+  }
   config["listed_models"] = Json::array();
   for (const nlohmann::json& model : proxy.models) {
     config["listed_models"].push_back(TextOf(model, "id"));

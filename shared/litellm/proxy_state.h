@@ -23,6 +23,7 @@ struct ProxyState {
   nlohmann::json teams = nlohmann::json::array();        // /team/list
   nlohmann::json keys = nlohmann::json::array();         // of all pages of /key/list
   std::vector<Note> notes = {};                          // about what could not be read
+  nlohmann::json discounts = nlohmann::json::object();   // /config/cost_discount_config
   Earlier earlier = {};                                  // what the gateway has already
 };
 
@@ -32,7 +33,7 @@ struct InFiles {
   bool router_settings = false;
 };
 
-// Returns an object with model_list, credential_list, router_settings, listed_models, teams and keys.
+// Returns an object with model_list, credential_list, router_settings, discounts, listed_models, teams and keys.
 nlohmann::ordered_json ConfigOf(const ProxyState& proxy, InFiles in_files, std::vector<Note>& notes);
 
 // Turns "keys[12].spend" into "keys[ALIAS].spend", because a user cannot look up a position in a response.

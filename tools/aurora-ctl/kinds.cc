@@ -59,6 +59,7 @@ constexpr std::array kPricingColumns = {Column{"SELECTOR", "selector"},
                                         Column{"INPUT", "input_per_mtok"},
                                         Column{"OUTPUT", "output_per_mtok"},
                                         Column{"CACHED", "cached_input_per_mtok"},
+                                        Column{"MULTIPLIER", "multiplier"},
                                         Column{"CACHE-WRITE", "cache_write_per_mtok", true},
                                         Column{"REASONING", "reasoning_output_per_mtok", true},
                                         Column{"REQUEST", "per_request", true}};

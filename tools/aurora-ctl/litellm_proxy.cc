@@ -63,6 +63,7 @@ class ProxyReader {
     AURORA_ASSIGN_OR_RETURN(state_.models, List("/v1/models", "data"));
     // Older versions lack these routes. A deployment whose credential is missing gets a note of its own.
     state_.credentials = List("/credentials", "credentials").value_or(nlohmann::json::array());
+    state_.discounts = Get("/config/cost_discount_config").value_or(nlohmann::json::object());
     if (absl::StatusOr<nlohmann::json> router = Get("/router/settings"); router.ok() && router->is_object()) {
       state_.router = *std::move(router);
     } else {

@@ -1,10 +1,12 @@
 // What a new price does not say: the flags of `pricing set` name only a part of it.
+#include <ctime>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "shared/base/status.h"
+#include "shared/catalog/catalog.h"
 #include "shared/policyfile/form.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
@@ -27,10 +29,11 @@ absl::StatusOr<std::optional<double>> InCatalog(const v1::GetCatalogModelRespons
                                                 double (v1::PricingSpec::*part)() const, std::string_view flag) {
   std::optional<double> found;
   for (const v1::CatalogMatch& match : catalog.matches()) {
-    if (match.model().prices().empty()) {
+    const v1::PricingSpec* const listed = catalog::PriceAt(match.model(), std::time(nullptr));
+    if (listed == nullptr) {
       continue;
     }
-    const double price = (*match.model().prices().rbegin().*part)();
+    const double price = (listed->*part)();
     if (found.has_value() && *found != price) {
       return InvalidArgument(std::string(flag) + ": is needed, because the model has several prices in the catalog");
     }
@@ -62,6 +65,10 @@ absl::Status RestOfPrice(Session& session, const std::string& name, bool input, 
         mistake = stored.status();
         spec = stored.ok() && stored->has_value() ? (*stored)->spec : nlohmann::ordered_json::object();
       });
+  if (spec.contains("multiplier") && !spec.contains("input_per_mtok") && !spec.contains("output_per_mtok")) {
+    spec = nlohmann::ordered_json::object();  // The rates of the new price take the place of that multiplier.
+    latest.clear();
+  }
   if (!listed.ok() || !latest.empty()) {
     return mistake;  // without the list the write fails as well, and says why
   }
@@ -73,11 +80,15 @@ absl::Status RestOfPrice(Session& session, const std::string& name, bool input, 
   }
   if (input) {
     AURORA_ASSIGN_OR_RETURN(const auto price, InCatalog(catalog, &v1::PricingSpec::input_per_mtok, "--input"));
-    spec["input_per_mtok"] = price.value_or(0);
+    if (price.has_value()) {
+      spec["input_per_mtok"] = *price;
+    }
   }
   if (output) {
     AURORA_ASSIGN_OR_RETURN(const auto price, InCatalog(catalog, &v1::PricingSpec::output_per_mtok, "--output"));
-    spec["output_per_mtok"] = price.value_or(0);
+    if (price.has_value()) {
+      spec["output_per_mtok"] = *price;
+    }
   }
   return absl::OkStatus();
 }

@@ -105,9 +105,11 @@ absl::Status CompletePrice(Session& session, const Typed& typed, Json& spec) {
   const bool input = typed.values.contains("--input");
   const bool output = typed.values.contains("--output");
   if (typed.values.empty()) {
-    return InvalidArgument("nothing to set; give --input and --output, " + std::string(kPerMtok));
+    return InvalidArgument("nothing to set; give --input and --output, " + std::string(kPerMtok) + ", or --multiplier");
   }
-  return input && output ? absl::OkStatus() : RestOfPrice(session, typed.name, !input, !output, spec);
+  const bool is_only_multiplier = typed.values.size() == 1 && typed.values.contains("--multiplier");
+  return (input && output) || is_only_multiplier ? absl::OkStatus()
+                                                 : RestOfPrice(session, typed.name, !input, !output, spec);
 }
 
 // The name of the document that this entity has.

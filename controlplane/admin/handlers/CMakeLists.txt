@@ -16,7 +16,7 @@ aurora_module(admin_handlers PCH messages
        policy/capacity_patterns.cc policy/known_policy.cc policy/model_spelling.cc policy/placeholder_key.cc
        policy/reference_finder.cc policy/references.cc policy/secret_texts.cc policy/typing_error.cc
        handlers_webhooks.cc backup/other_nodes.cc policy/declared_secret.cc policy/unreadable_secrets.cc
-       policy/new_guardrails.cc
+       policy/new_guardrails.cc policy/catalog_lookup.cc policy/prices.cc
        plans/calls.cc plans/entities.cc plans/rehearsal.cc plans/spending.cc plans/node_traffic.cc
        plans/outage_call.cc plans/unmetered.cc
        policy/ineffective.cc policy/own_providers.cc

@@ -9,6 +9,7 @@
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/policy/own_providers.h"
 #include "controlplane/admin/handlers/policy/placeholder_key.h"
+#include "controlplane/admin/handlers/policy/prices.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
 #include "controlplane/admin/services/services.h"
 #include "controlplane/admin/services/system.h"
@@ -283,8 +284,10 @@ void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest&, Reply<v1:
   }
   ReplyFromStore<v1::GetNodeStatusResponse>(
       *deps_.store, std::move(reply),
-      [base, &config = *deps_.config](store::Reader& reader, v1::GetNodeStatusResponse* out) -> absl::Status {
+      [base, &config = *deps_.config, now_s = deps_.unix_ms() / 1000](store::Reader& reader,
+                                                                      v1::GetNodeStatusResponse* out) -> absl::Status {
         *out = base;
+        AURORA_RETURN_IF_ERROR(WarnOfOldCatalog(reader, now_s, *out));
         AURORA_ASSIGN_OR_RETURN(schema::Position head, reader.Head());
         out->set_committed_seq(static_cast<int64_t>(head.seq));
         if (head.seq > 0) {  // the same number as in aurora_config_revision_info; a fresh node has none

@@ -11,6 +11,7 @@
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/placeholder_key.h"
 #include "controlplane/admin/handlers/policy/plan.h"
+#include "controlplane/admin/handlers/policy/prices.h"
 #include "controlplane/admin/handlers/policy/secret_texts.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/rules.h"
@@ -113,12 +114,15 @@ absl::StatusOr<std::optional<store::Entry>> InForce(store::Reader& reader, const
   return best;
 }
 
-// True if the two differ in nothing but their times.
-bool SameButForTimes(const Message& a, const Message& b) {
-  const Entity x(a.New());
-  const Entity y(b.New());
-  x->CopyFrom(a);
-  y->CopyFrom(b);
+// True if the entity differs from the stored one in nothing but its times.
+bool SameButForTimes(const Message& old, std::string_view stored, const Message& entity) {
+  const Entity x(old.New());
+  const Entity y(entity.New());
+  x->CopyFrom(old);
+  y->CopyFrom(entity);
+  if (auto* const price = google::protobuf::DynamicCastToGenerated<v1::PricingSpec>(y.get())) {
+    StateFreeRates(stored, *price);
+  }
   for (Message* m : {x.get(), y.get()}) {
     ClearField("created_at", m);
     ClearField("effective_from", m);
@@ -133,10 +137,11 @@ bool WasCreatedInSecondOf(const Message& entity, int64_t unix_ms) {
 
 // `undated`: the entity named no time and gets that of the write. Repeating the current value then changes nothing,
 // and a second such write within one second replaces the first, because both have the same id.
-MaybeWrite OnceEdit(const store::EditContext& ctx, PutState& state, bool undated, int64_t now_ms) {
+MaybeWrite OnceEdit(const store::EditContext& ctx, PutState& state, OwnProviders providers, bool undated,
+                    int64_t now_ms) {
   if (ctx.current.resolved) {
     AURORA_ASSIGN_OR_RETURN(const Entity old, DecodeEntity(*state.kind, *ctx.current.resolved));
-    if (SameButForTimes(*old, *state.entity)) {
+    if (SameButForTimes(*old, *ctx.current.resolved, *state.entity)) {
       return std::nullopt;
     }
     if (!undated || !WasCreatedInSecondOf(*old, now_ms)) {
@@ -148,11 +153,15 @@ MaybeWrite OnceEdit(const store::EditContext& ctx, PutState& state, bool undated
     AURORA_ASSIGN_OR_RETURN(state.same, InForce(ctx.reader, *state.kind, name, now_ms / 1000));
     if (state.same) {
       AURORA_ASSIGN_OR_RETURN(const Entity old, DecodeEntity(*state.kind, *state.same->resolved));
-      if (SameButForTimes(*old, *state.entity)) {
+      if (SameButForTimes(*old, *state.same->resolved, *state.entity)) {
         return std::nullopt;
       }
       state.same.reset();
     }
+  }
+  if (auto* const price = google::protobuf::DynamicCastToGenerated<v1::PricingSpec>(state.entity.get())) {
+    AURORA_RETURN_IF_ERROR(CheckOmittedRates(ctx.reader, providers, *price));
+    StateFreeRates(/*earlier=*/"", *price);
   }
   SetTime("created_at", now_ms, state.entity.get());
   return WriteOf(*state.entity);
@@ -239,8 +248,8 @@ store::WriteRequest EntityWrite(const Deps& deps, const Caller& caller, const st
   const std::string id = state->kind->id(*state->entity);
   const bool undated = later.ok() && state->kind->id(**later) != id;
   const crypto::SealKeys keys(deps.config->storage.encryption_key, deps.config->storage.encryption_key_previous);
-  store::Edit edit = [state, undated, keys, now_ms](const store::EditContext& ctx) {
-    return state->kind->writes == Writes::kOnce ? OnceEdit(ctx, *state, undated, now_ms)
+  store::Edit edit = [state, undated, keys, now_ms, &config = *deps.config](const store::EditContext& ctx) {
+    return state->kind->writes == Writes::kOnce ? OnceEdit(ctx, *state, config.providers, undated, now_ms)
                                                 : ReplaceEdit(ctx, *state, keys, now_ms);
   };
   store::WriteRequest request = {std::string(state->kind->name), id,

@@ -19,6 +19,9 @@ absl::Status CheckVersions(const std::string& field, const v1::CatalogModel& mod
     if (!price.selector().empty()) {
       return Bad(prefix + "selector", "does not belong here; the price is that of the model");
     }
+    if (price.has_multiplier() && !price.has_input_per_mtok()) {
+      return Bad(prefix + "multiplier", "needs input_per_mtok here; for a discount, store a Pricing");
+    }
     const auto& from = price.effective_from();
     if (from.seconds() <= before) {
       return Bad(prefix + "effective_from", "is not later than that of the price before it");

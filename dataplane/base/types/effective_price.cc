@@ -40,6 +40,9 @@ void FillStandardRates(const Rates& listed, Price& price) {
   if (!IsStated(price.stated, 0) && listed.output > 0) {
     rates.input = Scaled(rates.output, RatioOf(listed.input, listed.output));
   }
+  if (!IsStated(price.stated, 1)) {
+    rates.output = listed.input == 0 ? listed.output : Scaled(rates.input, RatioOf(listed.output, listed.input));
+  }
   for (size_t i = 0; i < kRateKinds.size(); ++i) {
     if (const auto [rate, base] = kRateKinds[i]; base != nullptr && !IsStated(price.stated, i)) {
       rates.*rate = Scaled(rates.*base, RatioOf(listed.*rate, listed.*base));

@@ -210,8 +210,9 @@ std::shared_ptr<const ModelFacts::Service> ModelFacts::Load(const std::string& s
   v1::CatalogSpec spec;
   if (const auto stored = stored_.find(service); stored != stored_.end()) {
     (void)spec.ParseFromArray(stored->second.data(), static_cast<int>(stored->second.size()));
-  } else if (auto built_in = catalog::BuiltIn(service); built_in.ok()) {
-    spec = *std::move(built_in);
+  }
+  if (lists_ == Lists::kBuiltInAndStored) {
+    catalog::AddBuiltIn(service, spec);
   }
   auto list = std::make_shared<Service>();
   for (const v1::CatalogModel& model : spec.models()) {

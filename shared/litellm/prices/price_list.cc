@@ -8,6 +8,7 @@
 #include "shared/base/status.h"
 #include "shared/json/parse.h"
 #include "shared/litellm/advice.h"
+#include "shared/litellm/prices/plausibility.h"
 #include "shared/litellm/prices/rates.h"
 
 namespace aurora::litellm {
@@ -19,7 +20,6 @@ using Words = std::vector<std::string>;
 constexpr std::string_view kSameNames =
     "openai azure anthropic gemini groq deepseek openrouter xai mistral bedrock cerebras cloudflare cohere dashscope "
     "deepinfra moonshot nebius novita perplexity sambanova voyage zai";
-// Gemini's prices on Vertex AI come from the service "gemini".
 constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
     {"text-completion-openai", "openai"},
     {"azure_ai", "azure"},
@@ -34,7 +34,7 @@ constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
 };
 constexpr std::string_view kServedModes =
     "audio_speech audio_transcription chat completion decisions embedding image_edit image_generation moderation "
-    "ocr rerank responses video_generation";
+    "ocr realtime rerank responses video_generation";
 
 // "": the catalog does not have this entry.
 std::string CatalogServiceOf(const Json& entry) {
@@ -49,7 +49,9 @@ std::string CatalogServiceOf(const Json& entry) {
   }
   const bool is_ranker = name == "vertex_ai" && TextIn(entry, "mode") == "rerank";
   const bool is_partner = name.starts_with("vertex_ai-") && name.ends_with("_models");
-  if (is_ranker || is_partner) {
+  // Gemini's other models have the same prices there as in the service "gemini".
+  const bool has_surcharge = name.starts_with("vertex_ai") && entry.contains("regional_endpoint_uplift_multiplier");
+  if (is_ranker || is_partner || has_surcharge) {
     return "vertex";
   }
   return MatchesAny(kSameNames, name) ? name : "";
@@ -139,10 +141,21 @@ Json CatalogModelOf(const std::string& name, const Json& entry) {
       model[field] = words;
     }
   }
-  if (Json price = PriceOf(name, entry); !price.is_null()) {
-    model["prices"].push_back(std::move(price));
+  if (Json prices = PricesOf(name, entry); !prices.empty()) {
+    model["prices"] = std::move(prices);
   }
   return model;
+}
+
+// The model then keeps its earlier price, or gets an estimate.
+void RemoveImplausiblePrices(const std::string& service, Json& model, PriceList& list) {
+  for (const Json& price : MemberOf(model, "prices")) {
+    if (const std::string rate = ImplausibleRateOf(model, price); !rate.empty()) {
+      list.implausible.insert(service + "/" + TextIn(model, "id") + ": " + rate + " is implausible and not applied");
+      model.erase("prices");
+      return;
+    }
+  }
 }
 
 // Copying a value is recursive.
@@ -178,7 +191,9 @@ absl::StatusOr<PriceList> ReadPriceList(std::string_view text) {
     }
     name.insert(0, TextIn(entry, "litellm_provider") == "aws_polly" ? "polly-" : "");
     AccountForPriceFields(entry, list);
-    if (Json model = CatalogModelOf(name, entry); model.size() > 1) {
+    Json model = CatalogModelOf(name, entry);
+    RemoveImplausiblePrices(service, model, list);
+    if (model.size() > 1) {
       list.catalog[service].emplace(name, std::move(model));
     }
   }

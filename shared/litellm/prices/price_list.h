@@ -20,6 +20,7 @@ struct PriceList {
   Catalog catalog;
   std::set<std::string> decisions;  // "FIELD: applied", or why it is not
   std::set<std::string> unknown_fields;
+  std::set<std::string> implausible;  // a sentence for each price that is left out as an error of the list
 };
 
 // Errors: NotFound: the text is something else. InvalidArgument: it is a damaged list.

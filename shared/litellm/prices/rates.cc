@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "shared/base/status.h"
 #include "shared/litellm/advice.h"
+#include "shared/litellm/prices/conditions.h"
+#include "shared/protojson/protojson.h"
 
 namespace aurora::litellm {
 namespace {
@@ -52,12 +55,19 @@ constexpr UnitRate kUnitRates[] = {
 };
 
 constexpr std::string_view kOtherApplied =
-    "input_cost_per_request search_context_cost_per_query tiered_pricing provider_specific_entry.fast";
+    "input_cost_per_request search_context_cost_per_query tiered_pricing scheduled_pricing off_peak_pricing "
+    "provider_specific_entry.fast provider_specific_entry.us regional_processing_uplift_multiplier_us "
+    "regional_processing_uplift_multiplier_eu fedramp_uplift_multiplier regional_endpoint_uplift_multiplier";
+
+// LiteLLM's code, and not its list, has two defaults: batches cost half, and so does cached input at Fireworks. Aurora
+// assumes the first only for the vendors whose Batch API has this discount.
+constexpr std::string_view kHalfPriceBatches = "openai azure anthropic gemini mistral groq";
 
 // The price fields that Aurora does not apply, and why.
 constexpr std::pair<std::string_view, std::string_view> kIgnoredPrices[] = {
-    {"*_uplift_multiplier* provider_specific_entry.us", "a regional surcharge; store a custom price"},
-    {"off_peak_pricing scheduled_pricing", "it depends on the time; the regular price applies"},
+    {"background_completion_window_discount_multiplier_*", "usage does not name the window; the regular price applies"},
+    {"cache_creation_input_audio_token_cost", "Realtime and Live sessions report no cache writes"},
+    {"input_cost_per_text_message", "usage does not report messages"},
     {"output_cost_per_second_* output_cost_per_video_per_second_*", "the resolution of a video is not counted"},
     {"annotation_cost_per_page", "a page with annotations has the price of a plain one"},
     {"*_per_video_*", "video is not counted separately; its tokens have the price of text"},
@@ -169,6 +179,13 @@ void AddPriceTier(const std::string& name, int64_t thousands, const Json& rates,
   }
 }
 
+Json MultipliedRates(Json rates, double factor) {
+  for (Json& rate : rates) {
+    rate = Usd(rate.get<double>() * factor);
+  }
+  return rates;
+}
+
 void AddPriceTiers(const Json& entry, const Json& base, Json& price) {
   std::set<uint32_t> lengths = {0};
   for (const auto& member : entry.items()) {
@@ -179,17 +196,18 @@ void AddPriceTiers(const Json& entry, const Json& base, Json& price) {
       AddPriceTier(name, thousands, TokenRatesOf(entry, LongInputSuffix(thousands) + suffix), base, price);
     }
   }
+
+  const bool halves_batches =
+      MatchesAny(kHalfPriceBatches, TextIn(entry, "litellm_provider")) && TokenRatesOf(entry, "_batches").empty();
   const double fast = AmountIn(MemberOf(entry, "provider_specific_entry"), "fast");  // Anthropic multiplies all rates
-  if (fast == 0) {
-    return;
-  }
-  for (const uint32_t thousands : lengths) {
-    Json rates = base;
-    rates.update(TokenRatesOf(entry, LongInputSuffix(thousands)));
-    for (Json& rate : rates) {
-      rate = Usd(rate.get<double>() * fast);
+  for (const auto& [name, factor] : {std::pair{"batch", halves_batches ? 0.5 : 0}, {"fast", fast}}) {
+    for (const uint32_t thousands : lengths) {
+      Json rates = base;
+      rates.update(TokenRatesOf(entry, LongInputSuffix(thousands)));
+      if (factor > 0 && (thousands == 0 || rates != base)) {
+        AddPriceTier(name, thousands, MultipliedRates(rates, factor), base, price);
+      }
     }
-    AddPriceTier("fast", thousands, rates, base, price);
   }
 }
 
@@ -198,6 +216,40 @@ bool HasAnyCost(const Json& entry) {
   return std::any_of(members.begin(), members.end(), [&entry](const auto& member) {
     return MatchesAny("*cost*", member.key()) && AmountIn(entry, member.key()) > 0;
   });
+}
+
+// A PricingSpec without selector and time. Null: the entry has no price that Aurora can apply.
+Json PriceOf(std::string_view model, const Json& entry) {
+  Json fields = WithRanges(entry);
+  if (TextIn(entry, "litellm_provider") == "fireworks_ai" && AmountIn(fields, "input_cost_per_token") > 0) {
+    fields.emplace("cache_read_input_token_cost", AmountIn(fields, "input_cost_per_token") / 2);
+  }
+  const Json base = TokenRatesOf(fields, "");
+  const Json units = UnitRatesOf(model, fields);
+  if (base.empty() && units.size() == units.count("per_web_search")) {
+    return nullptr;
+  }
+  Json price = Json::object();
+  for (const TokenRate& rate : kTokenRates) {
+    const Json& value = MemberOf(base, rate.ours);
+    if (!value.is_null() && value != (*rate.defaults_to == 0 ? Json(0) : MemberOf(base, rate.defaults_to))) {
+      price[rate.ours] = value;
+    }
+  }
+  price.update(units);
+  AddPriceTiers(fields, base, price);
+  // Lyria's tokens are free, for example, but each song has a price.
+  if (price.empty() && HasAnyCost(fields)) {
+    return nullptr;
+  }
+
+  for (const auto& [field, list] :
+       {std::pair{"surcharges", SurchargesOf(fields)}, {"off_peak", OffPeakOf(fields).value_or(Json())}}) {
+    if (!list.empty()) {
+      price[field] = list;
+    }
+  }
+  return price;
 }
 
 // "": there is none.
@@ -231,6 +283,21 @@ void AccountForPriceField(std::string field, std::string_view mode, PriceList& l
   decision.empty() ? list.unknown_fields.insert(field) : list.decisions.insert(field + ": " + decision);
 }
 
+void AccountForMembers(const Json& fields, std::string_view mode, PriceList& list) {
+  constexpr std::string_view kAboutMoney =
+      "*cost* *pric* *multiplier* *billing* *free* *discount* *uplift* *charge* *_fee* fee_* *usd* *credit* *margin*";
+  for (const auto& member : fields.items()) {
+    if (MatchesAny(kAboutMoney, member.key())) {
+      AccountForPriceField(member.key(), mode, list);
+    }
+  }
+  for (const auto& member : MemberOf(fields, "provider_specific_entry").items()) {
+    if (member.value().is_number()) {
+      AccountForPriceField("provider_specific_entry." + member.key(), mode, list);
+    }
+  }
+}
+
 }  // namespace
 
 const Json& MemberOf(const Json& object, std::string_view name) {
@@ -244,38 +311,41 @@ std::string TextIn(const Json& object, std::string_view name) {
   return value.is_string() ? value.get<std::string>() : "";
 }
 
-Json PriceOf(std::string_view model, const Json& entry) {
-  const Json fields = WithRanges(entry);
-  const Json base = TokenRatesOf(fields, "");
-  const Json units = UnitRatesOf(model, fields);
-  if (base.empty() && units.size() == units.count("per_web_search")) {
-    return nullptr;
-  }
-  Json price = Json::object();
-  for (const TokenRate& rate : kTokenRates) {
-    const Json& value = MemberOf(base, rate.ours);
-    if (!value.is_null() && value != (*rate.defaults_to == 0 ? Json(0) : MemberOf(base, rate.defaults_to))) {
-      price[rate.ours] = value;
+Json PricesOf(std::string_view model, const Json& entry) {
+  constexpr size_t kPricesMax = 16;
+  std::map<int64_t, Json> schedule = {{0, Json::object()}};
+  for (const Json& step : MemberOf(entry, "scheduled_pricing")) {
+    const absl::StatusOr<protojson::Time> from = protojson::ParseTime(TextIn(step, "effective_at"));
+    if (from.ok() && from->seconds > 0 && schedule.size() < kPricesMax) {
+      schedule[from->seconds] = step;
     }
   }
-  price.update(units);
-  AddPriceTiers(fields, base, price);
-  // Lyria's tokens are free, for example, but each song has a price.
-  return price.empty() && HasAnyCost(fields) ? nullptr : price;
+
+  // A step names only the rates that change.
+  Json prices = Json::array();
+  Json fields = entry;
+  for (const auto& [from_s, step] : schedule) {
+    fields.update(step);
+    if (const Json rates = PriceOf(model, fields); !rates.is_null()) {
+      prices.push_back(from_s == 0 ? Json::object()
+                                   : Json::object({{"effective_from", protojson::FormatTime(from_s, 0)}}));
+      prices.back().update(rates);
+    }
+  }
+  return prices;
 }
 
 void AccountForPriceFields(const Json& entry, PriceList& list) {
-  const Json fields = WithRanges(entry);
   const std::string mode = TextIn(entry, "mode");
-  for (const auto& member : fields.items()) {
-    if (MatchesAny("*cost* *pric* *multiplier* *billing* *free* *discount*", member.key())) {
-      AccountForPriceField(member.key(), mode, list);
+  AccountForMembers(WithRanges(entry), mode, list);
+  for (const Json& step : MemberOf(entry, "scheduled_pricing")) {
+    AccountForMembers(step, mode, list);
+    if (!protojson::ParseTime(TextIn(step, "effective_at")).ok()) {
+      list.unknown_fields.insert("scheduled_pricing without a time in effective_at");
     }
   }
-  for (const auto& member : MemberOf(entry, "provider_specific_entry").items()) {
-    if (member.value().is_number()) {
-      AccountForPriceField("provider_specific_entry." + member.key(), mode, list);
-    }
+  if (!OffPeakOf(entry).has_value()) {
+    list.unknown_fields.insert("off_peak_pricing that is not one factor for whole hours in UTC");
   }
 }
 

@@ -14,8 +14,9 @@ const Json& MemberOf(const Json& object, std::string_view name);
 // "" if it is no text.
 std::string TextIn(const Json& object, std::string_view name);
 
-// A PricingSpec without selector and time. Null: the entry has no price that Aurora can apply.
-Json PriceOf(std::string_view model, const Json& entry);
+// The `prices` of a CatalogModel: the regular one, and then those that are scheduled. Empty: the entry has no price
+// that Aurora can apply.
+Json PricesOf(std::string_view model, const Json& entry);
 // Notes in `list` what becomes of each price field of the entry.
 void AccountForPriceFields(const Json& entry, PriceList& list);
 

@@ -182,7 +182,7 @@ def test_other_edits_of_every_form_of_entity_survive_an_edit_of_the_file(service
                 document("McpServer", "m", server),
                 document("AuthKey", "app", f'description = "{text}"'),
                 document("Workflow", "/", f'name = "w", description = "{text}"'),
-                document("Pricing", "demo/demo", "input_per_mtok = 1"),
+                document("Pricing", "demo/demo", "input_per_mtok = 1, output_per_mtok = 0"),
                 document("Team", "search", f'budget_usd = 5, description = "{text}"'),
                 alias("a"),
             ]
@@ -199,7 +199,7 @@ def test_other_edits_of_every_form_of_entity_survive_an_edit_of_the_file(service
     others = [
         ("McpServer", "m", {"url": "http://127.0.0.1:1/mcp", "secret": NEW, "header": "x-before"}),
         ("Workflow", "/", {"name": "renamed", "description": "before"}),
-        ("Pricing", "demo/demo", {"input_per_mtok": 2}),
+        ("Pricing", "demo/demo", {"input_per_mtok": 2, "output_per_mtok": 0}),
         ("Budget", "path:/search@month", {"limit_usd": 7}),
     ]
     admin(service, "POST", "apply", {"documents": [{"kind": k, "name": n, "spec": s} for k, n, s in others]})

@@ -69,6 +69,7 @@ def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_
     node.request(node.proxy, "GET", "/v1/files", None, {"authorization": f"Bearer {ann}"})
     until(lambda: admin(node, "GET", "usage/summary?group_by=endpoint")["total_groups"] >= 3, "they are logged")
     node.ctl("overrides", "set", "gpt-4o", "--user-paths", "/sales")
+    admin(node, "PUT", "catalog/demo", {"models": [{"id": "own"}]})
 
     assert affected(node) == {
         ("limits-on-root", "intern"),
@@ -78,6 +79,7 @@ def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_
         ("tuned-models", "demo/ft:gpt-4.1:acme::abc"),
         ("override-names", "gpt-4o"),
         ("model-budget-names", "path:/eng@large"),
+        ("stored-catalogs", "demo"),
         ("no-fallback", "/#/sales"),
         ("guardrails-of-people", "for-ann"),
         ("guarded-identifiers", "for-ann"),

@@ -124,7 +124,7 @@ def test_diff_apply_and_status_warn_of_the_same_rows(node: Node) -> None:
     documents = [
         {"kind": "ModelOverride", "name": "demo/demo", "spec": {"enabled": False}},
         {"kind": "Alias", "name": "shut", "spec": {"targets": [{"model": "demo/demo"}]}},
-        {"kind": "Pricing", "name": "dmeo/demo", "spec": {"input_per_mtok": 1}},
+        {"kind": "Pricing", "name": "dmeo/demo", "spec": {"input_per_mtok": 1, "output_per_mtok": 0}},
         {"kind": "Budget", "name": "key:nokey@day", "spec": {"limit_usd": 1}},
         {"kind": "RateLimit", "name": "path:/nobody", "spec": {"requests_per_minute": 1}},
     ]
@@ -279,7 +279,7 @@ def test_a_model_in_another_case_is_warned_of_even_if_a_provider_has_no_list(nod
         {"kind": "Model", "name": "down/own", "spec": {}},
         {"kind": "Alias", "name": "quick", "spec": {"targets": [{"model": "demo/DEMO"}]}},
         {"kind": "ModelOverride", "name": "Demo", "spec": {"enabled": False}},
-        {"kind": "Pricing", "name": "demo/Demo", "spec": {"input_per_mtok": 1}},
+        {"kind": "Pricing", "name": "demo/Demo", "spec": {"input_per_mtok": 1, "output_per_mtok": 0}},
         {"kind": "Workflow", "name": "demo/Demo", "spec": {}},
     ]
     said = ctl(node, "apply", "-f", "-", text=json.dumps(documents)).stderr

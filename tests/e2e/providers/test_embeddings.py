@@ -120,7 +120,7 @@ class Rig:
 def started() -> Iterator[Rig]:
     rig = Rig()
     try:
-        admin(rig.node.start(), "PUT", "model-pricing/%2F", {"input_per_mtok": 1})
+        admin(rig.node.start(), "PUT", "model-pricing/%2F", {"input_per_mtok": 1, "output_per_mtok": 0})
         yield rig
     finally:
         rig.node.stop()

@@ -50,6 +50,7 @@ class CachingProvider(Scripted):  # type: ignore[misc]
 def set_price(node: Node, input_per_mtok: float, from_year: int = 2021) -> None:
     """A million tokens cost $1 to read from the cache, and $5 to write to it."""
     price = {"input_per_mtok": input_per_mtok, "cached_input_per_mtok": 1, "cache_write_per_mtok": 5}
+    price["output_per_mtok"] = 0
     admin(node, "PUT", f"model-pricing/caching%2F@{from_year}-01-01T00:00:00Z?wait=all", price)
 
 

@@ -32,6 +32,7 @@ class LiteLlmProxy:
     keys: list[Json] = field(default_factory=list)
     expansions: list[str] = field(default_factory=list)  # what /v1/models lists for wildcards
     router: Json = field(default_factory=dict)
+    discounts: Json = field(default_factory=dict)
     failing_page: int = 0
     url: str = ""
 
@@ -58,6 +59,7 @@ class LiteLlmProxy:
             "/v1/models": {"object": "list", "data": [{"id": name, "object": "model"} for name in sorted(names)]},
             "/team/list": self.teams,
             "/credentials": {"success": True, "credentials": []},
+            "/config/cost_discount_config": {"values": self.discounts},
             "/router/settings": {"current_values": self.router, "source": dict.fromkeys(self.router, "db")},
         }
         return (200, responses[url.path]) if url.path in responses else (404, {"detail": "Not Found"})

@@ -55,3 +55,19 @@ def test_an_import_shows_its_changes_and_keeps_past_prices_and_other_models(node
 def test_a_failed_download_is_named(node, site, path, said):
     done = node.ctl("catalog", "import", f"{site}/{path}", check=False)
     assert done.returncode != 0 and said in done.stderr and "hidden" not in done.stderr
+
+
+def test_an_import_names_new_fields_and_implausible_prices_and_dates_scheduled_ones(node, tmp_path):
+    steps = [{"effective_at": "2099-01-01T08:00:00Z", "input_cost_per_token": 2e-06}]
+    listed = {
+        "embed-english-v3.0": {"litellm_provider": "cohere", "mode": "embedding", "input_cost_per_token": 1e-04},
+        "command-a-03-2025": {"litellm_provider": "cohere_chat", "input_cost_per_token": 2.5e-04, "cost_per_smell": 1},
+        "later": {"litellm_provider": "cohere_chat", "input_cost_per_token": 1e-06, "scheduled_pricing": steps},
+    }
+    (file := tmp_path / "list.json").write_text(json.dumps(listed))
+    said = node.ctl("catalog", "import", str(file)).stderr
+    assert "cost_per_smell: this price is unknown" in said
+    assert "cohere/embed-english-v3.0: input_per_mtok 100 is implausible and not applied" in said
+    assert "cohere/command-a-03-2025: input_per_mtok changes from 2.5 to 250, which is implausible" in said
+    assert [prices(node, f"cohere/{model}") for model in ("embed-english-v3.0", "later")] == [[0.1], [1, 2]]
+    assert json.loads(node.ctl("catalog", "import", str(file)).stdout) == {"changes": []}

@@ -136,7 +136,7 @@ COSTS = [
     (gemini("gemini/gemini-3-pro-image"), {"candidates": [], "usageMetadata": IMAGE}, 0.1344),
     (messages("anthropic/claude-sonnet-4-5"), TWO_SEARCHES, 0.47),
     (grounded("gemini/gemini-2.5-flash"), GROUNDED, 0.09),
-    (grounded("gemini/gemini-3.8-flash"), GROUNDED, 0.1405),
+    (grounded("gemini/gemini-3.8-flash"), GROUNDED, 0.253),
     (("/v1/responses", SEARCH), SEARCHED, 0.33),
     (("/v1/audio/speech", {"model": "openai/tts-1", "input": "é" * 1000, "voice": "alloy"}), "mp3", 0.015),
     (("/v1/images/generations", {"model": "openai/drawer", "prompt": "x"}), {"data": [{"url": "u"}] * 2}, 0.08),

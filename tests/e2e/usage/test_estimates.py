@@ -51,7 +51,7 @@ def test_an_estimate_is_counted_and_marked_until_repricing_replaces_it(rig: Rig)
     assert "estimated at that of claude-opus-" in rig.node.log("dataplane")
     assert rig.send(key, "chat", model).json()["error"]["code"] == "insufficient_quota"
 
-    admin(rig.node, "POST", "model-pricing?wait=all", {"selector": model, "input_per_mtok": 1})
+    admin(rig.node, "POST", "model-pricing?wait=all", {"selector": model, "input_per_mtok": 1, "output_per_mtok": 0})
     rig.node.ctl("usage", "reprice", "--since", "1h")
     assert [(r["cost_source"], r["cost_nano_usd"]) for r in rig.rows(path, 2) if r["status"] == 200] == [
         ("stored", 1000 * TOKENS)
@@ -62,7 +62,7 @@ def test_an_estimate_is_counted_and_marked_until_repricing_replaces_it(rig: Rig)
 def test_an_estimate_does_not_satisfy_reject_unpriced(rig: Rig) -> None:
     _, key = rig.key("--usd", "9", "--reject-unpriced", "true")
     assert rig.send(key, "chat", "openai/gpt-9-sol").json()["error"]["code"] == "model_not_priced"
-    admin(rig.node, "POST", "model-pricing?wait=all", {"selector": "gpt-9-sol", "input_per_mtok": 1})
+    admin(rig.node, "POST", "model-pricing?wait=all", {"selector": "gpt-9-sol", "input_per_mtok": 1, "output_per_mtok": 0})
     assert rig.send(key, "chat", "openai/gpt-9-sol").status == 200
 
 

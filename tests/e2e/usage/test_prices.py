@@ -106,12 +106,15 @@ def test_a_price_field_of_the_source_is_applied_or_ignored_with_a_reason_or_repo
         {"input_cost_per_token": 1e-6, "range": [0, 32000]},
         {"input_cost_per_token": 2e-6, "range": [32000, 1e6]},
     ]
-    entry = {"litellm_provider": "groq", "tiered_pricing": ranges, "cost_per_second": 1, "cost_per_smell": 1}
+    entry = {"litellm_provider": "xai", "tiered_pricing": ranges, "cost_per_second": 1, "cost_per_smell": 1}
     (tmp_path / "list").write_text(json.dumps({"m": entry}))
     command = [TOOL, "--from", tmp_path / "list", "--out", tmp_path / "out"]
     done = subprocess.run([*command, "--fields"], capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (1, "cost_per_smell: this price is unknown and not applied\n")
     assert "tiered_pricing: applied" in done.stdout and "cost_per_second: ignored: provisioned" in done.stdout
+    assert subprocess.run(command, capture_output=True).returncode == 1 and not (tmp_path / "out").exists()
+    del entry["cost_per_smell"]
+    (tmp_path / "list").write_text(json.dumps({"m": entry}))
     subprocess.run(command, check=True)
     (price,) = json.loads((tmp_path / "out").read_text())["spec"]["models"][0]["prices"]
     assert price == {"input_per_mtok": 1, "tiers": [{"above_input_tokens": 32000, "input_per_mtok": 2}]}
@@ -207,10 +210,10 @@ def test_the_catalog_s_script_keeps_decimals_and_earlier_prices(tmp_path: Path) 
     source, out = tmp_path / "list.json", tmp_path / "models.jsonl"
 
     def build(input_cost: str) -> list[dict[str, Any]]:
-        entry = f"""{{"litellm_provider": "groq", "mode": "chat", "max_input_tokens": 8192,
+        entry = f"""{{"litellm_provider": "xai", "mode": "chat", "max_input_tokens": 8192,
             "input_cost_per_token": {input_cost}, "output_cost_per_token": 7.9e-07,
             "output_cost_per_token_flex": 3.95e-07, "output_cost_per_token_above_128k_tokens": 1e-06}}"""
-        source.write_text(f'{{"groq/llama": {entry}}}', "utf-8")
+        source.write_text(f'{{"xai/llama": {entry}}}', "utf-8")
         subprocess.run([TOOL, "--from", source, "--version", "1.2.3", "--out", out], check=True, capture_output=True)
         (line,) = out.read_text("utf-8").splitlines()
         (model,) = json.loads(line)["spec"]["models"]

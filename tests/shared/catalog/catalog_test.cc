@@ -57,6 +57,24 @@ TEST_CASE("the catalog has the sizes and the published prices of well-known mode
   CHECK(claude.prices(0).cache_write_1h_per_mtok() == 6);
 }
 
+TEST_CASE("a single model is read as its list has it") {
+  const v1::CatalogSpec spec = BuiltIn("openai").value();
+  for (const v1::CatalogModel& model : spec.models()) {
+    CHECK(BuiltInModel("openai", model.id()).value_or(v1::CatalogModel()).SerializeAsString() ==
+          model.SerializeAsString());
+  }
+  CHECK_FALSE(BuiltInModel("openai", "gpt").has_value());
+  CHECK(DateOfSource(SourceOfBuiltIn()) > 0);
+}
+
+TEST_CASE("Gemini's Flash models cost twice as much since 2027") {
+  const v1::CatalogModel model =
+      ModelOf(GENERATE("gemini", "vertex"), GENERATE("gemini-3.7-flash", "gemini-3.8-flash"));
+  constexpr int64_t kChange = 1'798'790'400;  // 2027-01-01T08:00:00Z
+  CHECK(PriceAt(model, kChange - 1)->input_per_mtok() == 0.75);
+  CHECK(PriceAt(model, kChange)->input_per_mtok() == 1.5);
+}
+
 TEST_CASE("a model is looked for at its provider first, and at its maker last") {
   CHECK(Places("corp", "azure", "gpt-4o").starts_with("corp:gpt-4o azure:gpt-4o openai:gpt-4o anthropic:gpt-4o "));
   CHECK(Places("openai", "openai", "gpt-4o").starts_with("openai:gpt-4o anthropic:gpt-4o "));

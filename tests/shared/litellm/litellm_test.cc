@@ -62,7 +62,7 @@ TEST_CASE("deployments become providers, and their shared name an alias with the
   CHECK(Spec(got, "Provider", "openai").find("env:OTHER") != std::string::npos);
   CHECK(Spec(got, "Provider", "openai").ends_with(R"("listed_models":["openai/*"]})"));
   CHECK(Said(got, "model_list[4].model_name") == "nothing");
-  CHECK(Spec(got, "Pricing", "openai-2/gpt-4o") == R"({"input_per_mtok":2.5})");
+  CHECK(Spec(got, "Pricing", "openai-2/gpt-4o") == R"({"input_per_mtok":2.5,"output_per_mtok":10.0})");
   CHECK(Spec(got, "Model", "openai-2/gpt-4o") == R"({"context_window":128000})");
   CHECK(Spec(got, "Budget", "path:/@month") == R"({"limit_usd":100})");
 }

@@ -1,7 +1,9 @@
 #include "tools/aurora-ctl/commands/catalog.h"
 
+#include <algorithm>
 #include <ctime>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -12,6 +14,7 @@
 #include "shared/config/encoding/text_file.h"
 #include "shared/config/toml_file.h"
 #include "shared/httpclient/send_to.h"
+#include "shared/litellm/prices/plausibility.h"
 #include "shared/litellm/prices/price_list.h"
 #include "shared/litellm/prices/update.h"
 #include "shared/protojson/protojson.h"
@@ -42,34 +45,53 @@ absl::StatusOr<std::string> ReadCatalogInput(const Session& session, const Catal
   return bytes.ok() ? std::move(bytes) : WithContext(input, bytes.status());
 }
 
-// False if there are any.
-bool WarnOfUnknownPrices(const Session& session, const litellm::PriceList& list) {
+// False if a field is unknown.
+bool WarnOfList(const Session& session, const litellm::PriceList& list) {
   for (const std::string& field : list.unknown_fields) {
     session.err << Cell(field) << ": this price is unknown and not applied\n";
+  }
+  for (const std::string& price : list.implausible) {
+    session.err << Cell(price) << "\n";
   }
   return list.unknown_fields.empty();
 }
 
-// The stored lists, and for the other services the built-in ones.
-grpc::Status ReadCatalogInEffect(Session& session, litellm::Catalog& out) {
-  for (const std::string_view service : catalog::Services()) {
-    const v1::CatalogSpec spec = catalog::BuiltIn(service).value_or(v1::CatalogSpec());
-    out[spec.name()] = litellm::ModelsOf(protojson::ToShortJson(spec));
+void WarnOfJumps(const Session& session, const std::string& service, const std::vector<litellm::ModelChange>& changes) {
+  for (const litellm::ModelChange& change : changes) {
+    if (litellm::IsImplausible(change)) {
+      session.err << Cell(service + "/" + change.model) << ": " << change.field << " changes from "
+                  << change.before.dump() << " to " << (change.after.is_null() ? "0" : change.after.dump())
+                  << ", which is implausible; check it with the vendor\n";
+    }
   }
+}
+
+// `date_s`: of the newest list.
+grpc::Status ReadCatalogInEffect(Session& session, litellm::Catalog& out, int64_t& date_s) {
+  std::map<std::string, v1::CatalogSpec> lists;
+  for (const std::string_view service : catalog::Services()) {
+    lists.try_emplace(std::string(service));
+  }
+  date_s = catalog::DateOfSource(catalog::SourceOfBuiltIn());
   absl::Status parsed;
   const grpc::Status listed = SharedEach(session, std::string(schema::kCatalog), [&](const Json& entity) {
-    v1::CatalogSpec spec;
+    v1::CatalogSpec& spec = lists[entity.value("name", "")];
     parsed.Update(protojson::FromJson(Json::object({{"models", entity.value("models", Json())}}), &spec).status());
-    out[entity.value("name", "")] = litellm::ModelsOf(protojson::ToShortJson(spec));
+    date_s = std::max(date_s, catalog::DateOfSource(entity.value("source", "")));
   });
+  for (auto& [service, spec] : lists) {
+    catalog::AddBuiltIn(service, spec);
+    out[service] = litellm::ModelsOf(protojson::ToShortJson(spec));
+  }
   return parsed.ok() ? listed : grpc::Status(grpc::StatusCode::INTERNAL, "a stored catalog: " + parsed.ToString());
 }
 
 int ImportPriceList(Session& session, const litellm::PriceList& list, const CatalogFlags& flags,
                     const WriteFlags& write) {
-  WarnOfUnknownPrices(session, list);
+  WarnOfList(session, list);
   litellm::Catalog current;
-  if (const grpc::Status status = ReadCatalogInEffect(session, current); !status.ok()) {
+  int64_t date_s = 0;
+  if (const grpc::Status status = ReadCatalogInEffect(session, current, date_s); !status.ok()) {
     return session.Fail(status);
   }
   const std::string now = protojson::FormatTime(std::time(nullptr), 0);
@@ -77,6 +99,7 @@ int ImportPriceList(Session& session, const litellm::PriceList& list, const Cata
   Json rows = Json::array();
   for (const auto& [service, listed] : list.catalog) {
     const std::vector<litellm::ModelChange> changes = litellm::Update(current[service], listed, now);
+    WarnOfJumps(session, service, changes);
     for (const litellm::ModelChange& change : changes) {
       rows.push_back({{"service", service},
                       {"model", change.model},
@@ -89,8 +112,17 @@ int ImportPriceList(Session& session, const litellm::PriceList& list, const Cata
           {std::string(schema::kCatalog), service, litellm::SpecOf(current[service], "of " + now)});
     }
   }
+
+  // The status goes by the date of the newest list, so an old catalog is dated again although nothing has changed.
+  const bool is_old = std::time(nullptr) - date_s > catalog::kFreshDays * 86'400;
+  if (is_old && source.documents.empty() && !list.catalog.empty()) {
+    const std::string& service = list.catalog.begin()->first;
+    source.documents.push_back(
+        {std::string(schema::kCatalog), service, litellm::SpecOf(current[service], "of " + now)});
+  }
+
   // With -o json, stdout must hold one document.
-  const bool applies = !flags.apply.dry_run && !rows.empty();
+  const bool applies = !flags.apply.dry_run && !source.documents.empty();
   const bool aside = applies && session.format != Format::kTable && session.format != Format::kWide;
   Print(aside ? session.err : session.out, aside ? Format::kTable : session.format, Json::object({{"changes", rows}}),
         rows,
@@ -125,12 +157,15 @@ absl::StatusOr<int> ConvertCatalog(const Session& session, const CatalogFlags& f
   AURORA_ASSIGN_OR_RETURN(const std::string bytes, ReadCatalogInput(session, flags));
   AURORA_ASSIGN_OR_RETURN(const std::string text, config::ToUtf8(bytes));
   AURORA_ASSIGN_OR_RETURN(const litellm::PriceList list, litellm::ReadPriceList(text));
-  const bool all_known = WarnOfUnknownPrices(session, list);
+  const bool all_known = WarnOfList(session, list);
   if (flags.fields) {
     for (const std::string& decision : list.decisions) {
       session.out << Cell(decision) << "\n";
     }
     return all_known ? kOk : kError;
+  }
+  if (!all_known) {
+    return InvalidArgument("nothing was converted, because the list has prices that this version does not know");
   }
   const std::string kind(schema::kCatalog);
   litellm::Catalog all;
@@ -143,10 +178,12 @@ absl::StatusOr<int> ConvertCatalog(const Session& session, const CatalogFlags& f
   }
   const std::string today = protojson::FormatTime(std::time(nullptr) / 86'400 * 86'400, 0);
   for (const auto& [service, listed] : list.catalog) {
-    litellm::Update(all[service], listed, today);
+    WarnOfJumps(session, service, litellm::Update(all[service], listed, today));
   }
+  const std::string version =
+      flags.version + (flags.version.empty() ? "of " : " of ") + today.substr(0, today.find('T'));
   for (const auto& [service, models] : all) {
-    const Json spec = litellm::SpecOf(models, flags.version.empty() ? "of " + today : flags.version);
+    const Json spec = litellm::SpecOf(models, version);
     const Json document = {{"kind", kind}, {"name", service}, {"spec", spec}};
     session.out << document.dump(-1, ' ', true, Json::error_handler_t::replace) << "\n";
   }

@@ -1,8 +1,10 @@
 // Commands for costs: past usage computed anew, and the model catalog.
 #include <algorithm>
+#include <ctime>
 #include <optional>
 
 #include "shared/base/status.h"
+#include "shared/catalog/catalog.h"
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/catalog.h"
 #include "tools/aurora-ctl/commands/commands.h"
@@ -13,13 +15,10 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// "2.5 / 10": input and output of the latest price.
+// "2.5 / 10": input and output of today's price.
 std::string PriceText(const v1::CatalogModel& model) {
-  if (model.prices().empty()) {
-    return "-";
-  }
-  const v1::PricingSpec& price = *model.prices().rbegin();
-  return Json(price.input_per_mtok()).dump() + " / " + Json(price.output_per_mtok()).dump();
+  const v1::PricingSpec* const price = catalog::PriceAt(model, std::time(nullptr));
+  return price == nullptr ? "-" : Json(price->input_per_mtok()).dump() + " / " + Json(price->output_per_mtok()).dump();
 }
 
 // Each node has the requests that it served. One answers for itself alone if --node names it.

@@ -31,6 +31,9 @@ int StatusOnce(Session& session) {
   Json body = protojson::ToJson(response);
   std::string reasons;
   std::vector<std::string> warnings(response.warnings().begin(), response.warnings().end());
+  if (response.has_catalog_warning()) {
+    warnings.push_back(response.catalog_warning());
+  }
   const auto add = [&reasons](const auto& more) {
     for (const std::string& reason : more) {
       reasons += (reasons.empty() ? "" : "; ") + reason;
@@ -58,6 +61,7 @@ int StatusOnce(Session& session) {
   }
   if (session.format != Format::kJson && session.format != Format::kYaml) {
     body["warnings"] = response.warnings_size();  // a line each says more than a cell with all of them
+    body.erase("catalog_warning");
     body["alarms"] = response.alarms_size();
   }
   if (session.format == Format::kTable || session.format == Format::kWide) {

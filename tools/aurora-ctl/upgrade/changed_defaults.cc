@@ -378,6 +378,28 @@ AllAffected FindBudgetsOfPeople(const Survey& survey) {
   return budgets;
 }
 
+AllAffected FindStoredCatalogs(const Survey& survey) {
+  AllAffected lists;
+  for (const Entity& list : survey.entities.at(schema::kCatalog)) {
+    const bool is_imported = TextOfEntity(list, "source").starts_with("litellm ");
+    lists.push_back({std::string(schema::kCatalog), TextOfEntity(list, "name"),
+                     is_imported ? "was imported, and hides newer prices" : "no longer hides the built-in models"});
+  }
+  return lists;
+}
+
+AllAffected FindRegionalProviders(const Survey& survey) {
+  AllAffected providers;
+  for (const v1::Provider& stored : survey.providers) {
+    const std::string& url = stored.base_url();
+    const bool is_regional_vertex = url.contains("/locations/") && !url.contains("/locations/global");
+    if (is_regional_vertex || url.contains(".api.openai.com")) {
+      providers.push_back({std::string(schema::kProvider), stored.name(), "has a regional URL"});
+    }
+  }
+  return providers;
+}
+
 constexpr auto kChangedDefaults = std::to_array<ChangedDefault>({
     {"limits-on-root", "Limits on / also count the keys without a team.",
      "A budget includes what these keys have spent in its current period. Raise it first if that would exhaust it, "
@@ -399,6 +421,11 @@ constexpr auto kChangedDefaults = std::to_array<ChangedDefault>({
      "To keep one of the names open, give it an override of its own.", FindOverridesOfOtherNames},
     {"model-budget-names", "A model budget counts a model under all its names.",
      "Check that the budget has room, or name the provider in its models.", FindBudgetsOfOtherNames},
+    {"stored-catalogs", "A stored Catalog adds to the built-in list.",
+     "If it was imported, run `aurora-ctl catalog import` after the upgrade to get scheduled prices and surcharges.",
+     FindStoredCatalogs},
+    {"regional-surcharges", "The newer models cost 10 % more at a regional URL, as on the vendor's bill.",
+     "Check that the budgets have room.", FindRegionalProviders},
     {"disabled-providers", "A node's variables no longer enable a stored provider that is disabled.",
      "Check the stored provider through a node without these variables, and enable or delete it.",
      FindReplacedProviders},

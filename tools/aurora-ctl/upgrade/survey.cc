@@ -31,7 +31,7 @@ grpc::Status SurveyPolicy(Session& session, Survey& survey) {
   }
 
   for (const std::string_view kind : {schema::kBudget, schema::kModelBudget, schema::kRateLimit, schema::kSessionCap,
-                                      schema::kGuardrail, schema::kWorkflow, schema::kTeam}) {
+                                      schema::kGuardrail, schema::kWorkflow, schema::kTeam, schema::kCatalog}) {
     std::vector<nlohmann::ordered_json>& all = survey.entities[kind];
     const auto add = [&all](const nlohmann::ordered_json& entity) { all.push_back(entity); };
     if (grpc::Status status = SharedEach(session, std::string(kind), add); !status.ok()) {

@@ -10,12 +10,18 @@
 
 namespace aurora::admin {
 
-void Repricer::Add(const Caller& caller, int64_t since_ms, int64_t now_ms) {
+void Repricer::Add(const Caller& caller, const std::set<std::string>& selectors, int64_t changed_ms, int64_t now_ms) {
   constexpr int64_t kSlackMs = 2000;  // for clocks and replication
   Order order{{caller.actor, caller.address}, {}};
-  SetMillis(since_ms - kSlackMs, order.request.mutable_since());
+  order.request.mutable_selectors()->Add(selectors.begin(), selectors.end());
   SetMillis(now_ms + kSlackMs, order.request.mutable_until());
-  for (const int64_t after_ms : {500, 30'000, 600'000}) {
+
+  // A price may be backdated, and `usage reprice` also applies it to earlier requests that had none.
+  SetMillis(0, order.request.mutable_since());
+  Schedule(now_ms + 500, order);
+
+  SetMillis(changed_ms - kSlackMs, order.request.mutable_since());
+  for (const int64_t after_ms : {30'000, 600'000}) {
     Schedule(now_ms + after_ms, order);
   }
 }

@@ -1,10 +1,13 @@
-// Repricer: has all nodes reprice the requests that began under a price that was undone. It repeats that twice, for the
-// requests that were still running. Thread: Tick on one, Add on any. Errors: a node that fails raises an event.
+// Repricer: has all nodes reprice the requests that a price may have covered before it was undone. It repeats that
+// twice, for the requests that were still running. Thread: Tick on one, Add on any. Errors: a node that fails raises an
+// event.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <set>
+#include <string>
 
 #include "aurora/v1/admin.pb.h"
 #include "controlplane/admin/handlers/access/caller.h"
@@ -17,7 +20,8 @@ class Repricer {
  public:
   explicit Repricer(Handlers& handlers) : handlers_(handlers) {}
 
-  void Add(const Caller& caller, int64_t since_ms, int64_t now_ms);
+  // `changed_ms`: the time of the change that was undone.
+  void Add(const Caller& caller, const std::set<std::string>& selectors, int64_t changed_ms, int64_t now_ms);
   void Tick(int64_t now_ms);
 
  private:

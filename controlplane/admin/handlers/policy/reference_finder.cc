@@ -12,6 +12,7 @@
 #include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/policy/ineffective.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
+#include "controlplane/admin/handlers/policy/prices.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "controlplane/policy/store/values.h"
 #include "shared/base/lower_case.h"
@@ -388,6 +389,7 @@ absl::Status ReferenceFinder::Collect(std::vector<std::string>& out) {
   }
   AURORA_RETURN_IF_ERROR(CollectJwt(out));
   AURORA_RETURN_IF_ERROR(CollectIdle(out));
+  AURORA_RETURN_IF_ERROR(WarnOfIncompletePrices(*reader_, settings_.providers, out));
   AURORA_RETURN_IF_ERROR(CollectKind(schema::kPricing, out));  // last, because a list of prices can be long
   if (out.size() > kWarningsMax) {
     out.resize(kWarningsMax);

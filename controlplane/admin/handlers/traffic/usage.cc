@@ -210,6 +210,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Rep
   v1::DataPlaneCall call;
   call.mutable_reprice()->set_since_us(since);
   call.mutable_reprice()->set_until_us(until);
+  *call.mutable_reprice()->mutable_selectors() = r.selectors();
   call.mutable_reprice()->set_after_row(r.page_token().empty() ? 0 : std::stoll(r.page_token()));
   AskTraffic<Response>(
       services_.AfterReprice(std::move(reply)),

@@ -8,7 +8,7 @@ import { usd } from "../format";
 
 interface Match {
   service: string;
-  model: { id: string; prices: { input_per_mtok: number; output_per_mtok: number }[] };
+  model: { id: string; prices: { effective_from?: string | null; input_per_mtok: number; output_per_mtok: number }[] };
 }
 
 export function CatalogPrice() {
@@ -33,7 +33,7 @@ export function CatalogPrice() {
       {found.data !== undefined && (
         <ul className="plain">
           {found.data.data.matches.map(({ service, model }) => {
-            const price = model.prices[model.prices.length - 1];
+            const price = model.prices.filter((one) => !one.effective_from || Date.parse(one.effective_from) <= found.dataUpdatedAt).pop();
             return (
               <li key={service}>
                 <strong>{`${service}/${model.id}`}</strong>:{" "}

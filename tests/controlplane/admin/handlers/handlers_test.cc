@@ -10,6 +10,7 @@
 #include "controlplane/admin/usage/traffic_events.h"
 #include "controlplane/policy/kinds/resolve.h"
 #include "shared/base/status.h"
+#include "shared/catalog/catalog.h"
 #include "shared/crypto/seal.h"
 #include "shared/crypto/sha256.h"
 #include "shared/schema/kinds.h"
@@ -609,7 +610,25 @@ TEST_CASE("a model is found in the built-in catalog, and a stored list takes the
   put.set_entity(R"({"models":[{"id":"mine","context_window":5}]})");
   REQUIRE(f.Call<v1::PutEntityResponse>(put).ok());
   CHECK(find("openai/mine")->matches(0).stored());
-  CHECK(absl::IsNotFound(find("openai/gpt-4o").status()));
+  CHECK_FALSE(find("openai/gpt-4o")->matches(0).stored());
+}
+
+TEST_CASE("the status asks for an import when the catalog is older than 60 days") {
+  Fixture f;
+  const auto warning = [&f] {
+    return f.Call<v1::GetNodeStatusResponse>(v1::GetNodeStatusRequest())->catalog_warning();
+  };
+  f.now_ms = (catalog::DateOfSource(catalog::SourceOfBuiltIn()) + 60 * 86'400) * 1000;
+  CHECK(warning().empty());
+  f.now_ms += 86'400'000;
+  CHECK(warning().starts_with("the model catalog is 61 days old"));
+
+  v1::PutEntityRequest put;
+  put.set_kind(std::string(schema::kCatalog));
+  put.set_name("openai");
+  put.set_entity(R"({"source":"litellm of 2099-01-01T10:00:00Z: https://github.com/BerriAI/litellm"})");
+  REQUIRE(f.Call<v1::PutEntityResponse>(put).ok());
+  CHECK(warning().empty());
 }
 
 TEST_CASE("a question to traffic.db is not answered on the asker's thread") {

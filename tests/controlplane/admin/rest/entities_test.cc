@@ -84,7 +84,8 @@ TEST_CASE("a price holds from its time on, and what is written stays") {
   const std::string path = "model-pricing/openai/gpt-4o";
   const std::string shown =
       R"({"selector":"openai/gpt-4o","effective_from":"2023-11-14T22:13:20Z","input_per_mtok":2.5,)"
-      R"("output_per_mtok":10.0,"per_request":0.0,"created_at":"2023-11-14T22:13:20Z","tiers":[]})";
+      R"("output_per_mtok":10.0,"per_request":0.0,"created_at":"2023-11-14T22:13:20Z","tiers":[],)"
+      R"("surcharges":[],"off_peak":[]})";
   const std::string price = R"({"input_per_mtok":2.5,"output_per_mtok":10})";
   const HttpAnswer created = rest.Call("PUT", path, price);
   CHECK(created.status == 201);

@@ -58,7 +58,7 @@ TEST_CASE("what has only its defaults is exported so that applying it changes no
                            R"({"kind":"AuthKey","name":"k","spec":{}},)"
                            R"({"kind":"RateLimit","name":"path:/t","spec":{"requests_per_minute":1}},)"
                            R"({"kind":"Budget","name":"path:/t@day","spec":{"limit_usd":1}},)"
-                           R"({"kind":"Pricing","name":"p/m","spec":{"input_per_mtok":1}}])";
+                           R"({"kind":"Pricing","name":"p/m","spec":{"input_per_mtok":1,"output_per_mtok":2}}])";
   const HttpAnswer made = Apply(rest, file);
   INFO(made.body);
   REQUIRE(made.status == 200);

@@ -244,9 +244,9 @@ TEST_CASE("a model has the facts and prices of the catalog, and those that are s
   builder.Apply(kCatalog, "openai", stored.SerializeAsString());
   REQUIRE(find("of-my-own").facts != nullptr);
   CHECK(find("of-my-own").facts->prices[0].rates.audio_input == 37'500);
-  CHECK(find("gpt-4o").facts->context_window == 0);
-  builder.Apply(kCatalog, "openai", std::nullopt);
   CHECK(find("gpt-4o").facts->context_window == 128'000);
+  builder.Apply(kCatalog, "openai", std::nullopt);
+  CHECK(find("of-my-own").facts == nullptr);
 }
 
 TEST_CASE("a tier takes over the prices that it does not change, and its own input where none was given") {

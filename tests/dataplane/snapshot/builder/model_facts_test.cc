@@ -27,7 +27,7 @@ void StoreList(ModelFacts& facts, std::string_view service, const std::string& n
 }
 
 model::Facts FactsAt(Type type, std::string_view name) {
-  ModelFacts facts;
+  ModelFacts facts(ModelFacts::Lists::kOnlyStored);
   StoreList(facts, "anthropic",
             "claude-haiku-5-5 claude-sonnet-4-5-20250929 claude-sonnet-5-5 claude-opus-5-5 claude-opus-5");
   StoreList(facts, "bedrock",
@@ -38,9 +38,6 @@ model::Facts FactsAt(Type type, std::string_view name) {
             "gpt-image-2 text-embedding-3-large ft:gpt-6-mini gpt-7-unpriced");
   StoreList(facts, "gemini", "gemini-3.5-flash-lite gemini-3.8-flash gemini-3.1-pro-preview gemini-3.9-flash-tts");
   StoreList(facts, "xai", "grok-4.7 grok-4.20");
-  for (const std::string_view service : {"azure", "vertex", "openrouter", "mistral", "deepseek", "cohere"}) {
-    StoreList(facts, service, "");
-  }
 
   model::Provider owner;
   owner.name = "p";

@@ -1,0 +1,197 @@
+"""Discounts, surcharges, scheduled and imported prices, and what a change of a price leaves as it was."""
+
+import json
+import subprocess
+
+import pytest
+from support.litellm_proxy import MASTER_KEY, LiteLlmProxy, serving
+from support.node import BIN, Node, until
+from support.released import admin
+from support.upstream import Upstream
+
+PLAIN = {"usage": {"prompt_tokens": 100_000, "completion_tokens": 10_000}}
+TURN = {"usage": {"input_tokens": 1000, "cache_read_input_tokens": 150_000, "output_tokens": 200}}
+PATHS = {
+    "openai": "/v1",
+    "anthropic": "",
+    "gemini": "",
+    "vertex": "/v1/projects/p/locations/us-east5",
+}
+MESSAGES = [{"role": "user", "content": "hi"}]
+
+
+class Gateway:
+    """A node whose providers respond with the usage that the test has chosen."""
+
+    def __init__(self):
+        self.response = {}
+        self.upstream = Upstream(self.serve)
+        self.url = f"http://{self.upstream.host}:{self.upstream.port}"
+        self.node = Node(
+            "".join(f'[providers.{n}]\napi_key = "k"\nbase_url = "{self.url}{p}"\n' for n, p in PATHS.items())
+        )
+
+    def serve(self, connection):
+        while head := connection.read_head():
+            connection.read_body(head)
+            connection.answer(*(("{}", 404) if head.startswith("GET") else (json.dumps(self.response),)))
+
+    def send(self, model, response, path=None):
+        """Returns the id of the request."""
+        self.response = response
+        path = path or ("/v1/messages" if "claude" in model else "/v1/chat/completions")
+        body = {"model": model, "max_tokens": 9, "messages": MESSAGES}
+        if "gemini" in model:
+            path, body = f"/v1beta/models/{model}:generateContent", {"contents": [{"parts": [{"text": "hi"}]}]}
+        sent = self.node.request(self.node.proxy, "POST", path, body, {"authorization": f"Bearer {self.key}"})
+        assert sent.status == 200, sent.body
+        return sent.headers["x-request-id"]
+
+    def logged(self, request_id):
+        """Returns the dollars that the request costs now."""
+        query = f"usage/log?request_id={request_id}"
+        return until(lambda: admin(self.node, "GET", query)["entries"], "it is logged")[0]["cost_nano_usd"] / 1e9
+
+    def cost(self, model, response=PLAIN, path=None):
+        return self.logged(self.send(model, response, path))
+
+    def price(self, name, *flags):
+        self.node.ctl("pricing", "set", name, *flags, "--wait", "all")
+
+    def put(self, path, spec):
+        headers = {"authorization": f"Bearer {self.node.token}"}
+        return self.node.request(self.node.rest, "PUT", f"/admin/api/v1/{path}?wait=all", spec, headers)
+
+    def reprice(self):
+        return json.loads(self.node.ctl("usage", "reprice", "--since", "1h").stdout)["changed"]
+
+
+@pytest.fixture
+def gateway():
+    made = Gateway()
+    try:
+        made.key = made.node.start().create_key()[1]
+        yield made
+    finally:
+        made.node.stop()
+        made.upstream.stop()
+
+
+def test_a_discount_of_20_percent_makes_a_cached_turn_20_percent_cheaper(gateway):
+    model = "anthropic/claude-sonnet-4-5"
+    long_turn = {"usage": TURN["usage"] | {"cache_creation_input_tokens": 100_000}}
+    assert gateway.cost(model, TURN) == 0.051
+    discounted = pytest.approx([0.8 * gateway.cost(model, turn) for turn in (TURN, long_turn)])
+
+    gateway.price("anthropic/", "--multiplier", "0.8")
+    assert [gateway.cost(model, turn) for turn in (TURN, long_turn)] == discounted
+    assert gateway.cost("openai/gpt-4o") == 0.35
+
+    # A stored price is what the contract says, so the provider's multiplier does not reduce it again.
+    gateway.price(model, "--input", "2.4", "--output", "12")
+    assert [gateway.cost(model, turn) for turn in (TURN, long_turn)] == discounted
+
+
+def test_a_multiplier_follows_later_list_prices_and_survives_an_export(gateway, tmp_path):
+    gateway.price("openai/gpt-4o@2020-01-01", "--multiplier", "0.5")
+    assert gateway.cost("openai/gpt-4o") == 0.175
+    entry = {"litellm_provider": "openai", "input_cost_per_token": 5e-06, "output_cost_per_token": 2e-05}
+    (tmp_path / "list.json").write_text(json.dumps({"gpt-4o": entry}))
+    gateway.node.ctl("catalog", "import", str(tmp_path / "list.json"), "--wait", "all")
+    assert gateway.cost("openai/gpt-4o") == 0.35
+
+    gateway.price("openai/own@2020-01-01", "--input", "1", "--output", "0")
+    (tmp_path / "policy.json").write_text(gateway.node.ctl("export").stdout)
+    for name in ("openai/gpt-4o", "openai/own"):
+        gateway.node.ctl("pricing", "delete", name)
+    gateway.node.ctl("apply", "-f", str(tmp_path / "policy.json"), "--wait", "all")
+    assert [gateway.cost(model) for model in ("openai/gpt-4o", "openai/own")] == [0.35, 0.1]
+
+    percent = gateway.node.ctl("pricing", "set", "openai/", "--multiplier", "80", check=False)
+    assert percent.returncode != 0 and "0.01 to 10" in percent.stderr
+
+
+def test_an_omitted_output_rate_keeps_its_ratio_or_is_rejected(gateway):
+    for name, spec in (("openai%2Fown", {"input_per_mtok": 1}), ("openai%2F", {"input_per_mtok": 1}), ("gpt-4o", {})):
+        rejected = gateway.put(f"model-pricing/{name}", spec)
+        assert (rejected.status, rejected.json()["error"]["param"]) == (400, "output_per_mtok")
+    assert gateway.node.ctl("pricing", "set", "openai/own", "--input", "1", check=False).returncode != 0
+    assert admin(gateway.node, "GET", "model-pricing")["model_pricing"] == []
+
+    assert gateway.put("model-pricing/text-embedding-3-small", {"input_per_mtok": 0.01}).status == 201
+    assert gateway.put("model-pricing/openai%2Fgpt-4o", {"input_per_mtok": 2}).status == 201
+    assert gateway.cost("openai/gpt-4o") == 0.28
+
+
+def test_gemini_s_flash_models_cost_their_scheduled_price(gateway):
+    usage = {"usageMetadata": {"promptTokenCount": 100_000, "candidatesTokenCount": 10_000}}
+    assert [gateway.cost(f"gemini/gemini-{v}-flash", usage) for v in ("3.6", "3.7", "3.8")] == [0.225] * 3
+
+
+def test_a_region_in_the_response_or_the_url_costs_the_surcharge_of_the_model(gateway):
+    def processed_in(geography):
+        return {"usage": {"input_tokens": 100_000, "output_tokens": 10_000, "inference_geo": geography}}
+
+    assert gateway.cost("anthropic/claude-opus-5", processed_in("global")) == 0.75
+    assert gateway.cost("anthropic/claude-opus-5", processed_in("us")) == 0.825
+    assert gateway.cost("vertex/claude-opus-5", processed_in("not_available")) == 0.825
+    usage = {"usageMetadata": {"promptTokenCount": 100_000, "candidatesTokenCount": 10_000}}
+    assert gateway.cost("vertex/gemini-3.8-flash", usage) == 0.2475
+    assert gateway.cost("vertex/gemini-2.5-pro", usage) == 0.225
+    assert gateway.reprice() == 0
+
+
+def test_a_catalog_with_one_model_leaves_the_vendor_s_other_models_their_prices(gateway):
+    own = {"id": "own", "prices": [{"input_per_mtok": 1, "output_per_mtok": 2}]}
+    assert gateway.put("catalog/openai", {"models": [own, {"id": "gpt-4o-mini", "context_window": 9}]}).status == 201
+    costs = [gateway.cost(f"openai/{model}") for model in ("own", "gpt-4o", "gpt-4o-mini")]
+    assert costs == [0.12, 0.35, 0.021]
+    (shown,) = json.loads(gateway.node.ctl("catalog", "show", "openai/gpt-4o-mini").stdout)["matches"]
+    assert (shown["model"]["context_window"], shown["model"]["prices"][0]["input_per_mtok"]) == (9, 0.15)
+
+
+def test_the_undo_of_a_backdated_price_restores_the_bill_and_reprices_no_other_model(gateway):
+    wrong, other = gateway.send("openai/gpt-4o", PLAIN), gateway.send("openai/gpt-4o-mini", PLAIN)
+    assert (gateway.logged(wrong), gateway.logged(other)) == (0.35, 0.021)
+    started = admin(gateway.node, "GET", "node/status")["uptime_seconds"]
+    until(lambda: admin(gateway.node, "GET", "node/status")["uptime_seconds"] > started + 3, "they are in the past")
+
+    gateway.price("openai/gpt-4o@2020-01-01", "--input", "250", "--output", "1000")
+    change = json.loads(gateway.node.ctl("changes", "--limit", "1").stdout)["changes"][0]["id"]
+    assert (gateway.reprice(), gateway.logged(wrong)) == (1, 35)
+    gateway.price("openai/gpt-4o-mini@2020-01-01", "--multiplier", "2")
+
+    gateway.node.ctl("undo", change, "--wait", "all")
+    until(lambda: admin(gateway.node, "GET", "usage/summary")["total"]["cost_nano_usd"] == 371_000_000, "the old bill")
+    assert (gateway.logged(wrong), gateway.logged(other)) == (0.35, 0.021)
+
+
+def test_the_requests_of_a_deleted_provider_keep_their_cost(gateway):
+    spec = {"type": "openai", "base_url": f"{gateway.url}/v1", "credentials": [{"id": "k", "api_key": "k"}]}
+    assert gateway.put("providers/former", spec).status == 201
+    sent = gateway.send("former/gpt-4o", PLAIN)
+    assert gateway.logged(sent) == 0.35
+    gateway.node.ctl("providers", "delete", "former", "--wait", "all")
+    assert (gateway.reprice(), gateway.logged(sent)) == (0, 0.35)
+
+
+def test_an_import_from_a_proxy_stores_only_the_operator_s_prices_and_discounts(gateway):
+    def deployment(model, **info):
+        params = {"model": f"openai/{model}", "api_base": f"{gateway.url}/v1"}
+        return {"model_name": f"my-{model}", "litellm_params": params, "model_info": {"pricing_overrides": []} | info}
+
+    of_list = {"input_cost_per_token": 5e-06, "output_cost_per_token": 0, "output_cost_per_image_token": 4e-05}
+    own = {"input_cost_per_token": 1e-06, "output_cost_per_token": 1e-05, "pricing_overrides": ["input_cost_per_token"]}
+    deployments = [deployment("gpt-image-1", mode="image_generation", **of_list), deployment("gpt-4o", **own)]
+    with serving(LiteLlmProxy(deployments=deployments, discounts={"openai": 0.1})) as proxy:
+        command = [f"{BIN}/aurora-ctl", "--addr", f"unix://{gateway.node.socket}", "import", "litellm"]
+        command += ["--from", proxy.url, "--apply", "--wait", "all"]
+        variables = {"LITELLM_MASTER_KEY": MASTER_KEY, "OPENAI_API_KEY": "k"}
+        done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=60)
+    assert done.returncode == 0, done.stderr
+
+    stored = admin(gateway.node, "GET", "model-pricing")["model_pricing"]
+    assert sorted(price["selector"].split("/")[1] for price in stored) == ["", "gpt-4o"]
+    image = {"data": [{"b64_json": ""}], "usage": {"input_tokens": 10, "output_tokens": 5250}}
+    assert gateway.cost("my-gpt-image-1", image, "/v1/images/generations") == pytest.approx(0.9 * 0.21005)
+    assert gateway.cost("my-gpt-4o") == pytest.approx(0.9 * 0.2)
