@@ -19,7 +19,7 @@ namespace {
 constexpr size_t kModelsMax = 64;
 constexpr size_t kEntriesMax = 100'000;
 
-// Append new members, and remove none.
+// traffic.db keeps this order. Remove no member, and let CountsOf append new ones behind us_only.
 constexpr std::array kTokenCounts = {&model::TokenCounts::input,        &model::TokenCounts::output,
                                      &model::TokenCounts::cached_input, &model::TokenCounts::cache_creation_input,
                                      &model::TokenCounts::reasoning,    &model::TokenCounts::cache_creation_1h_input,
@@ -267,12 +267,14 @@ std::vector<int64_t> CountsOf(const model::TokenCounts& tokens) {
   for (const auto count : kTokenCounts) {
     counts.push_back(tokens.*count);
   }
+  counts.push_back(tokens.us_only ? 1 : 0);
   return counts;
 }
 
 model::TokenCounts TokensOfCounts(std::vector<int64_t> counts) {
-  counts.resize(kUnitCounts + kTokenCounts.size());
+  counts.resize(kUnitCounts + kTokenCounts.size() + 1);
   model::TokenCounts tokens;
+  tokens.us_only = counts.back() != 0;
   tokens.units.speech_characters = static_cast<uint32_t>(counts[0]);
   tokens.units.audio_seconds = static_cast<uint32_t>(counts[1]);
   tokens.units.web_searches = static_cast<uint16_t>(counts[2]);
@@ -289,8 +291,9 @@ std::vector<Usage> SumByModel(const std::vector<Usage>& all, uint64_t billed_res
     if (usage.line != 0 && usage.line <= billed_results) {
       continue;
     }
-    const auto same = std::ranges::find_if(
-        sums, [&](const Usage& one) { return one.model == usage.model && one.unread == usage.unread; });
+    const auto same = std::ranges::find_if(sums, [&](const Usage& one) {
+      return one.model == usage.model && one.unread == usage.unread && one.tokens.us_only == usage.tokens.us_only;
+    });
     if (same == sums.end() && sums.size() < kModelsMax) {
       sums.push_back(usage);
     } else {

@@ -145,6 +145,7 @@ TEST_CASE("the counts of a pending charge keep all tokens and units") {
   for (size_t i = 0; i < counts.size(); ++i) {
     counts[i] = static_cast<int64_t>(i) + 1;
   }
+  counts.back() = 1;  // us_only
   CHECK(CountsOf(TokensOfCounts(counts)) == counts);
   CHECK(TokensOfCounts({0, 0, 0, 0, 5, 6}).output == 6);
 }
