@@ -369,7 +369,7 @@ def test_the_end_of_a_budget_beside_nodes_of_the_last_release(older):
 
     with gated_cluster(node_type=Mixed) as (cluster, provider):
         nodes, name = [*cluster.nodes, cluster.join("leaf", CLUSTER_HUB="never")], "path:/mixed@month"
-        put_budget(nodes[0], name, 3)
+        put_budget(nodes[0], name, 3.1)  # The rest covers one more estimate, which version 0.6.0 requires.
         key = new_key(nodes[0], "/mixed")
         for node in nodes:
             assert generate(node, key, 8000).status == 200
