@@ -15,8 +15,8 @@ constexpr int64_t kLastPartOfBudget = 10;
 // While smaller requests are admitted, a rejection decides the state for this long.
 constexpr int64_t kRejectionLastsS = 600;
 // The cells that describe the latest rejection. Their version is its time.
-constexpr NodeId kRejectedCost = 1;
-constexpr NodeId kRestAtRejection = 3;
+constexpr NodeId kRejectedCost = kFolded + 101;
+constexpr NodeId kRestAtRejection = kFolded + 103;
 
 // No policy names the following limits. The first two count like concurrent requests, so they end with their node.
 LimitId EstimatesIdOf(LimitId budget) {
