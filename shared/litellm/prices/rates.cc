@@ -170,7 +170,9 @@ void AddPriceTier(const std::string& name, int64_t thousands, const Json& rates,
   }
   const size_t conditions = tier.size();
   for (const auto& rate : rates.items()) {
-    if (rate.value() != MemberOf(base, rate.key())) {
+    // For a model without a cache, the list fills the batch rate of cached input with a 0 that is no price.
+    const bool is_filler = rate.key() == "cached_input_per_mtok" && rate.value() == 0 && !base.contains(rate.key());
+    if (!is_filler && rate.value() != MemberOf(base, rate.key())) {
       tier[rate.key()] = rate.value();
     }
   }

@@ -1,6 +1,7 @@
 """Discounts, surcharges, scheduled and imported prices, and what a change of a price leaves as it was."""
 
 import json
+import re
 import subprocess
 
 import pytest
@@ -186,7 +187,9 @@ def test_an_import_from_a_proxy_stores_only_the_operator_s_prices_and_discounts(
     with serving(LiteLlmProxy(deployments=deployments, discounts={"openai": 0.1})) as proxy:
         command = [f"{BIN}/aurora-ctl", "--addr", f"unix://{gateway.node.socket}", "import", "litellm"]
         command += ["--from", proxy.url, "--apply", "--wait", "all"]
-        variables = {"LITELLM_MASTER_KEY": MASTER_KEY, "OPENAI_API_KEY": "k"}
+        variables = {"LITELLM_MASTER_KEY": MASTER_KEY}
+        report = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=60).stderr
+        variables |= dict.fromkeys(re.findall(r"does not reveal: set (\w+)", report), "k")
         done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=60)
     assert done.returncode == 0, done.stderr
 

@@ -26,6 +26,12 @@ TEST_CASE("a model that is billed only in an unknown unit has no price instead o
   CHECK_FALSE(Listed(tokens + R"(,"output_cost_per_image":0.08)")["m"].contains("prices"));
 }
 
+TEST_CASE("cached input is not free in a batch of a model without a cache rate") {
+  Models models = Listed(
+      R"("input_cost_per_token":2e-6,"input_cost_per_token_batches":1e-6,"cache_read_input_token_cost_batches":0)");
+  CHECK(models["m"]["prices"][0]["tiers"].dump() == R"([{"service_tier":"batch","input_per_mtok":1}])");
+}
+
 TEST_CASE("a list that is nested too deeply is rejected") {
   const std::string deep = std::string(100'000, '[') + std::string(100'000, ']');
   CHECK(absl::IsInvalidArgument(ReadPriceList(R"({"m":{"a":)" + deep + R"(,"litellm_provider":"groq"}})").status()));
