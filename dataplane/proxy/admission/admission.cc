@@ -7,6 +7,7 @@
 #include "dataplane/base/types/charge.h"
 #include "dataplane/base/types/decider.h"
 #include "dataplane/base/types/estimates.h"
+#include "dataplane/limits/admission/budgets.h"
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/proxy/admission/client_providers.h"
 #include "dataplane/proxy/admission/model_budgets.h"
@@ -215,6 +216,23 @@ bool IsKnownToBeFree(const Demand& demand, const model::Price* price, bool self_
   return price == nullptr ? self_hosted : model::IsZero(*price);
 }
 
+// The instance of a default has its limit from the request's own snapshot, which lacks the jobs that have begun since.
+// Returns an instance that has no room for those beside this hold, or null.
+const model::CountedLimit* TakenByNewerJobs(const Environment& environment, const charges::Hold& hold) {
+  const model::SharedLimits* const latest = environment.snapshot->shared_limits.get();
+  if (latest == nullptr) {
+    return nullptr;
+  }
+  for (const model::CountedLimit& instance : hold.instances) {
+    model::CountedLimit current = instance;
+    charges::SetHeldByJobs(*latest, *instance.path, current);
+    if (current.held_by_jobs() - instance.held_by_jobs() > environment.charges->Left(instance)) {
+      return &instance;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 // False: no limit covers the request.
@@ -351,6 +369,14 @@ Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, mode
     return SessionRequired(reservation.hold(), *environment_.arena, record);
   }
   const charges::Refusal refusal = reservation.Take(environment_.now);
+  if (refusal.limit == nullptr && demand.whole_nano_usd.value_or(0) > 0) [[unlikely]] {
+    if (const model::CountedLimit* const taken = TakenByNewerJobs(environment_, reservation.hold())) {
+      const Rejection rejection =
+          OverLimit({.limit = taken, .retry_after = Duration::Seconds(1), .held = true}, record);
+      reservation.Cancel();
+      return rejection;
+    }
+  }
   if (refusal.limit == nullptr ||
       (refusal.unconfirmed && environment_.charges->MayPark(reservation.hold(), environment_.now))) {
     return std::nullopt;
