@@ -205,8 +205,8 @@ const model::Facts* Settlement::FactsOfModel(const Ending& ending) {
     return ending.operation->name;
   }
   const model::Price* const price = model::PriceOf(*ending.catalog, facts, provider, record_.model.view(), unix_s);
-  const bool is_covered = price != nullptr && price->units.audio_second > 0 && !ending.lacks_rate;
-  return is_covered ? std::string() : UnmeasuredOperation(ending, facts);
+  const bool has_rate = price != nullptr && price->units.audio_second > 0 && !ending.lacks_rate;
+  return has_rate && record_.tokens.units.any() ? std::string() : UnmeasuredOperation(ending, facts);
 }
 
 // Clients choose the paths of unknown operations, so the table of their names can become full.

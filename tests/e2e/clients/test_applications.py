@@ -422,8 +422,8 @@ def test_a_guardrail_leaves_the_video_in_an_operation_intact(clouds):
 IMAGE_MODELS = [
     ("gemini/gemini-2.5-flash-image", 1, (10 * 0.3 + 1000 * 30) / 1e6),
     ("vertex/gemini-2.5-flash-image", 1, (10 * 0.3 + 1000 * 30) / 1e6),
-    ("gemini/imagen-4.0-generate-001", 2, None),
-    ("vertex/imagen-4.0-generate-001", 1, None),
+    ("gemini/imagen-4.0-generate-001", 2, 2 * 0.04),
+    ("vertex/imagen-4.0-generate-001", 1, 0.04),
     ("bedrock/amazon.nova-canvas-v1:0", 3, 3 * 0.06),
     ("bedrock/stability.sd3-5-large-v1:0", 1, 0.08),
 ]
@@ -437,8 +437,8 @@ def test_the_clouds_generate_images(clouds, model, count, usd):
     images = openai.types.ImagesResponse.model_validate_json(raw.content)
     assert [base64.b64decode(one.b64_json) for one in images.data] == [PNG] * count
     assert "style" in raw.headers["x-aurora-dropped"]
-    assert [bill[1] for bill in clouds.bills(1)] == [usd and pytest.approx(usd)]
-    assert usd is None or not clouds.bills(1)[0][2]
+    assert [bill[1] for bill in clouds.bills(1)] == [pytest.approx(usd)]
+    assert clouds.bills(1)[0][2] == ("imagen" in model)  # The catalog has no price for it, so it gets an estimate.
 
 
 def test_imagen_is_billed_by_a_stored_price(clouds):

@@ -156,8 +156,8 @@ def test_each_request_costs_what_its_provider_bills(rig):
 def test_a_tier_or_a_search_without_a_price_is_partly_priced(rig):
     search = rig.send("/v1/responses", SEARCH | {"model": "openai/gpt-4o"}, SEARCHED)
     tier = rig.send(*chat("openai/gpt-4o"), CHAT | {"service_tier": "ultrafast"})
-    for response in (search, tier):
-        assert (rig.row(response)["cost_nano_usd"], rig.row(response)["partly_priced"]) == (350_000_000, True)
+    for response, cost in ((search, 380_000_000), (tier, 350_000_000)):  # Each search gets an estimate.
+        assert (rig.row(response)["cost_nano_usd"], rig.row(response)["partly_priced"]) == (cost, True)
     assert rig.row(search)["web_searches"] == 3
     command = [f"{BIN}/aurora-ctl", "--addr", f"unix://{rig.node.socket}", "usage", "log"]
     assert "0.35 (partly priced)" in subprocess.run(command, capture_output=True, text=True, check=True).stdout

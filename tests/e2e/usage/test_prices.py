@@ -16,6 +16,7 @@ from support.upstream import Connection, Scripted
 
 TOOL = Path(__file__).resolve().parents[3] / "tools/catalog"
 USAGE = {"prompt_tokens": 1000, "completion_tokens": 100, "prompt_tokens_details": {"cached_tokens": 400}}
+MEDIAN = 3_500_000  # One request costs this at the median price of OpenAI's models.
 
 
 def plain(c: Connection, head: str, body: bytes) -> bool:
@@ -137,7 +138,7 @@ def test_the_list_of_models_shows_what_is_known_of_each(rig: Rig) -> None:
 def test_a_model_without_a_price_is_told_once(rig: Rig) -> None:
     node, key = rig
     for _ in range(3):
-        assert cost_of(node, key, "nameless") == ("", 0)
+        assert cost_of(node, key, "nameless") == ("estimate", MEDIAN)
 
     def told() -> list[dict[str, Any]]:
         events = json.loads(node.ctl("events", "tail").stdout)["events"]
@@ -149,15 +150,15 @@ def test_a_model_without_a_price_is_told_once(rig: Rig) -> None:
 
 def test_past_requests_cost_what_a_new_price_says_when_that_is_asked_for(rig: Rig) -> None:
     node, key = rig
-    assert cost_of(node, key, "my-model") == ("", 0)
+    assert cost_of(node, key, "my-model") == ("estimate", MEDIAN)
     price = {"selector": "up/my-model", "effective_from": "2020-01-01T00:00:00Z", "input_per_mtok": 1}
     price["output_per_mtok"] = 2
     assert rest(node, "POST", "model-pricing", price).status == 201
     assert cost_of(node, key, "my-model") == ("stored", 1000 * 1000 + 100 * 2000)
-    assert summary(node, "my-model")["cost_nano_usd"] == 1_200_000
+    assert summary(node, "my-model")["cost_nano_usd"] == MEDIAN + 1_200_000
     done = json.loads(node.ctl("usage", "reprice", "--from", "1h").stdout)
     assert done["changed"] == 1
-    assert done["after_nano_usd"] - done["before_nano_usd"] == 1_200_000
+    assert done["after_nano_usd"] - done["before_nano_usd"] == 1_200_000 - MEDIAN
     assert summary(node, "my-model")["cost_nano_usd"] == 2_400_000
     assert json.loads(node.ctl("usage", "reprice", "--from", "1h").stdout)["changed"] == 0
     assert node.ctl("usage", "reprice", check=False).returncode == 2
@@ -173,7 +174,7 @@ def test_a_price_that_came_late_counts_for_the_requests_that_had_none(rig: Rig) 
         until(lambda: int(time.time()) > second, "the next second")
         node.ctl("pricing", "set", "up/late", "--input", usd, "--output", "2")
 
-    assert cost_of(node, key, "late") == ("", 0)
+    assert cost_of(node, key, "late") == ("estimate", MEDIAN)
     price_of_now("1")
     assert json.loads(node.ctl("usage", "reprice", "--since", "1h").stdout)["changed"] == 1
     assert summary(node, "late")["cost_nano_usd"] == 1_200_000
@@ -203,7 +204,7 @@ def test_a_catalog_is_imported_as_people_save_it_and_counts_at_once(rig: Rig) ->
     assert [(m["service"], m["stored"]) for m in built_in] == [("openai", False)]
     assert node.ctl("catalog", "show", "no-such-model", check=False).returncode == 5
     node.ctl("catalog", "delete", "up", "--wait", "local")
-    assert cost_of(node, key, "nameless") == ("", 0)
+    assert cost_of(node, key, "nameless") == ("estimate", MEDIAN)
 
 
 def test_the_catalog_s_script_keeps_decimals_and_earlier_prices(tmp_path: Path) -> None:
