@@ -117,8 +117,10 @@ bool Settlement::MayCost(const Ending& ending) const {
 
   const admission::ModelHistory::Output& history = output_history();
   const model::Facts* const facts = ending.model == nullptr ? nullptr : ending.model->facts.get();
-  const bool may_reason = history.known() ? history.hides_text() : facts != nullptr && !facts->reasoning_levels.empty();
-  return may_reason || ending.streamed_output == 0 ? history.TokensIn(ending.run_time) : 0;
+  const bool can_reason = facts != nullptr && !facts->reasoning_levels.empty();
+  const bool is_silent = ending.streamed_output == 0;
+  const bool may_hide = history.known() ? history.hides_text() || (can_reason && is_silent) : can_reason || is_silent;
+  return may_hide || !record_.stream ? history.TokensIn(ending.run_time) : 0;
 }
 
 void Settlement::Estimate(const Ending& ending, int64_t least_output) {
