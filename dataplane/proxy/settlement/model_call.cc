@@ -36,6 +36,7 @@ model::UsageRecord ChargeModelCall(const Payer& payer, const steps::Call& call, 
 
   record.provider = call.server->name;
   record.provider_slot = call.server->slot;
+  record.credential_id = call.server->credentials.empty() ? "" : call.server->credentials.front().lasting_id;
   record.model = call.billed_model;
   record.endpoint = model::Endpoint::kChatCompletions;
   record.status = 200;

@@ -50,7 +50,7 @@ class Caller:
         self.random = random.Random(f"{SEED}/{number}")
         self.headers = {"authorization": f"Bearer {key}", "x-request-id": self.name}
         self.text = " ".join(self.random.choices(PROSE, k=self.random.randint(100, 600)))
-        self.aborted, self.requests = False, 0
+        self.aborted, self.left_before_response, self.requests = False, False, 0
 
     def send(self, method, path, body=None, **headers):
         self.requests += 1
@@ -64,7 +64,7 @@ class Caller:
         connection = http.client.HTTPConnection(*self.random.choice(self.nodes).proxy, timeout=30)
         connection.request("POST", path, json.dumps(body), {**self.headers, "content-type": "application/json"})
         assert plan.stalled.wait(30), (self.name, path)
-        received = b""
+        received, self.left_before_response = b"", plan.stalls != "stream"
         response = connection.getresponse() if plan.stalls == "stream" else None
         while response and LAST_WORD.encode() not in received:
             part = response.read1()
@@ -164,7 +164,11 @@ def test_log_and_budget_agree_with_each_other_and_with_the_providers_bill():
             until(lambda n=node: spent(n, TEAM) == costs().total(), lambda n=node: (spent(n, TEAM), costs().total()), 30)
         found = costs()
         assert [row for row in usage_rows(nodes[1], TEAM) if row["cost_nano_usd"] and not row["credential_id"]] == []
-        aborted = [one.name for one in callers if one.aborted]
+
+        # Before a response, Aurora also charges for the time, in which this provider has written nothing.
+        early = [one.name for one in callers if one.aborted and one.left_before_response]
+        assert 0.85 <= sum(found[name] for name in early) / sum(provider.bill[name] for name in early) <= 2
+        aborted = [one.name for one in callers if one.aborted and not one.left_before_response]
         ratios = [found[name] / provider.bill[name] for name in aborted]
         total = sum(found[name] for name in aborted) / sum(provider.bill[name] for name in aborted)
         close = sum(0.85 <= ratio <= 1.15 for ratio in ratios)
