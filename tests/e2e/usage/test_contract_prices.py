@@ -24,12 +24,12 @@ MESSAGES = [{"role": "user", "content": "hi"}]
 class Gateway:
     """A node whose providers respond with the usage that the test has chosen."""
 
-    def __init__(self):
+    def __init__(self, paths):
         self.response = {}
         self.upstream = Upstream(self.serve)
         self.url = f"http://{self.upstream.host}:{self.upstream.port}"
         self.node = Node(
-            "".join(f'[providers.{n}]\napi_key = "k"\nbase_url = "{self.url}{p}"\n' for n, p in PATHS.items())
+            "".join(f'[providers.{n}]\napi_key = "k"\nbase_url = "{self.url}{p}"\n' for n, p in paths.items())
         )
 
     def serve(self, connection):
@@ -68,8 +68,8 @@ class Gateway:
 
 
 @pytest.fixture
-def gateway():
-    made = Gateway()
+def gateway(request):
+    made = Gateway(getattr(request, "param", PATHS))
     try:
         made.key = made.node.start().create_key()[1]
         yield made
@@ -176,6 +176,7 @@ def test_the_requests_of_a_deleted_provider_keep_their_cost(gateway):
     assert (gateway.reprice(), gateway.logged(sent)) == (0, 0.35)
 
 
+@pytest.mark.parametrize("gateway", [{}], indirect=True, ids=["without providers"])
 def test_an_import_from_a_proxy_stores_only_the_operator_s_prices_and_discounts(gateway):
     def deployment(model, **info):
         params = {"model": f"openai/{model}", "api_base": f"{gateway.url}/v1"}
