@@ -185,7 +185,7 @@ def test_every_model_name_in_the_manual_has_a_price(rig):
             rig.respond = lambda head, body: (200, RESPONSE if "/responses " in head else CHAT)
             sent[model] = rig.post(*chat(f"openai/{model}"))
     sources = {model: rig.row(response)["cost_source"] for model, response in sent.items()}
-    examples_of_estimates = ("claude-opus-5-6", "us.anthropic.claude-opus-5-6-v1:0")
+    examples_of_estimates = ("claude-opus-5-9", "us.anthropic.claude-opus-5-9-v1:0")
     assert sources == dict.fromkeys(names, "catalog") | dict.fromkeys(examples_of_estimates, "estimate")
 
 

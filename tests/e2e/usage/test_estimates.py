@@ -15,7 +15,6 @@ from support.released import admin
 from support.vendors import Rig, running
 
 NEWEST = Path(__file__).parents[1] / "support/newest"
-CATALOG = Path(__file__).parents[3] / "shared/catalog/models.jsonl"
 VENDOR_OF = {"messages": "anthropic", "chat": "openai", "responses": "openai", "gemini": "gemini"}
 TOKENS = 900_000
 ONE_REQUEST = ("--usd", "0.1")
@@ -94,20 +93,10 @@ def test_every_chat_model_that_the_sdks_name_has_a_price_or_an_estimate(rig: Rig
     assert [row["model"] for row in rig.rows(path, len(models)) if row["cost_nano_usd"] == 0] == []
 
 
-def remove_newest_generations(rig: Rig, file: Path) -> None:
-    newest = re.compile(r"claude-\w+-[5-9]|mythos|gpt-(5\.[6-9]|[6-9])|gemini-(3\.[5-9]|[4-9])")
-    for document in map(json.loads, CATALOG.read_text().splitlines()):
-        if document["name"] in VENDOR_OF.values():
-            document["spec"]["models"] = [m for m in document["spec"]["models"] if not newest.search(m["id"])]
-            file.write_text(json.dumps(document))
-            rig.node.ctl("catalog", "apply", "-f", str(file), "--wait", "all")
-
-
-def test_without_the_newest_generations_their_requests_arrive_unchanged_and_budgets_stop_them(tmp_path: Path) -> None:
-    """The rules are compiled in, so each model is also requested under a version beyond them. correct_test.cc removes
+def test_requests_for_a_newer_generation_arrive_unchanged_and_budgets_stop_them() -> None:
+    """The rules and prices are compiled in, so each model is also requested under a version beyond them. correct_test.cc removes
     the rules themselves."""
     with running(TOKENS) as rig:
-        remove_newest_generations(rig, tmp_path / "catalog.json")
         paths = []
         for recorded in map(json.loads, (NEWEST / "requests.jsonl").read_text().splitlines()):
             protocol, body = recorded["protocol"], recorded["body"]
@@ -115,7 +104,8 @@ def test_without_the_newest_generations_their_requests_arrive_unchanged_and_budg
                 rig.vendors.behaves_as[model] = recorded["model"]
                 alias = rig.alias(f"{VENDOR_OF[protocol]}/{model}")
                 path, key = rig.key(*ONE_REQUEST)
-                paths.append(path)
+                if model != recorded["model"]:
+                    paths.append(path)
 
                 response = rig.send(key, protocol, alias, body)
                 assert response.status == 200 and "x-aurora-dropped" not in response.headers, (model, response.body)
