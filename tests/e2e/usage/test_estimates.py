@@ -61,7 +61,9 @@ def test_an_estimate_is_counted_and_marked_until_repricing_replaces_it(rig: Rig)
 def test_an_estimate_does_not_satisfy_reject_unpriced(rig: Rig) -> None:
     _, key = rig.key("--usd", "9", "--reject-unpriced", "true")
     assert rig.send(key, "chat", "openai/gpt-9-sol").json()["error"]["code"] == "model_not_priced"
-    admin(rig.node, "POST", "model-pricing?wait=all", {"selector": "gpt-9-sol", "input_per_mtok": 1, "output_per_mtok": 0})
+    admin(
+        rig.node, "POST", "model-pricing?wait=all", {"selector": "gpt-9-sol", "input_per_mtok": 1, "output_per_mtok": 0}
+    )
     assert rig.send(key, "chat", "openai/gpt-9-sol").status == 200
 
 
@@ -94,8 +96,8 @@ def test_every_chat_model_that_the_sdks_name_has_a_price_or_an_estimate(rig: Rig
 
 
 def test_requests_for_a_newer_generation_arrive_unchanged_and_budgets_stop_them() -> None:
-    """The rules and prices are compiled in, so each model is also requested under a version beyond them. correct_test.cc removes
-    the rules themselves."""
+    """The rules and prices are compiled in, so each model is also requested under a version beyond them.
+    correct_test.cc removes the rules themselves."""
     with running(TOKENS) as rig:
         paths = []
         for recorded in map(json.loads, (NEWEST / "requests.jsonl").read_text().splitlines()):
