@@ -84,6 +84,9 @@ REASONS: dict[str, Callable[[Case], bool]] = {
     "LiteLLM's formula for Perplexity ignores rates of its own list; Perplexity reports each cost itself": (
         lambda case: case.service == "perplexity"
     ),
+    "LiteLLM's formula for Fireworks ignores the priority rates of its own list": lambda case: (
+        (case.service, case.kind) == ("fireworks", "priority") and "input_cost_per_token_priority" in case.entry
+    ),
     "LiteLLM computes 0 for this batch, although its list has the rates": lambda case: (
         (case.key, case.kind, case.theirs) == ("azure/mistral-large-latest", "batch", 0)
     ),
