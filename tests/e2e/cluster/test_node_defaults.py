@@ -148,6 +148,7 @@ def test_every_write_that_stops_a_key_fails_while_a_node_lacks_it(tmp_path):
         assert apply(("a", "description: other"), ("b", ""), ("c", ""), ("d", "enabled: false")).returncode == 0
         pruned = apply(("a", ""), ("b", ""))
         assert pruned.returncode == 8 and "n2" in pruned.stderr
+        assert apply(("a", ""), ("b", "")).returncode == 8  # A pipeline that is run again does not turn green.
         assert apply(("a", ""), ("b", "enabled: false")).returncode == 8
         assert apply(("a", "expires_at: 2020-01-01T00:00:00Z"), ("b", "enabled: false")).returncode == 8
 

@@ -18,6 +18,10 @@ bool IsExpiredKey(const store::Entry& entry, int64_t now_ms) {
 
 }  // namespace
 
+bool IsStoppedKey(const store::Entry& entry, int64_t now_ms) {
+  return (entry.kind == schema::kAuthKey && entry.row.facts.Disabled()) || IsExpiredKey(entry, now_ms);
+}
+
 bool Revokes(const store::Entry& before, const store::Entry& after, int64_t now_ms) {
   // No node has served a key that is new.
   if (after.kind == schema::kAuthKey && before.row.empty()) {

@@ -9,6 +9,9 @@
 
 namespace aurora::admin {
 
+// Returns true for a key that is disabled or has expired.
+bool IsStoppedKey(const store::Entry& entry, int64_t now_ms);
+
 // Returns true if the write has disabled a key, replaced its secret or let it expire, or has blocked a person.
 bool Revokes(const store::Entry& before, const store::Entry& after, int64_t now_ms);
 

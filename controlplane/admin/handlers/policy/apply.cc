@@ -31,6 +31,7 @@ struct Job {
   std::vector<ApplySet::Row> rows;
   std::optional<store::Entry> last;  // the row whose enforcement the answer reports
   bool revokes = false;
+  std::optional<store::Entry> stopped_key;  // the latest of those that the files had stopped before
   size_t shown_bytes = 0;
 };
 
@@ -63,6 +64,12 @@ void NoteWritten(Job& job, const store::Entry& entry) {
   }
 }
 
+void NoteUnchanged(Job& job, const store::Entry& entry) {
+  if (IsStoppedKey(entry, job.now_ms) && (!job.stopped_key.has_value() || job.stopped_key->seq < entry.seq)) {
+    job.stopped_key = entry;
+  }
+}
+
 // The row that is in force after the write of a document.
 store::Entry AfterWrite(const Plan& plan, const std::optional<store::Entry>& before, const store::WriteResult& result) {
   if (plan.state != nullptr && plan.state->same.has_value()) {
@@ -88,6 +95,7 @@ absl::Status WriteDocument(const Deps& deps, const store::Transaction& tx, const
     job.revokes = job.revokes || Revokes(before.value_or(store::Entry()), after, job.now_ms);
   } else {
     out->clear_before();
+    NoteUnchanged(job, after);
   }
   if (plan.state != nullptr) {
     out->mutable_warnings()->Assign(plan.state->warnings.begin(), plan.state->warnings.end());
@@ -109,6 +117,9 @@ absl::Status UpdateSet(const Deps& deps, const store::Transaction& tx, Job& job)
     NoteWritten(job, row.after);
     job.revokes = job.revokes || Revokes(row.before, row.after, job.now_ms);
     AURORA_RETURN_IF_ERROR(ShowInto(deps, job, row.kind, tx.reader, row.before, out->mutable_before()));
+  }
+  for (const store::Entry& key : set.pruned_earlier()) {
+    NoteUnchanged(job, key);
   }
   return absl::OkStatus();
 }
@@ -215,6 +226,11 @@ absl::Status PlanDocuments(const Deps& deps, Job& job) {
 
 // The rows as they would be, with their warnings.
 void Finish(const Deps& deps, const std::shared_ptr<Job>& job, const Reply<v1::ApplyResponse>& reply) {
+  // This may repeat an apply whose revocation has not reached every member, and must not succeed sooner than that one.
+  if (!job->last.has_value()) {
+    job->last = job->stopped_key;
+    job->revokes = true;
+  }
   if (job->request.dry_run() || !job->last.has_value()) {
     reply(std::move(job->response));
     return;

@@ -145,6 +145,8 @@ absl::Status ApplySet::Leave(const store::Transaction& tx, const v1::ApplySetRow
   }
   if (result.changed) {
     out.push_back({row.kind(), row.id(), *std::move(entry), result.entry, key});
+  } else if (key) {
+    pruned_earlier_.push_back(*std::move(entry));
   }
   return absl::OkStatus();
 }

@@ -40,6 +40,8 @@ class ApplySet {
   // them.
   absl::StatusOr<std::vector<Pruned>> Update(const store::Transaction& tx, const std::vector<Row>& rows, int documents,
                                              bool prune);
+  // The keys that Update would have pruned if they had not been disabled already.
+  const std::vector<store::Entry>& pruned_earlier() const { return pruned_earlier_; }
 
   struct Disable {
     std::string owner;  // empty if the key is enabled, or was also disabled in another way
@@ -56,6 +58,7 @@ class ApplySet {
   const std::string owner_;
   const int64_t now_ms_;
   v1::ApplySetSpec next_;
+  std::vector<store::Entry> pruned_earlier_;
 };
 
 }  // namespace aurora::admin
