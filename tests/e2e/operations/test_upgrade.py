@@ -24,6 +24,7 @@ from support.released import (
     HAVE_TEAMS,
     SIGN_IN,
     STORED_PROVIDER,
+    WITH_HOURLY_TOTALS,
     admin,
     chat_in_session,
     rows,
@@ -58,7 +59,7 @@ def started_on(release: str, then: bool = False, only: str = "", **env: str) -> 
         node.stop()
 
 
-@pytest.fixture(scope="module", params=["0.1.0", *HAVE_LEAVES])
+@pytest.fixture(scope="module", params=["0.1.0", WITH_HOURLY_TOTALS, *HAVE_LEAVES])
 def upgraded(request: pytest.FixtureRequest) -> Iterator[Upgraded]:
     with started_on(request.param) as node:
         yield node
@@ -115,6 +116,14 @@ def test_the_node_is_the_one_it_was(upgraded: Upgraded) -> None:
         until(lambda: status()["state"] == "healthy", "a cluster of one")
     events = {event["type"] for event in admin(upgraded, "GET", "events?last=1000")["events"]}
     assert "cluster_founded" in events and not events & {"node_disk_lost", "aurora_db_missing", "disk_rolled_back"}
+
+
+def test_the_hourly_totals_of_a_former_node_are_still_counted() -> None:
+    with started_on(WITH_HOURLY_TOTALS) as node:
+        summary = "usage/summary?since=2020-01-01T00:00:00Z"
+        # Five chats of five tokens each, of which the former node has served two.
+        eventually(lambda: admin(node, "GET", summary)["total"]["input_tokens"], 25)
+        assert json.loads(node.ctl("audit", "verify", check=False).stdout)["good"]
 
 
 @pytest.mark.parametrize("release", HAVE_LEAVES)

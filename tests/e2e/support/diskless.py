@@ -29,16 +29,17 @@ _prefixes = (f"cluster-{number}" for number in itertools.count())
 
 
 class Task:
-    def __init__(self, variables: dict[str, str], *flags: str) -> None:
+    def __init__(self, variables: dict[str, str], *flags: str, programs: str = BIN, home: Path | None = None) -> None:
         self.host = free_address()
-        self.home = Path(tempfile.mkdtemp(prefix="aurora-task-"))
+        self.programs = programs
+        self.home = home or Path(tempfile.mkdtemp(prefix="aurora-task-"))
         self.state = self.home / ".local/state/aurora"
         self.variables = {"PATH": os.environ["PATH"], "HOME": str(self.home), **variables}
         self.flags = flags
         self.start()
 
     def start(self) -> None:
-        command = [f"{BIN}/aurora", "run", "--listen", f"{self.host}:8080", *self.flags]
+        command = [f"{self.programs}/aurora", "run", "--listen", f"{self.host}:8080", *self.flags]
         with (self.home / "log").open("ab") as log:
             self.process = subprocess.Popen(
                 command, env=self.variables, cwd=self.home, stdin=subprocess.DEVNULL, stdout=log, stderr=log
@@ -71,7 +72,7 @@ class Task:
         return int(request((self.host, 8080), "POST", "/v1/chat/completions", CHAT, bearer(key)).status)
 
     def run(self, *words: str, text: str = "") -> subprocess.CompletedProcess[str]:
-        command = [f"{BIN}/aurora", "ctl", "-o", "json", *words]
+        command = [f"{self.programs}/aurora", "ctl", "-o", "json", *words]
         return subprocess.run(command, env=self.variables, input=text, capture_output=True, text=True, timeout=120)
 
     def ctl(self, *words: str, text: str = "") -> Any:

@@ -20,13 +20,16 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 
-from support.elastic import CHAT, Elastic, elastic, kill, new_key, shut_down
+from support.elastic import CHAT, Elastic, elastic, eventually, kill, new_key, shut_down
 from support.failover import OneProvider
 from support.node import BIN, Node, until
 from support.sign_in import Company, IdentityProvider, sign_in_settings
 
 WITH_LEAVES = "0.2.0+f879983"  # it reports 0.2.0 too
 LATEST = "0.6.0"
+WITH_HOURLY_TOTALS = "0.2.0"
+HAVE_BUCKET = ("0.6.0",)  # and lifetime budgets, and rules of aliases
+HAVE_SETTINGS_FILE = ("0.5.0", *HAVE_BUCKET)  # with policy in it; and a CA, and switches of regions
 HAVE_TEAMS = ("0.5.0", "0.6.0")  # and blocks of people
 HAVE_HISTORY = ("0.4.0", *HAVE_TEAMS)  # and tags, and the export of records
 HAVE_SIGN_IN = ("0.3.0", *HAVE_HISTORY)  # and agent sessions, and backups of a whole cluster
@@ -74,14 +77,15 @@ def programs(version: str) -> str:
     commit = COMMITS[version]
     source = ROOT / f"build/released-{commit}"
     found = source / "build/release/bin"
-    if not all((found / name).exists() for name in TARGETS):
+    targets = (*TARGETS, "aurora") if version in HAVE_SETTINGS_FILE else TARGETS
+    if not all((found / name).exists() for name in targets):
         if not source.exists():
             subprocess.run(["git", "worktree", "add", "--force", "--detach", source, commit], cwd=ROOT, check=True)
         configure = ["cmake", "--preset", "release", "-DAURORA_WERROR=OFF"]  # their presets stop at a warning
         # They were written for Debian's GCC 12, and some of them crash GCC 16.
         configure += ["-DCMAKE_C_COMPILER=/usr/bin/gcc", "-DCMAKE_CXX_COMPILER=/usr/bin/g++"]
         subprocess.run(configure, cwd=source, check=True, stdout=subprocess.DEVNULL)
-        build = ["cmake", "--build", "--preset", "release", "--parallel", "2", "--target", *TARGETS]
+        build = ["cmake", "--build", "--preset", "release", "--parallel", "2", "--target", *targets]
         subprocess.run(build, cwd=source, check=True)
     return str(found)
 
@@ -147,6 +151,22 @@ def add_former_nodes(cluster: Elastic, key: str) -> None:
     kill(leaf)
 
 
+def add_hourly_totals(cluster: Elastic, key: str) -> None:
+    """A node that has left, whose usage only usage_totals.db of the first node still has."""
+    (first,) = cluster.nodes
+    former = cluster.join("former", FORMER_HOSTS[0])
+    eventually(lambda: former.models(key).status, 200)
+    for _ in range(2):
+        assert former.chat(key).status == 200
+
+    def nodes_with_totals() -> int:
+        with closing(sqlite3.connect(f"file:{first.state}/usage_totals.db?mode=ro", uri=True)) as db:
+            return len(db.execute("SELECT 1 FROM total GROUP BY node_uid HAVING SUM(requests) >= 2").fetchall())
+
+    until(lambda: nodes_with_totals() == 2, "the first node has the totals of both", 90)
+    shut_down(former)
+
+
 def chat_in_session(node: Node, key: str, session: str) -> Any:
     headers = {"authorization": f"Bearer {key}", "x-session-id": session}
     return node.request(node.proxy, "POST", "/v1/chat/completions", CHAT, headers)
@@ -210,13 +230,25 @@ def identity_provider() -> Iterator[IdentityProvider]:
         idp.stop()
 
 
-def stored_files(node: Node) -> dict[str, bytes]:
-    for path in Path(node.state).glob("*.db"):
+def stored_files(state: Path) -> dict[str, bytes]:
+    """Everything that a stopped node has left, with databases that need no journal."""
+    for path in state.glob("*.db"):
         with closing(sqlite3.connect(path)) as db:
             db.execute("PRAGMA journal_mode = DELETE")
             db.execute("VACUUM")
-    paths = sorted(path for path in Path(node.state).rglob("*") if path.suffix in STORED)
-    return {str(path.relative_to(node.state)): path.read_bytes() for path in paths}
+    paths = sorted(path for path in state.rglob("*") if path.is_file() and path.suffix != ".lock")
+    return {str(path.relative_to(state)): path.read_bytes() for path in paths}
+
+
+def write_archive(target: Path, told: dict[str, Any], files: dict[str, bytes]) -> None:
+    """`told` is what the tests need to know, such as the secrets of keys."""
+    files = {"keys.json": json.dumps(told, indent=1).encode(), **files}
+    with tarfile.open(target, "w:xz") as archive:
+        for name, data in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size, entry.mode = len(data), 0o600
+            archive.addfile(entry, io.BytesIO(data))
+    print(f"{target}: {os.path.getsize(target)} bytes, {' '.join(files)}")
 
 
 def keep(version: str, target: Path) -> None:
@@ -241,6 +273,8 @@ def keep(version: str, target: Path) -> None:
         told = add_sessions(cluster, idp) if version in HAVE_SIGN_IN else {}
         if version in HAVE_TEAMS:
             told |= add_team(node)
+        if version == WITH_HOURLY_TOTALS:
+            add_hourly_totals(cluster, kept)
         if version in HAVE_LEAVES:
             add_former_nodes(cluster, kept)
         if version in HAVE_HISTORY:
@@ -250,13 +284,8 @@ def keep(version: str, target: Path) -> None:
         node.end()
         told["ended_at"] = time.time()
         told |= {"kept": kept, "revoked": revoked[1], "rows": sorted(f"{kind} {name}" for kind, name in rows(node))}
-        files = {"keys.json": json.dumps(told, indent=1).encode(), **stored_files(node)}
-    with tarfile.open(target, "w:xz") as archive:
-        for name, data in files.items():
-            entry = tarfile.TarInfo(name)
-            entry.size, entry.mode = len(data), 0o600
-            archive.addfile(entry, io.BytesIO(data))
-    print(f"{target}: {os.path.getsize(target)} bytes, {len(told['rows'])} rows, {' '.join(files)}")
+        files = {name: data for name, data in stored_files(Path(node.state)).items() if name.endswith(STORED)}
+    write_archive(target, told, files)
 
 
 if __name__ == "__main__":
