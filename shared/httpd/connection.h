@@ -27,6 +27,8 @@ struct Server::State {
   ~State();
 
   void Close(uint64_t connection_id);
+  // Returns false if no connection is idle.
+  bool CloseOldestIdle();
 
   uv::Loop& loop;
   const Options options;

@@ -69,6 +69,18 @@ void Server::State::Close(uint64_t connection_id) {
   }
 }
 
+bool Server::State::CloseOldestIdle() {
+  uint64_t oldest = next_id;
+  for (const auto& [id, connection] : connections) {
+    if (id < oldest && connection->idle()) {
+      oldest = id;
+    }
+  }
+  const bool found = oldest != next_id;
+  Close(oldest);
+  return found;
+}
+
 Server::Server(uv::Loop& loop, const Options& options, Handler handler)
     : state_(std::make_unique<State>(loop, options, std::move(handler))) {
   state_->link->server = this;
@@ -106,7 +118,8 @@ size_t Server::connection_count() const {
 }
 
 void Server::OnAccept(std::unique_ptr<uv::TcpStream> stream) {
-  if (state_->connections.size() >= state_->options.connections_max) {
+  // Connections that clients merely keep open must not lock out a revocation.
+  if (state_->connections.size() >= state_->options.connections_max && !state_->CloseOldestIdle()) {
     return;  // destroying the stream closes it
   }
   const uint64_t id = state_->next_id++;

@@ -81,7 +81,7 @@ class Server : public uv::ListenerObserver {
     size_t body_max = size_t{1} << 20;
     Duration head_timeout = Duration::Seconds(10);  // from a request's first byte to its last
     Duration idle_timeout = Duration::Seconds(75);
-    size_t connections_max = 256;  // further connections are closed at once
+    size_t connections_max = 256;  // A further one replaces the oldest idle one, or else is closed at once.
     size_t pipeline_max =
         32;  // requests of one connection that wait for answers; with more, reading pauses
   };

@@ -284,13 +284,25 @@ TEST_CASE("connections beyond the limit are closed at once and do no harm", "[ht
   options.connections_max = 1;
   World world(options);
   Client first(world.port());
-  first.Send(kGet);
-  REQUIRE(RunUntil(world.loop, [&] { return first.Has("/a|b=1|"); }));
+  first.Send("GET /later HTTP/1.1\r\nHost: h\r\n\r\n");
+  REQUIRE(RunUntil(world.loop, [&] { return world.waiting.size() == 1; }));
   Client second(world.port());
   REQUIRE(RunUntil(world.loop, [&] { return second.Closed(); }));
-  first.Clear();
-  first.Send(kGet);
-  CHECK(RunUntil(world.loop, [&] { return first.Has("/a|b=1|"); }));
+  world.waiting[0].second.Send(Response());
+  CHECK(RunUntil(world.loop, [&] { return first.Has("HTTP/1.1 200 OK"); }));
+}
+
+TEST_CASE("a connection beyond the limit replaces the oldest idle one", "[httpd]") {
+  Server::Options options;
+  options.connections_max = 2;
+  World world(options);
+  Client oldest(world.port());
+  Client newer(world.port());
+  Client newest(world.port());
+  newest.Send(kGet);
+  CHECK(RunUntil(world.loop, [&] { return newest.Has("/a|b=1|") && oldest.Closed(); }));
+  newer.Send(kGet);
+  CHECK(RunUntil(world.loop, [&] { return newer.Has("/a|b=1|"); }));
 }
 
 TEST_CASE("a large answer arrives whole", "[httpd]") {
