@@ -70,8 +70,14 @@ Parameters:
     Type: String
     Description: Confirms a restore with the code that /readyz prints.
     Default: ""
+  Bedrock:
+    Type: String
+    Description: Lets the tasks call the models of Amazon Bedrock with their role.
+    AllowedValues: [allow, deny]
+    Default: deny
 
 Conditions:
+  CallsBedrock: !Equals [!Ref Bedrock, allow]
   CreatesBucket: !Equals [!Ref ExistingBucket, ""]
   HasPreviousKey: !Not [!Equals [!Ref PreviousEncryptionKeyArn, ""]]
   HasProviderKey: !Not [!Equals [!Ref ProviderKeyArn, ""]]
@@ -174,6 +180,23 @@ Resources:
                   - ssmmessages:OpenControlChannel
                   - ssmmessages:OpenDataChannel
                 Resource: "*"
+
+  BedrockAccess:
+    Type: AWS::IAM::RolePolicy
+    Condition: CallsBedrock
+    Properties:
+      RoleName: !Ref TaskRole
+      PolicyName: bedrock
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          # An inference profile needs its models in every region that it may use.
+          - Effect: Allow
+            Action: [bedrock:InvokeModel, bedrock:InvokeModelWithResponseStream]
+            Resource:
+              - !Sub arn:${AWS::Partition}:bedrock:*::foundation-model/*
+              - !Sub arn:${AWS::Partition}:bedrock:*:${AWS::AccountId}:inference-profile/*
+              - !Sub arn:${AWS::Partition}:bedrock:*:${AWS::AccountId}:application-inference-profile/*
 
   # What ECS may do to start a task: pull the image, read the secrets and write the log.
   ExecutionRole:
@@ -344,6 +367,8 @@ Resources:
           Image: !Ref Image
           Command: [/usr/local/bin/aurora, run]
           User: "65532:65532"
+          # A container cannot see the task's limit, and Aurora takes the memory for bodies from the one that it sees.
+          Memory: 2048
           PortMappings: [{ContainerPort: 8080}]
           # This is the maximum of Fargate.
           StopTimeout: 120

@@ -104,6 +104,18 @@ def test_the_task_role_has_only_its_prefix_and_ecs_exec() -> None:
     assert all(re.fullmatch(r"ssmmessages:\w+Channel", action) for action in exec_channels["Action"])
 
 
+def test_the_role_calls_bedrock_only_on_request() -> None:
+    condition = TEMPLATE["Conditions"][TEMPLATE["Resources"]["BedrockAccess"]["Condition"]]
+    assert condition == {"Fn::Equals": [{"Ref": "Bedrock"}, "allow"]}
+    assert TEMPLATE["Parameters"]["Bedrock"]["Default"] == "deny"
+    (statement,) = RESOURCES["BedrockAccess"]["PolicyDocument"]["Statement"]
+    assert all(action.startswith("bedrock:InvokeModel") for action in statement["Action"])
+
+
+def test_the_container_sees_the_memory_of_its_task() -> None:
+    assert CONTAINER["Memory"] == int(RESOURCES["Task"]["Memory"])
+
+
 def test_the_bucket_is_private_needs_tls_and_outlasts_the_stack() -> None:
     for name in ("Bucket", "BucketPolicy"):
         resource = TEMPLATE["Resources"][name]
