@@ -8,6 +8,8 @@
 #include "absl/time/time.h"
 #include "shared/base/status.h"
 #include "shared/config/value.h"
+#include "shared/crypto/encoding.h"
+#include "shared/crypto/md5.h"
 
 namespace aurora::s3 {
 namespace {
@@ -62,6 +64,10 @@ absl::StatusOr<Object> Client::Get(const std::string& name) {
 
 absl::StatusOr<std::string> Client::Put(const std::string& name, std::string_view bytes, const Condition& condition) {
   std::string lines = absl::StrCat("Content-Length: ", bytes.size(), "\r\n");
+  // A bucket with Object Lock takes no object without a checksum. Unlike the newer ones, this one works in all stores.
+  if (const std::string checksum = crypto::Md5Of(bytes); !checksum.empty()) {
+    lines += "Content-MD5: " + crypto::Base64Encode(checksum) + "\r\n";
+  }
   if (condition.has_value()) {
     lines += condition->empty() ? "If-None-Match: *\r\n" : "If-Match: " + *condition + "\r\n";
   }

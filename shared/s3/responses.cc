@@ -22,6 +22,14 @@ std::string CodeOf(const httpclient::Answer& response) {
   return PlainWord(aws::XmlText(response.body, "Code"));
 }
 
+// The text ends up in logs and in /readyz, so it keeps only printable ASCII.
+std::string MessageOf(const httpclient::Answer& response) {
+  constexpr size_t kMessageBytesMax = 400;
+  std::string message = aws::XmlText(response.body, "Message").substr(0, kMessageBytesMax);
+  std::ranges::replace_if(message, [](char c) { return !absl::ascii_isprint(static_cast<unsigned char>(c)); }, ' ');
+  return message;
+}
+
 }  // namespace
 
 absl::Status StatusOf(const httpclient::Answer& response) {
@@ -30,7 +38,9 @@ absl::Status StatusOf(const httpclient::Answer& response) {
   }
 
   const std::string code = CodeOf(response);
-  const std::string what = absl::StrCat("the store returned ", response.status, code.empty() ? "" : " ", code);
+  const std::string message = MessageOf(response);
+  const std::string what = absl::StrCat("the store returned ", response.status, code.empty() ? "" : " ", code,
+                                        message.empty() ? "" : " (" + message + ")");
   if (code == "NoSuchBucket") {
     return Unavailable(what + ": create the bucket, or correct storage.bucket_url");
   }
@@ -42,6 +52,9 @@ absl::Status StatusOf(const httpclient::Answer& response) {
   }
   if (response.status == 501) {
     return absl::UnimplementedError(what);
+  }
+  if (message.contains("kms:") || aws::XmlText(response.body, "Code").starts_with("KMS.")) {
+    return PermissionDenied(what + ": enable the bucket's key in KMS, and allow kms:GenerateDataKey and kms:Decrypt");
   }
   if (code == "AccessDenied") {
     return PermissionDenied(what + ": allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket");

@@ -81,7 +81,7 @@ def test_a_web_identity_is_exchanged_for_keys(amazon, tmp_path):
 @pytest.mark.parametrize(
     ("role", "variables", "cause"),
     [
-        ("reader", {}, "403 AccessDenied: allow s3:GetObject, s3:PutObject"),
+        ("reader", {}, "): allow s3:GetObject, s3:PutObject"),
         ("aurora", {"AWS_ACCESS_KEY_ID": "AKIAUNKNOWN", "AWS_SECRET_ACCESS_KEY": "x"}, "403 InvalidAccessKeyId"),
     ],
 )

@@ -24,7 +24,7 @@ httpclient::Answer Respond(int status, std::string body = "", Headers headers = 
 }
 
 httpclient::Answer Error(int status, const std::string& code, Headers headers = {}) {
-  return Respond(status, "<?xml version=\"1.0\"?>\n<Error><Code>" + code + "</Code><Message>SECRET</Message></Error>",
+  return Respond(status, "<?xml version=\"1.0\"?>\n<Error><Code>" + code + "</Code><Token-0>SECRET</Token-0></Error>",
                  std::move(headers));
 }
 
@@ -85,7 +85,7 @@ TEST_CASE_METHOD(ScriptedStore, "each way in which a conditional write loses is 
   CHECK(sent.size() == 4);
 }
 
-TEST_CASE_METHOD(ScriptedStore, "only NoSuchKey means that an object is missing, and no error quotes the store") {
+TEST_CASE_METHOD(ScriptedStore, "only NoSuchKey means that an object is missing, and no error quotes a token") {
   Client client = MakeClient();
   responses = {Error(404, "NoSuchKey"), Error(404, "NoSuchBucket"), Respond(404, "<html>"), Error(403, "AccessDenied")};
   CHECK(absl::IsNotFound(client.Get("head").status()));
@@ -93,6 +93,26 @@ TEST_CASE_METHOD(ScriptedStore, "only NoSuchKey means that an object is missing,
         "the store returned 404 NoSuchBucket: create the bucket, or correct storage.bucket_url");
   CHECK(client.Get("head").status() == Unavailable("the store returned 404: check AWS_ENDPOINT_URL_S3"));
   CHECK(absl::IsPermissionDenied(client.Get("head").status()));
+}
+
+TEST_CASE_METHOD(ScriptedStore, "an error has the store's message in one line, and names a denial by KMS") {
+  Client client = MakeClient();
+  const auto error = [](const std::string& code, const std::string& message) {
+    return "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>";
+  };
+  responses = {Respond(400, error("InvalidRequest", "Bucket is\nlocked")),
+               Respond(403, error("AccessDenied", "not authorized to perform: kms:Decrypt")),
+               Respond(400, error("KMS.DisabledException", "the key is disabled"))};
+  CHECK(client.Get("head").status() == Unavailable("the store returned 400 InvalidRequest (Bucket is locked)"));
+  while (!responses.empty()) {
+    CHECK(std::string(client.Get("head").status().message()).ends_with("allow kms:GenerateDataKey and kms:Decrypt"));
+  }
+}
+
+TEST_CASE_METHOD(ScriptedStore, "an object is sent with its checksum") {
+  responses = {Respond(200)};
+  CHECK(MakeClient().Put("part", "abc", std::nullopt).ok());
+  CHECK(LastHas("Content-MD5: kAFQmDzST7DWlj99KOF/cg==\r\n"));  // RFC 1321, A.5
 }
 
 TEST_CASE_METHOD(ScriptedStore, "a list follows its tokens, also past an empty page") {
