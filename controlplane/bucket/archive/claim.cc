@@ -9,6 +9,9 @@ bool ClaimWatch::Observe(const v1::BucketClaim& claim, Instant now) {
   const std::optional<Version> before = std::exchange(version_, version);
   highest_term_ = std::max(highest_term_, claim.term());
   is_released_ = claim.node_uid().empty();
+  if (std::exchange(was_unreadable_, false)) {
+    changed_ = now - UnchangedFor();
+  }
   observed_ = now;
   if (before != version) {
     changed_ = now;

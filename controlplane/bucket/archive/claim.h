@@ -32,6 +32,12 @@ class ClaimWatch {
   // Call it with each claim that was read or written. Returns false if an older head has replaced a newer one.
   bool Observe(const v1::BucketClaim& claim, Instant now);
 
+  // Call it when the claim cannot be read. Its holder may be unable to renew it too, so the time until the next call to
+  // Observe does not count.
+  void NoteUnreadable() { was_unreadable_ = true; }
+  // Call it when the store has failed a write, which may be all that has kept the holder from renewing the claim.
+  void NoteUnwritable() { changed_ = observed_; }
+
   // Judges by the time of the latest call to Observe, because the claim may have been renewed since.
   bool MayTake(Holder holder) const;
   // Returns for how long this node has seen the claim unchanged.
@@ -48,6 +54,7 @@ class ClaimWatch {
   uint64_t highest_term_ = 0;
   bool is_released_ = false;
   bool has_changed_ = false;
+  bool was_unreadable_ = false;
   Instant changed_;
   Instant observed_;
 };

@@ -116,6 +116,17 @@ absl::Status CheckSameCluster(const v1::BucketHead& head, const std::string& clu
       "aurora_bucket_writer is 1 here"));
 }
 
+absl::Status CheckSameLabel(const v1::BucketHead& head, const std::string& label) {
+  for (const v1::ClusterSetting& setting : head.identity().settings()) {
+    if (setting.key() == "cluster.label" && !label.empty() && setting.value() != label) {
+      return FailedPrecondition(absl::StrCat("its cluster has the label \"", setting.value(), "\", and this node \"",
+                                             label,
+                                             "\": correct CLUSTER_LABEL, or give each cluster a prefix of its own"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 std::string PartsFolder(const std::string& cluster_id) {
   return "parts/" + cluster_id + "/";
 }

@@ -1,7 +1,7 @@
 #include "controlplane/bucket/archive/keeper.h"
 
 #include <algorithm>
-#include <iterator>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -110,8 +110,12 @@ absl::Status Keeper::TryStep() {
 
   if (IsHeadDue()) {
     must_read_ = true;
-    AURORA_ASSIGN_OR_RETURN(StoredHead stored, ReadHead(vault_));
-    OnHead(std::move(stored));
+    absl::StatusOr<StoredHead> stored = ReadHead(vault_);
+    if (!stored.ok()) {
+      claim_.NoteUnreadable();
+      return stored.status();
+    }
+    OnHead(*std::move(stored));
   }
   AURORA_RETURN_IF_ERROR(CheckHead());
 
@@ -221,13 +225,19 @@ absl::Status Keeper::CheckForGap() {
   }
 
   AURORA_ASSIGN_OR_RETURN(const std::vector<s3::Listed> listed, vault_.store().List(PartsFolder(cluster_id())));
-  std::vector<std::string> lost;
-  for (const SeriesKind kind : kSeriesKinds) {
-    std::ranges::move(LostParts(SeriesOf(head, kind), listed), std::back_inserter(lost));
+  std::set<std::string_view> present;
+  for (const s3::Listed& object : listed) {
+    present.insert(object.name);
   }
-  for (const std::string& name : lost) {
-    AURORA_RETURN_IF_ERROR(RequireConfirmation(
-        settings_.confirmation, name, absl::StrCat("the object ", name, " is missing or was changed", kGapAdvice)));
+
+  // A faithful copy of the bucket may have other ETags. A part that was changed does not decrypt when it is loaded.
+  for (const SeriesKind kind : kSeriesKinds) {
+    for (const v1::BucketPart& part : SeriesOf(head, kind).parts()) {
+      if (!present.contains(part.name())) {
+        AURORA_RETURN_IF_ERROR(RequireConfirmation(
+            settings_.confirmation, part.name(), absl::StrCat("the object ", part.name(), " is missing", kGapAdvice)));
+      }
+    }
   }
   has_checked_parts_ = true;
   return absl::OkStatus();
@@ -269,7 +279,11 @@ absl::Status Keeper::AwaitMembership() {
         "nodes active. Once all former nodes are stopped"));
   }
 
-  AURORA_RETURN_IF_ERROR(TakeClaim());
+  const absl::Status taken = TakeClaim();
+  if (absl::IsUnavailable(taken)) {
+    claim_.NoteUnwritable();
+  }
+  AURORA_RETURN_IF_ERROR(taken);
   arrival_ = is_restore ? Arrival::kRestored : Arrival::kCreated;
   node_.ContinueCluster();
   return Unavailable(kLoading);

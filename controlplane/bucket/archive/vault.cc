@@ -46,7 +46,14 @@ absl::StatusOr<std::string> Vault::Write(const std::string& name, const google::
   const absl::StatusOr<std::string> encrypted = Encrypt(name, plaintext);
   crypto::Wipe(plaintext);
   AURORA_RETURN_IF_ERROR(encrypted.status());
-  return store_.Put(name, *encrypted, condition);
+  return Put(name, *encrypted, condition);
+}
+
+absl::StatusOr<std::string> Vault::Put(const std::string& name, std::string_view bytes, s3::Condition condition) {
+  if (unquotes_etags_ && condition.has_value()) {
+    std::erase(*condition, '"');
+  }
+  return store_.Put(name, bytes, condition);
 }
 
 absl::StatusOr<crypto::Secret> Vault::Decrypt(const std::string& name, std::string_view bytes) const {
@@ -87,7 +94,7 @@ absl::Status Vault::CheckConditionalWrites() {
 absl::Status Vault::Probe(const std::string& name) {
   const auto write = [&](const s3::Condition& condition) -> absl::StatusOr<std::string> {
     AURORA_ASSIGN_OR_RETURN(const std::string bytes, Encrypt(name, ""));
-    return store_.Put(name, bytes, condition);
+    return Put(name, bytes, condition);
   };
   const auto expect_rejection = [&](const s3::Condition& condition, std::string_view finding) {
     const absl::Status status = write(condition).status();
@@ -100,14 +107,22 @@ absl::Status Vault::Probe(const std::string& name) {
   AURORA_ASSIGN_OR_RETURN(const std::string first_etag, write(std::nullopt));
   AURORA_RETURN_IF_ERROR(expect_rejection("", "ignores If-None-Match on a PUT"));
 
-  // If the response is lost, the client repeats the write, which then fails on its own effect.
-  if (const absl::Status replaced = write(first_etag).status(); absl::IsAborted(replaced)) {
+  for (const bool unquotes : {false, true}) {
+    unquotes_etags_ = unquotes;
+    const absl::Status replaced = write(first_etag).status();
+    if (!absl::IsAborted(replaced)) {
+      AURORA_RETURN_IF_ERROR(replaced);
+      break;
+    }
+
+    // If the response is lost, the client repeats the write, which then fails on its own effect.
     AURORA_ASSIGN_OR_RETURN(const s3::Object present, store_.Get(name));
-    if (present.etag == first_etag) {
+    if (present.etag != first_etag) {
+      break;
+    }
+    if (unquotes) {
       return LacksConditions("rejects a PUT whose If-Match is right");
     }
-  } else {
-    AURORA_RETURN_IF_ERROR(replaced);
   }
   return expect_rejection(first_etag, "ignores If-Match on a PUT");
 }

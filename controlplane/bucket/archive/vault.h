@@ -36,10 +36,12 @@ class Vault {
 
  private:
   absl::Status Probe(const std::string& name);
+  absl::StatusOr<std::string> Put(const std::string& name, std::string_view bytes, s3::Condition condition);
 
   s3::ObjectStore& store_;
   const crypto::SealKeys keys_;
   bool has_conditional_writes_ = false;
+  bool unquotes_etags_ = false;  // Some stores accept If-Match only without quotes.
 };
 
 // Returns a few hexadecimal digits that stand for the text.

@@ -171,6 +171,11 @@ void Service::Stop() {
   revocations_.Stop();
 }
 
+bool Service::HoldsClaim() const {
+  const std::lock_guard lock(mutex_);
+  return report_.writes && report_.problem.empty();
+}
+
 std::string Service::Warning() const {
   std::unique_lock lock(mutex_);
   const Keeper::Report report = report_;
@@ -195,6 +200,9 @@ bool Service::TakeTurn(const std::string& task) {
     return turn.node_uid() == deps_.node_uid;
   }
 
+  if (etag.ok()) {
+    connection.vault().CheckConditionalWrites().IgnoreError();  // It learns how this store wants If-Match.
+  }
   turn.set_task(task);
   turn.set_node_uid(deps_.node_uid);
   const bool is_known = etag.ok() || absl::IsNotFound(etag.status());

@@ -44,6 +44,8 @@ class Service final : public metrics::Source {
 
   // Returns false while an empty node has not loaded the bucket.
   bool IsLoaded() const { return is_loaded_; }
+  // Returns true while this hub writes to the bucket.
+  bool HoldsClaim() const;
   // Returns a sentence for the status, or "".
   std::string Warning() const;
   // Returns true for the first of the empty nodes that start a task of this name, and if the bucket fails. It blocks.

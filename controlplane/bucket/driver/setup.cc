@@ -50,6 +50,9 @@ absl::StatusOr<v1::BucketIdentity> NewIdentity(const config::Config& config) {
   identity.set_cluster_id(crypto::HexLower(crypto::RandomBytes(16)));
   identity.add_gossip_keys(cluster.gossip_keys.empty() ? crypto::RandomBytes(32)
                                                        : std::string(cluster.gossip_keys.front().Reveal()));
+  v1::ClusterSetting& label = *identity.add_settings();
+  label.set_key("cluster.label");
+  label.set_value(cluster.label);
   if (!cluster.tls.enabled()) {
     AURORA_ASSIGN_OR_RETURN(const crypto::Authority ca, enrollment::NewClusterCa());
     identity.set_ca(ca.certificate);
@@ -96,6 +99,7 @@ absl::Status TrySetUpEmptyNode(const enrollment::Site& site, Vault& vault) {
   const config::Config& config = site.own;
   AURORA_ASSIGN_OR_RETURN(const v1::BucketHead head,
                           FindOrCreateHead(vault, config.storage.bucket_restore, [&] { return NewIdentity(config); }));
+  AURORA_RETURN_IF_ERROR(CheckSameLabel(head, config.cluster.label));
   AURORA_ASSIGN_OR_RETURN(const v1::Installation installation, InstallationOf(site, head.identity()));
 
   const std::string& cluster_id = head.identity().cluster_id();

@@ -51,6 +51,22 @@ TEST_CASE("a claim counts as renewed only from a change that the node has seen u
   CHECK_FALSE(watch.IsRenewed());
 }
 
+TEST_CASE("the time in which the store has failed does not count toward a lapsed claim") {
+  ClaimWatch watch;
+  watch.Observe(ClaimOf(1, 4), AtSecond(100));
+  watch.Observe(ClaimOf(1, 4), AtSecond(104));
+  watch.NoteUnreadable();
+  watch.Observe(ClaimOf(1, 4), AtSecond(130));
+  watch.Observe(ClaimOf(1, 4), AtSecond(140));
+  CHECK_FALSE(watch.MayTake(Holder::kStranger));
+
+  watch.Observe(ClaimOf(1, 4), AtSecond(141));
+  CHECK(watch.MayTake(Holder::kStranger));
+  watch.NoteUnwritable();
+  watch.Observe(ClaimOf(1, 4), AtSecond(155));
+  CHECK_FALSE(watch.MayTake(Holder::kStranger));
+}
+
 TEST_CASE("a node takes a released claim, and its own from an earlier run, at once") {
   ClaimWatch watch;
   watch.Observe(ClaimOf(1, 4), AtSecond(100));

@@ -43,6 +43,19 @@ TEST_CASE("an object is encrypted, and not with the encryption key itself") {
   CHECK(read.node_id() == SecretHub().node_id());
 }
 
+TEST_CASE("a store that wants If-Match without quotes gets it that way") {
+  OddStore store;
+  store.put = [](const s3::Condition& condition, const OddStore::Write& write) {
+    return write(condition.value_or("").empty() ? condition : '"' + *condition + '"');
+  };
+  Vault vault(store, KeyOf('a'));
+  REQUIRE(vault.CheckConditionalWrites().ok());
+
+  const std::string first = vault.Write("one", SecretHub(), "").value();
+  CHECK(vault.Write("one", SecretHub(), first).ok());
+  CHECK(absl::IsAborted(vault.Write("one", SecretHub(), first).status()));
+}
+
 TEST_CASE("an object that was moved, changed or cut is damaged") {
   testing::MemoryStore store;
   Vault vault(store, KeyOf('a'));

@@ -139,7 +139,7 @@ SCENARIO_OF_BUCKET("a gap that no hub repairs keeps an empty node unready until 
 
   Machine& node = *diskless.StartNodes(1).front();
   KeepUnready(node, Seconds(40));
-  CHECK_THAT(node.WhyUnready(), Catch::Contains("is missing or was changed"));
+  CHECK_THAT(node.WhyUnready(), Catch::Contains("is missing, so revoked keys could return"));
 
   Confirm(node);
   diskless.AwaitReady({&node}, Seconds(30));

@@ -185,6 +185,32 @@ SCENARIO_OF_BUCKET("a node that cannot reach a hub which still writes names the 
   CHECK(HasFormedPolicy(newcomer));
 }
 
+SCENARIO_OF_BUCKET("a node that is cut off does not restore a live cluster after an outage of the bucket", "[bucket]") {
+  const Machines hubs = FormFromBucket(3);
+  const Machines newcomers = diskless.StartNodes(2);
+  world.Isolate(newcomers);
+  world.RunFor(Seconds(GENERATE(2, 5, 9)));
+
+  world.bucket().SetFaults({.failing_percent = 100});
+  KeepUnready(*newcomers[0], Seconds(20));
+  world.bucket().Repair();
+  CHECK(diskless.Revoke(*hubs[0], "valid"));
+  world.Throughout(Seconds(40), "no new node is ready",
+                   [&] { return std::ranges::none_of(newcomers, &Machine::IsReady); });
+  CHECK_FALSE(HasEvent("has restored the cluster"));
+}
+
+SCENARIO_OF_BUCKET("a node with another label neither joins nor restores", "[bucket]") {
+  world.Set({{"CLUSTER_LABEL", "production"}});
+  FormFromBucket(1);
+  const Machine& stranger = *diskless.StartNodes(1, {{"CLUSTER_LABEL", "staging"}}).front();
+  KeepUnready(stranger, Seconds(10));
+  node(1).Destroy();
+  KeepUnready(stranger, Seconds(40));
+  CHECK_THAT(stranger.WhyUnready(), Catch::Contains("has the label \"production\", and this node \"staging\""));
+  CHECK(diskless.contents().head.claim().term() == 1);
+}
+
 SCENARIO_OF_BUCKET("a node that gossips with a hub but cannot sync with it names that port", "[bucket]") {
   const Machine& hub = *FormFromBucket(1).front();
   Machine& newcomer = *diskless.StartNodes(1).front();
