@@ -184,7 +184,7 @@ absl::Status Node::Impl::Open() {
   ListServices();
   services_.Start();
   AURORA_RETURN_IF_ERROR(OpenChannel());
-  AURORA_RETURN_IF_ERROR(startup_.Start(loop_, *handlers_, identity_, TurnsBy(bucket_.get())));
+  AURORA_RETURN_IF_ERROR(startup_.Start(loop_, *handlers_, identity_, BucketBy(bucket_.get(), config_)));
   return OpenFaces();
 }
 
@@ -293,6 +293,7 @@ void Node::Impl::ListServices() {
                  .stop = [this] { startup_.Stop(); },
                  .stops = kBeforeApi});
   services_.Add({.start = [this] { ServeReloads(); }});
+  calls->Handle(peers::kFileVersion, [this](peers::Empty, const auto& reply) { reply(startup_.FileVersion()); });
   services_.Add({.tick = [this] { NoteFeedMark(); }});
   services_.Add({.tick = [this] { traffic_events_->Look(); }});
   services_.Add({.tick = [this] { handlers_->Tick(); }, .stop = [this] { handlers_->Stop(); }});
@@ -458,7 +459,7 @@ admin::NodeFacts Node::Impl::Facts() const {
   facts.version = version_;
   facts.problems = enrollment_ == nullptr ? problems_.List() : enrollment_->WithOwnProblem(problems_.List());
   facts.warnings = sign_in_ == nullptr ? std::vector<std::string>() : sign_in_->Warnings();
-  startup_.AddWarning(facts.warnings);
+  startup_.AddToStatus(facts);
   facts.uptime_seconds = (uv::Loop::Now() - started_).micros() / 1'000'000;
   const std::optional<rolepage::DataState> data = page_->Data();
   facts.data_plane = !data.has_value() ? "down" : data->draining ? "draining" : "up";

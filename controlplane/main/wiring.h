@@ -21,8 +21,14 @@ inline admin::TokenCheck::Identify IdentifyBy(oidc::Issuer* issuer) {
 }
 
 // `bucket` may be null.
-inline startup_policy::TakeTurn TurnsBy(bucket::Service* bucket) {
-  return bucket == nullptr ? startup_policy::TakeTurn() : std::bind_front(&bucket::Service::TakeTurn, bucket);
+inline std::optional<startup_policy::Bucket> BucketBy(bucket::Service* bucket, const config::Config& config) {
+  if (bucket == nullptr) {
+    return std::nullopt;
+  }
+  return startup_policy::Bucket{
+      .take_turn = std::bind_front(&bucket::Service::TakeTurn, bucket),
+      .holds_claim = std::bind_front(&bucket::Service::HoldsClaim, bucket),
+      .explain_wait = [&config](const std::string& reason) { return bucket::PublishAwaits(config, reason); }};
 }
 
 // `cluster` is null if clustering is off.

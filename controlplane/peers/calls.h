@@ -24,6 +24,7 @@ class EnforcingLeaves;
 class EnrollmentSync;
 class FailuresRequest;
 class FailuresResponse;
+class FileVersion;
 class HandoverRequest;
 class HandoverResponse;
 class JobTurn;
@@ -101,6 +102,9 @@ constexpr Call<Bytes, Bytes> kExchangeRestored{"ExchangeRestored", Duration::Mil
 
 // The response has the ids of the node's encryption keys, one after the other. It is empty if the node is not ready.
 constexpr Call<Empty, Bytes> kReadyKeyIds{"ReadyKeyIds", Duration::Seconds(2), "0.4.0"};
+
+// The nodes of a cluster with a bucket apply a settings file once they all have it.
+constexpr Call<Empty, v1::FileVersion> kFileVersion{"FileVersion", Duration::Seconds(2), "0.7.0"};
 
 // The OAuth server encrypts these messages, and chooses a timeout for each kind.
 constexpr Call<Bytes, Bytes> kSignIn{"SignIn", Duration::Seconds(20), "0.3.0"};

@@ -1,5 +1,6 @@
 #include "controlplane/startup_policy/applier.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,6 +12,7 @@
 #include "shared/log/log.h"
 #include "shared/policyfile/request.h"
 #include "shared/schema/kinds.h"
+#include "shared/schema/probe_findings.h"
 
 namespace aurora::startup_policy {
 namespace {
@@ -53,7 +55,7 @@ void DescribeWrites(const v1::ApplyResponse& response, std::vector<std::string>&
 
 }  // namespace
 
-absl::StatusOr<Situation> Applier::Observe(const Declared& file) {
+absl::StatusOr<Situation> Applier::Observe(const Declared& file, Occasion occasion) {
   Situation situation{.standing = config_.cluster.enabled ? Standing::kMember : Standing::kAlone,
                       .previous = record_.fingerprint,
                       .current = file.fingerprint};
@@ -64,97 +66,104 @@ absl::StatusOr<Situation> Applier::Observe(const Declared& file) {
     AURORA_ASSIGN_OR_RETURN(const bool created, node_.CreatedCluster());
     situation.standing = created ? Standing::kCreator : Standing::kJoiner;
   }
-  if (has_bucket()) {
-    AURORA_RETURN_IF_ERROR(ObserveCluster(situation));
+  if (!has_bucket()) {
+    return situation;
   }
-  return situation;
-}
 
-// With a bucket, nodes come and go with empty disks, so a file is compared with what the cluster has applied.
-absl::Status Applier::ObserveCluster(Situation& situation) {
-  AURORA_ASSIGN_OR_RETURN(shared_, node_.ReadShared());
+  // With a bucket, nodes come and go with empty disks, so it does not matter which of them has created the cluster.
+  AURORA_RETURN_IF_ERROR(ReadShared());
   const bool brings_first_file = situation.standing == Standing::kJoiner && !situation.has_file_policy;
   if (shared_.has_value() || brings_first_file) {
     situation.standing = Standing::kMember;
   }
-  if (!shared_.has_value()) {
-    return absl::OkStatus();
-  }
+  situation.needs_agreement = shared_.has_value() && occasion == Occasion::kStart;
+  return situation;
+}
 
-  // An operator who edits the file of a node may go back to an earlier one.
-  const Fingerprint& own = record_.fingerprint;
-  const bool is_edited_here = !own.documents.empty() && own != situation.current;
-  situation.previous = shared_->record.fingerprint;
-  situation.is_superseded = !is_edited_here && IsSuperseded(shared_->superseded, situation.previous, situation.current);
+absl::Status Applier::ReadShared() {
+  if (const schema::Position head = node_.store().head(); head != shared_read_at_) {
+    AURORA_ASSIGN_OR_RETURN(shared_, node_.ReadShared());
+    shared_read_at_ = head;
+  }
   return absl::OkStatus();
 }
 
 bool Applier::MustWrite(const Situation& situation) const {
   const bool lacks_record = has_bucket() && (!shared_.has_value() || shared_->has_previous_key);
-  return Decide(situation) != Action::kReport || lacks_record || !RotatedInOlderFile(situation).empty();
+  return Decide(situation) != Action::kReport || lacks_record;
 }
 
-std::vector<std::string> Applier::RotatedInOlderFile(const Situation& situation) const {
-  return shared_.has_value() && situation.is_superseded
-             ? WithUnseenSecret(shared_->superseded, situation.previous, situation.current)
-             : std::vector<std::string>();
-}
-
-// After the rollback of a deployment, the older file reverts nothing, but its secrets must still be rotated.
-absl::StatusOr<std::vector<std::string>> Applier::ApplyRotations(const Declared& file, SharedRecord shared,
-                                                                 const std::vector<std::string>& documents) {
-  const Fingerprint previous = shared.record.fingerprint;
-  record_ = {.fingerprint = file.fingerprint, .baseline = {}};
-  for (const std::string& document : documents) {
-    std::swap(record_.fingerprint.secrets[document], shared.record.fingerprint.secrets[document]);
-  }
-  AURORA_ASSIGN_OR_RETURN(std::vector<std::string> lines, ApplyEdits(file, Action::kApplyEdits));
-
-  shared.superseded = Superseding(std::move(shared.superseded), previous, shared.record.fingerprint);
-  AURORA_RETURN_IF_ERROR(node_.WriteShared(shared));
-  return lines;
-}
-
+// Only the first file sets the agreed version here. A record that exists is encrypted again with the current key.
 absl::Status Applier::ShareRecord(const Declared& file, Action action) {
-  SharedRecord next = shared_.value_or(SharedRecord());
-  if (action != Action::kReport) {
-    next.superseded = Superseding(std::move(next.superseded), next.record.fingerprint, record_.fingerprint);
-    next.record = record_;
-  } else if (!shared_.has_value()) {
+  if (shared_.has_value()) {
+    return shared_->has_previous_key ? node_.WriteShared(*shared_) : absl::OkStatus();
+  }
+
+  Record first{.fingerprint = file.fingerprint, .baseline = record_.baseline};
+  if (action == Action::kReport) {
     // The policy is older than the bucket, and later files are compared with this one.
     AURORA_ASSIGN_OR_RETURN(const v1::ApplyResponse plan, DryRun(file));
-    next.record = {.fingerprint = file.fingerprint, .baseline = BaselineOf(file, plan)};
+    first.baseline = BaselineOf(file, plan);
   }
-  next.record.is_new_in_cluster = false;
-  return node_.WriteShared(next);
+  return node_.WriteShared({.record = std::move(first), .superseded = {}});
 }
 
 absl::StatusOr<std::vector<std::string>> Applier::Settle(const Declared& file, const Situation& situation) {
-  if (const std::vector<std::string> rotated = RotatedInOlderFile(situation); !rotated.empty()) {
-    return ApplyRotations(file, shared_.value_or(SharedRecord()), rotated);
-  }
-
   absl::StatusOr<std::vector<std::string>> lines = std::vector<std::string>();
   const Action action = Decide(situation);
-  if (shared_.has_value() && !situation.is_superseded) {
-    record_ = shared_->record;
-  }
-
   if (action != Action::kReport) {
-    lines = ApplyEdits(file, action);
+    lines = ApplyEdits(record_, file, action);
   } else if (ArrivesLate(situation)) {
     // NoteStored adds the baseline, so that the node is ready without a dry run.
     record_.fingerprint = situation.current;
     record_.baseline.reset();
   }
 
-  if (lines.ok() && has_bucket() && MustWrite(situation)) {
+  if (lines.ok() && has_bucket()) {
     AURORA_RETURN_IF_ERROR(ShareRecord(file, action));
   }
   if (lines.ok() || absl::IsInvalidArgument(lines.status())) {
     record_.is_new_in_cluster = false;
   }
   return lines;
+}
+
+absl::StatusOr<std::string> Applier::AgreedVersion() {
+  AURORA_RETURN_IF_ERROR(ReadShared());
+  return shared_.has_value() ? VersionOf(shared_->record.fingerprint) : "";
+}
+
+// No node of 0.6.0 runs when the nodes agree, so its history of files is dropped.
+absl::Status Applier::ApplyAgreed(const Declared& file) {
+  AURORA_RETURN_IF_ERROR(ApplyEdits(shared_.value_or(SharedRecord()).record, file, Action::kApplyEdits).status());
+  return node_.WriteShared({.record = record_, .superseded = {}});
+}
+
+absl::StatusOr<std::string> Applier::FindRejectedCredential(const Declared& file) {
+  AURORA_RETURN_IF_ERROR(ReadShared());
+  if (!shared_.has_value() || shared_->record.fingerprint == file.fingerprint) {
+    return "";
+  }
+  const Record agreed = shared_->record;
+  AURORA_ASSIGN_OR_RETURN(const v1::ApplyResponse plan, DryRun(file));
+  const auto changes_provider = [](const v1::AppliedDocument& row) {
+    return row.kind() == schema::kProvider && row.result() == "changed";
+  };
+  if (std::ranges::none_of(plan.documents(), changes_provider)) {
+    return "";
+  }
+
+  // Only the edits count. A secret that has stayed in the file may have been rotated by hand since.
+  const Baseline applied = WithRotatedDocuments(LastApplied(agreed, file, plan), file, plan);
+  AURORA_ASSIGN_OR_RETURN(const Edits edits, PrepareEdits(applied, file, plan));
+  AURORA_ASSIGN_OR_RETURN(const v1::PlanChangeResponse probed,
+                          node_.Plan(SettingsRequest(edits.documents, /*dry_run=*/true)));
+  for (const v1::PlanProblem& problem : probed.problems()) {
+    if (problem.message().ends_with(schema::kStoredCredentialWorks)) {
+      return absl::StrCat(problem.kind(), " ", problem.name(), ": ", problem.message());
+    }
+  }
+  return "";
 }
 
 absl::StatusOr<v1::ApplyResponse> Applier::DryRun(const Declared& file) {
@@ -167,26 +176,34 @@ absl::StatusOr<v1::ApplyResponse> Applier::DryRun(const Declared& file) {
   return response;
 }
 
-Baseline Applier::LastApplied(const Declared& file, const v1::ApplyResponse& plan) const {
-  if (record_.baseline.has_value()) {
-    return *record_.baseline;
+Baseline Applier::LastApplied(const Record& record, const Declared& file, const v1::ApplyResponse& plan) const {
+  if (record.baseline.has_value()) {
+    return *record.baseline;
   }
-  return InferBaseline(record_.fingerprint, RecordTimeMs(config_.storage.state_dir), file, plan);
+  return InferBaseline(record.fingerprint, RecordTimeMs(config_.storage.state_dir), file, plan);
 }
 
-absl::StatusOr<std::vector<std::string>> Applier::ApplyEdits(const Declared& file, Action action) {
+absl::StatusOr<Edits> Applier::PrepareEdits(const Baseline& applied, const Declared& file,
+                                            const v1::ApplyResponse& plan) {
+  const Baseline current = BaselineOf(file, plan);
+  AURORA_RETURN_IF_ERROR(CheckNotTruncated(applied, current, file, plan));
+  AURORA_ASSIGN_OR_RETURN(Edits edits, EditsSince(applied, file, plan));
+  AURORA_ASSIGN_OR_RETURN(const v1::ApplyResponse merged, Send(file, edits, /*dry_run=*/true));
+  AURORA_RETURN_IF_ERROR(SpareFromPruning(applied, current, merged, edits));
+  return edits;
+}
+
+absl::StatusOr<std::vector<std::string>> Applier::ApplyEdits(const Record& since, const Declared& file, Action action) {
   AURORA_ASSIGN_OR_RETURN(const v1::ApplyResponse plan, DryRun(file));
-  const Baseline applied =
-      action == Action::kApplyAll ? EmptyBaseline(plan) : WithRotatedDocuments(LastApplied(file, plan), file, plan);
+  const Baseline applied = action == Action::kApplyAll
+                               ? EmptyBaseline(plan)
+                               : WithRotatedDocuments(LastApplied(since, file, plan), file, plan);
   Baseline current = BaselineOf(file, plan);
 
   // The first call also marks the policy as one that a file has brought, even if the file has no document.
   std::vector<std::string> lines;
   if (action == Action::kApplyAll || applied != current) {
-    AURORA_ASSIGN_OR_RETURN(Edits edits, EditsSince(applied, file, plan));
-    AURORA_ASSIGN_OR_RETURN(const v1::ApplyResponse merged, Send(file, edits, /*dry_run=*/true));
-    AURORA_RETURN_IF_ERROR(SpareFromPruning(applied, current, merged, edits));
-
+    AURORA_ASSIGN_OR_RETURN(Edits edits, PrepareEdits(applied, file, plan));
     std::vector<std::string> generated;
     AURORA_RETURN_IF_ERROR(GenerateSecrets(plan, edits, generated));
     AURORA_ASSIGN_OR_RETURN(const v1::ApplyResponse written, Send(file, edits, /*dry_run=*/false));
@@ -249,7 +266,7 @@ void Applier::NoteStored(const Declared& file, const v1::ApplyResponse& plan) {
   if (!record_.baseline.has_value() && record_.fingerprint.documents != file.fingerprint.documents) {
     return;
   }
-  const Baseline before = LastApplied(file, plan);
+  const Baseline before = LastApplied(record_, file, plan);
   record_.baseline = WithStoredDocuments(before, file, plan);
   if (*record_.baseline == BaselineOf(file, plan)) {
     record_.fingerprint = file.fingerprint;

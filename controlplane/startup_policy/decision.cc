@@ -5,7 +5,7 @@
 namespace aurora::startup_policy {
 
 bool ArrivesLate(const Situation& situation) {
-  if (situation.standing == Standing::kJoiner || situation.is_superseded) {
+  if (situation.standing == Standing::kJoiner || situation.needs_agreement) {
     return true;
   }
   return situation.previous.documents.empty() && situation.has_file_policy;
@@ -42,44 +42,6 @@ bool HasNewSecret(const Fingerprint& previous, const Fingerprint& current, const
   const auto before = previous.secrets.find(document);
   const auto now = current.secrets.find(document);
   return before != previous.secrets.end() && now != current.secrets.end() && before->second != now->second;
-}
-
-std::vector<std::string> Superseding(std::vector<std::string> superseded, const Fingerprint& previous,
-                                     const Fingerprint& current) {
-  constexpr size_t kSupersededMax = 500;
-  for (const auto& [document, secret] : previous.secrets) {
-    if (HasNewSecret(previous, current, document)) {
-      superseded.push_back(secret);
-    }
-  }
-  if (!previous.documents.empty() && previous.documents != current.documents) {
-    superseded.push_back(previous.documents);
-  }
-
-  const auto excess = static_cast<ptrdiff_t>(superseded.size() - std::min(superseded.size(), kSupersededMax));
-  superseded.erase(superseded.begin(), superseded.begin() + excess);
-  return superseded;
-}
-
-bool IsSuperseded(const std::vector<std::string>& superseded, const Fingerprint& previous, const Fingerprint& current) {
-  const auto is_listed = [&superseded](const std::string& hash) { return std::ranges::count(superseded, hash) > 0; };
-  if (current.documents != previous.documents) {
-    return is_listed(current.documents);
-  }
-  return std::ranges::any_of(current.secrets, [&](const auto& secret) {
-    return HasNewSecret(previous, current, secret.first) && is_listed(secret.second);
-  });
-}
-
-std::vector<std::string> WithUnseenSecret(const std::vector<std::string>& superseded, const Fingerprint& previous,
-                                          const Fingerprint& current) {
-  std::vector<std::string> documents;
-  for (const auto& [document, secret] : current.secrets) {
-    if (HasNewSecret(previous, current, document) && std::ranges::count(superseded, secret) == 0) {
-      documents.push_back(document);
-    }
-  }
-  return documents;
 }
 
 }  // namespace aurora::startup_policy

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <vector>
 
 namespace aurora::startup_policy {
 
@@ -30,7 +29,7 @@ struct Situation {
   Fingerprint previous;
   Fingerprint current;
   bool has_file_policy = false;  // Some settings file has been applied to this policy before.
-  bool is_superseded = false;    // The cluster has applied this file or one of its secrets, and then a newer one.
+  bool needs_agreement = false;  // The node starts in a cluster with a bucket, which has applied a file before.
 };
 
 enum class Action : uint8_t {
@@ -49,14 +48,5 @@ bool StopsOnRejection(const Situation& situation);
 
 // Returns true if the document with this hash had another secret before. One that could not be read does not count.
 bool HasNewSecret(const Fingerprint& previous, const Fingerprint& current, const std::string& document);
-
-// These three serve a cluster with a bucket, which remembers the hashes of the files and secrets that were replaced.
-// Returns that list after `current` has replaced `previous`.
-std::vector<std::string> Superseding(std::vector<std::string> superseded, const Fingerprint& previous,
-                                     const Fingerprint& current);
-bool IsSuperseded(const std::vector<std::string>& superseded, const Fingerprint& previous, const Fingerprint& current);
-// Returns the hashes of the documents that `current` shares with `previous`, and has a secret for that was never seen.
-std::vector<std::string> WithUnseenSecret(const std::vector<std::string>& superseded, const Fingerprint& previous,
-                                          const Fingerprint& current);
 
 }  // namespace aurora::startup_policy

@@ -30,6 +30,11 @@ std::string EntityKey(const Row& row) {
   return ShortHash(absl::StrCat(row.kind(), " ", is_price ? row.name().substr(0, row.name().rfind('@')) : row.name()));
 }
 
+bool HasLeftFile(const Baseline& applied, const Baseline& current, const Row& row) {
+  const std::string key = EntityKey(row);
+  return applied.entities.contains(key) && !current.entities.contains(key);
+}
+
 // The node names a price without a date by the present time, so the file's words identify a price.
 std::string DocumentKey(const policyfile::Document& document, const Row& row) {
   if (row.kind() != schema::kPricing) {
@@ -241,12 +246,37 @@ absl::StatusOr<Edits> EditsSince(const Baseline& applied, const Declared& file, 
   return edits;
 }
 
+absl::Status CheckNotTruncated(const Baseline& applied, const Baseline& current, const Declared& file,
+                               const v1::ApplyResponse& plan) {
+  int kept = 0;
+  int pruned = 0;
+  int pruned_keys = 0;
+  for (const Row& row : plan.documents()) {
+    if (!IsPruned(row)) {
+      kept += row.result() == "created" ? 0 : 1;
+    } else if (HasLeftFile(applied, current, row)) {
+      ++pruned;
+      pruned_keys += row.kind() == schema::kAuthKey ? 1 : 0;
+    }
+  }
+
+  // To remove one entity is an ordinary edit, however small the file is.
+  const bool prunes_most = pruned > std::max(kept, 1);
+  const bool has_key = std::ranges::contains(file.documents, schema::kAuthKey, &policyfile::Document::kind);
+  if (!prunes_most && (has_key || pruned_keys <= 1)) {
+    return absl::OkStatus();
+  }
+  const std::string& path = file.file->path;
+  return InvalidArgument(absl::StrCat(path, " may be truncated: it lacks ", pruned, " of its ", pruned + kept,
+                                      " entities", prunes_most ? "" : ", including all keys",
+                                      "; to prune them, run `aurora-ctl apply -f ", path,
+                                      " --owner settings-file --prune`"));
+}
+
 absl::Status SpareFromPruning(const Baseline& applied, const Baseline& current, const v1::ApplyResponse& dry_run,
                               Edits& edits) {
   for (const Row& row : dry_run.documents()) {
-    const std::string key = EntityKey(row);
-    const bool has_left_file = applied.entities.contains(key) && !current.entities.contains(key);
-    if (IsPruned(row) && !has_left_file) {
+    if (IsPruned(row) && !HasLeftFile(applied, current, row)) {
       AURORA_ASSIGN_OR_RETURN(policyfile::Document stored, StoredDocument(row));
       edits.documents.push_back(std::move(stored));
     }

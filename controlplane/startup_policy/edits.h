@@ -51,6 +51,10 @@ struct Edits {
 
 absl::StatusOr<Edits> EditsSince(const Baseline& applied, const Declared& file, const v1::ApplyResponse& plan);
 
+// Rejects a file that has lost most of its entities, or all of its keys. What is left of it may be cut off too.
+absl::Status CheckNotTruncated(const Baseline& applied, const Baseline& current, const Declared& file,
+                               const v1::ApplyResponse& plan);
+
 // Adds the entities that `dry_run` of these edits would prune although they have not left this file. The file of
 // another node may have created them.
 absl::Status SpareFromPruning(const Baseline& applied, const Baseline& current, const v1::ApplyResponse& dry_run,

@@ -35,8 +35,8 @@ absl::Status WithOutcome(const absl::Status& error) {
 }  // namespace
 
 absl::Status Keeper::Start(uv::Loop& loop, admin::Handlers& handlers, const identity::OpenedIdentity& identity,
-                           TakeTurn take_turn) {
-  take_turn_ = std::move(take_turn);
+                           std::optional<Bucket> bucket) {
+  bucket_ = std::move(bucket);
   if (config_.cluster.role == config::ClusterRole::kWitness) {
     may_serve_ = true;
     return absl::OkStatus();
@@ -45,6 +45,9 @@ absl::Status Keeper::Start(uv::Loop& loop, admin::Handlers& handlers, const iden
   node_ = std::make_unique<NodeCalls>(handlers, identity);
   applier_ = std::make_unique<Applier>(config_, *node_);
   const bool has_policy = source_.policy() != nullptr;
+  if (bucket_.has_value()) {
+    rollout_ = std::make_unique<Rollout>(*bucket_, *node_, *applier_, has_policy);
+  }
   if (!has_policy && !config_.admin.create_first_key) {
     may_serve_ = true;
     return absl::OkStatus();
@@ -93,6 +96,17 @@ absl::Status Keeper::failure() const {
   return failure_;
 }
 
+void Keeper::AddToStatus(admin::NodeFacts& facts) const {
+  AddWarning(facts.warnings);
+  if (Rollout::Status rollout = rollout_ == nullptr ? Rollout::Status() : rollout_->status(); !rollout.text.empty()) {
+    (rollout.degrades ? facts.overdue : facts.warnings).push_back(std::move(rollout.text));
+  }
+}
+
+absl::StatusOr<v1::FileVersion> Keeper::FileVersion() const {
+  return rollout_ == nullptr ? v1::FileVersion() : rollout_->Respond();
+}
+
 void Keeper::AddWarning(std::vector<std::string>& warnings) const {
   const std::lock_guard lock(mutex_);
   if (!warning_.empty()) {
@@ -101,14 +115,23 @@ void Keeper::AddWarning(std::vector<std::string>& warnings) const {
 }
 
 void Keeper::Run() {
+  const bool has_policy = source_.policy() != nullptr;
+  if (has_policy) {
+    declared_ = Declared::Read(source_.policy(), environment_);
+  }
+  if (rollout_ != nullptr) {
+    rollout_->SetFile(has_policy ? &declared_ : nullptr);
+  }
   node_->store().WaitOpened();
   if (!AwaitCatchUp()) {
     return;
   }
 
-  if (source_.policy() != nullptr) {
-    declared_ = Declared::Read(source_.policy(), environment_);
+  if (has_policy) {
     if (!Retry(&Keeper::SettlePolicy) || !failure().ok() || !Retry(&Keeper::SaveRecord)) {
+      return;
+    }
+    if (rollout_ != nullptr && !rollout_->AwaitStart(std::bind_front(&Keeper::RejectReloads, this))) {
       return;
     }
   }
@@ -172,9 +195,9 @@ void Keeper::RejectReloads(const std::string& reason) {
 // for as long as that takes if it has not failed.
 absl::Status Keeper::AwaitTurn(const std::string& task, const std::function<absl::StatusOr<bool>()>& is_needed) {
   const Instant until = uv::Loop::Now() + Duration::Seconds(10);
-  for (bool has_asked = false; take_turn_ != nullptr && uv::Loop::Now() < until; has_asked = true) {
+  for (bool has_asked = false; bucket_.has_value() && uv::Loop::Now() < until; has_asked = true) {
     AURORA_ASSIGN_OR_RETURN(const bool needed, is_needed());
-    if (!needed || (!has_asked && take_turn_(task))) {
+    if (!needed || (!has_asked && bucket_->take_turn(task))) {
       break;
     }
     if (!node_->Sleep(milliseconds(100))) {
@@ -186,13 +209,12 @@ absl::Status Keeper::AwaitTurn(const std::string& task, const std::function<absl
 
 absl::Status Keeper::SettlePolicy() {
   const auto must_write = [this]() -> absl::StatusOr<bool> {
-    AURORA_ASSIGN_OR_RETURN(const Situation seen, applier_->Observe(declared_));
+    AURORA_ASSIGN_OR_RETURN(const Situation seen, applier_->Observe(declared_, Applier::Occasion::kStart));
     return declared_.status.ok() && applier_->MustWrite(seen);
   };
-  AURORA_RETURN_IF_ERROR(
-      AwaitTurn(ShortHash(FormatRecord({.fingerprint = declared_.fingerprint, .baseline = {}})), must_write));
+  AURORA_RETURN_IF_ERROR(AwaitTurn(VersionOf(declared_.fingerprint), must_write));
 
-  AURORA_ASSIGN_OR_RETURN(const Situation situation, applier_->Observe(declared_));
+  AURORA_ASSIGN_OR_RETURN(const Situation situation, applier_->Observe(declared_, Applier::Occasion::kStart));
   absl::Status status = applier_->Settle(declared_, situation).status();
   if (!absl::IsInvalidArgument(status)) {
     return status;
@@ -264,6 +286,9 @@ absl::StatusOr<std::string> Keeper::ReloadFile(const std::string& expected_path)
     lines = *applied;
   }
   source_.set_policy(loaded.policy);
+  if (rollout_ != nullptr) {
+    rollout_->SetFile(loaded.policy != nullptr ? &declared_ : nullptr);
+  }
 
   for (const std::string& warning : loaded.warnings) {
     lines.push_back("warning: " + warning);
@@ -276,15 +301,13 @@ absl::StatusOr<std::string> Keeper::ReloadFile(const std::string& expected_path)
 
 absl::StatusOr<std::vector<std::string>> Keeper::ReloadPolicy(const Declared& file) {
   // A file that is only compared must be valid too.
-  AURORA_ASSIGN_OR_RETURN(const Situation situation, applier_->Observe(file));
+  AURORA_ASSIGN_OR_RETURN(const Situation situation, applier_->Observe(file, Applier::Occasion::kReload));
   if (Decide(situation) == Action::kReport) {
     AURORA_RETURN_IF_ERROR(applier_->DryRun(file).status());
   }
 
   AURORA_ASSIGN_OR_RETURN(std::vector<std::string> lines, applier_->Settle(file, situation));
-  if (situation.is_superseded) {
-    lines.emplace_back("the cluster has replaced this version of the file; `aurora-ctl apply -f` brings it back");
-  } else if (ArrivesLate(situation)) {
+  if (ArrivesLate(situation)) {
     lines.emplace_back("another settings file has brought the stored policy, so this node applies only later edits");
   } else if (lines.empty()) {
     lines.emplace_back("no change of the policy to apply");
@@ -304,30 +327,33 @@ absl::StatusOr<std::vector<std::string>> Keeper::ReloadPolicy(const Declared& fi
 // A dry run occupies the store, so it is repeated only after a change, and takes a small part of the time.
 void Keeper::Watch() {
   constexpr int kPauseFactor = 50;
-  constexpr seconds kPauseMax(30);
+  constexpr Duration kPauseMax = Duration::Seconds(30);
 
   // The first comparison is with the file of the start, because it may have to complete the record of that file.
   if (source_.policy() != nullptr) {
     Compare();
   }
 
-  std::chrono::nanoseconds pause = seconds(1);
+  Instant next_look = uv::Loop::Now() + Duration::Seconds(1);
   while (node_->Sleep({})) {
-    if (const std::optional<Reload> reload = reloads_.Take(pause)) {
+    const Duration until_review = rollout_ == nullptr ? Duration::Max() : rollout_->Step();
+    const Duration pause = std::clamp(next_look - uv::Loop::Now(), Duration(), until_review);
+    if (const std::optional<Reload> reload = reloads_.Take(std::chrono::microseconds(pause.micros()))) {
       const absl::StatusOr<std::string> result = ReloadFile(reload->path);
       reload->reply(result.ok() ? result : WithOutcome(result.status()));
       continue;
     }
 
-    const auto began = std::chrono::steady_clock::now();
-    if (node_->Sleep({})) {
-      LookAtFile();
+    const Instant began = uv::Loop::Now();
+    if (began < next_look || !node_->Sleep({})) {
+      continue;
     }
+    LookAtFile();
 
     // Hundreds of leaves may share the hub that does their dry runs.
-    const std::chrono::nanoseconds shortest = node_->IsLeaf() ? kPauseMax : seconds(1);
-    const auto took = std::chrono::steady_clock::now() - began;
-    pause = std::clamp<std::chrono::nanoseconds>(took * kPauseFactor, shortest, kPauseMax);
+    const Duration shortest = node_->IsLeaf() ? kPauseMax : Duration::Seconds(1);
+    const Instant now = uv::Loop::Now();
+    next_look = now + std::clamp((now - began) * kPauseFactor, shortest, kPauseMax);
   }
 }
 
@@ -382,6 +408,9 @@ std::string Keeper::DescribeDifferences(const absl::StatusOr<v1::ApplyResponse>&
   }
   if (is_edited) {
     return absl::StrCat(path, " was edited: ", differences, "; run `aurora reload` on this node");
+  }
+  if (rollout_ != nullptr && applier_->AgreedVersion().value_or("") != VersionOf(declared_.fingerprint)) {
+    return "";  // The rollout says why this version is not in force.
   }
   return absl::StrCat(path, " differs from the policy in effect: ", differences,
                       "; update the file, or overwrite these with `aurora-ctl apply -f ", path, "`");

@@ -2,13 +2,14 @@
 // reports how the file differs from the stored policy, and carries out `aurora reload`.
 // Source: docs/reference/one-file.md. Thread: any; it works on a thread of its own, once it has anything to do.
 // Errors: a warning in the status, the log and the events; see also failure(). A failed write of the start is retried.
-// Always: the policy is written at most once for each start and each reload.
+// Always: the policy is written at most once for each start, each reload and each agreement of a cluster with a bucket.
 #pragma once
 
 #include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <tuple>
@@ -18,13 +19,11 @@
 #include "controlplane/startup_policy/declared.h"
 #include "controlplane/startup_policy/node_calls.h"
 #include "controlplane/startup_policy/reload_queue.h"
+#include "controlplane/startup_policy/rollout.h"
 #include "controlplane/startup_policy/settings_source.h"
 #include "shared/uv/loop.h"
 
 namespace aurora::startup_policy {
-
-// Returns true for only one of the nodes that call it with the same task. It is empty without a bucket.
-using TakeTurn = std::function<bool(const std::string& task)>;
 
 class Keeper {
  public:
@@ -33,7 +32,7 @@ class Keeper {
   // Call it before `loop` runs and the admin API opens. Without a cluster it runs the loop until the policy is stored,
   // so that whoever waits for the admin API finds it. It then returns failure().
   absl::Status Start(uv::Loop& loop, admin::Handlers& handlers, const identity::OpenedIdentity& identity,
-                     TakeTurn take_turn);
+                     std::optional<Bucket> bucket);
   // Call it on the loop, before the handlers stop.
   void Stop();
   // Call it on the loop. The reply comes on any thread, or never if the node stops first.
@@ -42,7 +41,9 @@ class Keeper {
   bool MayServe() const { return may_serve_; }
   // If this is an error, the process must end with it.
   absl::Status failure() const;
-  void AddWarning(std::vector<std::string>& warnings) const;
+  void AddToStatus(admin::NodeFacts& facts) const;
+  // Responds to another node. Call it after Start.
+  absl::StatusOr<v1::FileVersion> FileVersion() const;
 
  private:
   void Run();
@@ -63,11 +64,13 @@ class Keeper {
   void Compare();
   std::string DescribeDifferences(const absl::StatusOr<v1::ApplyResponse>& plan) const;
   void Warn(const std::string& text);
+  void AddWarning(std::vector<std::string>& warnings) const;
 
   const config::Config& config_;
   const config::Environment environment_ = config::ProcessEnvironment();
   std::unique_ptr<NodeCalls> node_;  // null on a witness, and before Start
-  TakeTurn take_turn_;
+  std::optional<Bucket> bucket_;
+  std::unique_ptr<Rollout> rollout_;  // It exists with a bucket, except on a witness.
   bool stopped_ = false;
   ReloadQueue reloads_;
   std::atomic<bool> may_serve_ = false;

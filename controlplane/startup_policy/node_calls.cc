@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "controlplane/admin/handlers/access/serve.h"
+#include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/peers/calls.h"
 #include "shared/schema/first_key.h"
 #include "shared/schema/kinds.h"
 #include "shared/schema/settings_owner.h"
@@ -64,6 +66,20 @@ absl::StatusOr<v1::ApplyResponse> NodeCalls::Apply(const v1::ApplyRequest& reque
 
 absl::StatusOr<v1::GetSyncStatusResponse> NodeCalls::SyncStatus() {
   return Call<v1::GetSyncStatusResponse>(v1::GetSyncStatusRequest());
+}
+
+absl::StatusOr<v1::PlanChangeResponse> NodeCalls::Plan(const v1::ApplyRequest& request) {
+  v1::PlanChangeRequest planned;
+  *planned.mutable_apply() = request;
+  return Call<v1::PlanChangeResponse>(planned);
+}
+
+peers::Responses NodeCalls::AskForFileVersions() {
+  const auto ask = [this](const admin::Reply<peers::Responses>& reply) {
+    handlers_.deps().cluster->CallGroup(peers::Group::kAll, peers::kFileVersion, {},
+                                        [reply](peers::Responses responses) { reply(std::move(responses)); });
+  };
+  return Await<peers::Responses>(ask).value_or(peers::Responses());
 }
 
 absl::StatusOr<bool> NodeCalls::HasKey() {

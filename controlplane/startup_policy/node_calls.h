@@ -11,6 +11,7 @@
 
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/cluster/node_db/open.h"
+#include "controlplane/peers/peers.h"
 #include "controlplane/startup_policy/shared_record.h"
 
 namespace aurora::startup_policy {
@@ -21,7 +22,10 @@ class NodeCalls {
       : handlers_(handlers), identity_(identity) {}
 
   absl::StatusOr<v1::ApplyResponse> Apply(const v1::ApplyRequest& request);
+  absl::StatusOr<v1::PlanChangeResponse> Plan(const v1::ApplyRequest& request);
   absl::StatusOr<v1::GetSyncStatusResponse> SyncStatus();
+  // Requires: clustering is on. Returns nothing if the node stops.
+  peers::Responses AskForFileVersions();
   // Returns the secret of the new key, or "" if there is a key already.
   absl::StatusOr<std::string> CreateFirstKey();
   absl::StatusOr<bool> HasPolicy(bool counts_first_key);
@@ -34,6 +38,7 @@ class NodeCalls {
   // Of the nodes that bootstrap together only the coordinator counts, so that their writes do not conflict.
   absl::StatusOr<bool> CreatedCluster();
   bool IsLeaf() const { return handlers_.PassesToHub("Apply"); }
+  std::string node_id() const { return handlers_.node_id(); }
   store::Store& store() { return *handlers_.deps().store; }
 
   // Returns false as soon as Stop has been called.

@@ -1,4 +1,4 @@
-// SharedRecord: what a settings file has last applied, for a cluster whose nodes keep no disk. It is stored in rows of
+// SharedRecord: the version of the settings file on which a cluster with a bucket last agreed. It is stored in rows of
 // the kind AppliedFile, so it is replicated and reaches the bucket. Source: docs/reference/one-file.md#with-a-bucket.
 // Thread: the store's. Errors: those of the store. Always: the rows are encrypted, because they hold hashes of secrets.
 #pragma once
@@ -15,7 +15,7 @@ namespace aurora::startup_policy {
 
 struct SharedRecord {
   Record record;
-  std::vector<std::string> superseded;  // see Superseding
+  std::vector<std::string> superseded;  // Only nodes of 0.6.0 use this history of files.
   bool has_previous_key = false;        // It must be written again before that key is removed.
 };
 

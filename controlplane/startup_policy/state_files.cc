@@ -77,6 +77,10 @@ std::string FormatRecord(const Record& record) {
   return text;
 }
 
+std::string VersionOf(const Fingerprint& fingerprint) {
+  return ShortHash(FormatRecord({.fingerprint = fingerprint, .baseline = {}}));
+}
+
 Record ReadRecord(const std::string& state_dir) {
   std::ifstream file(RecordPath(state_dir));
   return ParseRecord(file);

@@ -25,6 +25,9 @@ struct Record {
 Record ParseRecord(std::istream& text);
 std::string FormatRecord(const Record& record);
 
+// Returns a short text that is equal on all nodes with the same policy and secrets in their files.
+std::string VersionOf(const Fingerprint& fingerprint);
+
 // A missing file gives an empty record, as after a start without `policy`.
 Record ReadRecord(const std::string& state_dir);
 absl::Status WriteRecord(const std::string& state_dir, const Record& record);

@@ -54,6 +54,7 @@ struct NodeFacts {
   int64_t uptime_seconds = 0;
   std::vector<std::string> problems;             // why the node cannot do all of its job
   std::vector<std::string> warnings = {};        // for the status, which stays healthy
+  std::vector<std::string> overdue = {};         // These degrade the status, although the node does its job.
   std::optional<int64_t> export_oldest_us = {};  // Unix time; 0: all records are exported; empty: there is no export
   std::string traffic_reason = {};               // why /traffic fails, if the data plane names a reason
 };

@@ -256,6 +256,7 @@ void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest&, Reply<v1:
     base.add_reasons("data plane is " + facts.data_plane);
   }
   base.mutable_reasons()->Add(facts.problems.begin(), facts.problems.end());
+  base.mutable_reasons()->Add(facts.overdue.begin(), facts.overdue.end());
   const store::StoreState state = deps_.store->state();
   base.set_store_state(state.state == store::State::kOpen ? "ok" : state.reason);
   if (state.state != store::State::kOpen) {

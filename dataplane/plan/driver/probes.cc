@@ -17,6 +17,7 @@
 #include "shared/http/url.h"
 #include "shared/httpclient/proxy_rules.h"
 #include "shared/schema/kinds.h"
+#include "shared/schema/probe_findings.h"
 
 namespace aurora::plan {
 namespace {
@@ -191,6 +192,9 @@ class Prober {
       } else {
         const std::string credential = provider.credentials.size() > 1 ? " with " + one.credentials.front().id : "";
         out.problem = "the probe" + credential + " has failed: " + CauseOf(models.status());
+        if (absl::IsPermissionDenied(models.status()) && ListsModels(old)) {
+          out.problem += schema::kStoredCredentialWorks;
+        }
       }
     }
     out.failing_server = out.models.has_value() ? "" : provider.name;
@@ -199,7 +203,11 @@ class Prober {
   // A provider with configured models need not list any, unless it does so at its present address.
   bool MayLackList(const model::Provider& provider, const model::Provider* old, const absl::Status& error) const {
     return !provider.models.empty() && !absl::IsUnavailable(error) && !absl::IsPermissionDenied(error) &&
-           (old == nullptr || !snapshot::FetchModels(*old, ProxyOf(*old), &cancel_).ok());
+           !ListsModels(old);
+  }
+
+  bool ListsModels(const model::Provider* stored) const {
+    return stored != nullptr && snapshot::FetchModels(*stored, ProxyOf(*stored), &cancel_).ok();
   }
 
   const snapshot::Via* ProxyOf(const model::Provider& server) const {

@@ -47,21 +47,10 @@ TEST_CASE("a restart does not make a node apply the file with which it joined an
   CHECK(Decide(After({"now", {}}, Standing::kMember, /*has_policy=*/false)) == Action::kReport);
 }
 
-TEST_CASE("a file or a secret that the cluster has replaced is superseded, and a new one is not") {
-  const Fingerprint first{"first", {{"provider", "old secret"}}};
-  const Fingerprint second{"second", {{"provider", "old secret"}}};
-  const Fingerprint rotated{"second", {{"provider", "new secret"}}};
-  const std::vector<std::string> superseded = Superseding(Superseding({}, first, second), second, rotated);
-  CHECK(IsSuperseded(superseded, rotated, first));
-  CHECK(IsSuperseded(superseded, rotated, second));
-  CHECK(!IsSuperseded(superseded, rotated, rotated));
-  CHECK(!IsSuperseded(superseded, rotated, {"third", rotated.secrets}));
-  CHECK(WithUnseenSecret(superseded, rotated, first).empty());
-  CHECK(WithUnseenSecret(superseded, rotated, {"first", {{"provider", "newest"}}}).size() == 1);
-
-  Situation old_task = After(rotated, Standing::kMember, /*has_policy=*/true);
-  old_task.is_superseded = true;
-  CHECK(Decide(old_task) == Action::kReport);
+TEST_CASE("with a bucket, a start applies no later file by itself") {
+  Situation start = After({GENERATE("", "old", "now"), {{"provider", "old"}}}, Standing::kMember, /*has_policy=*/true);
+  start.needs_agreement = true;
+  CHECK(Decide(start) == Action::kReport);
 }
 
 }  // namespace

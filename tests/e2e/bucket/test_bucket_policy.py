@@ -1,10 +1,12 @@
 """The policy file, backups and a large policy, on nodes without disks."""
 
 import json
+import re
 
 import pytest
-from support.diskless import await_one_cluster, kill, terminate
+from support.diskless import await_one_cluster, await_ready, kill, terminate
 from support.node import until
+from support.upstream import Upstream
 
 FILE = """
 policy:
@@ -14,21 +16,38 @@ policy:
   keys:
     app: {team: search}
 """
+PROVIDER_FILE = """
+policy:
+  providers:
+    stored: {type: openai, base_url: "%s", models: [demo], api_key: env:PROVIDER_KEY}
+  keys:
+    app: {value: env:APP_KEY}
+"""
+COMPLETION = {"choices": [{"message": {"content": "hi"}}], "usage": {"prompt_tokens": 1, "completion_tokens": 1}}
+QUICK_STOP = {"AURORA_SERVER_DRAIN_GRACE": "0s"}
+
+
+def await_pending(*tasks):
+    """Each task has then seen the versions of the others, and has decided not to apply its own."""
+    for task in tasks:
+        until(lambda task=task: "is applied once all nodes have it" in task.status(), task.status, 60)
 
 
 def budgets(task):
     return {one["scope"]: one["limit_usd"] for one in task.ctl("budgets", "list")["budgets"]}
 
 
-def test_an_edited_file_applies_once_and_no_older_task_or_restore_reverts_an_edit(deployment, tmp_path):
+def test_an_edited_file_applies_once_all_tasks_have_it_and_no_older_task_or_restore_reverts_an_edit(
+    deployment, tmp_path
+):
     def start(count, search_usd):
         path = tmp_path / f"{search_usd}.yaml"
         path.write_text(FILE % search_usd)
-        return deployment.start(count, "--config", str(path))
+        return deployment.start(count, "--config", str(path), **QUICK_STOP)
 
     def expect(task, search_usd, support_usd):
         wanted = {"path:/search": search_usd, "path:/support": support_usd}
-        until(lambda: budgets(task) == wanted, lambda: (budgets(task), task.log()))
+        until(lambda: budgets(task) == wanted, lambda: (budgets(task), task.status(), task.log()), 60)
 
     old = start(3, 100)
     await_one_cluster(*old)
@@ -37,29 +56,119 @@ def test_an_edited_file_applies_once_and_no_older_task_or_restore_reverts_an_edi
 
     new = start(2, 150)
     await_one_cluster(*old, *new)
-    expect(old[0], 150, 250)
+    await_pending(*old, *new)
+    expect(old[0], 100, 250)
+    terminate(*old)
+    expect(new[0], 150, 250)
 
     (restarted,) = start(1, 100)
-    await_one_cluster(*old, *new, restarted)
+    await_one_cluster(*new, restarted)
+    await_pending(*new, restarted)
     expect(restarted, 150, 250)
 
     new[0].ctl("teams", "set", "search", "--budget", "175", "--wait", "all")
-    terminate(*old, *new, restarted)
+    terminate(restarted)
+    terminate(*new)
     (restored,) = start(1, 150)
     await_one_cluster(restored)
     expect(restored, 175, 250)
 
 
-def test_after_the_rollback_of_a_file_a_new_secret_still_replaces_the_old_one(deployment, tmp_path):
+def test_a_rollback_restores_the_earlier_file_but_never_a_replaced_secret(deployment, tmp_path):
     secrets = [f"sk_aur_{letter * 43}" for letter in "ab"]
-    for search_usd, secret in ((100, secrets[0]), (150, secrets[0]), (100, secrets[1]), (150, secrets[0])):
+    for search_usd, secret, works in ((100, 0, 0), (150, 0, 0), (100, 1, 1), (150, 0, 1)):
         path = tmp_path / "aurora.yaml"
         path.write_text((FILE % search_usd).replace("team: search", "value: env:APP_KEY, overlap_seconds: 0"))
-        (task,) = deployment.start_ready(1, "--config", str(path), APP_KEY=secret, AURORA_SERVER_DRAIN_GRACE="0s")
-        accepted = [one for one in secrets if task.chat(one) != 401]
-        search = budgets(task)["path:/search"]
+        (task,) = deployment.start_ready(1, "--config", str(path), APP_KEY=secrets[secret], **QUICK_STOP)
+        assert [one for one in secrets if task.chat(one) != 401] == [secrets[works]]
+        assert budgets(task)["path:/search"] == search_usd
         terminate(task)
-    assert (accepted, search) == ([secrets[1]], 150)
+
+
+def test_a_reverted_key_stops_working_also_if_the_old_task_is_killed(deployment, tmp_path):
+    secret = "sk_aur_" + "c" * 43
+    first, second = tmp_path / "first.yaml", tmp_path / "second.yaml"
+    first.write_text(FILE % 100)
+    second.write_text(FILE % 100 + "    added: {value: env:ADDED}\n")
+
+    (old,) = deployment.start_ready(1, "--config", str(first), **QUICK_STOP)
+    (new,) = deployment.start(1, "--config", str(second), ADDED=secret)
+    await_one_cluster(old, new)
+    terminate(old)
+    until(lambda: new.chat(secret) != 401, new.status, 60)
+
+    (reverted,) = deployment.start(1, "--config", str(first))
+    await_one_cluster(new, reverted)
+    kill(new)
+    until(lambda: reverted.chat(secret) == 401, reverted.status, 90)
+
+
+def test_a_task_with_a_mistyped_provider_key_stays_unready_and_changes_nothing(deployment, tmp_path):
+    def serve(connection):
+        while head := connection.read_head():
+            connection.read_body(head)
+            if "bearer sk-right" not in head.lower():
+                connection.answer(status=401)
+            else:
+                connection.answer(json.dumps({"data": [{"id": "demo"}]} if head.startswith("GET") else COMPLETION))
+
+    def start(provider_key):
+        return deployment.start(1, "--config", str(path), PROVIDER_KEY=provider_key, APP_KEY=key, **QUICK_STOP)[0]
+
+    provider, key, path = Upstream(serve), "sk_aur_" + "d" * 43, tmp_path / "aurora.yaml"
+    path.write_text(PROVIDER_FILE % f"http://{provider.host}:{provider.port}/v1")
+    try:
+        old = start("sk-right-1111")
+        await_ready(old)
+        mistyped = start("sk-wrong-2222")
+        reason = mistyped.await_unready("Provider stored")
+        assert "401" in reason and "the stored one works" in reason and "sk-wrong" not in reason
+        assert old.chat(key) == 200
+
+        # If the platform stops the old tasks all the same, the last ones serve the stored policy.
+        terminate(old)
+        await_ready(mistyped)
+        assert mistyped.chat(key) == 200 and "is not applied" in mistyped.status()
+
+        rotated = start("sk-right-3333")
+        await_one_cluster(mistyped, rotated)
+        terminate(mistyped)
+        stored = ("providers", "get", "stored")
+        until(lambda: rotated.ctl(*stored)["credentials"][0]["redacted_value"].endswith("3333"), rotated.status, 60)
+        assert rotated.chat(key) == 200
+    finally:
+        provider.stop()
+
+
+def test_a_task_of_another_environment_prunes_nothing(deployment, tmp_path):
+    production, staging = tmp_path / "production.yaml", tmp_path / "staging.yaml"
+    production.write_text(FILE % 100)
+    staging.write_text("policy:\n  teams:\n    search: {budget_usd: 1}\n")
+    (task,) = deployment.start_ready(1, "--config", str(production), CLUSTER_LABEL="production")
+
+    (labelled,) = deployment.start(1, "--config", str(staging), CLUSTER_LABEL="staging")
+    labelled.await_unready("its cluster has the label")
+    (unlabelled,) = deployment.start(1, "--config", str(staging))
+    await_one_cluster(task, unlabelled)
+    await_pending(task, unlabelled)
+    assert budgets(task) == {"path:/search": 100, "path:/support": 200}
+    assert task.ctl("keys", "get", "app")["enabled"]
+
+
+def test_a_copy_of_a_bucket_with_other_etags_restores(deployment):
+    (task,) = deployment.start_ready()
+    key = deployment.set_up(task)
+    terminate(task)
+
+    def list_other_etags(request):
+        if "list-type" not in request.target:
+            return None
+        response = deployment.front.behind.send(request)
+        response.body = re.sub(rb"<ETag>[^<]*</ETag>", b"<ETag>of-the-copy</ETag>", response.body)
+        return response
+
+    deployment.front.fault = list_other_etags
+    assert deployment.start_ready()[0].chat(key) == 200
 
 
 def test_backups_go_to_the_bucket_where_a_later_node_lists_and_restores_them(deployment):
