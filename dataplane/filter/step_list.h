@@ -25,6 +25,7 @@ struct StepList {
     bool fallback = true;  // targets of a later order may be tried
     bool cache = true;     // the answer may come from the response cache, and may be kept there
     bool budget = true;    // the budgets of the key and its user path count; rate limits always do
+    bool calls_model = false;  // a guardrail does, so StepSource::BilledModelsOf may return some
   };
   std::vector<std::unique_ptr<RequestFilter>> filters;
   [[no_unique_address]] Features features;
@@ -55,6 +56,15 @@ class StepSource {
   };
   // The result points into the snapshot.
   virtual std::vector<Callee> CalleesOf(const Request& /*request*/, const model::Snapshot& /*snapshot*/) const {
+    return {};
+  }
+  struct BilledModel {
+    std::string_view provider;
+    std::string_view name;
+  };
+  // The models whose responses to the guardrails of a request are charged to it. The result points into the snapshot.
+  virtual std::vector<BilledModel> BilledModelsOf(const Request& /*request*/,
+                                                  const model::Snapshot& /*snapshot*/) const {
     return {};
   }
   // Whether some workflow that can apply to this user path switches budgets off.

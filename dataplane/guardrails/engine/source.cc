@@ -4,7 +4,9 @@
 #include "dataplane/guardrails/engine/monitor_step.h"
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/guardrails/engine/recorder.h"
+#include "dataplane/guardrails/remote/api.h"
 #include "dataplane/guardrails/remote/request.h"
+#include "dataplane/guardrails/remote/service.h"
 
 namespace aurora::guard {
 namespace {
@@ -40,10 +42,25 @@ steps::StepSource::Callee CalleeOf(const Guardrail& guardrail, const model::Cata
   if (guardrail.model.empty()) {
     return {.server = guardrail.provider};
   }
-  if (const model::Provider* const provider = remote_guard::FirstProviderOf(catalog, guardrail.model)) {
+  if (const model::Provider* const provider = remote_guard::FirstTargetOf(catalog, guardrail.model).provider) {
     return {.server = provider->name};
   }
   return {.server = "", .model = guardrail.model};
+}
+
+// Visits the enforced guardrails of one plan and the monitors of the other. Each plan may be null.
+template <class Visit>
+void ForEachRunning(const Plan* enforced, const Plan* monitored, const Visit& visit) {
+  if (enforced != nullptr) {
+    for (const GuardrailPtr& guardrail : enforced->guardrails) {
+      visit(*guardrail);
+    }
+  }
+  if (monitored != nullptr) {
+    for (const std::shared_ptr<const Plan>& monitor : monitored->monitors) {
+      visit(*monitor->guardrails.front());
+    }
+  }
 }
 
 // A local monitor reads the request as the client sent it. A server gets it redacted, and no monitor reads restored
@@ -111,6 +128,27 @@ std::vector<steps::StepSource::Callee> Source::CalleesOf(const steps::Request& r
   return callees;
 }
 
+std::vector<steps::StepSource::BilledModel> Source::BilledModelsOf(const steps::Request& request,
+                                                                   const model::Snapshot& snapshot) const {
+  const Policy* policy = snapshot.catalog->guards.get();
+  if (policy == nullptr) {
+    return {};
+  }
+
+  const Plan* const chosen = ChoiceForModel(*policy, request, request.model_there).plan;
+  std::vector<BilledModel> models;
+  ForEachRunning(EnforcedPlan(*policy, request, chosen), chosen, [&](const Guardrail& guardrail) {
+    const remote_guard::Api* const api = guardrail.service == nullptr ? nullptr : guardrail.service->api.get();
+    if (api == nullptr || !api->traits().billed) {
+      return;
+    }
+    if (const auto first = remote_guard::FirstTargetOf(*snapshot.catalog, guardrail.model); first.provider != nullptr) {
+      models.push_back({first.provider->name, first.model});
+    }
+  });
+  return models;
+}
+
 bool Source::MayDisableBudgets(std::string_view user_path, const model::Snapshot& snapshot) const {
   return snapshot.catalog->guards != nullptr && snapshot.catalog->guards->MayDisableBudgets(user_path);
 }
@@ -130,6 +168,8 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
     steps.features.budget = choice.workflow->budget;
   }
   steps.features.rules = choice.plan;
+  ForEachRunning(choice.plan, monitored,
+                 [&steps](const Guardrail& guardrail) { steps.features.calls_model |= !guardrail.model.empty(); });
   const routes::ResponseText response_text = request.rules().response_text;
   Recorder* recorder = nullptr;
   if (keeper_.keep != nullptr && choice.workflow != nullptr && choice.workflow->audit) {

@@ -20,6 +20,8 @@ class Source final : public steps::StepSource {
   std::vector<std::string_view> ModelsWithOtherGuardrails(const steps::Request& request,
                                                           const model::Snapshot& snapshot) const override;
   std::vector<Callee> CalleesOf(const steps::Request& request, const model::Snapshot& snapshot) const override;
+  std::vector<BilledModel> BilledModelsOf(const steps::Request& request,
+                                          const model::Snapshot& snapshot) const override;
   bool MayDisableBudgets(std::string_view user_path, const model::Snapshot& snapshot) const override;
 
  private:

@@ -46,6 +46,7 @@ class Api {
     size_t texts_per_call = 32;
     bool replaces = false;  // a finding may have a replacement
     bool sends_user_path = false;
+    bool billed = false;  // its calls are charged to the checked request
   };
 
   virtual ~Api() = default;

@@ -35,7 +35,7 @@ class Judge final : public Api {
  public:
   Judge(std::string model, std::string prompt) : model_(std::move(model)), prompt_(std::move(prompt)) {}
 
-  Traits traits() const override { return {.packing = Packing::kShort}; }
+  Traits traits() const override { return {.packing = Packing::kShort, .billed = true}; }
 
   Request Write(const Context& context, Texts texts) const override {
     constexpr std::string_view kPlace = "{{text}}";
@@ -74,7 +74,7 @@ class LlamaGuard final : public Api {
     std::ranges::transform(categories_, categories_.begin(), RuleName);
   }
 
-  Traits traits() const override { return {.packing = Packing::kShort}; }
+  Traits traits() const override { return {.packing = Packing::kShort, .billed = true}; }
 
   Request Write(const Context& context, Texts texts) const override {
     // The template judges the last message, and rejects a conversation that does not begin with the user.

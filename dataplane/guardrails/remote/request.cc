@@ -38,6 +38,8 @@ struct FoundModel {
   const model::Provider* provider = nullptr;  // null: no provider serves it
   std::string_view upstream_id = {};
   const model::Model* listed = nullptr;
+
+  std::string_view BilledName() const { return listed == nullptr ? upstream_id : std::string_view(listed->id); }
 };
 
 // As for a client, "provider/model" need not be listed, unless the provider is restricted to its `models`.
@@ -164,7 +166,7 @@ Request PostToTarget(decltype(&WriteChat) write, const model::Catalog& catalog, 
     const FoundModel& model = models[index++];
     request = write(catalog, model, name, members);
     if (write == WriteChat) {  // Moderation is free.
-      request.billed_model = model.listed == nullptr ? model.upstream_id : model.listed->id;
+      request.billed_model = model.BilledName();
     }
   }
 
@@ -198,9 +200,9 @@ Request PostTo(const model::Provider* server, std::string_view operation, std::s
   return PostToPath(*server, base.ends_with(operation) ? base : base + std::string(operation), body);
 }
 
-const model::Provider* FirstProviderOf(const model::Catalog& catalog, std::string_view name) {
+ModelTarget FirstTargetOf(const model::Catalog& catalog, std::string_view name) {
   const std::vector<FoundModel> models = FindModels(catalog, name);
-  return models.empty() ? nullptr : models.front().provider;
+  return models.empty() ? ModelTarget() : ModelTarget{models.front().provider, models.front().BilledName()};
 }
 
 Request PostModeration(const model::Catalog& catalog, std::string_view name, std::string_view members) {

@@ -32,8 +32,12 @@ Request PostTo(const model::Provider* server, std::string_view operation, std::s
 Request PostChat(const model::Catalog& catalog, std::string_view name, std::string_view members);
 Request PostModeration(const model::Catalog& catalog, std::string_view name, std::string_view members);
 
-// Returns the provider that those two call first, or null if none serves the model.
-const model::Provider* FirstProviderOf(const model::Catalog& catalog, std::string_view name);
+struct ModelTarget {
+  const model::Provider* provider = nullptr;  // null: none serves the model
+  std::string_view model = {};                // as it is billed
+};
+// Returns what those two call first.
+ModelTarget FirstTargetOf(const model::Catalog& catalog, std::string_view name);
 
 // The body of a call to a model.
 std::string WithModel(std::string_view name, std::string_view members);

@@ -48,10 +48,27 @@ quota::CostRange RangeOf(const Hold& hold, size_t index) {
   int64_t least = std::max<int64_t>(MicroUsdAbove(hold.least_nano_usd), 1);
   if (limit.max == 0) {
     least = estimate;  // A hub knows the instance of such a budget with a maximum of 1.
+  } else if (!limit.model_budget().empty() && estimate == 1) {
+    return {1, 1};  // It only has to be unspent. The request's own costs are those of another model.
   } else if (!limit.model_budget().empty()) {
     least = std::min(least, estimate);  // The estimate may be that of a cheaper fallback.
   }
   return {least, std::max({least, estimate, MicroUsdAbove(hold.most_nano_usd)}), hold.guessed};
+}
+
+bool IsHeldByJobs(const Hold& hold, size_t index, int64_t rest) {
+  const model::CountedLimit& budget = *hold.limits[index];
+  const int64_t held = budget.max - budget.imported() - budget.ledger_max();
+  const int64_t least = RangeOf(hold, index).least;
+  return held > 0 && least > 0 && rest + held >= least;
+}
+
+int64_t Charges::UnsettledRestOf(const model::CountedLimit& budget) {
+  int64_t rest = words_[budget.place].Unspent();
+  keeper_.WithLedger([&](quota::Keeper& keeper, const quota::Moment&) {
+    rest = quota::UnsettledRest(keeper, budget.id, budget.place);
+  });
+  return rest;
 }
 
 // `retry_after` is set only if the keeper has rejected the request.
@@ -95,7 +112,8 @@ Refusal Charges::ForeseeBudget(const Hold& hold, size_t index) {
     retry_after = keeper.RetryAfter(now, budget.place, least);
   });
   if (rest < least) {
-    return {.limit = &budget, .retry_after = retry_after, .least = least};
+    return {
+        .limit = &budget, .retry_after = retry_after, .least = least, .held_by_jobs = IsHeldByJobs(hold, index, rest)};
   }
   const bool set_aside = word.LeftNow() < least && word.Unspent() >= least;
   return set_aside ? Refusal{.limit = &budget, .retry_after = retry_after, .set_aside = true} : Refusal();

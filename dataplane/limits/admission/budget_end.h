@@ -13,5 +13,7 @@ namespace aurora::charges {
 void EstimateCost(Hold& hold, const model::Price& price, model::TokenCounts usual, int64_t output_max);
 // Of the booking at this index.
 quota::CostRange RangeOf(const Hold& hold, size_t index);
+// Whether only the estimates of jobs keep that booking from its limit, of which `rest` is left beside them.
+bool IsHeldByJobs(const Hold& hold, size_t index, int64_t rest);
 
 }  // namespace aurora::charges

@@ -265,6 +265,12 @@ void ReserveOfZeroBudgets(Hold& hold) {
   }
 }
 
+void RequireUnspent(Hold& hold, size_t index) {
+  const model::CountedLimit& budget = *hold.limits[index];
+  int64_t& units = hold.bookings[index].units;
+  units = std::max<int64_t>(units, budget.max == 0 ? UnitsBeyondLimit(budget, 1) : 1);
+}
+
 void Charges::EstimateUnpriced(Hold& hold, const model::AuthKey& key) {
   if (hold.booked.nano_usd > 0 || last_costs_ == nullptr) {
     return;
@@ -304,7 +310,10 @@ Refusal Charges::AdmitAtHub(Hold& hold) {
           .unconfirmed = grant->kind == Kind::kUnconfirmed,
           .retry_after = grant->kind == Kind::kUnconfirmed ? kUnconfirmedRetry : grant->retry_after,
           .set_aside = grant->kind == Kind::kSetAside,
-          .no_hub = grant->kind == Kind::kNoHub};
+          .no_hub = grant->kind == Kind::kNoHub,
+          .held_by_jobs = grant->kind == Kind::kExhausted &&
+                          grant->position < std::min(hold.limits.size(), hold.left.size()) &&
+                          IsHeldByJobs(hold, grant->position, hold.left[grant->position])};
 }
 
 void Charges::AwaitVerdict(const Hold& hold, std::function<void()> done) {
@@ -324,7 +333,7 @@ void Charges::MoveToHub(Hold& hold, Hub& hub) {
 
 Refusal Charges::Admit(Hold& hold) {
   const Refusal refusal = hold.capped ? AdmitInSession(hold) : AdmitInLedger(hold);
-  hold.retryable = refusal.held || refusal.unconfirmed || refusal.set_aside;
+  hold.retryable = refusal.held || refusal.unconfirmed || refusal.set_aside || refusal.held_by_jobs;
   return refusal;
 }
 
@@ -356,6 +365,8 @@ Refusal Charges::AdmitInLedger(Hold& hold) {
   }
   refusal.unconfirmed = verdict.kind == quota::Verdict::Kind::kUnconfirmed;
   refusal.set_aside = verdict.kind == quota::Verdict::Kind::kAside;
+  refusal.held_by_jobs = verdict.kind == quota::Verdict::Kind::kLimit && refusal.limit->held_by_jobs() > 0 &&
+                         IsHeldByJobs(hold, verdict.booking, UnsettledRestOf(*refusal.limit));
   if (refusal.unconfirmed) {
     keeper_.Wake();  // its next frame asks the others for an answer at once
     refusal.retry_after = kUnconfirmedRetry;

@@ -97,6 +97,8 @@ struct Hold {
 
 // Follows Charges::Estimate for a vendor's model without a price. It costs money, which a budget of 0 forbids.
 void ReserveOfZeroBudgets(Hold& hold);
+// Follows Charges::Estimate. The budget at this index stops the request once it is spent, even if the request is free.
+void RequireUnspent(Hold& hold, size_t index);
 // Follows Charges::Estimate for a job, which a budget admits only if all of this estimate fits.
 void RequireWhole(Hold& hold, int64_t nano_usd);
 
@@ -104,12 +106,13 @@ struct Refusal {
   const model::CountedLimit* limit = nullptr;  // null: admitted
   bool unconfirmed = false;                    // it would fit; only confirmations by other nodes are missing
   Duration retry_after;
-  bool set_aside = false;  // it would fit, but for the share of nodes that are unreachable
-  bool no_hub = false;     // on a leaf without a share: no hub has responded
-  bool crowded = false;    // see Hold::crowded
-  bool session = false;    // `limit` belongs to a SessionCap
-  bool held = false;       // it would fit, but for what running requests have reserved of a budget
-  int64_t least = 0;       // from Foresee: the least cost that a budget does not cover, in micro-USD
+  bool set_aside = false;     // it would fit, but for the share of nodes that are unreachable
+  bool no_hub = false;        // on a leaf without a share: no hub has responded
+  bool crowded = false;       // see Hold::crowded
+  bool session = false;       // `limit` belongs to a SessionCap
+  bool held = false;          // it would fit, but for what running requests have reserved of a budget
+  int64_t least = 0;          // from Foresee: the least cost that a budget does not cover, in micro-USD
+  bool held_by_jobs = false;  // it would fit, but for the estimates of jobs that are not charged yet
 };
 
 // The keeper's side, which has a thread of its own. Any loop may call it.
@@ -215,6 +218,7 @@ class Charges {
   // budget_end.cc
   quota::Verdict AdmitHere(Hold& hold, Duration& retry_after);
   Refusal ForeseeBudget(const Hold& hold, size_t index);
+  int64_t UnsettledRestOf(const model::CountedLimit& budget);
   int64_t HeldByOthers(const Hold& hold, size_t index);
 
   quota::Admission admission_;

@@ -155,6 +155,12 @@ RefusalText TextOf(const Refusal& refusal) {
     return TextOfSession(refusal);
   }
   const CountedLimit& limit = *refusal.limit;
+  if (refusal.held_by_jobs) {
+    return {"rate_limit_exceeded",
+            Text(limit.Scope(), " has ", BudgetText(limit),
+                 ", and batches or fine-tuning jobs have reserved the remainder. Try again when one has ended."),
+            "Retry-After: 5\r\nretry-after-ms: 5000\r\n"};
+  }
   const int64_t wait_ms = std::max<int64_t>(1, refusal.retry_after.millis());
   RefusalText text;
   text.lines =

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <format>
 #include <string_view>
 
 #include "dataplane/limits/admission/budgets.h"
@@ -23,11 +24,13 @@ constexpr quota::NodeId kRebuiltOwner = 1;
 
 // A group lies in one period of each window in UTC, and counts at the time of its first request. So a budget in another
 // zone may lack a group, which the next pass adds.
-constexpr std::string_view kSpentByPeriod =
-    "SELECT auth_key_id, user_path, provider, model, MIN(started_at_us) / 1000000, COUNT(*), "
-    "SUM(input_tokens + output_tokens), SUM((cost_nano_usd + 999) / 1000) FROM usage "
-    "WHERE started_at_us < ?1 AND attempts > 0 GROUP BY 1, 2, 3, 4, "
-    "started_at_us >= ?2, started_at_us >= ?3, started_at_us >= ?4, started_at_us >= ?5";
+std::string SpentByPeriodSql() {
+  return std::format(
+      "SELECT auth_key_id, user_path, provider, model, MIN(started_at_us) / 1000000, {} FROM usage "
+      "WHERE started_at_us < ?1 AND {} GROUP BY 1, 2, 3, 4, "
+      "started_at_us >= ?2, started_at_us >= ?3, started_at_us >= ?4, started_at_us >= ?5",
+      kCountedSums, kCountedRows);
+}
 
 void AddToCoveringBudgets(const model::Snapshot& snapshot, const CostChange& cost, Spending& spent) {
   if (snapshot.shared_limits == nullptr || IsExempt(snapshot, cost.user_path, cost.provider, cost.model)) {
@@ -65,7 +68,7 @@ absl::StatusOr<LostCounters> ReadLostCounters(const std::string& traffic_path, c
     return quota::PeriodStart(window, quota::PeriodAt(window, until_us / kMicros));
   };
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenTrafficForRead(traffic_path));
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(kSpentByPeriod));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(SpentByPeriodSql()));
   int parameter = 1;
   rows.Bind(parameter, until_us);
   for (const Window window : {Window::kHour, Window::kDay, Window::kWeek, Window::kMonth}) {

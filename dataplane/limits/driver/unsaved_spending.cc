@@ -1,6 +1,7 @@
 #include "dataplane/limits/driver/unsaved_spending.h"
 
 #include <algorithm>
+#include <format>
 #include <string_view>
 #include <vector>
 
@@ -15,12 +16,12 @@
 namespace aurora::limits {
 namespace {
 
-// A request without an attempt was not admitted. A limit counts the cost of each request in whole micro-USD.
-constexpr std::string_view kSpentByQuarterHour =
-    "SELECT auth_key_id, user_path, started_at_us / 900000000 * 900, COUNT(*), SUM(input_tokens + output_tokens), "
-    "SUM((cost_nano_usd + 999) / 1000), provider, model FROM usage "
-    "WHERE id > ?1 AND started_at_us > ?1 AND started_at_us <= ?2 "
-    "AND attempts > 0 GROUP BY 1, 2, 3, 7, 8";
+std::string SpentByQuarterHourSql() {
+  return std::format(
+      "SELECT auth_key_id, user_path, started_at_us / 900000000 * 900, {}, provider, model FROM usage "
+      "WHERE id > ?1 AND started_at_us > ?1 AND started_at_us <= ?2 AND {} GROUP BY 1, 2, 3, 7, 8",
+      kCountedSums, kCountedRows);
+}
 
 struct CoveringScope {
   std::string own;
@@ -96,7 +97,7 @@ int64_t UnsavedSpending::TotalOf(const Spending::key_type& limit, int64_t base) 
 static absl::StatusOr<UnsavedSpending> SpentBetween(const std::string& traffic_path, int64_t after_us,
                                                     int64_t until_us) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenTrafficForRead(traffic_path));
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(kSpentByQuarterHour));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(SpentByQuarterHourSql()));
   rows.Bind(1, after_us).Bind(2, until_us);
   UnsavedSpending all;
   Spending& spent = all.unsaved;

@@ -42,6 +42,14 @@ struct UnsavedSpending {
   int64_t TotalOf(const Spending::key_type& limit, int64_t base) const;
 };
 
+// SQL for the rows that limits count. A request without an attempt was not admitted. The call of a guardrail has no
+// attempt either, and only its cost counts.
+inline constexpr std::string_view kCountedRows =
+    "(attempts > 0 OR (endpoint = 'chat_completions' AND cost_nano_usd > 0))";
+// Their requests, tokens and micro-USD. A limit counts the cost of each request in whole micro-USD.
+inline constexpr std::string_view kCountedSums =
+    "SUM(attempts > 0), SUM((attempts > 0) * (input_tokens + output_tokens)), SUM((cost_nano_usd + 999) / 1000)";
+
 struct DailyUse {
   int64_t requests = 0;
   int64_t tokens = 0;

@@ -77,10 +77,20 @@ Verdict JudgeBudgets(Keeper& keeper, const Moment& now, std::span<const Booking>
   return verdict;
 }
 
-// Agents set output limits far above their responses. Reserving those at all times would reject them without need.
-bool ReservesOutputLimit(const CostRange& range, const Word& word) {
+// What a request reserves beyond its estimate.
+int64_t MarginOf(const BudgetHold& hold, const Word& word) {
   const int64_t left = word.LeftNow();
-  return range.guessed || IsCloseToEnd(range, left) || left <= word.max.load() / kLastPartOfBudget;
+  const int64_t in_full = std::max<int64_t>(hold.range.most - hold.estimate, 0);
+  if (left <= word.max.load() / kLastPartOfBudget) {
+    return in_full;
+  }
+
+  // Agents set output limits far above their responses. Reserving those at all times would reject them without need.
+  if (!hold.range.guessed && !IsCloseToEnd(hold.range, left)) {
+    return 0;
+  }
+  // One request must not stop all others while the budget has room.
+  return std::min(in_full, (left + 1) / 2);
 }
 
 }  // namespace
@@ -99,8 +109,7 @@ Verdict AdmitWithHolds(Keeper& keeper, const Moment& now, Admission& admission, 
   for (size_t i = 0; i < holds.size(); ++i) {
     if (BudgetHold& hold = holds[i]; hold.range.least > 0) {
       hold.estimate = bookings[i].units;
-      const bool in_full = ReservesOutputLimit(hold.range, keeper.words()[bookings[i].limit]);
-      hold.margin = in_full ? std::max<int64_t>(hold.range.most - hold.estimate, 0) : 0;
+      hold.margin = MarginOf(hold, keeper.words()[bookings[i].limit]);
       bookings[i].units = std::min(hold.estimate, hold.range.least);
     }
   }

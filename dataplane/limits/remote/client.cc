@@ -389,7 +389,7 @@ void Client::Receive(Instant now, quota::NodeId from, const Batch& batch) {
 void Client::Learn(Instant now, const Claim& claim, const Grant& grant) {
   headroom_.OnVerdict(now, claim.parts, grant);
   if (grant.kind == Grant::Kind::kExhausted && grant.position < std::min(claim.parts.size(), grant.left.size())) {
-    totals_->share().OnExhausted(claim.parts[grant.position], grant.left[grant.position]);
+    totals_->share().OnExhausted(claim.parts[grant.position], std::max<int64_t>(grant.left[grant.position], 0));
   }
 }
 

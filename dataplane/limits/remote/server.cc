@@ -150,7 +150,8 @@ Grant Server::Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf) {
   }
   for (size_t i = 0; i < held.bookings.size(); ++i) {
     const int64_t left = words_[held.bookings[i].limit].LeftNow();
-    const bool may_be_over = grant.kind == Grant::Kind::kAdmitted && claim.parts[i].range.least > 0;
+    const bool may_be_over = (grant.kind == Grant::Kind::kAdmitted || grant.kind == Grant::Kind::kExhausted) &&
+                             claim.parts[i].range.least > 0;
     grant.left.push_back(may_be_over ? left : std::max<int64_t>(0, left));
   }
   if (grant.kind == Grant::Kind::kAdmitted) {

@@ -64,7 +64,9 @@ std::optional<Bill> BillOfStatus(const Pricing& pricing, const ObjectPtr& job, d
   }
 
   if (bill.usage.empty()) {
-    return std::nullopt;
+    const bool has_results =
+        !IdIn(status["output_file_id"]).empty() || !IdIn(OutputOfBatch(status)["responsesFile"]).empty();
+    return !has_results && job->job->batch && ServedNothing(status) ? std::optional(std::move(bill)) : std::nullopt;
   }
   if (unreadable) {
     bill.usage.push_back(UnreadUsage(*job, kResultsLackUsage, pricing.credential_id));

@@ -34,10 +34,11 @@ int64_t OutputMaxOf(const Demand& demand, const model::Facts* facts) {
   if (demand.metering == routes::Metering::kOpaque) {
     return 0;
   }
+  const int64_t of_model = facts == nullptr ? 0 : facts->output_max;
   if (demand.output_max > 0) {
-    return demand.output_max;
+    return of_model > 0 ? std::min<int64_t>(demand.output_max, of_model) : demand.output_max;
   }
-  return facts != nullptr && facts->output_max > 0 ? facts->output_max : kOfUnknownModel;
+  return of_model > 0 ? of_model : kOfUnknownModel;
 }
 
 bool LacksSession(const charges::Hold& hold) {
@@ -272,6 +273,9 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
   }
   if (reservation.hold().by_model) [[unlikely]] {
     EstimateModels(demand, reservation.hold(), record);
+  }
+  if (!demand.guardrail_models.empty()) [[unlikely]] {
+    EstimateGuardrails(demand, reservation.hold(), record);
   }
   if (!demand.running) [[unlikely]] {
     for (quota::Booking& booking : reservation.hold().bookings) {

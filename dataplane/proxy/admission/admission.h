@@ -92,6 +92,8 @@ struct Demand {
   uint32_t output_max = 0;  // the client's limit in tokens; 0: it set none
   // The estimate of a job, or the cost of an operation without usage. Budgets must have room for all of it.
   std::optional<int64_t> whole_nano_usd = {};
+  // What its guardrails call, at its cost even if it is free itself.
+  std::vector<steps::StepSource::BilledModel> guardrail_models = {};
 };
 
 // Checks a key that was valid earlier against a snapshot, which may be null.
@@ -243,6 +245,7 @@ class Admission {
   void SetPerson(std::string_view segment, model::UsageRecord& record);
   bool Estimate(const Demand& demand, Reservation& reservation, const model::UsageRecord& record) const;
   void EstimateModels(const Demand& demand, charges::Hold& hold, const model::UsageRecord& record) const;
+  void EstimateGuardrails(const Demand& demand, charges::Hold& hold, const model::UsageRecord& record) const;
   bool DropTargets(Demand& demand, const model::CountedLimit& budget) const;
   bool HasFreeModel() const;
   Rejected Foresee(Reservation& reservation, model::UsageRecord& record) const;

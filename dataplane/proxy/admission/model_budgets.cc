@@ -88,6 +88,23 @@ void Admission::EstimateModels(const Demand& demand, charges::Hold& hold, const 
   }
 }
 
+// The calls of guardrails are charged as they end, so their budgets only need to have something left.
+void Admission::EstimateGuardrails(const Demand& demand, charges::Hold& hold, const model::UsageRecord& record) const {
+  const ExpectedPrices prices{catalog(), environment_.history, record.started_unix_us / 1'000'000,
+                              model::Endpoint::kChatCompletions};
+  for (const steps::StepSource::BilledModel& called : demand.guardrail_models) {
+    const BilledModel billed{called.provider, called.name};
+    if (!billed.CostsAt(prices)) {
+      continue;
+    }
+    for (size_t i = 0; i < hold.limits.size(); ++i) {
+      if (hold.limits[i]->unit == model::LimitUnit::kMicroUsd && billed.IsIn(*hold.limits[i])) {
+        charges::RequireUnspent(hold, i);
+      }
+    }
+  }
+}
+
 // False: no other target can serve the request, and the route is unchanged.
 bool Admission::DropTargets(Demand& demand, const model::CountedLimit& budget) const {
   if (demand.route == nullptr || budget.unit != model::LimitUnit::kMicroUsd) {

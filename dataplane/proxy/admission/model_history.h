@@ -30,7 +30,11 @@ class ModelHistory {
     }
     bool known() const { return sixteenths_ > 0; }
     bool hides_text() const { return hides_text_; }
-    int64_t Mean() const { return known() ? tokens_ * 16 / sixteenths_ : kFirstMean; }
+    // The default stands in for missing responses, so that one caller's long response does not decide for all.
+    int64_t Mean() const {
+      const int64_t missing = std::max<int64_t>(kTrustedSixteenths - sixteenths_, 0);
+      return (tokens_ * 16 + kFirstMean * missing) / (sixteenths_ + missing);
+    }
     // The tokens that the model writes in this time, but no more than its recent large responses had.
     int64_t TokensIn(Duration time) const {
       if (!known()) {
@@ -44,6 +48,7 @@ class ModelHistory {
     static constexpr int64_t kMemory = 16;             // responses
     static constexpr int64_t kTokensMax = 10'000'000;  // More is a provider's error.
     static constexpr int64_t kFirstMean = 500;
+    static constexpr int64_t kTrustedSixteenths = 100;  // Eight responses reach it.
     static constexpr int64_t kFirstTokensPerSecond = 50;
     static constexpr int64_t kFirstLarge = 4096;
 

@@ -41,6 +41,16 @@ std::string CacheKeyOfRule(const model::Alias* alias) {
   return key;
 }
 
+using BilledModels = std::vector<steps::StepSource::BilledModel>;
+
+// A spent budget must still let its users read, cancel and delete what they have stored.
+[[gnu::cold]] BilledModels GuardrailModelsOf(State& s) {
+  if (s.request.metering() == routes::Metering::kFree && !s.request.by_model()) {
+    return {};
+  }
+  return s.context.steps->BilledModelsOf(Workflow(s).FilterInput(s.attempts.target()), *s.admission.snapshot());
+}
+
 }  // namespace
 
 steps::Request Workflow::FilterInput(const routing::Candidate& target) const {
@@ -297,7 +307,8 @@ admission::Demand Workflow::Demand(bool cached) const {
           .budgets = s_.budgets(),
           .route = &s_.attempts.mutable_route(),
           .output_max = s_.request.max_tokens(),
-          .whole_nano_usd = s_.request.metering() == routes::Metering::kOpaque ? WholeCostOf(s_) : std::nullopt};
+          .whole_nano_usd = s_.request.metering() == routes::Metering::kOpaque ? WholeCostOf(s_) : std::nullopt,
+          .guardrail_models = s_.filters.features().calls_model ? GuardrailModelsOf(s_) : BilledModels()};
 }
 
 Ended Workflow::Reserve(Outbox& out) {

@@ -63,6 +63,7 @@ model::UsageRecord ChargeModelCall(const Payer& payer, const steps::Call& call, 
     payer.admission.Spend(only_cost, payer.budgets);
   }
   record.metered = payer.request.metered;
+  record.attempts = 0;  // Rate limits count the rows with an attempt when they are rebuilt.
   return record;
 }
 

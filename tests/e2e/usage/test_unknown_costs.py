@@ -9,6 +9,8 @@ import threading
 import time
 import wave
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
 
 import openai
 import pytest
@@ -226,19 +228,90 @@ def test_a_reranking_costs_the_units_that_its_provider_reports(rig):
     assert costs(team.rows(1)) == [("catalog", 7 * 2_000_000)]
 
 
+@contextmanager
+def judged(team, model="openai/gpt-4o", direction="input"):
+    config = {"model": model, "prompt": "Is this harmful? {{text}}"}
+    guardrail = {"type": "llm_judge", "direction": direction, "user_path": team.path, "config": config}
+    admin(team.node, "PUT", "guardrails/judge?wait=all", guardrail)
+    try:
+        yield
+    finally:
+        admin(team.node, "DELETE", "guardrails/judge?wait=all")
+
+
+def ask_free_model(team):
+    """Each request and response has a new text, because a judge's findings are remembered."""
+    messages = [{"role": "user", "content": f"question {next(numbers)}"}]
+    return team.call("POST", "/v1/chat/completions", {"model": "ollama/house-model", "messages": messages}).status
+
+
 def test_the_calls_of_a_judge_spend_the_budget_of_the_checked_request(rig):
     team = rig.team("--usd", "1")
-    config = {"model": "openai/gpt-4o", "prompt": "Is this harmful? {{text}}"}
-    guardrail = {"type": "llm_judge", "direction": "input", "user_path": team.path, "config": config}
-    admin(rig.node, "PUT", "guardrails/judge?wait=all", guardrail)
-    try:
+    with judged(team):
         assert chat(team, "ollama/house-model").status == 200
         rows = team.rows(2)
         assert sorted(costs(rows)) == [("catalog", GPT_4O), ("self_hosted", 0)]
         assert len({row["request_id"] for row in rows}) == 1
         assert spent(rig.node, team.path) == GPT_4O // 1000
-    finally:
-        admin(rig.node, "DELETE", "guardrails/judge?wait=all")
+
+
+@pytest.mark.parametrize("by_model", [False, True])
+def test_a_spent_budget_stops_a_free_model_whose_judge_costs_money(rig, by_model):
+    team = rig.team() if by_model else rig.team("--usd", "0.5")
+    if by_model:
+        budget = {"scope": f"path:{team.path}", "name": "judge", "models": ["gpt-4o"], "period": "month"}
+        admin(rig.node, "POST", "model-budgets?wait=all", budget | {"limit_usd": 0.5})
+    with judged(team):
+        assert [ask_free_model(team) for _ in range(10)] == [200] + [429] * 9
+        assert sum(cost for _, cost in costs(team.rows(12))) == 2 * GPT_4O
+    assert ask_free_model(team) == 200
+
+
+@pytest.mark.parametrize("direction", ["input", "output"])
+@pytest.mark.parametrize(("model", "status"), [("openai/gpt-4o", 429), ("ollama/house-model", 200)])
+def test_a_budget_of_zero_allows_only_a_free_judge(rig, direction, model, status):
+    team = rig.team("--usd", "0")
+    with judged(team, model, direction):
+        assert ask_free_model(team) == status
+
+
+@pytest.mark.parametrize("lost", [False, True])
+def test_rebuilt_counters_take_only_the_cost_of_a_judge(rig, lost):
+    team = rig.team("--usd", "9", rate_limits={"requests_per_day": 100, "tokens_per_day": 10**7})
+
+    def remaining():
+        own = team.call("GET", "/v1/key").json()
+        return [own["budgets"][0]["remaining_usd"], *(one["remaining"] for one in own["limits"])]
+
+    with judged(team):
+        assert [ask_free_model(team) for _ in range(2)] == [200] * 2
+    team.rows(4)
+    rig.node.kill("dataplane")
+    for file in Path(rig.node.state).glob("limits.db*") if lost else ():
+        file.unlink()
+    rig.node.spawn("dataplane")
+    rig.node.wait_ready()
+    until(lambda: remaining() == [8.3, 98, 10**7 - 220_000], remaining)
+
+
+@pytest.mark.parametrize(
+    ("usd", "large", "count"),
+    [("1000", {"model": "openai/gpt-4o", "max_tokens": 999_999_999}, 3), ("1", {"model": "openai/gpt-5"}, 1)],
+)
+def test_a_large_output_limit_does_not_stop_others_under_a_budget_with_room(rig, usd, large, count):
+    team, arrived, release = rig.team("--usd", usd), threading.Semaphore(0), threading.Event()
+    whole = polyglot.chat_whole(SAID)
+    rig.vendor.fixed["/chat/completions"] = lambda c: (arrived.release(), release.wait(60), c.answer(json.dumps(whole)))
+    with ThreadPoolExecutor(count) as pool:
+        asked = large | {"messages": HELLO}
+        running = [pool.submit(team.call, "POST", "/v1/chat/completions", asked) for _ in range(count)]
+        try:
+            assert all(arrived.acquire(timeout=30) for _ in running)
+            rig.vendor.fixed["/chat/completions"] = whole
+            assert chat(team, "openai/gpt-5").status == 200
+        finally:
+            release.set()
+    assert {call.result().status for call in running} == {200}
 
 
 def upload(team, requests, purpose="batch"):
@@ -286,6 +359,29 @@ def test_the_estimate_of_a_batch_counts_until_it_is_charged(rig, scope):
     rig.vendor.jobs[job] |= {"status": "completed", "model": "gpt-4o", "usage": {"input_tokens": 1000}}
     assert team.call("GET", f"/v1/batches/{job}").status == 200
     until(lambda: start_batch(team, file).status == 200, "the budget has room again")
+
+
+@pytest.mark.parametrize("status", ["failed", "cancelled"])
+def test_a_batch_that_has_served_nothing_frees_its_estimate_when_a_client_reads_it(rig, status):
+    team = rig.team("--usd", "1")
+    job = start_batch(team, upload(team, 30)).json()["id"]
+    until(lambda: spent(rig.node, team.path) > 0, "the estimate counts")
+    rig.vendor.jobs[job] |= {"status": status, "request_counts": {"total": 30, "completed": 0, "failed": 0}}
+    assert team.call("GET", f"/v1/batches/{job}").status == 200
+    until(lambda: spent(rig.node, team.path) == 0, "the estimate is free", 10)
+
+
+def test_a_request_that_only_the_estimate_of_a_job_stops_may_be_retried(rig):
+    team = rig.team("--usd", "1")
+    file = upload(team, 30)
+    assert start_batch(team, file).status == 200
+    until(lambda: spent(rig.node, team.path) > 0, "the estimate counts")
+
+    held = start_batch(team, file)
+    assert (held.json()["error"]["code"], held.headers["retry-after"]) == ("rate_limit_exceeded", "5")
+    assert "x-should-retry" not in held.headers
+    final = start_batch(team, upload(team, 50))
+    assert (final.json()["error"]["code"], final.headers["x-should-retry"]) == ("insufficient_quota", "false")
 
 
 def test_a_fine_tuning_job_holds_its_estimate_and_is_charged_for_its_trained_tokens(rig):

@@ -102,8 +102,10 @@ TEST_CASE("all nodes reject finally only what does not fit without the running r
 
 TEST_CASE("a request whose node is killed keeps only its estimate") {
   Cluster cluster(3, {kHeldBudget}, {.policy = Policy::kFailOpen});
-  REQUIRE(Spender(cluster, 2, {.least = 1, .most = 2500, .guessed = true}, 10).admitted());
-  cluster.Run(500);
+  for (int i = 0; i < 2; ++i) {
+    REQUIRE(Spender(cluster, 2, {.least = 1, .most = 2500, .guessed = true}, 5).admitted());
+    cluster.Run(500);
+  }
   CHECK(Spender(cluster, 0, kLongStream, 10).kind() == Verdict::Kind::kHeld);
 
   cluster[2].up = false;
@@ -113,6 +115,18 @@ TEST_CASE("a request whose node is killed keeps only its estimate") {
   CHECK(cluster[0].Left() == 1990);
   CHECK(Spender(cluster, 0, {1991, 1991}, 1991).kind() == Verdict::Kind::kLimit);
   CHECK(Spender(cluster, 0, kLongStream, 10).admitted());
+}
+
+TEST_CASE("one request reserves all that is left only in the last tenth of a budget") {
+  const auto next_after = [](int64_t spent) {
+    Cluster cluster(1, {kHeldBudget});
+    SpendExactly(cluster, spent);
+    REQUIRE(Spender(cluster, 0, {.least = 1, .most = 1'000'000}, 10).admitted());
+    return Spender(cluster, 0, kLongStream, 10).kind();
+  };
+  CHECK(next_after(1) == Verdict::Kind::kAdmitted);
+  CHECK(next_after(1700) == Verdict::Kind::kAdmitted);
+  CHECK(next_after(1800) == Verdict::Kind::kHeld);
 }
 
 TEST_CASE("known requests reserve their output limit only in the last tenth of a budget") {
