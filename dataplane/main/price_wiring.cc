@@ -6,6 +6,7 @@
 
 #include "dataplane/base/types/charge.h"
 #include "dataplane/base/types/deployments.h"
+#include "dataplane/snapshot/builder/reprice_selection.h"
 #include "shared/log/log.h"
 
 namespace aurora::server {
@@ -66,24 +67,6 @@ model::Charge Recalculate(const model::Catalog& catalog, model::Bill bill, int64
   }
   bill.began_s = std::max(bill.began_s, FirstPriced(catalog, facts, bill, now_s));
   return model::ChargeOf(catalog, facts, bill);
-}
-
-bool IsSelected(const StringSet& selectors, const schema::UsageRow& row) {
-  if (selectors.empty() || selectors.contains("/")) {
-    return true;
-  }
-  const std::string provider = std::string(row.provider) + "/";
-  const auto names = [&](std::string_view name) {
-    return selectors.contains(name) || selectors.contains(provider + std::string(name));
-  };
-  return names(row.model) || names(row.operation) || selectors.contains(provider);
-}
-
-// The catalog finds a model through its provider, so the request of a deleted provider would lose its cost.
-bool CanBeRepriced(const model::Catalog& catalog, const schema::UsageRow& row) {
-  return catalog.provider_by_name.contains(row.provider) ||
-         row.cost_source == static_cast<int64_t>(model::CostSource::kStored) || row.cost_nano_usd == 0 ||
-         model::FindPrice(catalog.prices, row.provider, row.model, row.started_at_us / 1'000'000) != nullptr;
 }
 
 }  // namespace
@@ -166,9 +149,9 @@ void PriceWiring::ServeReprice(const DataPlaneCall& call, const channel::Reply& 
     reply(NoPolicyYet());
     return;
   }
-  const StringSet selectors(call.reprice().selectors().begin(), call.reprice().selectors().end());
-  range.covers = [catalog, selectors](const schema::UsageRow& row) {
-    return IsSelected(selectors, row) && CanBeRepriced(*catalog, row);
+  const std::vector<std::string> selectors(call.reprice().selectors().begin(), call.reprice().selectors().end());
+  range.covers = [selection = snapshot::RepriceSelection(catalog, selectors)](const schema::UsageRow& row) mutable {
+    return selection.Covers(row);
   };
   const auto changes = std::make_shared<std::vector<limits::CostChange>>();
   range.on_change = [changes, snapshot = snapshots_.Latest()](const metering::RepricedRequest& one) {

@@ -135,10 +135,32 @@ bool WasCreatedInSecondOf(const Message& entity, int64_t unix_ms) {
   return static_cast<const google::protobuf::Timestamp&>(created).seconds() == unix_ms / 1000;
 }
 
+// A multiplier alone scales the rates that its selector has at its date, so a new version takes them over.
+absl::Status KeepCustomRates(const store::EditContext& ctx, const Kind& kind, v1::PricingSpec& price) {
+  if (!fields::IsOnlyMultiplier(price)) {
+    return absl::OkStatus();
+  }
+  AURORA_ASSIGN_OR_RETURN(const std::optional<store::Entry> in_force,
+                          InForce(ctx.reader, kind, price.selector(), price.effective_from().seconds()));
+  if (!in_force) {
+    return absl::OkStatus();
+  }
+  AURORA_ASSIGN_OR_RETURN(const Entity earlier, DecodeEntity(kind, *in_force->resolved));
+  auto& custom = static_cast<v1::PricingSpec&>(*earlier);
+  custom.MergeFrom(price);
+  *custom.mutable_effective_from() = price.effective_from();
+  price = std::move(custom);
+  return absl::OkStatus();
+}
+
 // `undated`: the entity named no time and gets that of the write. Repeating the current value then changes nothing,
 // and a second such write within one second replaces the first, because both have the same id.
 MaybeWrite OnceEdit(const store::EditContext& ctx, PutState& state, OwnProviders providers, bool undated,
                     int64_t now_ms) {
+  auto* const price = google::protobuf::DynamicCastToGenerated<v1::PricingSpec>(state.entity.get());
+  if (price != nullptr) {
+    AURORA_RETURN_IF_ERROR(KeepCustomRates(ctx, *state.kind, *price));
+  }
   if (ctx.current.resolved) {
     AURORA_ASSIGN_OR_RETURN(const Entity old, DecodeEntity(*state.kind, *ctx.current.resolved));
     if (SameButForTimes(*old, *ctx.current.resolved, *state.entity)) {
@@ -159,7 +181,7 @@ MaybeWrite OnceEdit(const store::EditContext& ctx, PutState& state, OwnProviders
       state.same.reset();
     }
   }
-  if (auto* const price = google::protobuf::DynamicCastToGenerated<v1::PricingSpec>(state.entity.get())) {
+  if (price != nullptr) {
     AURORA_RETURN_IF_ERROR(CheckOmittedRates(ctx.reader, providers, *price));
     StateFreeRates(/*earlier=*/"", *price);
   }

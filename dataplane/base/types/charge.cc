@@ -5,6 +5,7 @@
 #include "dataplane/base/types/covering_limits.h"
 #include "dataplane/base/types/effective_price.h"
 #include "dataplane/base/types/estimates.h"
+#include "dataplane/base/types/reported_cost.h"
 
 namespace aurora::model {
 namespace {
@@ -48,6 +49,13 @@ bool IsPaidByClient(const Catalog& catalog, std::string_view name) {
   return provider != nullptr && provider->client_credential;
 }
 
+// Other gateways write a cost of 0 for a model whose price they do not know.
+[[gnu::cold]] bool ReportsFreeRequests(const Catalog& catalog, std::string_view name) {
+  const Provider* const provider = ProviderNamed(catalog, name);
+  return provider != nullptr && (provider->type == ProviderType::kOpenRouter || provider->host == "openrouter.ai" ||
+                                 provider->host.ends_with(".openrouter.ai"));
+}
+
 [[gnu::cold]] Charge EstimateAgent(const Catalog& catalog, const Bill& bill) {
   const Facts* const facts = FactsOf(catalog, bill.provider, kModelOfAgents);
   const Price* const price =
@@ -69,6 +77,9 @@ Charge ChargeOfUsage(const Catalog& catalog, const Facts* facts, const Bill& bil
     return {.source = CostSource::kProvider,
             .nano_usd = Multiplied(bill.tokens->charged_nano_usd, terms),
             .prompt_cache_savings_nano_usd = price == nullptr ? 0 : PromptCacheSavings(*price, *bill.tokens)};
+  }
+  if (bill.tokens->charged_nano_usd == kReportedAsFree && ReportsFreeRequests(catalog, bill.provider)) {
+    return {.source = CostSource::kProvider};
   }
   if (price == nullptr) {
     return bill.may_be_agent ? EstimateAgent(catalog, bill) : Charge();

@@ -52,7 +52,8 @@ void FillStandardRates(const Rates& listed, Price& price) {
 
 // A rate that the standard tier states changes as it does between the catalog's tiers. Others follow their base.
 void FillTierRates(const Price& listed, const Price& price, OtherRates& tier) {
-  const Rates& model = RatesFor(listed, {.input = tier.above_input + 1, .tier = tier.tier});
+  const TokenCounts request{.input = tier.above_input + 1, .tier = tier.tier};
+  const Rates& model = RatesFor(listed, request);
   for (size_t i = 0; i < kRateKinds.size(); ++i) {
     const auto [rate, base] = kRateKinds[i];
     if (IsStated(tier.stated, i)) {

@@ -35,15 +35,37 @@ uint64_t KilobitsOfMp3(std::string_view file) {
   return (is_mpeg1 ? kMpeg1 : kMpeg2)[AudioByteAt(file, at + 2) >> 4U];
 }
 
-uint64_t AudioBytesPerSecond(std::string_view file) {
-  constexpr size_t kFormatAt = 8;
-  if (file.starts_with("RIFF") && file.substr(std::min(kFormatAt, file.size())).starts_with("WAVEfmt ")) {
-    constexpr size_t kRateAt = 28;
-    uint64_t rate = 0;
-    for (size_t i = 0; i < 4; ++i) {
-      rate |= AudioByteAt(file, kRateAt + i) << (8 * i);
+uint64_t RiffNumberAt(std::string_view file, size_t at) {
+  uint64_t number = 0;
+  for (size_t i = 0; i < 4; ++i) {
+    number |= AudioByteAt(file, at + i) << (8 * i);
+  }
+  return number;
+}
+
+// Returns 0 unless the file is a WAV file with a format chunk. Recorders put other chunks, such as JUNK, before it.
+uint64_t BytesPerSecondOfWav(std::string_view file) {
+  constexpr size_t kFirstChunkAt = 12;
+  constexpr size_t kChunkHeaderBytes = 8;
+  constexpr size_t kRateInFormat = 8;
+  const bool is_riff = file.starts_with("RIFF") || file.starts_with("RF64") || file.starts_with("BW64");
+  if (!is_riff || file.size() < kFirstChunkAt || file.substr(8, 4) != "WAVE") {
+    return 0;
+  }
+  for (size_t at = kFirstChunkAt; at + kChunkHeaderBytes <= file.size();) {
+    if (file.substr(at, 4) == "fmt ") {
+      const uint64_t rate = RiffNumberAt(file, at + kChunkHeaderBytes + kRateInFormat);
+      return std::clamp<uint64_t>(rate, 8 * kBytesPerKilobit, 9216 * kBytesPerKilobit);  // The client has written it.
     }
-    return std::clamp<uint64_t>(rate, 8 * kBytesPerKilobit, 9216 * kBytesPerKilobit);  // The client has written it.
+    const uint64_t size = RiffNumberAt(file, at + 4);
+    at += kChunkHeaderBytes + size + size % 2;  // Chunks are padded to an even size.
+  }
+  return 0;
+}
+
+uint64_t AudioBytesPerSecond(std::string_view file) {
+  if (const uint64_t rate = BytesPerSecondOfWav(file); rate > 0) {
+    return rate;
   }
   if (const uint64_t kilobits = KilobitsOfMp3(file); kilobits > 0) {
     return kilobits * kBytesPerKilobit;

@@ -6,6 +6,7 @@
 #include <limits>
 #include <utility>
 
+#include "dataplane/base/types/reported_cost.h"
 #include "dataplane/http/payload/text_find.h"
 
 namespace aurora::llm {
@@ -87,6 +88,11 @@ const char* ReadCost(const char* at, const char* end, double usd, int64_t& charg
     charged = std::max<int64_t>(charged, std::llround(value * usd * 1e9));
   }
   return after;
+}
+
+bool IsZeroNumber(const char* at, const char* end) {
+  double value = 0;
+  return std::from_chars(at, end, value).ec == std::errc() && value == 0;
 }
 
 // The count of one element of Gemini's [{"modality":"TEXT","tokenCount":9},{"modality":"AUDIO","tokenCount":5}].
@@ -205,6 +211,7 @@ const char* ReadOther(const char* at, const char* end, UsageField field, int lev
       report.us_only = std::string_view(at, end).starts_with("\"us\"");
       return SkipValue(at, end);
     case UsageField::kCost:
+      report.zero_cost = report.zero_cost || IsZeroNumber(at, end);
       return *at == '{' && level == 0 ? ReadObject(at, end, level + 1, report)
                                       : ReadCost(at, end, 1, report[UsageField::kCharged], report);
     case UsageField::kTicks:
@@ -281,7 +288,8 @@ void TakeRareCounts(const UsageReport& report, model::TokenCounts& tokens) {
   const int64_t charged = report[Field::kCharged] + (report.own_key ? report.upstream_nano_usd : 0);
   if ((report[Field::kWrittenHour] | report[Field::kAudioInput] | report[Field::kAudioOutput] |
        report[Field::kImageInput] | report[Field::kImageOutput] | report[Field::kWebSearches] | report.audio_seconds |
-       static_cast<int64_t>(report.tier) | int64_t{report.us_only} | charged) == 0) [[likely]] {
+       static_cast<int64_t>(report.tier) | int64_t{report.us_only} | int64_t{report.zero_cost} | charged) == 0)
+      [[likely]] {
     return;
   }
   TakeCount(tokens.cache_creation_1h_input, report[Field::kWrittenHour]);
@@ -295,6 +303,11 @@ void TakeRareCounts(const UsageReport& report, model::TokenCounts& tokens) {
   TakeCount(tokens.units.web_searches, report[Field::kWebSearches]);
   TakeCount(tokens.units.audio_seconds, report.audio_seconds);
   TakeCount(tokens.charged_nano_usd, charged);
+  // With the operator's own key the vendor bills the request, and a report without tokens is not the final one.
+  const bool has_tokens = (report[Field::kPrompt] | report[Field::kInput] | report[Field::kOutput]) != 0;
+  if (report.zero_cost && !report.own_key && has_tokens && tokens.charged_nano_usd == 0) {
+    tokens.charged_nano_usd = model::kReportedAsFree;
+  }
   tokens.us_only = tokens.us_only || report.us_only;
   tokens.tier = report.tier == model::ServiceTier::kStandard ? tokens.tier : report.tier;
 }

@@ -2,7 +2,7 @@
 // Source: the usage objects of the protocols in usage_fields.h. Thread: pure. Units: tokens.
 // Bounds: objects are entered two levels deep, and numbers have at most 15 digits, so that no sum overflows.
 // Errors: a value that is not a whole number counts as missing. Zero and missing mean the same, because providers and
-// gateways write 0 for what they do not know.
+// gateways write 0 for what they do not know. Only for a cost is the difference kept.
 #pragma once
 
 #include <array>
@@ -22,6 +22,7 @@ struct UsageReport {
   model::ServiceTier tier = model::ServiceTier::kStandard;
   bool us_only = false;
   bool own_key = false;
+  bool zero_cost = false;  // it states a cost of 0
   bool billed = false;
   bool any = false;  // a field of the table was there, even if it was 0
 

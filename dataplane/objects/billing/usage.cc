@@ -44,6 +44,7 @@ model::TokenCounts TokensOf(dialect::Json holder) {
   llm::UsageMeter meter;
   meter.WatchTier();
   meter.ReadWhole(std::string_view(document).substr(0, size), tokens);
+  tokens.charged_nano_usd = std::max<int64_t>(tokens.charged_nano_usd, 0);  // kReportedAsFree cannot be summed.
   return tokens;
 }
 

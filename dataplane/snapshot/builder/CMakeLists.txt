@@ -1,7 +1,7 @@
 aurora_module(snapshot_builder
   SOURCES builder.cc convert.cc convert_mcp.cc convert_price.cc discovery.cc discovery_http.cc job_thread.cc jwt_keys.cc
        model_facts.cc placeholders.cc reader.cc regions.cc sign_outs.cc stale_secrets.cc stored_objects.cc
-       held_revocations.cc hosting.cc median_prices.cc placeholder_key.cc token_keeper.cc
+       held_revocations.cc hosting.cc median_prices.cc reprice_selection.cc placeholder_key.cc token_keeper.cc
   DEPS aurora::snapshot_cloud_auth aurora::httpclient aurora::base_types aurora::limits_config aurora::config
        aurora::crypto aurora::guardrails_engine aurora::guardrails_config aurora::routing_mcp aurora::objects_registry
        aurora::guardrails_remote_cache

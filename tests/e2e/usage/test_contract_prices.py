@@ -63,6 +63,18 @@ class Gateway:
         headers = {"authorization": f"Bearer {self.node.token}"}
         return self.node.request(self.node.rest, "PUT", f"/admin/api/v1/{path}?wait=all", spec, headers)
 
+    def latest_change(self):
+        return json.loads(self.node.ctl("changes", "--limit", "1").stdout)["changes"][0]["id"]
+
+    def let_seconds_pass(self, seconds):
+        started = admin(self.node, "GET", "node/status")["uptime_seconds"]
+        until(lambda: admin(self.node, "GET", "node/status")["uptime_seconds"] > started + seconds, "they have passed")
+
+    def undo(self, change, request_id, usd):
+        """Returns when the undo has given that request this cost."""
+        self.node.ctl("undo", change, "--wait", "all")
+        until(lambda: self.logged(request_id) == usd, "it is repriced")
+
     def reprice(self):
         return json.loads(self.node.ctl("usage", "reprice", "--since", "1h").stdout)["changed"]
 
@@ -154,17 +166,84 @@ def test_a_catalog_with_one_model_leaves_the_vendor_s_other_models_their_prices(
 def test_the_undo_of_a_backdated_price_restores_the_bill_and_reprices_no_other_model(gateway):
     wrong, other = gateway.send("openai/gpt-4o", PLAIN), gateway.send("openai/gpt-4o-mini", PLAIN)
     assert (gateway.logged(wrong), gateway.logged(other)) == (0.35, 0.021)
-    started = admin(gateway.node, "GET", "node/status")["uptime_seconds"]
-    until(lambda: admin(gateway.node, "GET", "node/status")["uptime_seconds"] > started + 3, "they are in the past")
+    gateway.let_seconds_pass(3)
 
     gateway.price("openai/gpt-4o@2020-01-01", "--input", "250", "--output", "1000")
-    change = json.loads(gateway.node.ctl("changes", "--limit", "1").stdout)["changes"][0]["id"]
+    change = gateway.latest_change()
     assert (gateway.reprice(), gateway.logged(wrong)) == (1, 35)
     gateway.price("openai/gpt-4o-mini@2020-01-01", "--multiplier", "2")
 
     gateway.node.ctl("undo", change, "--wait", "all")
     until(lambda: admin(gateway.node, "GET", "usage/summary")["total"]["cost_nano_usd"] == 371_000_000, "the old bill")
     assert (gateway.logged(wrong), gateway.logged(other)) == (0.35, 0.021)
+
+
+@pytest.mark.parametrize("flags", [("--multiplier", "0.8"), ("--input", "2", "--output", "8")])
+def test_the_undo_of_a_price_leaves_the_requests_before_its_date_alone(gateway, flags):
+    gateway.price("openai/gpt-4o", "--input", "1", "--output", "1")
+    earlier = gateway.send("openai/gpt-4o", PLAIN)
+    assert gateway.logged(earlier) == 0.11
+    gateway.node.ctl("pricing", "delete", "openai/gpt-4o", "--wait", "all")
+    gateway.let_seconds_pass(1)
+
+    gateway.price("openai/", *flags)
+    later = gateway.send("openai/gpt-4o", PLAIN)
+    assert gateway.logged(later) == 0.28
+    gateway.undo(gateway.latest_change(), later, 0.35)
+    assert gateway.logged(earlier) == 0.11
+
+
+def test_the_undo_of_a_price_takes_it_from_earlier_requests_that_were_given_it(gateway):
+    earlier = gateway.send("openai/own", PLAIN)
+    estimate = gateway.logged(earlier)
+    gateway.let_seconds_pass(1)
+    gateway.price("openai/own", "--input", "30", "--output", "60")
+    change = gateway.latest_change()
+    assert (gateway.reprice(), gateway.logged(earlier)) == (1, 3.6)
+    gateway.undo(change, earlier, estimate)
+
+
+def test_the_undo_of_a_catalog_reprices_only_the_requests_of_its_service(gateway):
+    spec = {"type": "openai", "base_url": f"{gateway.url}/v1", "credentials": [{"id": "k", "api_key": "k"}]}
+    assert gateway.put("providers/moved", spec).status == 201
+    others = [gateway.send(model, PLAIN) for model in ("moved/gpt-4o", "openai/gpt-4o")]
+    assert [gateway.logged(sent) for sent in others] == [0.35, 0.35]
+    assert gateway.put("providers/moved", spec | {"self_hosted": True}).status == 200
+
+    prices = [{"input_per_mtok": 1, "output_per_mtok": 2}]
+    assert gateway.put("catalog/openai", {"models": [{"id": "gpt-4o", "prices": prices}]}).status == 201
+    assert gateway.put("catalog/anthropic", {"models": [{"id": "claude-opus-5", "prices": prices}]}).status == 201
+    sent = gateway.send("anthropic/claude-opus-5", {"usage": {"input_tokens": 100_000, "output_tokens": 10_000}})
+    assert gateway.logged(sent) == 0.12
+    gateway.undo(gateway.latest_change(), sent, 0.75)
+    assert [gateway.logged(sent) for sent in others] == [0.35, 0.35]
+
+
+def test_a_multiplier_scales_the_custom_price_of_the_same_name(gateway):
+    gateway.price("openai/own@2020-01-01", "--input", "30", "--output", "60")
+    for _ in range(2):  # Writing it again changes nothing.
+        assert gateway.put("model-pricing/openai%2Fown@2021-01-01", {"multiplier": 0.8}).status in (200, 201)
+    assert gateway.cost("openai/own") == 2.88
+    for multiplier, usd in (("0.5", 1.8), ("1", 3.6)):
+        gateway.price("openai/own", "--multiplier", multiplier)
+        assert gateway.cost("openai/own") == usd
+
+    # These two are usually written in the same second.
+    gateway.put("model-pricing/openai%2Fother", {"input_per_mtok": 30, "output_per_mtok": 60})
+    gateway.put("model-pricing/openai%2Fother", {"multiplier": 0.8})
+    assert gateway.cost("openai/other") == 2.88
+
+
+@pytest.mark.parametrize("gateway", [{"openrouter": "/v1", "openai": "/v1"}], indirect=True, ids=["two providers"])
+def test_a_cost_of_0_from_openrouter_is_free_also_after_repricing(gateway):
+    free = {"usage": PLAIN["usage"] | {"cost": 0}}
+    byok = {"usage": free["usage"] | {"is_byok": True, "cost_details": {"upstream_inference_cost": 0.6}}}
+    model = "openrouter/acme/new-coder:free"
+    assert (gateway.cost(model, free), gateway.cost(model, byok)) == (0, 0.6)
+    assert {row["cost_source"] for row in admin(gateway.node, "GET", "usage/log")["entries"]} == {"provider"}
+    assert gateway.cost(model, PLAIN) > 0
+    assert gateway.cost("openai/gpt-4o", free) == 0.35
+    assert gateway.reprice() == 0
 
 
 def test_the_requests_of_a_deleted_provider_keep_their_cost(gateway):

@@ -208,6 +208,8 @@ def wav(seconds):
 
 
 RECORDINGS = {"a.wav": wav(60), "a.mp3": b"\xff\xf3\x40\x00" + bytes(4000 * 60), "a.m4a": bytes(16_000 * 60)}
+RECORDINGS["chunks.wav"] = wav(60).replace(b"WAVE", b"WAVEJUNK\x03\0\0\0abc\0bext\x04\0\0\0fmt ", 1)
+RECORDINGS["endless-chunk.wav"] = b"RIFF\0\0\0\0WAVEJUNK\xff\xff\xff\xff" + bytes(16_000 * 60)
 
 
 @pytest.mark.parametrize("name", RECORDINGS)

@@ -1,7 +1,6 @@
 // ListChanges and UndoChange. Both first fetch the records of the other hubs, so that they work on any node at once.
 #include <algorithm>
 #include <memory>
-#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -88,20 +87,6 @@ absl::StatusOr<v1::ChangeRecord> ChangeToUndo(changes::History& history, const C
   return id.empty() ? LatestChangeOf(history, caller, alarms) : FindChange(history, caller, id);
 }
 
-// The selectors of the requests whose price the change concerns. A Catalog may concern any.
-std::set<std::string> SelectorsOfPrices(const v1::ChangeRecord& record) {
-  std::set<std::string> selectors;
-  for (const v1::ChangedRow& row : record.rows()) {
-    if (row.kind() == schema::kCatalog) {
-      return {"/"};
-    }
-    if (row.kind() == schema::kPricing) {
-      selectors.insert(row.id().substr(0, row.id().rfind('@')));
-    }
-  }
-  return selectors;
-}
-
 // Adds the warnings about entities that still refer to one that the undo has deleted.
 Reply<v1::UndoChangeResponse> WithDependents(const Deps& deps, const Caller& caller, const v1::ChangeRecord& undo,
                                              Reply<v1::UndoChangeResponse> reply) {
@@ -168,8 +153,7 @@ void ChangeCalls::Handle(const Caller& c, const v1::UndoChangeRequest& r, const 
       return;
     }
     *response.mutable_change() = view.Show(record, {});
-    if (const std::set<std::string> selectors = SelectorsOfPrices(record); !selectors.empty()) {
-      repricer_.Add(c, selectors, change->at_ms(), view.now_ms);
+    if (repricer_.Add(c, record, change->at_ms(), view.now_ms)) {
       response.add_warnings("the requests that had this price are repriced in the next seconds");
     }
     deps_.budgets->Hurry();

@@ -1,29 +1,89 @@
 #include "controlplane/admin/handlers/changes/repricer.h"
 
+#include <algorithm>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "controlplane/admin/handlers/access/serve.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "shared/fields/stored_form.h"
 #include "shared/protojson/protojson.h"
+#include "shared/schema/kinds.h"
+#include "shared/schema/reprice_selectors.h"
 
 namespace aurora::admin {
+namespace {
 
-void Repricer::Add(const Caller& caller, const std::set<std::string>& selectors, int64_t changed_ms, int64_t now_ms) {
-  constexpr int64_t kSlackMs = 2000;  // for clocks and replication
-  Order order{{caller.actor, caller.address}, {}};
-  order.request.mutable_selectors()->Add(selectors.begin(), selectors.end());
-  SetMillis(now_ms + kSlackMs, order.request.mutable_until());
+// The selectors of the requests that an undo concerns.
+struct UndonePrices {
+  int64_t from_ms = 0;            // when the earliest of the prices took effect
+  std::set<std::string> since;    // for the requests since then
+  std::set<std::string> earlier;  // for those before
+};
 
-  // A price may be backdated, and `usage reprice` also applies it to earlier requests that had none.
-  SetMillis(0, order.request.mutable_since());
-  Schedule(now_ms + 500, order);
+// Whether the undo has removed a price with rates, which `usage reprice` may have given to earlier requests.
+bool RemovesRates(const v1::ChangedRow& row) {
+  v1::PricingSpec removed;
+  return row.has_before() && removed.ParseFromString(fields::FromStoredForm(schema::kPricing, row.before())) &&
+         !fields::IsOnlyMultiplier(removed);
+}
 
-  SetMillis(changed_ms - kSlackMs, order.request.mutable_since());
-  for (const int64_t after_ms : {30'000, 600'000}) {
-    Schedule(now_ms + after_ms, order);
+UndonePrices UndonePricesOf(const v1::ChangeRecord& undo, int64_t now_ms) {
+  UndonePrices undone{.from_ms = now_ms};
+  for (const v1::ChangedRow& row : undo.rows()) {
+    if (row.kind() == schema::kCatalog) {
+      // The prices of a Catalog need no date.
+      const std::string selector = std::string(schema::kPricedByCatalog) + row.id();
+      undone.since.insert(selector);
+      undone.earlier.insert(selector);
+    } else if (row.kind() == schema::kPricing) {
+      const size_t at = row.id().rfind('@');
+      const std::string selector = row.id().substr(0, at);
+      if (absl::Time from; absl::ParseTime(absl::RFC3339_full, row.id().substr(at + 1), &from, nullptr)) {
+        undone.from_ms = std::clamp<int64_t>(absl::ToUnixMillis(from), 0, undone.from_ms);
+      }
+      undone.since.insert(selector);
+      if (RemovesRates(row)) {
+        undone.earlier.insert(std::string(schema::kPricedLater) + selector);
+      }
+    }
   }
+  return undone;
+}
+
+}  // namespace
+
+bool Repricer::Add(const Caller& caller, const v1::ChangeRecord& undo, int64_t changed_ms, int64_t now_ms) {
+  constexpr int64_t kSlackMs = 2000;  // for clocks and replication
+  const auto order = [&caller](const std::set<std::string>& selectors, int64_t since_ms, int64_t until_ms) {
+    Order made{{caller.actor, caller.address}, {}};
+    made.request.mutable_selectors()->Add(selectors.begin(), selectors.end());
+    SetMillis(since_ms, made.request.mutable_since());
+    SetMillis(until_ms, made.request.mutable_until());
+    return made;
+  };
+
+  const UndonePrices undone = UndonePricesOf(undo, now_ms);
+  if (undone.since.empty()) {
+    return false;
+  }
+  Schedule(now_ms + 500, order(undone.since, undone.from_ms, now_ms + kSlackMs));
+  if (!undone.earlier.empty()) {
+    Schedule(now_ms + 500, order(undone.earlier, 0, undone.from_ms));
+  }
+
+  // A Catalog has no date of its own, so for it the requests since the change count.
+  const bool has_catalog =
+      std::ranges::any_of(undo.rows(), [](const v1::ChangedRow& row) { return row.kind() == schema::kCatalog; });
+  const int64_t running_since_ms = std::max(changed_ms - kSlackMs, has_catalog ? 0 : undone.from_ms);
+  for (const int64_t after_ms : {30'000, 600'000}) {
+    Schedule(now_ms + after_ms, order(undone.since, running_since_ms, now_ms + kSlackMs));
+  }
+  return true;
 }
 
 void Repricer::Schedule(int64_t at_ms, Order order) {

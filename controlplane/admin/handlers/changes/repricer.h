@@ -6,10 +6,9 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
-#include <set>
-#include <string>
 
 #include "aurora/v1/admin.pb.h"
+#include "aurora/v1/changes.pb.h"
 #include "controlplane/admin/handlers/access/caller.h"
 
 namespace aurora::admin {
@@ -20,8 +19,9 @@ class Repricer {
  public:
   explicit Repricer(Handlers& handlers) : handlers_(handlers) {}
 
-  // `changed_ms`: the time of the change that was undone.
-  void Add(const Caller& caller, const std::set<std::string>& selectors, int64_t changed_ms, int64_t now_ms);
+  // `undo`: what the undo has written. `changed_ms`: the time of the change that was undone. Returns whether the undo
+  // concerns any price.
+  bool Add(const Caller& caller, const v1::ChangeRecord& undo, int64_t changed_ms, int64_t now_ms);
   void Tick(int64_t now_ms);
 
  private:

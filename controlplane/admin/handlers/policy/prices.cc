@@ -121,10 +121,10 @@ absl::Status WarnOfIncompletePrices(store::Reader& reader, OwnProviders provider
     named.push_back(absl::StrCat(selector, " (", absl::StrJoin(lacking, ", "), ")"));
   }
   if (!named.empty()) {
-    warnings.push_back(
-        absl::StrCat("Incomplete prices: these were stored before 0.7.0 and lack rates that the catalog "
-                     "has: ",
-                     absl::StrJoin(named, "; "), "; store each again as MODEL@DATE, or replace it with a multiplier"));
+    warnings.push_back(absl::StrCat(
+        "Incomplete prices: these were stored before 0.7.0 and lack rates that the catalog "
+        "has: ",
+        absl::StrJoin(named, "; "), "; store each again as MODEL@DATE, or delete it and store a multiplier"));
   }
   return absl::OkStatus();
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/base/types/reported_cost.h"
 #include "dataplane/http/payload/event_facts.h"
 #include "tests/support/test.h"
 
@@ -261,11 +262,15 @@ TEST_CASE("a provider's own figure of the cost is read, in dollars or in ticks")
   CHECK(charged(R"("cost":0.00014,"cost_details":{"upstream_inference_cost":19})") == 140'000);
   CHECK(charged(R"("cost":5.1e-05,"is_byok":false)") == 51'000);
   CHECK(charged(R"("cost":0.03,"is_byok":true,"cost_details":{"upstream_inference_cost":0.6})") == 630'000'000);
+  CHECK(charged(R"("cost":0)") == model::kReportedAsFree);
+  CHECK(charged(R"("cost":0.0,"is_byok":false)") == model::kReportedAsFree);
+  CHECK(charged(R"("cost":0,"is_byok":true)") == 0);
+  CHECK(charged(R"("cost":0,"is_byok":true,"cost_details":{"upstream_inference_cost":0.6})") == 600'000'000);
   CHECK(charged(R"("cost":2)") == 2'000'000'000);
   CHECK(charged(R"("cost_in_usd_ticks":37756000)") == 3'775'600);
   CHECK(charged(R"("cost":{"input_tokens_cost":0.001,"request_cost":0.005,"total_cost":0.006})") == 6'000'000);
-  for (const std::string_view bad : {R"("cost":null)", R"("cost":"0.5")", R"("cost":-1)", R"("cost":1e30)",
-                                     R"("cost":[1])", R"("cost":0)", R"("cost":NaN)"}) {
+  for (const std::string_view bad :
+       {R"("cost":null)", R"("cost":"0.5")", R"("cost":-1)", R"("cost":1e30)", R"("cost":[1])", R"("cost":NaN)"}) {
     INFO(bad);
     CHECK(charged(bad) == 0);
   }
