@@ -167,6 +167,8 @@ struct History {
   size_t failed_connects = 0;
   std::vector<std::string> cut_requests;  // the servers to which the gateway has sent only a part of a request
   std::vector<Verdict> verdicts;
+  size_t judge_calls = 0;
+  size_t judge_rows = 0;  // These are not in `rows`, which has those of the clients' requests.
 };
 
 }  // namespace aurora::connsim

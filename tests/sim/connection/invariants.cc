@@ -528,6 +528,9 @@ std::vector<Violation> CheckInvariants(const History& history) {
   if (history.disguise_passed) {
     violations.push_back({1, "a provider got the secret of a disguised request"});
   }
+  if (history.judge_rows > history.judge_calls) {
+    violations.push_back({4, Cat(history.judge_calls, " calls of the judge have ", history.judge_rows, " records")});
+  }
   int64_t recorded = 0;
   for (const Row& row : history.rows) {
     recorded += row.record.tokens.input + row.record.tokens.output;

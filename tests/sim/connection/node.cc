@@ -129,6 +129,11 @@ Node::~Node() {
 }
 
 void Node::Record(const model::UsageRecord& record) {
+  if (record.provider.view() == "court" && record.superseded) {
+    ++history_.judge_rows;
+    return;
+  }
+
   Row& row = history_.rows.emplace_back();
   row.record = record;
   row.at = Kernel::Get().now();

@@ -215,6 +215,7 @@ void ServerConnection::ServeHook() {
   }
   const bool allows = script.verdict == Verdict::kAllow || script.verdict == Verdict::kReplace;
   history_.verdicts.push_back(script.verdict);
+  history_.judge_calls += judge ? 1 : 0;
   history_.Trace(name(), " is called: ", kVerdictNames[static_cast<size_t>(script.verdict)], " after ",
                  script.delay.millis(), " ms");
   if (request != nullptr) {
