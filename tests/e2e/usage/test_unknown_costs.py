@@ -370,7 +370,7 @@ def test_a_batch_that_has_served_nothing_frees_its_estimate_when_a_client_reads_
     until(lambda: spent(rig.node, team.path) > 0, "the estimate counts")
     rig.vendor.jobs[job] |= {"status": status, "request_counts": {"total": 30, "completed": 0, "failed": 0}}
     assert team.call("GET", f"/v1/batches/{job}").status == 200
-    until(lambda: spent(rig.node, team.path) == 0, "the estimate is free", 10)
+    until(lambda: spent(rig.node, team.path) == 0, "the estimate is free")
 
 
 def test_a_request_that_only_the_estimate_of_a_job_stops_may_be_retried(rig):
