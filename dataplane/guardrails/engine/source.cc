@@ -138,8 +138,8 @@ std::vector<steps::StepSource::BilledModel> Source::BilledModelsOf(const steps::
   const Plan* const chosen = ChoiceForModel(*policy, request, request.model_there).plan;
   std::vector<BilledModel> models;
   ForEachRunning(EnforcedPlan(*policy, request, chosen), chosen, [&](const Guardrail& guardrail) {
-    const remote_guard::Api* const api = guardrail.service == nullptr ? nullptr : guardrail.service->api.get();
-    if (api == nullptr || !api->traits().billed) {
+    const bool is_billed_service = guardrail.service != nullptr && guardrail.service->api->traits().billed;
+    if (guardrail.type != Type::kLlmJudge && !is_billed_service) {
       return;
     }
     if (const auto first = remote_guard::FirstTargetOf(*snapshot.catalog, guardrail.model); first.provider != nullptr) {

@@ -240,7 +240,8 @@ def test_a_cost_of_0_from_openrouter_is_free_also_after_repricing(gateway):
     byok = {"usage": free["usage"] | {"is_byok": True, "cost_details": {"upstream_inference_cost": 0.6}}}
     model = "openrouter/acme/new-coder:free"
     assert (gateway.cost(model, free), gateway.cost(model, byok)) == (0, 0.6)
-    assert {row["cost_source"] for row in admin(gateway.node, "GET", "usage/log")["entries"]} == {"provider"}
+    rows = admin(gateway.node, "GET", "usage/log?provider=openrouter")["entries"]
+    assert [row["cost_source"] for row in rows] == ["provider", "provider"]
     assert gateway.cost(model, PLAIN) > 0
     assert gateway.cost("openai/gpt-4o", free) == 0.35
     assert gateway.reprice() == 0
