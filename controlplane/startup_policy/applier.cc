@@ -133,10 +133,15 @@ absl::StatusOr<std::string> Applier::AgreedVersion() {
   return shared_.has_value() ? VersionOf(shared_->record.fingerprint) : "";
 }
 
-// No node of 0.6.0 runs when the nodes agree, so its history of files is dropped.
+// No node of 0.6.0 runs when the nodes agree, so its history of files is dropped, but for the previous one.
 absl::Status Applier::ApplyAgreed(const Declared& file) {
-  AURORA_RETURN_IF_ERROR(ApplyEdits(shared_.value_or(SharedRecord()).record, file, Action::kApplyEdits).status());
-  return node_.WriteShared({.record = record_, .superseded = {}});
+  SharedRecord next = shared_.value_or(SharedRecord());
+  AURORA_RETURN_IF_ERROR(ApplyEdits(next.record, file, Action::kApplyEdits).status());
+  if (next.record.fingerprint.documents != file.fingerprint.documents) {
+    next.superseded = {next.record.fingerprint.documents};
+  }
+  next.record = record_;
+  return node_.WriteShared(next);
 }
 
 absl::StatusOr<std::string> Applier::FindRejectedCredential(const Declared& file) {
@@ -186,7 +191,12 @@ Baseline Applier::LastApplied(const Record& record, const Declared& file, const 
 absl::StatusOr<Edits> Applier::PrepareEdits(const Baseline& applied, const Declared& file,
                                             const v1::ApplyResponse& plan) {
   const Baseline current = BaselineOf(file, plan);
-  AURORA_RETURN_IF_ERROR(CheckNotTruncated(applied, current, file, plan));
+  // A rollback must remove all that the deployment has added, however much that is.
+  const bool is_rollback =
+      shared_.has_value() && std::ranges::contains(shared_->superseded, file.fingerprint.documents);
+  if (!is_rollback) {
+    AURORA_RETURN_IF_ERROR(CheckNotTruncated(applied, current, file, plan));
+  }
   AURORA_ASSIGN_OR_RETURN(Edits edits, EditsSince(applied, file, plan));
   AURORA_ASSIGN_OR_RETURN(const v1::ApplyResponse merged, Send(file, edits, /*dry_run=*/true));
   AURORA_RETURN_IF_ERROR(SpareFromPruning(applied, current, merged, edits));

@@ -46,12 +46,14 @@ Rollout::Rollout(Bucket bucket, NodeCalls& node, Applier& applier, bool has_file
 
 void Rollout::SetFile(const Declared* file) {
   file_ = file == nullptr ? std::nullopt : std::optional(*file);
-  rejected_credential_.clear();
   rejection_ = absl::OkStatus();
-  next_review_ = next_attempt_ = Instant();
+
+  // The new file may still have a credential that was rejected, so it stays withheld until the next probe.
+  next_review_ = next_probe_ = next_attempt_ = Instant();
 
   const std::lock_guard lock(mutex_);
   own_.emplace().set_version(file == nullptr ? "" : VersionOf(file->fingerprint));
+  own_->set_is_withheld(!rejected_credential_.empty());
   status_ = {};
 }
 

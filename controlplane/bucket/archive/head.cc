@@ -116,12 +116,14 @@ absl::Status CheckSameCluster(const v1::BucketHead& head, const std::string& clu
       "aurora_bucket_writer is 1 here"));
 }
 
-absl::Status CheckSameLabel(const v1::BucketHead& head, const std::string& label) {
+absl::Status CheckSameLabel(const v1::BucketHead& head, const std::string& label, std::string_view confirmation) {
   for (const v1::ClusterSetting& setting : head.identity().settings()) {
     if (setting.key() == "cluster.label" && !label.empty() && setting.value() != label) {
-      return FailedPrecondition(absl::StrCat("its cluster has the label \"", setting.value(), "\", and this node \"",
-                                             label,
-                                             "\": correct CLUSTER_LABEL, or give each cluster a prefix of its own"));
+      return RequireConfirmation(
+          confirmation, absl::StrCat(head.identity().cluster_id(), " is labelled ", label),
+          absl::StrCat("its cluster has the label \"", setting.value(), "\", and this node \"", label,
+                       "\": correct CLUSTER_LABEL, or give each cluster a prefix of its own. To change the cluster's "
+                       "label once all its nodes are stopped"));
     }
   }
   return absl::OkStatus();

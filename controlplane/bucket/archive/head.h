@@ -33,8 +33,8 @@ absl::Status ReplaceHead(Vault& vault, v1::BucketHead next, StoredHead& stored);
 absl::StatusOr<StoredHead> AmendHead(Vault& vault, const std::string& cluster_id,
                                      absl::FunctionRef<absl::Status(v1::BucketHead&)> change);
 absl::Status CheckSameCluster(const v1::BucketHead& head, const std::string& cluster_id);
-// An empty label takes the cluster's.
-absl::Status CheckSameLabel(const v1::BucketHead& head, const std::string& label);
+// An empty label takes the cluster's. Another one needs the operator's `confirmation`.
+absl::Status CheckSameLabel(const v1::BucketHead& head, const std::string& label, std::string_view confirmation);
 
 // Returns the beginning of the names of a cluster's parts.
 std::string PartsFolder(const std::string& cluster_id);

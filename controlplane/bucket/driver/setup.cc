@@ -99,7 +99,7 @@ absl::Status TrySetUpEmptyNode(const enrollment::Site& site, Vault& vault) {
   const config::Config& config = site.own;
   AURORA_ASSIGN_OR_RETURN(const v1::BucketHead head,
                           FindOrCreateHead(vault, config.storage.bucket_restore, [&] { return NewIdentity(config); }));
-  AURORA_RETURN_IF_ERROR(CheckSameLabel(head, config.cluster.label));
+  AURORA_RETURN_IF_ERROR(CheckSameLabel(head, config.cluster.label, config.storage.bucket_restore));
   AURORA_ASSIGN_OR_RETURN(const v1::Installation installation, InstallationOf(site, head.identity()));
 
   const std::string& cluster_id = head.identity().cluster_id();

@@ -2,10 +2,11 @@
 
 import json
 import re
+import subprocess
 
 import pytest
 from support.diskless import await_one_cluster, await_ready, kill, terminate
-from support.node import until
+from support.node import BIN, until
 from support.upstream import Upstream
 
 FILE = """
@@ -89,7 +90,7 @@ def test_a_reverted_key_stops_working_also_if_the_old_task_is_killed(deployment,
     secret = "sk_aur_" + "c" * 43
     first, second = tmp_path / "first.yaml", tmp_path / "second.yaml"
     first.write_text(FILE % 100)
-    second.write_text(FILE % 100 + "    added: {value: env:ADDED}\n")
+    second.write_text(FILE % 100 + "    added: {value: env:ADDED}\n" + "".join(f"    k{n}: {{}}\n" for n in range(9)))
 
     (old,) = deployment.start_ready(1, "--config", str(first), **QUICK_STOP)
     (new,) = deployment.start(1, "--config", str(second), ADDED=secret)
@@ -129,6 +130,9 @@ def test_a_task_with_a_mistyped_provider_key_stays_unready_and_changes_nothing(d
         terminate(old)
         await_ready(mistyped)
         assert mistyped.chat(key) == 200 and "is not applied" in mistyped.status()
+        subprocess.run([f"{BIN}/aurora", "reload"], env=mistyped.variables, check=True, timeout=60)
+        until(lambda: "is not applied" in mistyped.status(), mistyped.status)
+        assert mistyped.chat(key) == 200
 
         rotated = start("sk-right-3333")
         await_one_cluster(mistyped, rotated)

@@ -88,7 +88,7 @@ absl::Status TrySetUpForBucket(const config::Config& config, bucket::Vault& vaul
   AURORA_RETURN_IF_ERROR(enrollment::MakeFolder(site.dir().path));
   AURORA_ASSIGN_OR_RETURN(const v1::BucketHead head, bucket::FindOrCreateHead(vault, config.storage.bucket_restore,
                                                                               [] { return NewIdentityWithoutCa(); }));
-  AURORA_RETURN_IF_ERROR(bucket::CheckSameLabel(head, config.cluster.label));
+  AURORA_RETURN_IF_ERROR(bucket::CheckSameLabel(head, config.cluster.label, config.storage.bucket_restore));
 
   v1::Installation installation;
   installation.mutable_grant()->set_node_id(config.cluster.node_id);

@@ -200,15 +200,19 @@ SCENARIO_OF_BUCKET("a node that is cut off does not restore a live cluster after
   CHECK_FALSE(HasEvent("has restored the cluster"));
 }
 
-SCENARIO_OF_BUCKET("a node with another label neither joins nor restores", "[bucket]") {
+SCENARIO_OF_BUCKET("a node with another label neither joins nor restores, unless that is confirmed", "[bucket]") {
   world.Set({{"CLUSTER_LABEL", "production"}});
   FormFromBucket(1);
-  const Machine& stranger = *diskless.StartNodes(1, {{"CLUSTER_LABEL", "staging"}}).front();
+  Machine& stranger = *diskless.StartNodes(1, {{"CLUSTER_LABEL", "staging"}}).front();
   KeepUnready(stranger, Seconds(10));
   node(1).Destroy();
   KeepUnready(stranger, Seconds(40));
   CHECK_THAT(stranger.WhyUnready(), Catch::Contains("has the label \"production\", and this node \"staging\""));
   CHECK(diskless.contents().head.claim().term() == 1);
+
+  Confirm(stranger);
+  diskless.AwaitReady({&stranger}, Seconds(30));
+  CHECK(HasFormedPolicy(stranger));
 }
 
 SCENARIO_OF_BUCKET("a node that gossips with a hub but cannot sync with it names that port", "[bucket]") {
