@@ -262,22 +262,19 @@ def test_reload_finds_the_gateway_of_the_user_and_sighup_names_it(run: Run, home
     assert "SIGHUP stops the gateway; to apply an edited file, use `aurora reload`" in gateway.errors.read_text()
 
 
-def test_neither_a_reload_nor_a_start_applies_a_truncated_file_until_it_is_confirmed() -> None:
+def test_neither_a_reload_nor_a_start_applies_a_truncated_file_until_it_is_confirmed(service: SplitNode) -> None:
     def enabled_keys() -> int:
-        return sum(key["enabled"] for key in admin(node, "GET", "auth-keys")["auth_keys"])
+        return sum(key["enabled"] for key in admin(service, "GET", "auth-keys")["auth_keys"])
 
-    aliases_part = alias("a") + alias("b") + alias("c")
-    keys_part = document("AuthKey", "one", "") + document("AuthKey", "two", "")
-    node = Node(aliases_part + keys_part).start()
-    try:
-        for truncated, cause in ((aliases_part, "including all keys"), (alias("a"), "lacks 4 of its 5 entities")):
-            rejected = reload(node, truncated)
-            assert rejected.returncode == 1 and cause in rejected.stderr
-        restart(node, alias("a"))
-        assert (enabled_keys(), len(aliases(node))) == (2, 3)
+    three_aliases = alias("a") + alias("b") + alias("c")
+    service.toml = three_aliases + document("AuthKey", "one") + document("AuthKey", "two")
+    service.start()
+    for truncated, cause in ((three_aliases, "including all keys"), (alias("a"), "lacks 4 of its 5 entities")):
+        rejected = reload(service, truncated)
+        assert rejected.returncode == 1 and cause in rejected.stderr
+    restart(service)
+    assert (enabled_keys(), len(aliases(service))) == (2, 3)
 
-        node.ctl(*rejected.stderr.split("`aurora-ctl ")[1].split("`")[0].split(), "--yes")
-        assert (enabled_keys(), len(aliases(node))) == (0, 1)
-        applied(node)
-    finally:
-        node.stop()
+    service.ctl(*rejected.stderr.split("`aurora-ctl ")[1].split("`")[0].split(), "--yes")
+    assert (enabled_keys(), len(aliases(service))) == (0, 1)
+    applied(service)
