@@ -86,7 +86,14 @@ def policy(host: str) -> list[tuple[str, str, dict[str, Any]]]:
     targets = [{"model": "groq/demo-fail-500"}, {"model": "openai-us/gpt-4o", "order": 1}]
     documents: list[tuple[str, str, dict[str, Any]]] = [
         *[("Provider", name, provider | {"models": models.get(name, paid)}) for name in PROVIDERS],
-        *[("Pricing", f"{model}@{SINCE}", {"input_per_mtok": PRICES[model], "output_per_mtok": 0, "per_request": 0.02}) for model in paid],
+        *[
+            (
+                "Pricing",
+                f"{model}@{SINCE}",
+                {"input_per_mtok": PRICES[model], "output_per_mtok": 0, "per_request": 0.02},
+            )
+            for model in paid
+        ],
         *[("Alias", f"{area}-default", {"targets": [{"model": "gpt-4o-mini"}]}) for area in AREAS],
         ("Alias", "fast", {"targets": targets}),
         ("Guardrail", "no-mail", {"type": "pii_redact", "user_path": "/support", "config": {"entities": ["email"]}}),

@@ -202,7 +202,11 @@ def test_a_credit_for_another_period_ends_with_that_period(page: Browser, shared
 
 
 def test_an_edit_of_a_scheduled_price_does_not_apply_it_today(page: Browser, shared: Node) -> None:
-    fields.write(shared, "Pricing", {"selector": "x", "input_per_mtok": 1, "output_per_mtok": 0, "effective_from": "2099-01-01T00:00:00Z"})
+    fields.write(
+        shared,
+        "Pricing",
+        {"selector": "x", "input_per_mtok": 1, "output_per_mtok": 0, "effective_from": "2099-01-01T00:00:00Z"},
+    )
     edit(page, shared, "Pricing")
     page.fill(named("input_per_mtok"), "2")
     page.click("dialog button[type=submit]")

@@ -70,7 +70,12 @@ def test_usage_without_a_price_is_never_shown_as_free(browser: Browser, shared: 
     browser.see("[aria-label='Spend by key'] td:text-is('unpriced')")
     browser.see("figure:has(h2:text-is('Cost')):has(td:text-is('unpriced')) >> text=Without 1 unpriced request")
 
-    price = {"selector": "demo-anthropic/", "input_per_mtok": 1000, "output_per_mtok": 0, "effective_from": "2020-01-01T00:00:00Z"}
+    price = {
+        "selector": "demo-anthropic/",
+        "input_per_mtok": 1000,
+        "output_per_mtok": 0,
+        "effective_from": "2020-01-01T00:00:00Z",
+    }
     rest(shared, "POST", "model-pricing?wait=all", price)
     assert shared.chat(secret, "demo-anthropic/demo").status == 200
     logged(shared, "user_path=/mixed", 2)

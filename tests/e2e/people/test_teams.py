@@ -113,7 +113,9 @@ def test_the_monthly_export_keeps_names_as_text_and_shows_what_is_estimated(node
     subprocess.run([f"{BIN}/aurora-ctl", "--addr", f"unix://{node.socket}", *export], cwd=tmp_path, check=True)
     text = Path(tmp_path, time.strftime("aurora-usage-%Y-%m-shop.csv", time.gmtime())).read_text("utf-8-sig")
     rows = {(r["team"], r["person"], r["model"]): r for r in csv.DictReader(text.splitlines())}
-    assert {names: (row["estimated_cost_usd"] == row["cost_usd"], row["estimated_requests"]) for names, row in rows.items()} == {
+    assert {
+        names: (row["estimated_cost_usd"] == row["cost_usd"], row["estimated_requests"]) for names, row in rows.items()
+    } == {
         ("/shop", "", "demo"): (False, "0"),
         ("/shop/eu", "'=zoë+1", "demo"): (False, "0"),
         ("/shop/eu", "'=zoë+1", "demo-slow"): (True, "1"),

@@ -17,7 +17,11 @@ from support.elastic import PLANES, admitted, elastic, eventually, kill, new_key
 from support.node import BIN, Node, until
 
 PATIENT = ("--wait-timeout-ms", "20000")
-PRICE = {"kind": "Pricing", "name": "demo/demo@2020-01-01T00:00:00Z", "spec": {"input_per_mtok": 100, "output_per_mtok": 0}}
+PRICE = {
+    "kind": "Pricing",
+    "name": "demo/demo@2020-01-01T00:00:00Z",
+    "spec": {"input_per_mtok": 100, "output_per_mtok": 0},
+}
 
 
 def shown(node, *args):

@@ -161,7 +161,9 @@ def test_log_and_budget_agree_with_each_other_and_with_the_providers_bill():
         until(lambda: not wrong(), lambda: f"each completed call costs what the provider bills: {wrong()[:10]}", 30)
         for node in nodes:
             # A poll may still charge the rest of a job whose stream was aborted.
-            until(lambda n=node: spent(n, TEAM) == costs().total(), lambda n=node: (spent(n, TEAM), costs().total()), 30)
+            until(
+                lambda n=node: spent(n, TEAM) == costs().total(), lambda n=node: (spent(n, TEAM), costs().total()), 30
+            )
         found = costs()
         assert [row for row in usage_rows(nodes[1], TEAM) if row["cost_nano_usd"] and not row["credential_id"]] == []
 

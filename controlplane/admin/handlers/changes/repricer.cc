@@ -33,7 +33,8 @@ bool RemovesRates(const v1::ChangedRow& row) {
 }
 
 UndonePrices UndonePricesOf(const v1::ChangeRecord& undo, int64_t now_ms) {
-  UndonePrices undone{.from_ms = now_ms};
+  UndonePrices undone;
+  undone.from_ms = now_ms;
   for (const v1::ChangedRow& row : undo.rows()) {
     if (row.kind() == schema::kCatalog) {
       // The prices of a Catalog need no date.
