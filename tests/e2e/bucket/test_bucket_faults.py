@@ -67,7 +67,7 @@ def test_a_stopping_hub_tries_again_until_the_bucket_takes_its_last_changes(depl
 @pytest.mark.parametrize(
     ("variables", "cause"),
     [
-        ({"AWS_SECRET_ACCESS_KEY": "wrong"}, "403 SignatureDoesNotMatch: check this node's AWS credentials"),
+        ({"AWS_SECRET_ACCESS_KEY": "wrong"}, "signing method.): check this node's AWS credentials"),
         ({"AWS_ACCESS_KEY_ID": "", "AWS_SECRET_ACCESS_KEY": ""}, "this node has no AWS credentials"),
         ({"AWS_ENDPOINT_URL_S3": "http://127.0.0.1:1"}, "127.0.0.1:1 cannot be reached"),
         ({"AURORA_ENCRYPTION_KEY": OTHER_KEY}, "encrypted with another key"),

@@ -1,5 +1,6 @@
 """The nginx and Caddy files of docs/guides/reverse-proxy.md, with TLS, a browser and real OpenID providers."""
 
+import asyncio
 import http.client
 import json
 import shutil
@@ -23,7 +24,7 @@ from support.reverse_proxy import OFFICE, OUTSIDE, PAGE, file_of_guide, make_net
 from support.sick_nodes.sandbox import sandboxed
 from support.sign_in import IdentityProvider, Visitor, direct, sign_in_settings
 from support.upstream import Certificates, Scripted
-from websockets.sync.client import connect
+from websockets.asyncio.client import connect
 
 MISSING = why_none() or ("" if shutil.which("caddy") else "no caddy; run tools/install-deps test")
 pytestmark = pytest.mark.skipif(bool(MISSING), reason=MISSING)
@@ -109,6 +110,17 @@ def check_stream(site, key):
     assert words == ["one", "two", "three"]
 
 
+async def check_websocket(site, headers):
+    """The library's other client reads and writes one TLS session on two threads, which can lose the handshake."""
+    url, context = f"wss://{site.host}{site.path}/v1/responses", ssl.create_default_context(cafile=site.ca)
+    request = {"type": "response.create", "model": "demo/demo", "input": "hello", "store": False}
+    async with asyncio.timeout(60):
+        async with connect(url, ssl=context, additional_headers=headers, proxy=None, open_timeout=30) as socket:
+            await socket.send(json.dumps(request))
+            while (event := json.loads(await socket.recv()))["type"] != "response.completed":
+                assert event["type"] != "error", event
+
+
 def check_client_api(site, key):
     check_stream(site, key)
 
@@ -117,12 +129,7 @@ def check_client_api(site, key):
     response = site.http.post(f"{site.url}/v1/chat/completions", json=body, headers=headers, timeout=60)
     assert response.json() == {"size": 20_000_000}
 
-    url, context = f"wss://{site.host}{site.path}/v1/responses", ssl.create_default_context(cafile=site.ca)
-    with connect(url, ssl=context, additional_headers=headers, proxy=None, open_timeout=30) as socket:
-        socket.send(json.dumps({"type": "response.create", "model": "demo/demo", "input": "hello", "store": False}))
-        while (event := json.loads(socket.recv(30)))["type"] != "response.completed":
-            assert event["type"] != "error", event
-
+    asyncio.run(check_websocket(site, headers))
     assert addresses_of(site, key, 3) == {OFFICE}
     root = site.http.get(f"{site.url}/", timeout=30)
     assert root.status_code == 404 and "error" in root.json()
