@@ -81,7 +81,7 @@ Charge ChargeOfUsage(const Catalog& catalog, const Facts* facts, const Bill& bil
   if (bill.tokens->charged_nano_usd == kReportedAsFree && ReportsFreeRequests(catalog, bill.provider)) {
     return {.source = CostSource::kProvider};
   }
-  if (price == nullptr) {
+  if (price == nullptr || facts == nullptr) {
     return bill.may_be_agent ? EstimateAgent(catalog, bill) : Charge();
   }
   const CostSource source = facts->estimated_from.empty() ? CostSource::kCatalog : CostSource::kEstimate;

@@ -206,6 +206,7 @@ void Charges::AlertInstances(const Hold& hold, const Cost& cost) {
   }
 }
 
+// NOLINTNEXTLINE(readability-function-size): it has one parameter more than the linter allows.
 void Charges::Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slot, uint64_t prompt_bytes,
                        bool has_tokens, const model::Price* price, int64_t output_max) {
   hold.booked = {};

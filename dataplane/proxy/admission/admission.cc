@@ -54,6 +54,12 @@ Rejection SessionRequired(const charges::Hold& hold, memory::Arena& arena, model
       model::Outcome::kRejected};
 }
 
+void BookNothingAsRunning(charges::Hold& hold) {
+  for (quota::Booking& booking : hold.bookings) {
+    booking.units = booking.running ? 0 : booking.units;
+  }
+}
+
 }  // namespace
 
 Rejected CheckKey(const model::Snapshot* snapshot, const model::SecretHash& hash, int64_t unix_us) {
@@ -278,9 +284,7 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
     EstimateGuardrails(demand, reservation.hold(), record);
   }
   if (!demand.running) [[unlikely]] {
-    for (quota::Booking& booking : reservation.hold().bookings) {
-      booking.units = booking.running ? 0 : booking.units;
-    }
+    BookNothingAsRunning(reservation.hold());
   }
   return true;
 }

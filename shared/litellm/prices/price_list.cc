@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "shared/base/status.h"
 #include "shared/json/parse.h"
@@ -151,7 +152,8 @@ Json CatalogModelOf(const std::string& name, const Json& entry) {
 void RemoveImplausiblePrices(const std::string& service, Json& model, PriceList& list) {
   for (const Json& price : MemberOf(model, "prices")) {
     if (const std::string rate = ImplausibleRateOf(model, price); !rate.empty()) {
-      list.implausible.insert(service + "/" + TextIn(model, "id") + ": " + rate + " is implausible and not applied");
+      list.implausible.insert(
+          absl::StrCat(service, "/", TextIn(model, "id"), ": ", rate, " is implausible and not applied"));
       model.erase("prices");
       return;
     }

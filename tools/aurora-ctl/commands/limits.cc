@@ -84,6 +84,31 @@ std::set<std::string> NodesWithMissingUsage(Session& session, const v1::ListLimi
   return nodes;
 }
 
+Json RowOfLimit(Format format, const v1::LimitState& limit) {
+  const std::string& name = limit.auth_key_name().empty() ? limit.auth_key_id() : limit.auth_key_name();
+  Json row = {{"whose", limit.auth_key_id().empty() ? limit.user_path() : "key " + name},
+              {"unit", limit.unit() == "micro_usd" ? "USD" : limit.unit()},
+              {"window", limit.window()},
+              {"max", Amount(format, limit, limit.max())},
+              {"left", Amount(format, limit, limit.left())},
+              {"set_aside", Amount(format, limit, limit.set_aside())}};
+  AddOutlook(format, limit, row);
+
+  if (limit.credit() > 0) {
+    row["credit"] = Amount(format, limit, limit.credit());
+  }
+  if (limit.has_imported()) {
+    row["imported"] = Amount(format, limit, limit.imported());
+  }
+  if (limit.has_time_zone()) {
+    row["time_zone"] = limit.time_zone();
+  }
+  if (!limit.model_budget().empty()) {
+    row["model_budget"] = limit.model_budget();
+  }
+  return row;
+}
+
 int UsageLimits(Session& session, const std::string& key, const std::string& person) {
   v1::ListLimitsRequest request;
   request.set_person(person);
@@ -102,26 +127,7 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
   Json rows = Json::array();
   BudgetBills bills(session, std::time(nullptr));
   for (const v1::LimitState& limit : response.limits()) {
-    const std::string& name = limit.auth_key_name().empty() ? limit.auth_key_id() : limit.auth_key_name();
-    rows.push_back({{"whose", limit.auth_key_id().empty() ? limit.user_path() : "key " + name},
-                    {"unit", limit.unit() == "micro_usd" ? "USD" : limit.unit()},
-                    {"window", limit.window()},
-                    {"max", Amount(session.format, limit, limit.max())},
-                    {"left", Amount(session.format, limit, limit.left())},
-                    {"set_aside", Amount(session.format, limit, limit.set_aside())}});
-    AddOutlook(session.format, limit, rows.back());
-    if (limit.credit() > 0) {
-      rows.back()["credit"] = Amount(session.format, limit, limit.credit());
-    }
-    if (limit.has_imported()) {
-      rows.back()["imported"] = Amount(session.format, limit, limit.imported());
-    }
-    if (limit.has_time_zone()) {
-      rows.back()["time_zone"] = limit.time_zone();
-    }
-    if (!limit.model_budget().empty()) {
-      rows.back()["model_budget"] = limit.model_budget();
-    }
+    rows.push_back(RowOfLimit(session.format, limit));
     if (limit.unit() == "micro_usd" && session.format != Format::kJson && session.format != Format::kYaml) {
       AddBilled(session.format, bills, limit, rows.back());
     }
