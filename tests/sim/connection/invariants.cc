@@ -265,7 +265,9 @@ std::string RequestCheck::CheckRow(const Row& row, Settled& settled) const {
         !(disturbed_ && connection_.plan.passive)) {
       return "a record other than the last has no attempt's usage";
     }
-    const bool estimate_or_none = tokens.cached_input == 0 && (record.unread || tokens.input + tokens.output == 0);
+    // An estimate takes the cached share of its prompt from the key's last request.
+    const bool estimate_or_none =
+        record.unread ? tokens.cached_input <= tokens.input : tokens.input + tokens.cached_input + tokens.output == 0;
     return estimate_or_none ? "" : Cat("a record has ", counts, ", which no attempt has reported");
   }
   if (attempt->request != request_.number || record.provider.view() != ProviderName(attempt->target) ||
