@@ -40,9 +40,15 @@ def affected(node):
     return {(row["id"], row["name"]) for row in rows} - {("forwarded-headers", name) for name in PROVIDERS}
 
 
+def unpriced(node):
+    """The mock's model has no price, for which this version already charges an estimate."""
+    return set() if node.programs == BIN else {("estimated-costs", "demo")}
+
+
 def test_a_gateway_without_teams_and_rules_is_not_affected(node):
     assert node.chat(node.create_key("app")[1]).status == 200
-    assert affected(node) == set()
+    until(lambda: admin(node, "GET", "usage/summary")["total"]["requests"] == 1, "it is logged")
+    assert affected(node) == unpriced(node)
 
 
 def test_only_a_node_that_is_down_is_reported_as_unchecked(programs):
@@ -71,7 +77,7 @@ def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_
     node.ctl("overrides", "set", "gpt-4o", "--user-paths", "/sales")
     admin(node, "PUT", "catalog/demo", {"models": [{"id": "own"}]})
 
-    assert affected(node) == {
+    assert affected(node) == unpriced(node) | {
         ("limits-on-root", "intern"),
         ("keys-without-team", "intern"),
         *(("unowned-objects", name) for name in PROVIDERS),
