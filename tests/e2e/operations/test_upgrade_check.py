@@ -47,7 +47,7 @@ def unpriced(node):
 
 def test_a_gateway_without_teams_and_rules_is_not_affected(node):
     assert node.chat(node.create_key("app")[1]).status == 200
-    until(lambda: admin(node, "GET", "usage/summary")["total"]["requests"] == 1, "it is logged")
+    until(lambda: admin(node, "GET", "usage/summary")["total"]["input_tokens"] > 0, "it is logged")
     assert affected(node) == unpriced(node)
 
 
