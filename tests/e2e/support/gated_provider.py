@@ -2,6 +2,7 @@
 
 import json
 import threading
+import time
 from contextlib import contextmanager
 
 from support.billed_cluster import admin
@@ -19,6 +20,7 @@ class GatedProvider(Upstream):
     def __init__(self):
         self.open = threading.Event()
         self.open.set()
+        self.stream_seconds = 0
         self.bill = []  # USD for each request that has arrived
         super().__init__(self.serve_connection)
 
@@ -48,6 +50,7 @@ class GatedProvider(Upstream):
             return
 
         connection.sse(json.dumps({"choices": [{"index": 0, "delta": {"content": "ok"}}]}))
+        time.sleep(self.stream_seconds)
         self.open.wait(120)
         connection.event(json.dumps({"choices": [{"index": 0, "delta": {}, "finish_reason": "stop"}], "usage": usage}))
         connection.event("[DONE]")
