@@ -19,6 +19,9 @@ absl::StatusOr<int> ServeUntilStopped(const config::Config& config, const config
     if (ending == Ending::kExit) {
       return 0;
     }
+    if (process::AwaitsBucketSetup(config)) {
+      return process::kSetUpAgain;
+    }
   }
 }
 

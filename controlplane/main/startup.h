@@ -51,8 +51,7 @@ inline absl::StatusOr<rolepage::LockFile> TakeDirectories(const config::Storage&
   auto lock = TakeOver([&] { return rolepage::LockFile::Acquire(storage.state_dir + "/controlplane.lock"); });
   AURORA_RETURN_IF_ERROR(WithContext("another control plane uses this state directory", lock.status()));
 
-  constexpr Duration kDataPlaneStopsWithin = Duration::Seconds(45);
-  AURORA_RETURN_IF_ERROR(identity::CompleteSwitch(storage.state_dir, kDataPlaneStopsWithin));
+  AURORA_RETURN_IF_ERROR(identity::CompleteSwitch(storage.state_dir, identity::kDataPlaneStopsWithin));
   return lock;
 }
 

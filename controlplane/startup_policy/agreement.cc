@@ -53,7 +53,7 @@ std::string DescribeVersions(const std::vector<NodeFile>& nodes, std::string_vie
     if (RunsOlderRelease(node)) {
       by_version["an unknown version, because of Aurora 0.6.0,"].push_back(node.node_id);
     } else if (HasFile(node)) {
-      const char* const note = node.version == agreed ? " (in force)" : "";
+      const char* const note = node.version == agreed ? " (in effect)" : "";
       by_version["version " + node.version.substr(0, kShownDigits) + note].push_back(node.node_id);
     }
   }

@@ -46,7 +46,8 @@ absl::Status Keeper::Start(uv::Loop& loop, admin::Handlers& handlers, const iden
   applier_ = std::make_unique<Applier>(config_, *node_);
   const bool has_policy = source_.policy() != nullptr;
   if (bucket_.has_value()) {
-    rollout_ = std::make_unique<Rollout>(*bucket_, *node_, *applier_, has_policy);
+    rollout_node_ = std::make_unique<RolloutNode>(*node_, *applier_);
+    rollout_ = std::make_unique<Rollout>(*bucket_, *rollout_node_, has_policy);
   }
   if (!has_policy && !config_.admin.create_first_key) {
     may_serve_ = true;
@@ -119,9 +120,7 @@ void Keeper::Run() {
   if (has_policy) {
     declared_ = Declared::Read(source_.policy(), environment_);
   }
-  if (rollout_ != nullptr) {
-    rollout_->SetFile(has_policy ? &declared_ : nullptr);
-  }
+  TellRollout(has_policy);
   node_->store().WaitOpened();
   if (!AwaitCatchUp()) {
     return;
@@ -142,6 +141,13 @@ void Keeper::Run() {
   may_serve_ = true;
   Warn("");
   Watch();
+}
+
+void Keeper::TellRollout(bool has_file) {
+  if (rollout_ != nullptr) {
+    rollout_node_->SetFile(declared_);
+    rollout_->SetVersion(has_file ? VersionOf(declared_.fingerprint) : "");
+  }
 }
 
 // A node that reaches no member serves the policy on its disk meanwhile.
@@ -286,9 +292,7 @@ absl::StatusOr<std::string> Keeper::ReloadFile(const std::string& expected_path)
     lines = *applied;
   }
   source_.set_policy(loaded.policy);
-  if (rollout_ != nullptr) {
-    rollout_->SetFile(loaded.policy != nullptr ? &declared_ : nullptr);
-  }
+  TellRollout(loaded.policy != nullptr);
 
   for (const std::string& warning : loaded.warnings) {
     lines.push_back("warning: " + warning);
@@ -410,7 +414,7 @@ std::string Keeper::DescribeDifferences(const absl::StatusOr<v1::ApplyResponse>&
     return absl::StrCat(path, " was edited: ", differences, "; run `aurora reload` on this node");
   }
   if (rollout_ != nullptr && applier_->AgreedVersion().value_or("") != VersionOf(declared_.fingerprint)) {
-    return "";  // The rollout says why this version is not in force.
+    return "";  // The rollout says why this version is not in effect.
   }
   return absl::StrCat(path, " differs from the policy in effect: ", differences,
                       "; update the file, or overwrite these with `aurora-ctl apply -f ", path, "`");

@@ -19,7 +19,7 @@
 #include "controlplane/startup_policy/declared.h"
 #include "controlplane/startup_policy/node_calls.h"
 #include "controlplane/startup_policy/reload_queue.h"
-#include "controlplane/startup_policy/rollout.h"
+#include "controlplane/startup_policy/rollout_node.h"
 #include "controlplane/startup_policy/settings_source.h"
 #include "shared/uv/loop.h"
 
@@ -47,6 +47,7 @@ class Keeper {
 
  private:
   void Run();
+  void TellRollout(bool has_file);
   bool AwaitCatchUp();
   bool Retry(absl::Status (Keeper::*step)());
   void RejectReloads(const std::string& reason);
@@ -70,7 +71,9 @@ class Keeper {
   const config::Environment environment_ = config::ProcessEnvironment();
   std::unique_ptr<NodeCalls> node_;  // null on a witness, and before Start
   std::optional<Bucket> bucket_;
-  std::unique_ptr<Rollout> rollout_;  // It exists with a bucket, except on a witness.
+  // These two exist with a bucket, except on a witness.
+  std::unique_ptr<RolloutNode> rollout_node_;
+  std::unique_ptr<Rollout> rollout_;
   bool stopped_ = false;
   ReloadQueue reloads_;
   std::atomic<bool> may_serve_ = false;

@@ -1,13 +1,12 @@
 #include "controlplane/startup_policy/rollout.h"
 
 #include <algorithm>
-#include <chrono>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "controlplane/peers/calls.h"
 #include "shared/base/status.h"
-#include "shared/log/log.h"
 #include "shared/uv/loop.h"
 
 namespace aurora::startup_policy {
@@ -37,28 +36,27 @@ NodeFile NodeFileOf(std::string node_id, const absl::StatusOr<v1::FileVersion>& 
 
 }  // namespace
 
-Rollout::Rollout(Bucket bucket, NodeCalls& node, Applier& applier, bool has_file)
-    : bucket_(std::move(bucket)), node_(node), applier_(applier) {
+Rollout::Rollout(Bucket bucket, Node& node, bool has_file) : bucket_(std::move(bucket)), node_(node) {
   if (!has_file) {
     own_.emplace();
   }
 }
 
-void Rollout::SetFile(const Declared* file) {
-  file_ = file == nullptr ? std::nullopt : std::optional(*file);
+void Rollout::SetVersion(std::string version) {
+  version_ = std::move(version);
   rejection_ = absl::OkStatus();
 
   // The new file may still have a credential that was rejected, so it stays withheld until the next probe.
   next_review_ = next_probe_ = next_attempt_ = Instant();
 
   const std::lock_guard lock(mutex_);
-  own_.emplace().set_version(file == nullptr ? "" : VersionOf(file->fingerprint));
+  own_.emplace().set_version(version_);
   own_->set_is_withheld(!rejected_credential_.empty());
   status_ = {};
 }
 
 bool Rollout::AwaitStart(const std::function<void(const std::string& reason)>& while_withheld) {
-  constexpr std::chrono::milliseconds kPause(200);
+  constexpr Duration kPause = Duration::Millis(200);
   CheckCredentials();
   const Instant patient_until = uv::Loop::Now() + kDeciderAppliesWithin;
   std::string explained;
@@ -76,14 +74,14 @@ bool Rollout::AwaitStart(const std::function<void(const std::string& reason)>& w
       return true;
     }
 
-    if (!node_.Sleep(stays_unready ? std::chrono::seconds(1) : kPause)) {
+    if (!node_.Sleep(stays_unready ? kReviewWhilePending : kPause)) {
       return false;
     }
   }
 }
 
 Duration Rollout::Step() {
-  if (!file_.has_value()) {
+  if (version_.empty()) {
     return Duration::Max();
   }
   if (uv::Loop::Now() >= next_review_) {
@@ -99,8 +97,8 @@ Agreement::Verdict Rollout::Review() {
   }
 
   // Without a record, no file was valid so far, and the keeper applies the first one by itself.
-  const std::string agreed = applier_.AgreedVersion().value_or("");
-  const bool is_settled_leaf = node_.IsLeaf() && file_.has_value() && agreed == VersionOf(file_->fingerprint);
+  const std::string agreed = node_.AgreedVersion().value_or("");
+  const bool is_settled_leaf = node_.IsLeaf() && agreed == version_;
   if (agreed.empty() || is_settled_leaf) {
     Publish({});
     return {};
@@ -125,7 +123,7 @@ Agreement::Verdict Rollout::Review() {
 
 // If the probe itself fails, nothing is known against the file.
 void Rollout::CheckCredentials() {
-  rejected_credential_ = file_.has_value() ? applier_.FindRejectedCredential(*file_).value_or("") : "";
+  rejected_credential_ = node_.FindRejectedCredential().value_or("");
   next_probe_ = uv::Loop::Now() + kProbeEvery;
 
   const std::lock_guard lock(mutex_);
@@ -135,8 +133,8 @@ void Rollout::CheckCredentials() {
 }
 
 absl::Status Rollout::Apply() {
-  if (file_.has_value() && uv::Loop::Now() >= next_attempt_) {
-    rejection_ = applier_.ApplyAgreed(*file_);
+  if (uv::Loop::Now() >= next_attempt_) {
+    rejection_ = node_.ApplyAgreed();
     next_attempt_ = absl::IsInvalidArgument(rejection_) ? uv::Loop::Now() + kRejectedFileRetry : Instant();
   }
   return rejection_;
@@ -157,8 +155,7 @@ void Rollout::Publish(const Agreement::Verdict& verdict) {
   const bool is_new = std::exchange(status_, now).text != now.text;
   lock.unlock();
   if (is_new && is_fault) {
-    log::Warn(now.text);
-    node_.store().AppendEvent("warning", "settings_policy_not_applied", now.text);
+    node_.Warn(now.text);
   }
 }
 

@@ -7,11 +7,10 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "aurora/v1/bucket.pb.h"
+#include "controlplane/peers/peers.h"
 #include "controlplane/startup_policy/agreement.h"
-#include "controlplane/startup_policy/applier.h"
 
 namespace aurora::startup_policy {
 
@@ -26,16 +25,34 @@ struct Bucket {
 
 class Rollout {
  public:
+  // The node with its settings file. rollout_node.h has the real one, and the cluster's simulator a model.
+  class Node {
+   public:
+    virtual ~Node() = default;
+
+    virtual std::string node_id() const = 0;
+    virtual bool IsLeaf() const = 0;
+    virtual peers::Responses AskForFileVersions() = 0;
+    // Returns false as soon as the node stops.
+    virtual bool Sleep(Duration time) = 0;
+    virtual void Warn(const std::string& text) = 0;
+
+    // These three are described in applier.h. The last two require a file.
+    virtual absl::StatusOr<std::string> AgreedVersion() = 0;
+    virtual absl::Status ApplyAgreed() = 0;
+    virtual absl::StatusOr<std::string> FindRejectedCredential() = 0;
+  };
+
   struct Status {
-    std::string text;  // It is empty if all nodes have the version that is in force.
+    std::string text;  // It is empty if all nodes have the version that is in effect.
     bool degrades = false;
   };
 
-  // `has_file`: other nodes get no response until SetFile is called.
-  Rollout(Bucket bucket, NodeCalls& node, Applier& applier, bool has_file);
+  // `has_file`: other nodes get no response until SetVersion is called.
+  Rollout(Bucket bucket, Node& node, bool has_file);
 
-  // Call it with the file of the start, and with that of each reload. Null: the node has none.
-  void SetFile(const Declared* file);
+  // Call it with the version of the file at the start, and after each reload. It is empty if the node has no file.
+  void SetVersion(std::string version);
   // Call it before the node serves. It waits briefly for a version that is about to be applied, and for as long as the
   // node's version is withheld while other nodes serve. Returns false if the node stops meanwhile.
   bool AwaitStart(const std::function<void(const std::string& reason)>& while_withheld);
@@ -52,10 +69,9 @@ class Rollout {
   void Publish(const Agreement::Verdict& verdict);
 
   const Bucket bucket_;
-  NodeCalls& node_;
-  Applier& applier_;
+  Node& node_;
   Agreement agreement_;
-  std::optional<Declared> file_;
+  std::string version_;
   std::string rejected_credential_;  // why the file is withheld, or ""
   absl::Status rejection_;           // why the last attempt to apply the file has failed
   Instant next_review_;

@@ -16,6 +16,10 @@ absl::StatusOr<int> ServeUntilStopped(const config::Config& config, const config
     if (process->Run() == Process::Ending::kExit) {
       return 0;
     }
+    // The control plane may have set the node up again already, with another certificate.
+    if (!config.storage.bucket_url.empty()) {
+      return aurora::process::kSetUpAgain;
+    }
   }
 }
 
@@ -23,7 +27,7 @@ absl::StatusOr<bool> AwaitBucketSetup(const config::Config& config) {
   const std::vector<waiting_room::Listener> listeners = {{config.server.listen, config.server.tls},
                                                          {config.metrics.dataplane_listen, {}}};
   return waiting_room::Wait(config, listeners, [&config] {
-    return !config::AwaitsBucketSetup(config) && config::Exists(config.storage.state_dir + "/aurora.db");
+    return !process::AwaitsBucketSetup(config) && config::Exists(config.storage.state_dir + "/aurora.db");
   });
 }
 

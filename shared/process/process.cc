@@ -13,6 +13,7 @@
 #include "shared/log/log.h"
 #include "shared/process/ip_families.h"
 #include "shared/process/secret_watch.h"
+#include "shared/rolepage/switch_file.h"
 
 namespace aurora::process {
 namespace {
@@ -54,7 +55,7 @@ int Fail(const std::string& name, std::string_view message) {
 }
 
 absl::StatusOr<bool> AwaitSetup(const Description& description, const config::Config& config) {
-  if (!config::AwaitsBucketSetup(config)) {
+  if (!process::AwaitsBucketSetup(config)) {
     return true;
   }
   log::Start(LogOptions(config, description.component));
@@ -64,7 +65,42 @@ absl::StatusOr<bool> AwaitSetup(const Description& description, const config::Co
   return is_set_up;
 }
 
+int SetUpAndServe(const Description& description, config::Config config, const config::LoadOptions& load,
+                  absl::FunctionRef<absl::StatusOr<int>(config::Config, const config::LoadOptions&)> serve) {
+  const std::string name = "aurora-" + std::string(description.component);
+  if (description.await_bucket_setup != nullptr && !config.storage.bucket_url.empty()) {
+    // The other process may have set the node up just after the settings were loaded, so they are always loaded again.
+    const absl::StatusOr<bool> is_set_up = AwaitSetup(description, config);
+    if (is_set_up.ok() && !*is_set_up) {
+      return 0;
+    }
+    absl::StatusOr<config::Config> loaded = is_set_up.ok() ? config::Load(load) : is_set_up.status();
+    if (!loaded.ok()) {
+      return Fail(name, Std(loaded.status().message()));
+    }
+    config = *std::move(loaded);
+  }
+
+  log::Start(LogOptions(config, description.component));
+  for (const std::string& warning : config.warnings) {
+    log::Warn(warning);
+  }
+  const absl::StatusOr<int> code = [&] {
+    const SecretWatch secrets(config);
+    return serve(std::move(config), load);
+  }();
+  log::Flush();
+  const int exit_code = code.ok() ? *code : Fail(name, Std(code.status().message()));
+  log::Stop();
+  return exit_code;
+}
+
 }  // namespace
+
+bool AwaitsBucketSetup(const config::Config& config) {
+  const bool is_switching = !config.storage.bucket_url.empty() && rolepage::SwitchIsPending(config.storage.state_dir);
+  return is_switching || config::AwaitsBucketSetup(config);
+}
 
 int Run(const Description& description, int argc, char** argv,
         absl::FunctionRef<absl::StatusOr<int>(config::Config, const config::LoadOptions&)> serve) {
@@ -111,29 +147,13 @@ int Run(const Description& description, int argc, char** argv,
     return Fail(name, Std(may_start.message()));
   }
 
-  if (description.await_bucket_setup != nullptr && !config->storage.bucket_url.empty()) {
-    // The other process may have set the node up just after the settings were loaded, so they are always loaded again.
-    const absl::StatusOr<bool> is_set_up = AwaitSetup(description, *config);
-    if (is_set_up.ok() && !*is_set_up) {
-      return 0;
-    }
-    config = is_set_up.ok() ? config::Load(load) : is_set_up.status();
-    if (!config.ok()) {
-      return Fail(name, Std(config.status().message()));
-    }
+  int code = SetUpAndServe(description, *std::move(config), load, serve);
+  while (code == kSetUpAgain) {
+    config = config::Load(load);
+    code = config.ok() ? SetUpAndServe(description, *std::move(config), load, serve)
+                       : Fail(name, Std(config.status().message()));
   }
-  log::Start(LogOptions(*config, description.component));
-  for (const std::string& warning : config->warnings) {
-    log::Warn(warning);
-  }
-  const absl::StatusOr<int> code = [&] {
-    const SecretWatch secrets(*config);
-    return serve(*std::move(config), load);
-  }();
-  log::Flush();
-  const int exit_code = code.ok() ? *code : Fail(name, Std(code.status().message()));
-  log::Stop();
-  return exit_code;
+  return code;
 }
 
 }  // namespace aurora::process

@@ -20,9 +20,15 @@ struct Description {
   std::string_view summary;    // text for --help
   std::string_view version;
   config::Process settings;    // whose settings are checked
-  // It runs first if config::AwaitsBucketSetup, and the settings are loaded again afterwards. False: a signal has come.
+  // It runs first if AwaitsBucketSetup, and the settings are loaded again afterwards. False: a signal has come.
   absl::StatusOr<bool> (*await_bucket_setup)(const config::Config&) = nullptr;
 };
+
+// Returns true if the node has a bucket, and is not set up for it or is switching to another cluster.
+bool AwaitsBucketSetup(const config::Config& config);
+
+// After this result of `serve`, the start is repeated from the setup for the bucket on.
+inline constexpr int kSetUpAgain = -2;
 
 // `serve` runs the process to its end. It returns the exit code, or an error that says why the process could not start.
 int Run(const Description& description, int argc, char** argv,

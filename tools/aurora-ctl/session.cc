@@ -81,6 +81,12 @@ int Session::CheckEnforced(const v1::Propagation& propagation, const WriteFlags&
                   absl::StrJoin(propagation.left().node_ids(), ", ") +
                   "; run `aurora-ctl nodes remove` for each node that will not return");
   }
+  if (all_by_default && propagation.has_removed()) {
+    Fail(kOk,
+         "note: these nodes were removed because they were silent, and serve without this change if they were "
+         "only cut off: " +
+             absl::StrJoin(propagation.removed().node_ids(), ", "));
+  }
   return code;
 }
 

@@ -44,6 +44,8 @@ class ClaimWatch {
   Duration UnchangedFor() const { return observed_ - changed_; }
   // Returns true if the claim was renewed while this node watched, and has not lapsed.
   bool IsRenewed() const { return has_changed_ && UnchangedFor() < kClaimLasts; }
+  // Returns true if no hub has written for as long as a claim lasts.
+  bool HasLapsed() const { return UnchangedFor() >= kClaimLasts; }
   // Returns a term that is higher than all that were seen.
   uint64_t NextTerm() const { return highest_term_ + 1; }
 

@@ -129,6 +129,27 @@ absl::Status CheckSameLabel(const v1::BucketHead& head, const std::string& label
   return absl::OkStatus();
 }
 
+bool MayDisplace(const v1::BucketHead& head, const std::string& label, int64_t unix_ms) {
+  const bool is_new = head.claim().term() == 0 || unix_ms < head.new_until_unix_ms();
+  const auto is_other_label = [&label](const v1::ClusterSetting& setting) {
+    return setting.key() == "cluster.label" && setting.value() != label;
+  };
+  return is_new && std::none_of(head.identity().settings().begin(), head.identity().settings().end(), is_other_label);
+}
+
+const v1::BucketHub* ListedHolder(const v1::BucketHead& head) {
+  const auto holds_claim = [&head](const v1::BucketHub& hub) { return hub.node_uid() == head.claim().node_uid(); };
+  const auto found = std::find_if(head.hubs().begin(), head.hubs().end(), holds_claim);
+  return found == head.hubs().end() ? nullptr : &*found;
+}
+
+void ReleaseClaim(const std::string& node_uid, v1::BucketHead& head) {
+  if (head.claim().node_uid() == node_uid) {
+    head.mutable_claim()->clear_node_uid();
+    head.mutable_claim()->set_renewals(head.claim().renewals() + 1);
+  }
+}
+
 std::string PartsFolder(const std::string& cluster_id) {
   return "parts/" + cluster_id + "/";
 }
@@ -153,11 +174,12 @@ std::vector<std::string> LostParts(const v1::BucketSeries& series, const std::ve
   return lost;
 }
 
-absl::StatusOr<v1::BucketHead> RebuildHead(Vault& vault, const std::string& cluster_id) {
+absl::StatusOr<v1::BucketHead> RebuildHead(Vault& vault, const std::string& cluster_id, const std::string& displaced) {
   AURORA_ASSIGN_OR_RETURN(const std::vector<s3::Listed> listed, vault.store().List("parts/"));
   v1::BucketHead head;
   head.mutable_identity()->set_cluster_id(cluster_id);
   head.set_incomplete(true);
+  head.set_displaced_cluster_id(displaced);
 
   bool has_own_parts = false;
   for (const SeriesKind kind : kSeriesKinds) {
@@ -172,7 +194,9 @@ absl::StatusOr<v1::BucketHead> RebuildHead(Vault& vault, const std::string& clus
     }
   }
 
-  const auto is_part = [](const s3::Listed& object) { return !object.name.ends_with('/'); };
+  const auto is_part = [&displaced](const s3::Listed& object) {
+    return !object.name.ends_with('/') && !object.name.starts_with(PartsFolder(displaced));
+  };
   if (!has_own_parts && std::ranges::any_of(listed, is_part)) {
     return FailedPrecondition("it has the objects of another cluster: give each cluster a prefix of its own");
   }

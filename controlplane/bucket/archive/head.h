@@ -35,6 +35,11 @@ absl::StatusOr<StoredHead> AmendHead(Vault& vault, const std::string& cluster_id
 absl::Status CheckSameCluster(const v1::BucketHead& head, const std::string& cluster_id);
 // An empty label takes the cluster's. Another one needs the operator's `confirmation`.
 absl::Status CheckSameLabel(const v1::BucketHead& head, const std::string& label, std::string_view confirmation);
+// Returns true if the head is that of a new cluster with this label, which yields to one that is in use.
+bool MayDisplace(const v1::BucketHead& head, const std::string& label, int64_t unix_ms);
+
+const v1::BucketHub* ListedHolder(const v1::BucketHead& head);  // null if the head does not list the holder
+void ReleaseClaim(const std::string& node_uid, v1::BucketHead& head);
 
 // Returns the beginning of the names of a cluster's parts.
 std::string PartsFolder(const std::string& cluster_id);
@@ -44,7 +49,9 @@ std::string NewPartName(const std::string& cluster_id, SeriesKind kind, int64_t 
 std::vector<std::string> LostParts(const v1::BucketSeries& series, const std::vector<s3::Listed>& listed);
 
 // Returns a head for a bucket that has lost its own, or never had one. It names the parts of the cluster that are left.
-absl::StatusOr<v1::BucketHead> RebuildHead(Vault& vault, const std::string& cluster_id);
+// The parts of any other cluster than the `displaced` one are an error.
+absl::StatusOr<v1::BucketHead> RebuildHead(Vault& vault, const std::string& cluster_id,
+                                           const std::string& displaced = "");
 
 // If the bucket is empty, it creates a head with `new_identity`, unless another node is faster or that identity has no
 // cluster id. If the bucket has objects but no head, that needs the operator's `confirmation`.

@@ -1,7 +1,6 @@
 #include "controlplane/bucket/archive/keeper.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,52 +16,16 @@ constexpr Duration kStepAfterError = Duration::Seconds(1);
 constexpr Duration kSearchEvery = Duration::Seconds(1);
 // A shorter failure loses no more than the bucket is allowed to lag.
 constexpr Duration kProblemAfter = Duration::Seconds(10);
-constexpr Duration kUsualStart = Duration::Seconds(3);
 constexpr Duration kAbstainFor = Duration::Seconds(30);
-
-constexpr const char* kLoading = "this node is loading the policy and the spending";
-constexpr const char* kGapAdvice =
-    ", so revoked keys could return. A running hub repairs that; otherwise restore the object. To serve with what is "
-    "left";
+// In this time a running cluster finds its prefix taken, also if its nodes are restarted one by one.
+constexpr Duration kNewClusterYieldsFor = Duration::Seconds(600);
+// A leaf has noticed the loss of its hubs by then.
+constexpr Duration kHubsStoreWithin = Duration::Seconds(30);
 
 // Keeps the time at which a run of failures has begun, and returns true once it has lasted kProblemAfter.
 bool KeepsFailing(const absl::Status& status, Instant now, Instant& since) {
   since = status.ok() ? Instant::Never() : std::min(since, now);
   return now >= since + kProblemAfter;
-}
-
-absl::StatusOr<v1::BucketRecords> ReadAllAfter(Source& source, const v1::BucketCoverage& known) {
-  source.Seek(known);
-  v1::BucketRecords records;
-  for (std::optional<v1::BucketCoverage> end; !end.has_value();) {
-    AURORA_ASSIGN_OR_RETURN(end, source.Read(records));
-  }
-  return records;
-}
-
-void ReleaseClaim(const std::string& node_uid, v1::BucketHead& head) {
-  if (head.claim().node_uid() == node_uid) {
-    head.mutable_claim()->clear_node_uid();
-    head.mutable_claim()->set_renewals(head.claim().renewals() + 1);
-  }
-}
-
-void UnlistHub(const std::string& node_uid, v1::BucketHead& head) {
-  auto& hubs = *head.mutable_hubs();
-  const auto is_it = [&node_uid](const v1::BucketHub& hub) { return hub.node_uid() == node_uid; };
-  hubs.erase(std::remove_if(hubs.begin(), hubs.end(), is_it), hubs.end());
-}
-
-// Returns null if the head does not list the hub that holds its claim.
-const v1::BucketHub* ListedHolder(const v1::BucketHead& head) {
-  const auto holds_claim = [&head](const v1::BucketHub& hub) { return hub.node_uid() == head.claim().node_uid(); };
-  const auto found = std::find_if(head.hubs().begin(), head.hubs().end(), holds_claim);
-  return found == head.hubs().end() ? nullptr : &*found;
-}
-
-absl::Status WriterIsUnreachable(const v1::BucketHub& hub) {
-  return Unavailable(absl::StrCat("the hub ", hub.node_id(), " still writes to the bucket, but does not respond at ",
-                                  hub.gossip_addr(), ": open that port for TCP and UDP between the nodes"));
 }
 
 }  // namespace
@@ -86,6 +49,7 @@ Duration Keeper::Step() {
     must_read_ = true;
   }
   NoteOutcome(status, began);
+  ReviewPresence(status);
 
   if (!status.ok()) {
     return absl::IsAborted(status) ? kStepEvery / 4 : kStepAfterError;
@@ -103,8 +67,8 @@ absl::Status Keeper::TryStep() {
     return absl::OkStatus();  // The node bootstraps with its seeds.
   }
   // Hundreds of leaves that read the head would cost more than all writes together.
-  const bool is_settled_leaf = view_.is_leaf && view_.is_linked && !view_.live_hubs.empty() && !is_empty_;
-  if (is_settled_leaf && !writer_.has_value()) {
+  if (IsSettledLeaf() && !writer_.has_value()) {
+    NoteDelivered();
     return absl::OkStatus();
   }
 
@@ -117,6 +81,9 @@ absl::Status Keeper::TryStep() {
     }
     OnHead(*std::move(stored));
   }
+  if (stored_->head.displaced_cluster_id() == cluster_id() && !node_.HasApiWrite()) {
+    return Yield();
+  }
   AURORA_RETURN_IF_ERROR(CheckHead());
 
   if (is_empty_) {
@@ -128,11 +95,41 @@ absl::Status Keeper::TryStep() {
   return writer_.has_value() ? Write() : Follow();
 }
 
+void Keeper::NoteDelivered() {
+  if (node_.Now() >= next_delivered_at_) {
+    delivered_ = std::exchange(next_delivered_, view_.own_feed);
+    next_delivered_at_ = node_.Now() + kHubsStoreWithin;
+  }
+}
+
+absl::Status Keeper::Yield() {
+  const std::string text = "this cluster is new, and yields to cluster " + stored_->head.identity().cluster_id() +
+                           ", which was running before it";
+  AURORA_RETURN_IF_ERROR(node_.Yield(settings_.node_uid, stored_->head.identity().cluster_id()));
+  node_.Event("warning", "cluster_yields", text);
+  return Unavailable(text);
+}
+
+void Keeper::ReviewPresence(const absl::Status& step) {
+  const bool follows_claim = !view_.cluster_id.empty() && !IsSettledLeaf() && stored_.has_value() && CheckHead().ok();
+  if (!follows_claim) {
+    presence_.Announce(/*is_cut_off=*/false);
+    presence_.RemoveSilent(view_.absent, /*may_judge=*/false);
+    return;
+  }
+
+  // A claim that is not renewed shows that other nodes may be unable to write too.
+  const bool is_cut_off = Holder() == ClaimWatch::Holder::kFailed;
+  const bool has_current_head = (step.ok() || absl::IsAborted(step)) && !claim_.HasLapsed();
+  presence_.Announce(is_cut_off && !claim_.HasLapsed());
+  presence_.RemoveSilent(view_.absent, /*may_judge=*/!is_cut_off && has_current_head);
+}
+
 bool Keeper::IsHeadDue() const {
   if (must_read_ || writer_.has_value()) {
     return must_read_;
   }
-  const bool is_calm = !is_empty_ && Holder() == ClaimWatch::Holder::kLive;
+  const bool is_calm = !is_empty_ && !view_.is_leaf && Holder() == ClaimWatch::Holder::kLive;
   return node_.Now() - read_at_ >= (is_calm ? kRenewEvery : kSearchEvery);
 }
 
@@ -141,6 +138,14 @@ void Keeper::OnHead(StoredHead stored) {
   stored_ = std::move(stored);
   read_at_ = node_.Now();
   must_read_ = false;
+
+  // Empty nodes may have created a cluster because they had started too early, or after the prefix was emptied.
+  displaced_.clear();
+  const bool is_foreign = !stored_->is_lost && !CheckHead().ok();
+  if (is_foreign && view_.is_used && !is_empty_ && MayDisplace(stored_->head, settings_.label, node_.UnixMs())) {
+    displaced_ = std::exchange(stored_->head, {}).identity().cluster_id();
+    stored_->is_lost = true;
+  }
   if (!CheckHead().ok()) {
     writer_.reset();
     return;
@@ -177,147 +182,10 @@ absl::Status Keeper::CheckHead() const {
                    : absl::OkStatus();
 }
 
-// ---- An empty node
-
-absl::Status Keeper::AwaitBucket() {
-  AURORA_RETURN_IF_ERROR(CheckForGap());
-  if (!settings_.is_witness) {
-    AURORA_RETURN_IF_ERROR(Load(SeriesKind::kPolicy));
-  }
-  AURORA_RETURN_IF_ERROR(AwaitMembership());
-  if (settings_.is_witness) {
-    return absl::OkStatus();
-  }
-
-  // The totals of a leaf are those of its hubs.
-  if (!view_.is_leaf) {
-    AURORA_RETURN_IF_ERROR(Load(SeriesKind::kSpending));
-  } else if (stored_->head.claim().restoring()) {
-    return Unavailable("a hub is restoring the spending");
-  }
-
-  AURORA_ASSIGN_OR_RETURN(const bool is_enforced, node_.EnforcesLoadedPolicy());
-  if (!is_enforced) {
-    return Unavailable(kLoading);
-  }
-  if (arrival_ == Arrival::kRestored) {
-    node_.Event("warning", "bucket_restored", "no hub was left, so this node has restored the cluster from its bucket");
-  } else if (arrival_ == Arrival::kCreated) {
-    node_.Event("warning", "bucket_cluster_created",
-                "the bucket had no cluster under this prefix, so this node has created an empty one; if you meant to "
-                "restore a cluster, stop the new nodes, correct AURORA_STORAGE_BUCKET_URL, and start them with empty "
-                "state directories");
-  }
-  return absl::OkStatus();
+absl::Status Keeper::WriterIsUnreachable(const v1::BucketHub& hub) {
+  return Unavailable(absl::StrCat("the hub ", hub.node_id(), " still writes to the bucket, but does not respond at ",
+                                  hub.gossip_addr(), ": open that port for TCP and UDP between the nodes"));
 }
-
-absl::Status Keeper::CheckForGap() {
-  // A hub may rebuild the head at any time while this node loads.
-  const v1::BucketHead& head = stored_->head;
-  if (head.incomplete() && !accepts_incomplete_) {
-    AURORA_RETURN_IF_ERROR(RequireConfirmation(
-        settings_.confirmation, absl::StrCat(cluster_id(), head.claim().term(), " is incomplete"),
-        "a hub has begun to write its policy and spending, and has not finished. To serve with what there is"));
-    accepts_incomplete_ = true;
-  }
-  if (has_checked_parts_) {
-    return absl::OkStatus();
-  }
-
-  AURORA_ASSIGN_OR_RETURN(const std::vector<s3::Listed> listed, vault_.store().List(PartsFolder(cluster_id())));
-  std::set<std::string_view> present;
-  for (const s3::Listed& object : listed) {
-    present.insert(object.name);
-  }
-
-  // A faithful copy of the bucket may have other ETags. A part that was changed does not decrypt when it is loaded.
-  for (const SeriesKind kind : kSeriesKinds) {
-    for (const v1::BucketPart& part : SeriesOf(head, kind).parts()) {
-      if (!present.contains(part.name())) {
-        AURORA_RETURN_IF_ERROR(RequireConfirmation(
-            settings_.confirmation, part.name(), absl::StrCat("the object ", part.name(), " is missing", kGapAdvice)));
-      }
-    }
-  }
-  has_checked_parts_ = true;
-  return absl::OkStatus();
-}
-
-absl::Status Keeper::Load(SeriesKind kind) {
-  Loader& loader = loaders_[static_cast<size_t>(kind)];
-  const absl::Status status = loader.Step();
-  if (absl::IsDataLoss(status)) {
-    AURORA_RETURN_IF_ERROR(
-        RequireConfirmation(settings_.confirmation, loader.next_part(), absl::StrCat(status.message(), kGapAdvice)));
-    loader.Skip();
-  } else {
-    AURORA_RETURN_IF_ERROR(WithContext(kLoading, status));
-  }
-
-  is_busy_ = !loader.IsComplete();
-  return is_busy_ ? Unavailable(kLoading) : absl::OkStatus();
-}
-
-absl::Status Keeper::AwaitMembership() {
-  if (!view_.cluster_id.empty()) {
-    return absl::OkStatus();
-  }
-  if (writer_.has_value()) {
-    return Unavailable(kLoading);
-  }
-
-  if (!MayRestore()) {
-    return WhyNotJoined();
-  }
-
-  const v1::BucketClaim claim = stored_->head.claim();
-  const bool is_restore = claim.term() > 0;
-  if (is_restore && settings_.is_exclusive && claim.node_uid() != settings_.node_uid) {
-    AURORA_RETURN_IF_ERROR(RequireConfirmation(
-        settings_.confirmation, absl::StrCat(cluster_id(), claim.term(), " ", claim.renewals()),
-        "no hub responds or writes. In active_passive, a restore beside a hub that is only cut off would make two "
-        "nodes active. Once all former nodes are stopped"));
-  }
-
-  const absl::Status taken = TakeClaim();
-  if (absl::IsUnavailable(taken)) {
-    claim_.NoteUnwritable();
-  }
-  AURORA_RETURN_IF_ERROR(taken);
-  arrival_ = is_restore ? Arrival::kRestored : Arrival::kCreated;
-  node_.ContinueCluster();
-  return Unavailable(kLoading);
-}
-
-bool Keeper::MayRestore() const {
-  // A hub that responds is joined, whether or not it writes.
-  if (!view_.live_hubs.empty() || !MayWrite() || !claim_.MayTake(Holder())) {
-    return false;
-  }
-
-  // When a writer stops, the hubs that it leaves behind get the time to respond or to take the claim.
-  const v1::BucketHead& head = stored_->head;
-  const bool has_successors = head.claim().node_uid().empty() && !head.hubs().empty();
-  return !has_successors || claim_.UnchangedFor() >= kFailedClaimLasts;
-}
-
-absl::Status Keeper::WhyNotJoined() const {
-  if (!view_.live_hubs.empty()) {
-    const v1::BucketHub& hub = view_.live_hubs.front();
-    return Unavailable(absl::StrCat(
-        "the hub ", hub.node_id(), " responds to gossip, but has not accepted this node at ", hub.sync_addr(),
-        ": if this lasts, open that TCP port between the nodes, or see `aurora-ctl status`"));
-  }
-
-  if (const v1::BucketHub* holder = ListedHolder(stored_->head); holder != nullptr && claim_.IsRenewed()) {
-    const bool has_had_time = node_.Now() - holder_seen_at_ >= kUsualStart;
-    return has_had_time ? WriterIsUnreachable(*holder) : Unavailable(kLoading);
-  }
-  return Unavailable(MayWrite() ? "no hub has responded; this node restores the cluster once the writes have stopped"
-                                : "no hub has responded, and only a node that can be a hub restores the cluster");
-}
-
-// ---- A member
 
 absl::Status Keeper::Follow() {
   if (view_.cluster_id.empty() || settings_.is_witness || is_empty_) {
@@ -326,8 +194,12 @@ absl::Status Keeper::Follow() {
 
   // An older head may name another hub, but its repair must not wait for that claim to lapse.
   if (const bool is_repair = is_rolled_back_; MayWrite() && (is_repair || claim_.MayTake(Holder()))) {
+    const std::string displaced = displaced_;
     AURORA_RETURN_IF_ERROR(TakeClaim());
-    if (is_repair) {
+    if (!displaced.empty()) {
+      node_.Event("warning", "bucket_repaired",
+                  "empty nodes have just created cluster " + displaced + " in the bucket, so this hub has replaced it");
+    } else if (is_repair) {
       node_.Event("warning", "bucket_repaired",
                   "the object `head` was deleted, damaged or rolled back, so this hub writes its own records to the "
                   "bucket again");
@@ -336,6 +208,9 @@ absl::Status Keeper::Follow() {
     return absl::OkStatus();
   }
 
+  if (view_.is_leaf && claim_.HasLapsed()) {
+    node_.OnClaimLapsed();
+  }
   if (Holder() != ClaimWatch::Holder::kFailed) {
     return absl::OkStatus();
   }
@@ -355,7 +230,9 @@ absl::Status Keeper::TakeClaim() {
   v1::BucketHead next = stored_->head;
   if (stored_->is_lost) {
     AURORA_RETURN_IF_ERROR(settings_.may_create_head());
-    AURORA_ASSIGN_OR_RETURN(next, RebuildHead(vault_, cluster_id()));
+    AURORA_ASSIGN_OR_RETURN(next, RebuildHead(vault_, cluster_id(), displaced_));
+  } else if (is_empty_ && next.claim().term() == 0) {
+    next.set_new_until_unix_ms(node_.UnixMs() + kNewClusterYieldsFor.millis());
   }
   v1::BucketClaim& claim = *next.mutable_claim();
   claim.set_term(claim_.NextTerm());
@@ -415,6 +292,7 @@ absl::StatusOr<uint64_t> Keeper::StoreRevocations() {
     v1::BucketRecords records;
     AURORA_ASSIGN_OR_RETURN(position, node_.ReadRevocations(head.policy().coverage(), stored_revocations_, records));
     Absorb(records, *head.mutable_policy()->mutable_tail());
+    head.clear_new_until_unix_ms();
     return absl::OkStatus();
   };
 
@@ -424,53 +302,12 @@ absl::StatusOr<uint64_t> Keeper::StoreRevocations() {
   return position;
 }
 
-absl::Status Keeper::Finish() {
-  AURORA_ASSIGN_OR_RETURN(view_, node_.Look());
-  if (view_.cluster_id.empty() || view_.is_leaf || settings_.is_witness) {
-    return absl::OkStatus();
-  }
-
-  // Each hub adds its own, because the others may stop before they have received it.
-  AURORA_ASSIGN_OR_RETURN(const StoredHead known, ReadHead(vault_));
-  std::array<v1::BucketRecords, kSeriesKinds.size()> last_records;
-  absl::Status unread;
-  // The hub that was still filling a new head completes it with these records.
-  bool completes_head = writer_.has_value() && !is_empty_ && known.head.incomplete();
-  for (const SeriesKind kind : kSeriesKinds) {
-    const auto i = static_cast<size_t>(kind);
-    absl::StatusOr<v1::BucketRecords> records = ReadAllAfter(*sources_[i], SeriesOf(known.head, kind).coverage());
-    unread.Update(records.status());
-    completes_head = completes_head && (records.ok() || kind == SeriesKind::kHistory);
-    last_records[i] = std::move(records).value_or(v1::BucketRecords());
-  }
-
-  const auto add_and_release = [&](v1::BucketHead& head) {
-    for (const SeriesKind kind : kSeriesKinds) {
-      Absorb(last_records[static_cast<size_t>(kind)], *SeriesOf(head, kind).mutable_tail());
-    }
-    if (completes_head && WasLastClaimedHere(head.claim())) {
-      head.set_incomplete(false);
-    }
-    ReleaseClaim(settings_.node_uid, head);
-    UnlistHub(settings_.node_uid, head);
-    return absl::OkStatus();
-  };
-  AURORA_RETURN_IF_ERROR(AmendHead(vault_, cluster_id(), add_and_release).status());
-  return unread;
-}
-
 const std::string& Keeper::cluster_id() const {
   return view_.cluster_id.empty() ? settings_.awaited_cluster : view_.cluster_id;
 }
 
 bool Keeper::IsLive(const std::string& node_uid) const {
   return std::ranges::any_of(view_.live_hubs, [&](const v1::BucketHub& hub) { return hub.node_uid() == node_uid; });
-}
-
-// An earlier attempt to finish may have released the claim. A hub that has taken it since then has raised its term.
-bool Keeper::WasLastClaimedHere(const v1::BucketClaim& claim) const {
-  return claim.node_uid() == settings_.node_uid ||
-         (claim.node_uid().empty() && claim.term() == stored_->head.claim().term());
 }
 
 bool Keeper::MayWrite() const {

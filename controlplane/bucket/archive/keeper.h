@@ -10,6 +10,7 @@
 #include <string>
 
 #include "controlplane/bucket/archive/claim.h"
+#include "controlplane/bucket/archive/silence.h"
 #include "controlplane/bucket/archive/writer.h"
 
 namespace aurora::bucket {
@@ -23,6 +24,7 @@ class Keeper {
     bool is_witness = false;
     bool is_exclusive = false;  // The failover mode is active_passive.
     std::string confirmation;   // storage.bucket_restore
+    std::string label = {};
     std::function<absl::Status()> may_create_head = [] { return absl::OkStatus(); };
   };
 
@@ -50,13 +52,22 @@ class Keeper {
   // How an empty node has got its cluster.
   enum class Arrival : uint8_t { kJoined, kCreated, kRestored };
 
+  // A node that waits for its bucket reports this reason while nothing is wrong.
+  static constexpr const char* kLoading = "this node is loading the policy and the spending";
+  static constexpr Duration kUsualStart = Duration::Seconds(3);
+
+  static absl::Status WriterIsUnreachable(const v1::BucketHub& hub);
+
   absl::Status TryStep();
+  void NoteDelivered();
   bool IsHeadDue() const;
   void OnHead(StoredHead stored);
   // Returns an error while the bucket has no head that this node can work with.
   absl::Status CheckHead() const;
+  absl::Status Yield();
+  void ReviewPresence(const absl::Status& step);
 
-  // These return why the empty node must wait.
+  // keeper_start.cc. These return why the empty node must wait.
   absl::Status AwaitBucket();
   absl::Status CheckForGap();
   absl::Status Load(SeriesKind kind);
@@ -71,7 +82,8 @@ class Keeper {
 
   const std::string& cluster_id() const;
   bool IsLive(const std::string& node_uid) const;
-  bool WasLastClaimedHere(const v1::BucketClaim& claim) const;
+  bool IsSettledLeaf() const { return view_.is_leaf && view_.has_hub && !is_empty_; }
+  bool WasLastClaimedHere(const v1::BucketClaim& claim) const;  // keeper_finish.cc
   bool MayWrite() const;
   ClaimWatch::Holder Holder() const;
 
@@ -87,10 +99,17 @@ class Keeper {
   Instant read_at_;
   bool must_read_ = true;
   bool is_rolled_back_ = false;  // The head that was read last is older than an earlier one.
+  std::string displaced_;        // The head that was read last is that of this new cluster, and counts as lost.
   ClaimWatch claim_;
   Instant holder_seen_at_;        // when this node first read that the present holder has the claim
   std::optional<Writer> writer_;  // It exists while this hub holds the claim.
   Instant abstains_until_;
+  Presence presence_{settings_.node_uid, vault_, node_};
+
+  // Of a leaf: the policy that its hubs have had ample time to store, and what will be so at `next_delivered_at_`.
+  v1::BucketCoverage delivered_;
+  v1::BucketCoverage next_delivered_;
+  Instant next_delivered_at_;
 
   const Instant started_;
   bool is_empty_;

@@ -36,7 +36,10 @@ struct View {
   bool is_leaf = false;
   std::vector<v1::BucketHub> live_hubs;  // including this node
   std::vector<std::string> gossip_keys;
-  bool is_linked = true;  // It exchanges policy with a hub. Gossip may list a dead one for a minute.
+  bool has_hub = true;                   // It exchanges policy with a hub. Gossip may list a dead one for a minute.
+  bool is_used = false;                  // The cluster has stored a write or served a request.
+  std::vector<std::string> absent = {};  // the uids of the nodes that have failed or left
+  v1::BucketCoverage own_feed = {};      // It covers all the policy that this node has now.
 };
 
 class Node {
@@ -50,6 +53,14 @@ class Node {
   virtual void Meet(const v1::BucketHub& hub) = 0;
   // Makes this fresh node the first member of the bucket's cluster.
   virtual void ContinueCluster() = 0;
+  // Removes one of View::absent from the cluster.
+  virtual void RemoveSilent(const std::string& node_uid) = 0;
+  // Lets this leaf become a hub. Call it about each second while no hub responds or writes.
+  virtual void OnClaimLapsed() = 0;
+  // Returns true if this node has a write that came through the API, or cannot tell.
+  virtual bool HasApiWrite() = 0;
+  // Moves the node's state aside, and starts it again as an empty node.
+  virtual absl::Status Yield(const std::string& node_uid, const std::string& cluster_id) = 0;
   // Sets those fields that this node has values for, other than the cluster's id and the gossip keys.
   virtual void UpdateIdentity(v1::BucketIdentity& identity) = 0;
 

@@ -31,6 +31,13 @@ void DescribeCluster(const View& view, Node& node, v1::BucketHead& head) {
   head.mutable_hubs()->Assign(view.live_hubs.begin(), view.live_hubs.end());
   head.mutable_identity()->mutable_gossip_keys()->Assign(view.gossip_keys.begin(), view.gossip_keys.end());
   node.UpdateIdentity(*head.mutable_identity());
+  ReviewNewCluster(node, head);
+}
+
+void ReviewNewCluster(Node& node, v1::BucketHead& head) {
+  if (head.new_until_unix_ms() != 0 && (node.UnixMs() >= head.new_until_unix_ms() || node.HasApiWrite())) {
+    head.clear_new_until_unix_ms();
+  }
 }
 
 Writer::Writer(const Deps& deps)

@@ -18,6 +18,9 @@ using Loaders = std::array<Loader, kSeriesKinds.size()>;  // by SeriesKind
 // Lists the hubs, and updates what a new node needs to join them.
 void DescribeCluster(const View& view, Node& node, v1::BucketHead& head);
 
+// Ends the time in which a new cluster yields, once that is over or the cluster has had a write through the API.
+void ReviewNewCluster(Node& node, v1::BucketHead& head);
+
 class Writer {
  public:
   struct Deps {

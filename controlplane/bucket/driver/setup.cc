@@ -12,6 +12,7 @@
 #include "controlplane/bucket/driver/key_check.h"
 #include "controlplane/bucket/sources/cluster_node.h"
 #include "controlplane/cluster/installation/install.h"
+#include "controlplane/cluster/node_db/cluster_switch.h"
 #include "shared/config/stored/write_file.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
@@ -138,6 +139,12 @@ absl::StatusOr<bool> SetUpNode(const config::Config& config) {
   AURORA_RETURN_IF_ERROR(WithContext("storage.state_dir", enrollment::MakeFolder(site.dir().path)));
   const auto lock = rolepage::LockFile::Acquire(config.storage.state_dir + "/controlplane.lock");
   AURORA_RETURN_IF_ERROR(WithContext("another control plane uses this state directory", lock.status()));
+
+  AURORA_RETURN_IF_ERROR(identity::CompleteSwitch(config.storage.state_dir, identity::kDataPlaneStopsWithin));
+  if (!config::AwaitsBucketSetup(config)) {
+    return true;  // The switch has kept the node's certificate and keys.
+  }
+  AURORA_RETURN_IF_ERROR(enrollment::MakeFolder(site.dir().path));
 
   if (HasStoredPolicy(config)) {
     AURORA_RETURN_IF_ERROR(SetUpUsedNode(site));

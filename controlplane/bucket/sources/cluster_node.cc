@@ -5,6 +5,8 @@
 
 #include "controlplane/bucket/sources/policy_source.h"
 #include "controlplane/cluster/ca_keeper/files.h"
+#include "controlplane/cluster/node_db/cluster_switch.h"
+#include "controlplane/cluster/node_db/unused.h"
 #include "shared/config/stored/cluster_dir.h"
 #include "shared/config/stored/write_file.h"
 #include "shared/log/log.h"
@@ -16,7 +18,9 @@ constexpr Duration kLoopRespondsWithin = Duration::Seconds(5);
 
 View ViewOf(const cluster::Cluster& cluster) {
   View view{.cluster_id = cluster.ClusterId(), .is_leaf = cluster.IsLeaf(), .live_hubs = {}, .gossip_keys = {}};
-  view.is_linked = cluster.IsLinked();
+  view.has_hub = cluster.HasHub();
+  view.is_used = cluster.IsUsed();
+  view.absent = cluster.AbsentNodes();
   for (const hubs::Node& node : cluster.LiveHubs()) {
     v1::BucketHub& hub = view.live_hubs.emplace_back();
     hub.set_node_uid(node.uid);
@@ -46,7 +50,8 @@ Keeper::Settings KeeperSettingsOf(const config::Config& config, std::string node
           .is_empty = !config::WhyAwaitsBucket(config).empty(),
           .is_witness = config.cluster.role == config::ClusterRole::kWitness,
           .is_exclusive = config.cluster.failover_mode == config::FailoverMode::kActivePassive,
-          .confirmation = config.storage.bucket_restore};
+          .confirmation = config.storage.bucket_restore,
+          .label = config.cluster.label};
 }
 
 absl::Status PublishAwaits(const config::Config& config, const std::string& reason) {
@@ -65,6 +70,9 @@ int64_t ClusterNode::UnixMs() const {
 absl::StatusOr<View> ClusterNode::Look() {
   const auto look = [&cluster = deps_.cluster](const auto& reply) { reply(ViewOf(cluster)); };
   AURORA_ASSIGN_OR_RETURN(View view, deps_.waiter.Await<View>(kLoopRespondsWithin, look));
+  const schema::Position head = deps_.store.head();
+  (*view.own_feed.mutable_feeds())[head.epoch] = head.seq;
+
   live_uids_.clear();
   for (const v1::BucketHub& hub : view.live_hubs) {
     live_uids_.insert(hub.node_uid());
@@ -86,6 +94,30 @@ void ClusterNode::Meet(const v1::BucketHub& hub) {
 
 void ClusterNode::ContinueCluster() {
   OnLoop([](cluster::Cluster& cluster) { cluster.ContinueCluster(); });
+}
+
+void ClusterNode::RemoveSilent(const std::string& node_uid) {
+  OnLoop([node_uid](cluster::Cluster& cluster) { cluster.RemoveSilent(node_uid); });
+}
+
+void ClusterNode::OnClaimLapsed() {
+  OnLoop(&cluster::Cluster::OnClaimLapsed);
+}
+
+bool ClusterNode::HasApiWrite() {
+  const schema::Position head = deps_.store.head();
+  if (head != searched_ && identity::FindsApiWrite(deps_.config.storage.state_dir).value_or(true)) {
+    return true;
+  }
+  searched_ = head;
+  return false;
+}
+
+absl::Status ClusterNode::Yield(const std::string& node_uid, const std::string& cluster_id) {
+  AURORA_RETURN_IF_ERROR(
+      identity::BeginSwitch(deps_.config.storage.state_dir, {node_uid, cluster_id, identity::kThroughBucket}));
+  OnLoop(&cluster::Cluster::Restart);
+  return absl::OkStatus();
 }
 
 // A node without these two settings could not join. The others are left to each node, so that they can be unset.

@@ -38,6 +38,10 @@ class ClusterNode final : public Node {
   absl::StatusOr<View> Look() override;
   void Meet(const v1::BucketHub& hub) override;
   void ContinueCluster() override;
+  void RemoveSilent(const std::string& node_uid) override;
+  void OnClaimLapsed() override;
+  bool HasApiWrite() override;
+  absl::Status Yield(const std::string& node_uid, const std::string& cluster_id) override;
   void UpdateIdentity(v1::BucketIdentity& identity) override;
   absl::StatusOr<uint64_t> ReadRevocations(const v1::BucketCoverage& known, uint64_t after,
                                            v1::BucketRecords& out) override;
@@ -53,6 +57,7 @@ class ClusterNode final : public Node {
   const Deps deps_;
   std::set<std::string> live_uids_;
   std::optional<schema::Position> loaded_;
+  std::optional<schema::Position> searched_;  // The policy had no write through the API up to here.
 };
 
 }  // namespace aurora::bucket

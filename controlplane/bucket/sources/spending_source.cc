@@ -16,6 +16,22 @@ constexpr int kTotalsAtOnce = 2000;
 // A data plane that hangs must not keep the policy from the bucket for long.
 constexpr Duration kTotalsWithin = Duration::Seconds(1);
 
+absl::Status AddTotals(sqlite::Database& db, std::string_view query, v1::BucketRecords& out) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(query));
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const bool has_row, rows.Step());
+    if (!has_row) {
+      return absl::OkStatus();
+    }
+    v1::BucketTotal& total = *out.add_totals();
+    total.set_limit(static_cast<uint64_t>(rows.Int64(0)));
+    total.set_period(static_cast<uint32_t>(rows.Int64(1)));
+    total.set_node(static_cast<uint64_t>(rows.Int64(2)));
+    total.set_units(static_cast<uint64_t>(rows.Int64(3)));
+    total.set_version(static_cast<uint64_t>(rows.Int64(4)));
+  }
+}
+
 }  // namespace
 
 absl::Status SpendingSource::Merge(const v1::BucketRecords& records) {
@@ -83,19 +99,8 @@ absl::Status SpendingSource::ReadSaved(v1::BucketRecords& out) const {
   sqlite::Options options;
   options.query_only = true;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, sqlite::Database::Open(path, options));
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(schema::kSelectLimitTotals));
-  while (true) {
-    AURORA_ASSIGN_OR_RETURN(const bool has_row, rows.Step());
-    if (!has_row) {
-      return absl::OkStatus();
-    }
-    v1::BucketTotal& total = *out.add_totals();
-    total.set_limit(static_cast<uint64_t>(rows.Int64(0)));
-    total.set_period(static_cast<uint32_t>(rows.Int64(1)));
-    total.set_node(static_cast<uint64_t>(rows.Int64(2)));
-    total.set_units(static_cast<uint64_t>(rows.Int64(3)));
-    total.set_version(static_cast<uint64_t>(rows.Int64(4)));
-  }
+  AURORA_RETURN_IF_ERROR(AddTotals(db, schema::kSelectLimitTotals, out));
+  return AddTotals(db, schema::kSelectShareTotals, out);
 }
 
 }  // namespace aurora::bucket

@@ -1,4 +1,4 @@
-// SpendingSource: what is spent of budgets and daily limits, from the ledger of this hub's data plane.
+// SpendingSource: what is spent of budgets and daily limits, from the ledger of this node's data plane.
 // Thread: the keeper's. Errors: those of the data plane.
 #pragma once
 

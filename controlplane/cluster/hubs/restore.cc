@@ -13,8 +13,13 @@ bool Restore::ShouldPromote(Instant now, const Node& self, std::span<const Node>
   if (facts.has_hub) {
     had_hub_ = now;
   }
-  const auto is_hub = [](const Node& node) { return node.member && !node.leaf && !node.witness; };
-  if (now - had_hub_ < after_ || !facts.serves || !self.member || std::ranges::any_of(nodes, is_hub)) {
+  lapsed_since_ = facts.claim_lapsed && !facts.has_hub ? std::min(lapsed_since_, now) : Instant::Never();
+
+  const auto is_hub = [&facts](const Node& node) {
+    return node.member && !node.leaf && !node.witness && !(node.suspect && facts.claim_lapsed);
+  };
+  const Duration overdue = lapsed_since_ <= now ? now - lapsed_since_ : now - had_hub_ - after_;
+  if (overdue < Duration() || !facts.serves || !self.member || std::ranges::any_of(nodes, is_hub)) {
     return false;
   }
   if (facts.ordered) {
@@ -24,7 +29,7 @@ bool Restore::ShouldPromote(Instant now, const Node& self, std::span<const Node>
     return node.member && !node.fixed && !node.stopping && node.serves_stale &&
            std::tie(node.started_ms, node.uid) < std::tie(self.started_ms, self.uid);
   });
-  return !self.fixed && facts.sees_most_leaves && now - had_hub_ - after_ >= kRestoreTurn * senior;
+  return !self.fixed && (facts.sees_most_leaves || facts.claim_lapsed) && overdue >= kRestoreTurn * senior;
 }
 
 // Several search, because gossip may still list some that have failed together with the hubs. They also do so while

@@ -1,7 +1,8 @@
 // Restore: what nodes do about hubs that are lost: when a leaf becomes a hub from its own copy of the policy, and which
 // nodes look for empty nodes at the seed addresses. Source: docs/internals/hubs.md#serving-without-a-hub.
 // Pure. Thread: one owner. Units: `now` is monotonic. Errors: none.
-// Always: no leaf restores the hubs while gossip shows it a hub of its cluster.
+// Always: no leaf restores the hubs while gossip shows it a hub of its cluster, other than a suspect one that no
+// longer writes to the bucket.
 #pragma once
 
 #include <cstddef>
@@ -28,6 +29,7 @@ class Restore {
     bool serves = false;            // it serves without a hub, so it has policy and its settings allow that
     bool sees_most_leaves = false;  // otherwise each small part of a cluster would add hubs to the mesh
     bool ordered = false;           // by cluster.hub = always, which needs neither a majority nor a turn
+    bool claim_lapsed = false;      // no hub writes to the bucket, which replaces both the delay and the majority
   };
 
   // `after`: the time without a hub; Duration::Max(): never.
@@ -39,6 +41,7 @@ class Restore {
  private:
   Duration after_;
   Instant had_hub_;
+  Instant lapsed_since_ = Instant::Never();
 };
 
 // True if `self`, a leaf, contacts the seeds every kSeedSearchEvery.

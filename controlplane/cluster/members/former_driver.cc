@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <ranges>
 
 #include "aurora/v1/admin.pb.h"
 #include "aurora/v1/sync.pb.h"
@@ -70,12 +71,13 @@ void FormerDriver::OnList(const v1::FormerMembers& list) {
 
 void FormerDriver::Merge(const v1::FormerMembers& list) {
   const auto cut = [](const std::string& text) { return text.substr(0, roster::kTextMax); };
-  constexpr int kEntriesMax = 2 * roster::kFormerMembersMax + roster::kFailedMembersMax;
+  constexpr int kEntriesMax = 2 * (roster::kFormerMembersMax + roster::kFailedMembersMax);
   const int count = std::min(list.nodes_size(), kEntriesMax);
   for (int i = 0; i < count; ++i) {
     const v1::FormerMember& node = list.nodes(i);
     core_.Merge({cut(node.node_uid()), cut(node.node_id()), cut(node.gossip_addr()), cut(node.version()), node.leaf(),
-                 node.since_unix_ms(), node.has_failed() ? std::optional(node.failed()) : std::nullopt});
+                 node.since_unix_ms(), node.has_failed() ? std::optional(node.failed()) : std::nullopt,
+                 node.removed()});
   }
 }
 
@@ -90,11 +92,38 @@ v1::FormerMembers FormerDriver::Encode() const {
     node.set_version(member.version);
     node.set_leaf(member.leaf);
     node.set_since_unix_ms(member.since_ms);
+    node.set_removed(member.removed);
     if (member.failed.has_value()) {
       node.set_failed(*member.failed);
     }
   }
   return list;
+}
+
+void FormerDriver::NoteSilent(roster::FormerMember member) {
+  member.removed = true;
+  member.since_ms = WallMs();
+  core_.Merge(member);
+}
+
+std::vector<roster::FormerMember> FormerDriver::AbsentNodes() const {
+  if (!IsActive()) {
+    return {};
+  }
+  roster::FormerMembers::Entries absent = core_.entries();
+  std::erase_if(absent, [](const auto& entry) { return entry.second.removed; });
+
+  // The list lacks the leaves that are lost, and the nodes that have ended before they had joined.
+  for (const roster::NodeView& node : deps_.role.ViewWithLeaves().nodes) {
+    if (node.status == roster::Status::kAlive) {
+      absent.erase(node.node_id);
+    } else if (node.status != roster::Status::kSuspect && !node.guest) {
+      const bool is_leaf = node.role == "leaf";
+      const bool may_serve = node.status == roster::Status::kFailed && node.role != "witness";
+      absent[node.node_id] = {node.uid, node.node_id, node.gossip_addr, node.version, is_leaf, 0, may_serve};
+    }
+  }
+  return absent | std::views::values | std::ranges::to<std::vector>();
 }
 
 void FormerDriver::AddTo(v1::Propagation& propagation) {
@@ -115,7 +144,9 @@ void FormerDriver::AddTo(v1::Propagation& propagation) {
     const auto is_member = [&node_id](const roster::NodeView& node) {
       return node.accepted && node.node_id == node_id;
     };
-    if (!entry.second.MayServe()) {
+    if (entry.second.removed) {
+      propagation.mutable_removed()->add_node_ids(node_id);
+    } else if (!entry.second.MayServe()) {
       propagation.mutable_left()->add_node_ids(node_id);
     } else if (std::ranges::none_of(view.nodes, is_member)) {
       propagation.add_gone(node_id);

@@ -40,6 +40,10 @@ class FormerDriver {
   void OnList(const v1::FormerMembers& list);
   // Forgets a node that an operator removes, and returns it.
   std::optional<roster::FormerMember> Take(const std::string& node_id) { return core_.Take(node_id); }
+  // Remembers a node that was just removed for its silence, and may still be serving.
+  void NoteSilent(roster::FormerMember member);
+  // Returns the nodes that have failed or left, and were not removed. A leaf knows of none.
+  std::vector<roster::FormerMember> AbsentNodes() const;
 
   // Adds the former members that the report of a write does not name yet.
   void AddTo(v1::Propagation& propagation);

@@ -235,8 +235,10 @@ std::string HubRole::LostWarning() const {
   if (lost.size() > kLostNamed) {
     names += " and " + std::to_string(lost.size() - kLostNamed) + " more";
   }
-  return "unreachable, and may still accept revoked keys: " + names +
-         "; reconnect each node, or stop it and run `aurora-ctl nodes remove`";
+  const char* const advice = deps_.self.HasBucket()
+                                 ? "; each is removed after two minutes, unless the bucket shows that it still runs"
+                                 : "; reconnect each node, or stop it and run `aurora-ctl nodes remove`";
+  return "unreachable, and may still accept revoked keys: " + names + advice;
 }
 
 std::vector<roster::NodeView> HubRole::LeavesBeside(const roster::ClusterView& view) const {

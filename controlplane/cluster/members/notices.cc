@@ -35,7 +35,9 @@ void Notices::Review(const roster::ClusterView& view) {
   if (is_slow_round) {
     contacted_.clear();
   }
-  if (view.cluster_id.empty()) {
+
+  // The nodes of a bucket find each other there, and their addresses soon belong to others.
+  if (view.cluster_id.empty() || deps_.self.HasBucket()) {
     return;
   }
 
@@ -144,7 +146,8 @@ void Notices::OnMemberHeard(const std::string& node_id, const gossipwire::Addres
 void Notices::OnOtherCluster(const gossip::ReceivedNotice& received) {
   // A new machine may have a generated host name. If `aurora run --cluster` has run at the address of a hub, that hub's
   // requests probably arrive here. Pods and autoscaled leaves reuse addresses too often for this conclusion.
-  const bool replaces_hub = received.notice.kind == Notice::Kind::kToHub && config::HasOwnCa(deps_.self.config);
+  const bool has_lasting_address = config::HasOwnCa(deps_.self.config) && !deps_.self.HasBucket();
+  const bool replaces_hub = received.notice.kind == Notice::Kind::kToHub && has_lasting_address;
   if (received.notice.to != deps_.self.node_id && !replaces_hub) {
     return;
   }

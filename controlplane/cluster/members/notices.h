@@ -1,7 +1,8 @@
 // Notices: keeps contacting the nodes that this one remembers but is not connected to, and handles their notices.
 // Source: docs/internals/founding.md#notices. Thread: the control loop's.
 // Bounds: one datagram a second for each absent hub, and one in five seconds for each leaf that has left.
-// Errors: none; a datagram may be lost. Always: a node that is connected to all that it remembers sends nothing.
+// Errors: none; a datagram may be lost. Always: a node sends nothing if it has a bucket, or is connected to all that it
+// remembers.
 #pragma once
 
 #include <map>

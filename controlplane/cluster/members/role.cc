@@ -16,6 +16,8 @@ namespace {
 constexpr Duration kStepDown = Duration::Seconds(1);
 // Gossip reports within this time which other nodes were stopped together with this one.
 constexpr Duration kStopsAreKnown = Duration::Seconds(2);
+// The bucket is read every second, which may take a while.
+constexpr Duration kLapseCountsFor = Duration::Seconds(5);
 
 hubs::Node NodeOf(const membership::NodeMeta& meta, const std::string& node_id, std::string sync_addr) {
   const membership::Placement placement = meta.placement.value_or(membership::Placement{.fixed = true});
@@ -214,9 +216,10 @@ bool HubRole::ReviewRole() {
   deps_.sync.SetLeaf(LeafTimeout(), OutlastsHubs());
   const bool restores = ShouldRestore(now, has_hub);
   if (restores) {
-    deps_.events.Tell(
-        /*warning=*/true, "hubs_restored",
-        "no hub was reachable for quota.keep_lost: this leaf becomes one, with its own copy of the policy");
+    const std::string cause =
+        HasClaimLapsed(now) ? "no hub responds or writes to the bucket" : "no hub was reachable for quota.keep_lost";
+    deps_.events.Tell(/*warning=*/true, "hubs_restored",
+                      cause + ": this leaf becomes one, with its own copy of the policy");
   }
   if (change_at_ == Instant::Never() &&
       (restores || (must_be_hub && has_hub) || role_.ShouldChange(now, nodes_.front(), nodes_, has_hub))) {
@@ -242,7 +245,12 @@ bool HubRole::ShouldRestore(Instant now, bool has_hub) {
                                 {.has_hub = has_hub || !leaf_,
                                  .serves = serves,
                                  .sees_most_leaves = recent_.SeesMostLeaves(),
-                                 .ordered = deps_.self.settings.hub == config::HubChoice::kAlways});
+                                 .ordered = deps_.self.settings.hub == config::HubChoice::kAlways,
+                                 .claim_lapsed = HasClaimLapsed(now)});
+}
+
+bool HubRole::HasClaimLapsed(Instant now) const {
+  return claim_lapsed_at_.has_value() && now - *claim_lapsed_at_ < kLapseCountsFor;
 }
 
 // Hubs search too, because the nodes that they have replaced may be the only seeds. The nodes that bootstrapped the

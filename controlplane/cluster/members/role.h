@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -98,6 +99,8 @@ class HubRole {
   void BeginLeave() { leaving_ = true; }
   Duration LeafTimeout() const { return leaf_ ? deps_.self.settings.leaf_timeout : Duration(); }
   void OnPromotionRequest() { promotion_requested_ = leaf_ && deps_.self.settings.hub != config::HubChoice::kNever; }
+  // Call it about each second while this leaf has no hub, and none writes to the bucket.
+  void OnClaimLapsed() { claim_lapsed_at_ = uv::Loop::Now(); }
   // Call this when the roster has been told the members. True: that ends a change of the role.
   bool FinishChange() { return std::exchange(changing_role_, false); }
 
@@ -119,6 +122,7 @@ class HubRole {
   void ForgetSettledLosses();
   void TellHasLeaves();
   bool ShouldRestore(Instant now, bool has_hub);
+  bool HasClaimLapsed(Instant now) const;
   membership::Placement Placement() const;
   void ChangeRole();
   const hubs::Node* LegacyMember() const;
@@ -145,6 +149,7 @@ class HubRole {
   hubs::Directory directory_;          // empty on a leaf
   std::vector<hubs::Leaf> attached_;   // as last sent to the other hubs
   bool promotion_requested_ = false;   // of this leaf, by a hub
+  std::optional<Instant> claim_lapsed_at_;
 };
 
 }  // namespace aurora::cluster

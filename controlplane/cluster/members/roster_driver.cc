@@ -83,6 +83,7 @@ std::unique_ptr<roster::Roster> MakeRoster(const Self& self, RosterStart start) 
   config.leaves_max = hubs::kLeavesPerHubMax;
   config.awaited_cluster = start.awaited_cluster;
   config.has_yielded = start.has_yielded;
+  config.has_bucket = self.HasBucket();
 
   roster::NodeInfo info = OwnInfo(self, start);
   start.founding.cluster_id = self.first_cluster_id;
@@ -229,7 +230,7 @@ void RosterDriver::TellFailover(const roster::ClusterView& view) {
   }
 }
 
-absl::Status RosterDriver::Remove(const std::string& actor, const std::string& node_id) {
+roster::RemoveResult RosterDriver::RemoveFromAllLists(const std::string& node_id) {
   roster::RemoveResult result = roster::RemoveResult::kUnknown;
   Step([&](Instant now, int64_t wall, auto& out) { result = deps_.roster.Remove(now, wall, node_id, out); });
   if (const hubs::Directory::Entry* leaf = deps_.role.directory().Find(node_id); leaf != nullptr) {
@@ -248,8 +249,25 @@ absl::Status RosterDriver::Remove(const std::string& actor, const std::string& n
     Step(
         [&](Instant now, int64_t wall, auto& out) { deps_.roster.RemoveLeaf(now, {former->uid, node_id, wall}, out); });
   }
+  return result;
+}
 
-  switch (result) {
+void RosterDriver::RemoveSilent(const std::string& uid) {
+  const std::vector<roster::FormerMember> absent = deps_.former.AbsentNodes();
+  const auto node = std::ranges::find(absent, uid, &roster::FormerMember::uid);
+  if (node == absent.end() || RemoveFromAllLists(node->node_id) != roster::RemoveResult::kRemoved) {
+    return;
+  }
+
+  if (node->MayServe()) {
+    deps_.former.NoteSilent(*node);
+    deps_.events.Tell(/*warning=*/true, "silent_node_removed",
+                      node->node_id + " was removed, because it has been silent for two minutes, also in the bucket");
+  }
+}
+
+absl::Status RosterDriver::Remove(const std::string& actor, const std::string& node_id) {
+  switch (RemoveFromAllLists(node_id)) {
     case roster::RemoveResult::kRemoved:
       deps_.events.Tell(/*warning=*/false, "node_remove_asked", "node " + node_id + " removed by " + actor);
       return absl::OkStatus();

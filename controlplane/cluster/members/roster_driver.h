@@ -78,12 +78,15 @@ class RosterDriver {
   void TellSync();
   // Carries out an operator's `nodes remove`.
   absl::Status Remove(const std::string& actor, const std::string& node_id);
+  // Removes a node that has been silent to its peers and in the bucket, unless there are signs that it runs.
+  void RemoveSilent(const std::string& uid);
   // Deletes the replication state of nodes that are neither connected nor members.
   void ForgetFormerPeers();
   void Stop() { tick_.Stop(); }
 
  private:
   void Carry(roster::Outbox& out);
+  roster::RemoveResult RemoveFromAllLists(const std::string& node_id);
   void OnFoundingStored(bool ok);
   void BeginFailover();
   void TellFailover(const roster::ClusterView& view);

@@ -31,6 +31,7 @@ struct Self {
   bool Leads() const { return settings.failover_mode != config::FailoverMode::kSingleNode; }
   // Returns true if only one node at a time serves requests.
   bool Exclusive() const { return settings.failover_mode == config::FailoverMode::kActivePassive; }
+  bool HasBucket() const { return !config.storage.bucket_url.empty(); }
   bool IsWitness() const { return settings.role == config::ClusterRole::kWitness; }
 };
 

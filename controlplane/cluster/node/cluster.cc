@@ -15,6 +15,8 @@ namespace {
 
 constexpr Duration kSecond = Duration::Seconds(1);
 constexpr int kMembersEverySeconds = 10;
+// Gossip contacts the address of a dead node for as long as it remembers it. After that, the bucket heals a partition.
+constexpr Duration kDeadMemoryWithBucket = Duration::Seconds(120);
 
 }  // namespace
 
@@ -119,6 +121,9 @@ absl::Status ClusterImpl::OpenGossip(bool leaf, const std::string& awaited_clust
   options.advertise_addr = advertised_ip_;
   options.keys = ring_.Keys();
   options.repeated_events = true;
+  if (self_.HasBucket()) {
+    options.core.dead_memory = kDeadMemoryWithBucket;
+  }
   if (!awaited_cluster.empty()) {
     options.core.cluster_id = awaited_cluster;
   }
@@ -245,6 +250,21 @@ std::vector<hubs::Node> ClusterImpl::LiveHubs() const {
                   .member = !roster_->cluster_id().empty()};
   std::erase_if(live, [](const hubs::Node& node) { return node.leaf || !node.member; });
   return live;
+}
+
+bool ClusterImpl::HasHub() const {
+  const auto is_responsive_hub = [](const hubs::Node& node) {
+    return node.member && !node.leaf && !node.witness && !node.suspect;
+  };
+  return sync_->links().up_count() > 0 && std::ranges::any_of(parts_->role.nodes(), is_responsive_hub);
+}
+
+std::vector<std::string> ClusterImpl::AbsentNodes() const {
+  std::vector<std::string> uids;
+  for (const roster::FormerMember& node : parts_->former.AbsentNodes()) {
+    uids.push_back(node.uid);
+  }
+  return uids;
 }
 
 void ClusterImpl::Meet(const std::string& node_id, const std::string& gossip_addr) {

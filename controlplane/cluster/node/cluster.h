@@ -91,8 +91,18 @@ class Cluster : public admin::ClusterApi {
   virtual std::vector<crypto::Secret> GossipKeyring() const = 0;
   // Returns the hubs that gossip sees alive, including this node if it is one.
   virtual std::vector<hubs::Node> LiveHubs() const = 0;
-  // Returns true if a stream of policy to any other node is open.
-  virtual bool IsLinked() const = 0;
+  // Returns true if a stream of policy to any other node is open, and gossip has a hub that it does not suspect.
+  virtual bool HasHub() const = 0;
+  // Returns true once the cluster has stored a write or served a request.
+  virtual bool IsUsed() const = 0;
+  // Returns the uids of the nodes that this hub remembers as failed or left.
+  virtual std::vector<std::string> AbsentNodes() const = 0;
+  // Removes one of those. Its certificate stays valid, so it can join again.
+  virtual void RemoveSilent(const std::string& uid) = 0;
+  // Tells a leaf without a hub that no hub writes to the bucket either. Call it about each second while that holds.
+  virtual void OnClaimLapsed() = 0;
+  // Calls ClusterDeps::restart.
+  virtual void Restart() = 0;
   // Exchanges gossip state with a node, unless that is known to be alive.
   virtual void Meet(const std::string& node_id, const std::string& gossip_addr) = 0;
   // Makes this fresh node the first member of ClusterDeps::cluster_of_bucket.

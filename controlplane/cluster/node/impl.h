@@ -33,7 +33,12 @@ class ClusterImpl final : public Cluster {
   std::string ClusterId() const override { return roster_->cluster_id(); }
   std::vector<crypto::Secret> GossipKeyring() const override { return ring_.Keys(); }
   std::vector<hubs::Node> LiveHubs() const override;
-  bool IsLinked() const override { return sync_->links().up_count() > 0; }
+  bool HasHub() const override;
+  bool IsUsed() const override { return !parts_->yielding.unused(); }
+  std::vector<std::string> AbsentNodes() const override;
+  void RemoveSilent(const std::string& uid) override { parts_->roster_driver.RemoveSilent(uid); }
+  void OnClaimLapsed() override { parts_->role.OnClaimLapsed(); }
+  void Restart() override { deps_.restart(); }
   void Meet(const std::string& node_id, const std::string& gossip_addr) override;
   void ContinueCluster() override;
   std::shared_ptr<metrics::Source> metrics() override { return parts_->metrics.source(); }

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdio>
 #include <fstream>
+#include <span>
 #include <system_error>
 #include <thread>
 
@@ -27,6 +28,8 @@ constexpr std::array kFilesOfCluster = {
     "api_key",          "keys",          "limits.db",       "sessions.counts",   "restored.fingerprints",
     "traffic_index.db", "usage_sums.db", "usage_totals.db", "audit_copies.db",   "traffic.db",
     "peers.pb",         "election.db",   "aurora.db"};
+// The node counts as set up for its bucket until the last of these is gone.
+constexpr std::array kFilesOfSetup = {"settings_policy", "cluster"};
 
 std::string JoiningPath(const std::string& state_dir) {
   return state_dir + "/joining";
@@ -91,11 +94,14 @@ absl::Status CancelSwitch(const std::string& state_dir, const absl::Status& why)
   return ::unlink(path.c_str()) == 0 ? absl::OkStatus() : FileError(path);
 }
 
-}  // namespace
+absl::Status CheckNoApiWrite(const std::string& state_dir) {
+  AURORA_ASSIGN_OR_RETURN(const bool has_write, FindsApiWrite(state_dir));
+  return has_write ? FailedPrecondition("it has accepted a write meanwhile") : absl::OkStatus();
+}
 
 // A database moves before its journal. Without the journal it would look like an earlier state of itself.
-absl::Status MoveClusterFiles(const std::string& state_dir, const std::string& folder) {
-  for (const char* file : kFilesOfCluster) {
+absl::Status MoveFiles(std::span<const char* const> files, const std::string& state_dir, const std::string& folder) {
+  for (const char* file : files) {
     for (const char* suffix : {"", "-wal", "-shm"}) {
       const std::string name = std::string("/") + file + suffix;
       if (!FileExists(state_dir + name)) {
@@ -112,6 +118,12 @@ absl::Status MoveClusterFiles(const std::string& state_dir, const std::string& f
   }
   AURORA_RETURN_IF_ERROR(SyncPath(folder));
   return SyncPath(state_dir);
+}
+
+}  // namespace
+
+absl::Status MoveClusterFiles(const std::string& state_dir, const std::string& folder) {
+  return MoveFiles(kFilesOfCluster, state_dir, folder);
 }
 
 absl::Status BeginSwitch(const std::string& state_dir, const ClusterSwitch& wanted) {
@@ -143,7 +155,9 @@ absl::Status CompleteSwitch(const std::string& state_dir, Duration patience) {
   if (!lock.ok()) {
     return CancelSwitch(state_dir, WithContext("its data plane has not stopped", lock.status()));
   }
-  if (const absl::Status unused = CheckStillUnused(state_dir); !unused.ok()) {
+  const bool is_through_bucket = wanted->gossip_addr == kThroughBucket;
+  const absl::Status unused = is_through_bucket ? CheckNoApiWrite(state_dir) : CheckStillUnused(state_dir);
+  if (!unused.ok()) {
     return CancelSwitch(state_dir, unused);
   }
 
@@ -152,7 +166,13 @@ absl::Status CompleteSwitch(const std::string& state_dir, Duration patience) {
     return CancelSwitch(state_dir, FileError(folder));
   }
   AURORA_RETURN_IF_ERROR(MoveClusterFiles(state_dir, folder));
-  return RenameFile(path, JoiningPath(state_dir));
+  if (!is_through_bucket) {
+    return RenameFile(path, JoiningPath(state_dir));
+  }
+
+  AURORA_RETURN_IF_ERROR(MoveFiles(kFilesOfSetup, state_dir, folder));
+  log::Warn("this node has left its new cluster for that of its bucket", {{"former_files", folder}});
+  return ::unlink(path.c_str()) == 0 ? absl::OkStatus() : FileError(path);
 }
 
 std::optional<ClusterSwitch> CompletedSwitch(const std::string& state_dir) {

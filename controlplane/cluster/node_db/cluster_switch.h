@@ -1,7 +1,7 @@
 // The steps on disk by which a node leaves an unused cluster for another one.
 // Source: docs/internals/founding.md#the-switch. Thread: one at a time; the calls block. Errors: they name the file.
-// Always: no database is deleted, and none that holds a write or a served request is moved. After a crash at any
-// point, CompleteSwitch continues.
+// Always: no database is deleted, and none that holds a write through the API is moved. Only a switch through the
+// bucket moves one that holds a served request. After a crash at any point, CompleteSwitch continues.
 #pragma once
 
 #include <optional>
@@ -12,11 +12,16 @@
 
 namespace aurora::identity {
 
+// In place of an address: the node also gives up its certificate and keys, and is set up again from its bucket.
+inline constexpr const char* kThroughBucket = "bucket";
+
 struct ClusterSwitch {
   std::string former_uid;   // of this node
   std::string cluster_id;   // of the cluster that it joins
   std::string gossip_addr;  // of a node of that cluster
 };
+
+inline constexpr Duration kDataPlaneStopsWithin = Duration::Seconds(45);
 
 absl::Status BeginSwitch(const std::string& state_dir, const ClusterSwitch& wanted);
 // Moves the databases to FormerStateDir, if a switch has begun. It cancels the switch if the node has been used

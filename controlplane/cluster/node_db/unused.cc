@@ -94,8 +94,9 @@ class SettingsRows {
   replication::Dot last_;
 };
 
-bool IsGeneratedKey(const store::Entry& entry) {
-  return entry.kind == schema::kObjectKey || entry.kind == schema::kPlaceholderKey;
+bool IsGenerated(const store::Entry& entry) {
+  return entry.kind == schema::kObjectKey || entry.kind == schema::kPlaceholderKey ||
+         entry.kind == schema::kAppliedFile;
 }
 
 bool IsFirstKey(const store::Entry& entry) {
@@ -110,7 +111,7 @@ bool IsOfDemo(const store::Entry& entry) {
 }
 
 bool IsCreatedByNode(const store::Entry& entry, const SettingsRows& settings) {
-  if (IsGeneratedKey(entry)) {
+  if (IsGenerated(entry)) {
     return true;
   }
   const replication::Sibling* const value = SoleValue(entry);
@@ -159,7 +160,7 @@ absl::StatusOr<bool> FindsPolicyOfApi(const std::string& path) {
     if (!entry.resolved.has_value() || settings.Names(entry)) {
       return false;
     }
-    return !IsGeneratedKey(entry) && !IsFirstKey(entry) && !IsOfDemo(entry);
+    return !IsGenerated(entry) && !IsFirstKey(entry) && !IsOfDemo(entry);
   });
 }
 

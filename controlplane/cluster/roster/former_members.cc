@@ -8,6 +8,16 @@
 #include <vector>
 
 namespace aurora::roster {
+namespace {
+
+Duration MemoryOf(const FormerMember& member) {
+  if (member.removed) {
+    return kSilentMemberMemory;
+  }
+  return member.leaf ? kFormerLeafMemory : kFormerHubMemory;
+}
+
+}  // namespace
 
 void FormerMembers::Merge(const FormerMember& member) {
   FormerMember& known = entries_.try_emplace(member.node_id, member).first->second;
@@ -41,19 +51,26 @@ void FormerMembers::Observe(int64_t wall_ms, const ClusterView& view, std::span<
       settled_uids.insert(node.uid);  // It may be back under another node id.
     }
   }
+  std::map<std::string_view, int64_t> removed_ms;  // by uid
   for (const RemovedNode& node : removed) {
-    settled_uids.insert(node.uid);
+    removed_ms[node.uid] = node.at_ms;
   }
 
   std::erase_if(entries_, [&](const auto& entry) {
     const FormerMember& member = entry.second;
-    const Duration memory = member.leaf ? kFormerLeafMemory : kFormerHubMemory;
-    const bool has_expired = !member.MayServe() && member.since_ms < wall_ms - memory.millis();
-    return has_expired || settled_uids.contains(member.uid);
+    const bool has_expired = !member.MayServe() && member.since_ms < wall_ms - MemoryOf(member).millis();
+
+    // The removal of a silent node is among those of operators, so only a later one ends its entry.
+    const auto removal = removed_ms.find(member.uid);
+    const bool is_removed = removal != removed_ms.end() && (!member.removed || removal->second > member.since_ms);
+    return has_expired || is_removed || settled_uids.contains(member.uid);
   });
-  DropOldest(kFormerMembersMax, [](const FormerMember& member) { return !member.MayServe() && !member.leaf; });
-  DropOldest(kFormerMembersMax, [](const FormerMember& member) { return !member.MayServe() && member.leaf; });
+
+  const auto has_left = [](const FormerMember& member) { return !member.MayServe() && !member.removed; };
+  DropOldest(kFormerMembersMax, [&](const FormerMember& member) { return has_left(member) && !member.leaf; });
+  DropOldest(kFormerMembersMax, [&](const FormerMember& member) { return has_left(member) && member.leaf; });
   DropOldest(kFailedMembersMax, &FormerMember::MayServe);
+  DropOldest(kFailedMembersMax, &FormerMember::removed);
 }
 
 std::optional<FormerMember> FormerMembers::Take(const std::string& node_id) {

@@ -2,8 +2,8 @@
 // disk long after the member list has dropped it. Source: docs/internals/founding.md#former-members.
 // Pure. Thread: one owner. Units: Unix milliseconds. Errors: none.
 // Bounds: the newest kFormerMembersMax hubs that have left, as many leaves, and kFailedMembersMax hubs that have
-// failed. Always: Observe drops every node that is back or was removed, whatever another hub has reported. A hub that
-// has failed may still be serving, so time alone never drops it.
+// failed, and as many silent nodes. Always: Observe drops every node that is back or that an operator has removed,
+// whatever another hub has reported. A hub that has failed may still be serving, so time alone never drops it.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +23,8 @@ inline constexpr size_t kFailedMembersMax = 256;
 inline constexpr Duration kFormerHubMemory = Duration::Seconds(int64_t{90} * 86400);
 // Autoscalers delete leaves without removing them.
 inline constexpr Duration kFormerLeafMemory = Duration::Seconds(int64_t{7} * 86400);
+// For this long, a revocation mentions a node that was removed because it was silent.
+inline constexpr Duration kSilentMemberMemory = Duration::Seconds(86400);
 
 struct FormerMember {
   std::string uid;
@@ -32,8 +34,9 @@ struct FormerMember {
   bool leaf = false;
   int64_t since_ms = 0;
   std::optional<bool> failed = std::nullopt;  // absent: only version 0.6.0 has seen it go, which does not record how
+  bool removed = false;                       // A cluster with a bucket has removed it at `since_ms` for its silence.
 
-  bool MayServe() const { return failed.value_or(false); }
+  bool MayServe() const { return failed.value_or(false) && !removed; }
   bool operator==(const FormerMember&) const = default;
 };
 

@@ -2,6 +2,7 @@
 // for status answers.
 #include <algorithm>
 #include <cstdlib>
+#include <tuple>
 #include <utility>
 
 #include "controlplane/cluster/roster/roster.h"
@@ -28,7 +29,11 @@ std::string Or(std::string_view text, std::string_view otherwise) {
 }
 
 // This node cannot tell a dead node from one that it no longer finds, so the removal comes last and with its risk.
-std::string FailureAdvice(const std::string& node_id, std::string_view cause) {
+std::string FailureAdvice(const std::string& node_id, std::string_view cause, bool has_bucket) {
+  if (has_bucket) {
+    return node_id + " has failed: " + std::string(cause) +
+           "; it is removed after two minutes, unless the bucket fails or shows that it still runs";
+  }
   return node_id + " has failed: " + std::string(cause) +
          "; start it again, or if it has a new address, run `aurora-ctl nodes contact ADDRESS` here. Only if it is off "
          "permanently, run `aurora-ctl nodes remove " +
@@ -207,6 +212,8 @@ void Roster::Review(Instant now, int64_t wall_ms, Outbox& out) {
   }
   std::erase_if(removed_, [&](const RemovedNode& r) { return r.at_ms < wall_ms - kRemovedKeptMs; });
   if (removed_.size() > kRemovedMax) {
+    // All nodes must drop the same ones, or they would keep sending them to each other.
+    std::ranges::sort(removed_, {}, [](const RemovedNode& r) { return std::tie(r.at_ms, r.uid); });
     removed_.erase(removed_.begin(), removed_.end() - kRemovedMax);
   }
   next_review_ = next;
@@ -352,7 +359,7 @@ void Roster::AddReasons(Instant now, ClusterView& view) const {
     if (status == Status::kSuspect) {
       view.reasons.push_back(id + " is suspect: " + std::string(Explain(evidence, status)));
     } else if (status == Status::kFailed) {
-      view.reasons.push_back(FailureAdvice(id, Explain(evidence, status)));
+      view.reasons.push_back(FailureAdvice(id, Explain(evidence, status), config_.has_bucket));
     }
     if (status == Status::kFailed || status == Status::kLeft) {
       continue;

@@ -252,7 +252,7 @@ void Roster::MergeRemoved(const std::vector<RemovedNode>& removed, int64_t wall_
     std::erase_if(removed_, [&](const RemovedNode& own) { return own.uid == r.uid; });
     removed_.push_back(r);
     if (peer != nullptr) {
-      Emit(out, Event::Kind::kNodeRemoved, false, *peer, peer->node.node_id + " was removed by an operator");
+      Emit(out, Event::Kind::kNodeRemoved, false, *peer, peer->node.node_id + " was removed from the member list");
       peers_.erase(std::string(peer->node.node_id));
     }
   }
@@ -442,7 +442,7 @@ RemoveResult Roster::Remove(Instant now, int64_t wall_ms, std::string_view node_
   if (peer.linked || status == Status::kAlive || status == Status::kSuspect) {
     return RemoveResult::kStillHere;
   }
-  Emit(out, Event::Kind::kNodeRemoved, false, peer, std::string(node_id) + " was removed by an operator");
+  Emit(out, Event::Kind::kNodeRemoved, false, peer, std::string(node_id) + " was removed from the member list");
   if (peer.known) {
     std::erase_if(removed_, [&](const RemovedNode& r) { return r.uid == peer.node.uid; });
     removed_.push_back({peer.node.uid, std::string(node_id), wall_ms});

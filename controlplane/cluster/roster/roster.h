@@ -49,6 +49,7 @@ struct RosterConfig {
   // If it is set, a fresh node joins only the cluster with this id, and bootstraps none.
   std::string awaited_cluster;
   bool has_yielded = true;  // That is why it awaits the cluster. Otherwise its bucket names it.
+  bool has_bucket = false;  // Silent nodes are then removed without an operator.
 };
 
 // What the status reports beyond the roster's own observations.

@@ -93,7 +93,7 @@ struct RosterEntry {
   bool operator==(const RosterEntry&) const = default;
 };
 
-// A node that an operator removed. Members forget it unless they have heard from it since.
+// A node that was removed, by an operator or for its silence. Members forget it unless they have heard from it since.
 struct RemovedNode {
   std::string uid;
   std::string node_id;

@@ -117,6 +117,12 @@ class RigHub final : public Node {
   int64_t UnixMs() const override { return now_.micros() / 1000; }
   void Meet(const v1::BucketHub& /*hub*/) override {}
   void ContinueCluster() override { cluster_id_ = awaited_; }
+  void RemoveSilent(const std::string& /*node_uid*/) override {}
+  void OnClaimLapsed() override {}
+  bool HasApiWrite() override { return true; }
+  absl::Status Yield(const std::string& /*node_uid*/, const std::string& /*cluster_id*/) override {
+    return Internal("a hub with a write must not yield");
+  }
   void UpdateIdentity(v1::BucketIdentity& /*identity*/) override {}
   absl::StatusOr<bool> EnforcesLoadedPolicy() override { return true; }
   void Event(std::string_view /*severity*/, std::string_view type, const std::string& /*message*/) override {

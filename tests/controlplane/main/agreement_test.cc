@@ -59,7 +59,7 @@ TEST_CASE("a withheld version is never applied, and only a node that may serve r
 TEST_CASE("the verdict says which nodes have which version, and is overdue after an hour") {
   const std::vector<NodeFile> mixed = {HolderWith("b", "old"), {"a", "old"}, {"c", "new"}};
   Agreement agreement;
-  CHECK(agreement.Review(mixed, "old", AfterSeconds(0)).pending == "version new on c; version old (in force) on a, b");
+  CHECK(agreement.Review(mixed, "old", AfterSeconds(0)).pending == "version new on c; version old (in effect) on a, b");
   CHECK_FALSE(agreement.Review(mixed, "old", AfterSeconds(3599)).is_overdue);
   CHECK(agreement.Review(mixed, "old", AfterSeconds(3600)).is_overdue);
 

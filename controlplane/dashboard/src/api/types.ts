@@ -132,6 +132,7 @@ export interface Propagation {
   not_serving: string[];
   gone?: string[];
   left?: { node_ids: string[] };
+  removed?: { node_ids: string[] };
   not_in_bucket?: string;
 }
 

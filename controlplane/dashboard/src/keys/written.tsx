@@ -63,6 +63,9 @@ export function PropagationResult({ propagation }: { propagation: Propagation })
       {propagation.left && (
         <p className="muted small-text">Left with their disks, and would serve with the old rules if they started alone: {propagation.left.node_ids.join(", ")}</p>
       )}
+      {propagation.removed && (
+        <p className="muted small-text">Removed because they were silent, and serve with the old rules if they were only cut off: {propagation.removed.node_ids.join(", ")}</p>
+      )}
     </div>
   );
 }
