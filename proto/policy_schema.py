@@ -63,6 +63,8 @@ def field_rule(field: Node, message: Node, types: dict[str, Node]) -> Rule:
         rule.setdefault("default", "false")
     elif rule["type"] == "message" and not rule.get("internal"):
         rule["message"] = inner
+    elif rule["type"] in ("integer", "double") and not rule.get("optional") and rule.get("default", "0") != "0":
+        rule.setdefault("zero", "REJECTED")
     return rule
 
 

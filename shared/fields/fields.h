@@ -18,6 +18,7 @@ inline constexpr Version kVersionWithoutLeaves = 200;
 inline constexpr Version kVersionWithLeaves = 201;
 inline constexpr Version kVersionWithCapacity = 300;
 inline constexpr Version kVersionWithTotalBudgets = 600;
+inline constexpr Version kVersionWithExplicitZero = 700;
 // The newest version whose fields a member enforces, by its node id.
 using MemberVersions = std::map<std::string, Version>;
 
@@ -38,6 +39,7 @@ enum class Format : uint8_t {
   kToolPattern,
   kToolPrefix,
 };
+enum class Zero : uint8_t { kLiteral, kRejected, kHonoured };
 enum class OnOlderNode : uint8_t { kAccept, kWarn, kReject };
 enum class Loosens : uint8_t {
   kUndecided,
@@ -81,6 +83,7 @@ struct FieldRule {
   std::string_view if_missing = {};
   std::string_view if_invalid = {};
   bool zero_ok = false;
+  Zero zero = Zero::kLiteral;
   Version since = 0;
   OnOlderNode on_older_node = OnOlderNode::kAccept;
   std::string_view older_value = {};

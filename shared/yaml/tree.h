@@ -22,7 +22,7 @@ struct Node {
   Type type = Type::kNull;
   int line = 0;      // For a member of a map, this is the line of its name.
   std::string name;  // It is empty unless the node is a member of a map.
-  std::string text;
+  std::string text;  // A null has the text "null" if it is spelled out, and none if the value was left out.
   std::vector<Node> children;
 
   bool IsScalar() const { return type == Type::kPlain || type == Type::kQuoted; }

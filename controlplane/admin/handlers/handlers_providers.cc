@@ -21,6 +21,11 @@
 namespace aurora::admin {
 namespace {
 
+template <class Credential>
+uint32_t WeightOf(const Credential& credential) {
+  return credential.has_weight() ? credential.weight() : 1;
+}
+
 struct ProviderTraits {
   using Spec = v1::ProviderSpec;
   using View = v1::Provider;
@@ -41,7 +46,7 @@ struct ProviderTraits {
     for (const v1::SealedCredential& c : s.credentials()) {
       v1::ProviderCredential* out = v->add_credentials();
       out->set_id(c.id());
-      out->set_weight(c.weight());
+      out->set_weight(WeightOf(c));
       out->set_redacted_value(c.redacted());
     }
     for (v1::ProviderHeader& header : *v->mutable_headers()) {
@@ -147,7 +152,7 @@ absl::Status SealAll(const v1::Provider& in, const crypto::SealKeys& keys,
       other = crypto::SealedWithOther(keys.current.Reveal(), stored->sealed());
     }
     out->set_id(id);
-    out->set_weight(c.weight() == 0 ? 1 : c.weight());
+    out->set_weight(WeightOf(c));
     if (!c.has_api_key()) {
       if (stored == old.credentials().end()) {
         return kinds::Bad(field + ".api_key",
@@ -242,7 +247,7 @@ void NameStored(const v1::ProviderSpec& old, v1::Provider* in) {
   for (const v1::SealedCredential& stored : old.credentials()) {
     v1::ProviderCredential* const kept = in->add_credentials();
     kept->set_id(stored.id());
-    kept->set_weight(stored.weight());
+    kept->set_weight(WeightOf(stored));
   }
 }
 

@@ -87,8 +87,10 @@ struct HeldByJobs {
   bool operator==(const HeldByJobs&) const = default;
 };
 
-// Its limits have no id and no place, because sessions are counted apart from the ledger. A max of 0 is no limit.
+// Its limits have no id and no place, because sessions are counted apart from the ledger.
 struct SessionCap {
+  static constexpr int64_t kNoLimit = -1;  // as the max of a limit
+
   CountedLimit requests;
   CountedLimit cost;
   std::string header;

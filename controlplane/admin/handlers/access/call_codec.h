@@ -21,6 +21,7 @@ inline std::string EncodeCall(const Caller& caller, const std::string& method, c
   call.set_expires_ms(caller.expires_ms);
   call.set_if_match(caller.if_match);
   call.set_if_none_match(caller.if_none_match);
+  call.set_explicit_zero(caller.explicit_zero);
   return call.SerializeAsString();
 }
 
@@ -32,7 +33,8 @@ inline Caller CallerOf(const v1::ForwardedCall& call) {
           .token_id = call.token_id(),
           .expires_ms = call.expires_ms(),
           .if_match = call.if_match(),
-          .if_none_match = call.if_none_match()};
+          .if_none_match = call.if_none_match(),
+          .explicit_zero = call.explicit_zero()};
 }
 
 }  // namespace aurora::admin

@@ -29,6 +29,8 @@ struct Caller {
   std::string if_none_match = {};
   std::shared_ptr<store::Journal> journal =
       nullptr;  // records the writes of the call as one change; null: nothing does
+  // False for nodes and gRPC clients of 0.6.0, for which a 0 in JSON means that a number is not set.
+  bool explicit_zero = true;
 };
 
 }  // namespace aurora::admin

@@ -19,6 +19,7 @@ export interface FieldRule {
   min?: number;
   max?: number;
   max_items?: number;
+  zero?: "LITERAL" | "REJECTED" | "HONOURED";
   choices?: string[];
   choice_labels?: string[];
   common?: number;
