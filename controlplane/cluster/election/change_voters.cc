@@ -65,7 +65,7 @@ void VoterChanges::Advance(Instant now, Outbox& out) {
   if (now - config_taken_at_ < ChangePace(now) || !MayChange(now).ok()) {
     return;
   }
-  if (FinishBusiness(now, out) || ReplaceSuperseded(now, out) || ShrinkForStop(now, out) ||
+  if (AddSuccessor(now, out) || FinishBusiness(now, out) || ReplaceSuperseded(now, out) || ShrinkForStop(now, out) ||
       MoveAbandonedVote(now, out)) {
     return;
   }
@@ -305,8 +305,13 @@ absl::Status VoterChanges::PassVoteOn(Instant now, Outbox& out) {
   };
   const auto predecessor = std::ranges::find_if(config.slots, is_leaving_voter);
   const bool hands_back = config.slots.size() == 2 && predecessor != config.slots.end();
-  if (node_.role != Role::kLeader || (config.VoterCount() > 1 && !hands_back)) {
-    return FailedPrecondition("this node is not the only voter that stays");
+  if (node_.role != Role::kLeader) {
+    return FailedPrecondition("this node is not the leader");
+  }
+  if (config.VoterCount() > 1 && !hands_back) {
+    return node_.stopping_since && AwaitsSuccessor(now)
+               ? Unavailable("the successor cannot take over yet")
+               : FailedPrecondition("this node is not the only voter that stays");
   }
   const Peer* const successor = Successor(now, hands_back ? predecessor->node_id : "");
   if (successor == nullptr) {

@@ -174,7 +174,7 @@ void Election::BeginStop(Instant now) {
 
 bool Election::MayStop(Instant now) const {
   if (node_.role == Role::kLeader || node_.role == Role::kDraining) {
-    return node_.role == Role::kLeader && !voters_.SuccessorExists(now);
+    return node_.role == Role::kLeader && !voters_.AwaitsSuccessor(now);
   }
   if (!Leader(now).empty()) {
     return !node_.vote_needed;
@@ -189,7 +189,9 @@ void Election::OnGateClosed(Instant now, uint64_t close, Outbox& out) {
 }
 
 void Election::SetDataPlane(Instant now, DataPlane data_plane, Outbox& out) {
-  if (std::exchange(node_.data_plane, data_plane) == data_plane) {
+  // A node that leads or campaigns without a ready data plane only passes votes on, and its gate is not open.
+  const DataPlane before = std::exchange(node_.data_plane, data_plane);
+  if ((before == DataPlane::kReady) == (data_plane == DataPlane::kReady)) {
     return;
   }
   if (data_plane == DataPlane::kReady) {

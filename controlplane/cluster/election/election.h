@@ -68,14 +68,19 @@ class Election {
   void SetPenalty(uint32_t penalty) { node_.penalty = penalty; }
   void OnGateClosed(Instant now, uint64_t close, Outbox& out);
 
-  // This node is shutting down. It campaigns no more, and asks the leader to do without its vote.
+  // This node is shutting down. It asks the leader to do without its vote, and campaigns only to pass votes on.
   void BeginStop(Instant now);
+  // Whether this leader could give its vote to a ready member. Then it should stop without a Transfer: it hands over by
+  // itself once it knows whether the other voters stop too.
+  bool HasSpareSuccessor(Instant now) const {
+    return node_.role == Role::kLeader && voters_.NewSuccessor(now) != nullptr;
+  }
   // After BeginStop: the nodes that stay can elect a leader without this one, or waiting would not bring that about.
   bool MayStop(Instant now) const;
 
   // Hands over to this node, or to the best one if `node_id` is empty. OK: the handover has begun.
   absl::Status Transfer(Instant now, std::string_view node_id, Outbox& out);
-  // For a leader that is about to stop serving, and that leaves no other voter behind: hands over as soon as is safe.
+  // For a leader that is about to stop serving, and that leaves no ready voter behind: hands over as soon as is safe.
   // Unavailable: call it again, for about kConfigHurried. FailedPrecondition: there is no need, or no successor.
   absl::Status PassVoteOn(Instant now, Outbox& out);
   // Voters change in pairs, so that their number stays odd. OK: the change has begun. The config says what is left to
@@ -122,6 +127,7 @@ class Election {
   void OnTermNotice(Instant now, const Uid& from, Term term, Outbox& out);
 
   // vote.cc
+  bool MayLeadToPassVotes(Instant now) const;
   void TickCampaign(Instant now, Outbox& out);
   void StartPreVote(Instant now, Outbox& out);
   void StartVote(Instant now, Term term, Term released);

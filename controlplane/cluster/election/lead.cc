@@ -120,7 +120,7 @@ void Leadership::StandDown(Instant now, std::string why, Outbox& out) {
 }
 
 void Leadership::TickVoters(Instant now, Outbox& out) {
-  if (node_.role != Role::kLeader || now < node_.lease.barrier()) {
+  if (node_.role != Role::kLeader || now < node_.lease.barrier() || voters_.AwaitsOtherStops(now)) {
     return;
   }
   const Slot* own = node_.state().config.Find(node_.settings.uid);

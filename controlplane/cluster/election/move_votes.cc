@@ -45,14 +45,14 @@ bool VoterChanges::VoteNeeded(Instant now, const Uid& uid) const {
     return true;
   }
   if (node_.stopping_since) {
-    return SuccessorExists(now);  // without one the whole cluster is shutting down
+    return AwaitsSuccessor(now);  // without one the whole cluster is shutting down
   }
   return !ConfigOnQuorum() || (node_.state().config.Votes(uid) && !QuorumStays(now));
 }
 
 bool VoterChanges::StopAwaitsChange(Instant now) const {
   if (node_.stopping_since) {
-    return SuccessorExists(now);
+    return AwaitsSuccessor(now);
   }
   const std::vector<Slot>& slots = node_.state().config.slots;
   const auto waits = [&](const Slot& slot) { return Answers(now, slot.uid) && !Stays(now, slot.uid); };

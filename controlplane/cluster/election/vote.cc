@@ -6,13 +6,25 @@
 
 namespace aurora::election {
 
+// Only a leader can move votes. If all voters stop, one of them must lead, or the votes would end with them.
+bool Election::MayLeadToPassVotes(Instant now) const {
+  return node_.stopping_since.has_value() && node_.settings.kind == Kind::kNode && node_.Voter() && DiskOk(now) &&
+         voters_.HasMemberWithoutVote();
+}
+
 void Election::TickCampaign(Instant now, Outbox& out) {
   if (node_.role == Role::kFollower) {
     if (now < node_.turn.Due()) {
       return;
     }
-    if (!node_.CanLead(now) || !node_.Voter()) {
-      node_.turn.Set(now + node_.settings.timers.suspect);
+    const Timers& timers = node_.settings.timers;
+    if (MayLeadToPassVotes(now)) {
+      if (const Instant due = node_.led_at + timers.suspect * 3 / 2; now < due) {  // Voters that stay go first.
+        node_.turn.Set(due + node_.CampaignDelay());
+        return;
+      }
+    } else if (!node_.CanLead(now) || !node_.Voter()) {
+      node_.turn.Set(now + timers.suspect);
       return;
     }
     StartPreVote(now, out);

@@ -26,8 +26,16 @@ class VoterChanges {
   absl::Status Remove(Instant now, std::string_view a, std::string_view b, Outbox& out);
   absl::Status HandOver(Instant now, std::string_view node_id, Outbox& out);
   absl::Status PassVoteOn(Instant now, Outbox& out);
-  bool SuccessorExists(Instant now) const;
   bool VoteNeeded(Instant now, const Uid& uid) const;
+
+  // Whether a member could get a vote from one of several voters, for all that a node knows without leading.
+  bool HasMemberWithoutVote() const;
+  // Returns the best such member that is ready and stays, or null.
+  const Peer* NewSuccessor(Instant now) const;
+  // Whether a leader that stops has a node to hand over to, now or after a change of the voters.
+  bool AwaitsSuccessor(Instant now) const;
+  // Whether a leader that stops has yet to hear which nodes were stopped together with it.
+  bool AwaitsOtherStops(Instant now) const;
 
  private:
   friend struct Meddler;  // the simulator's mutants
@@ -47,6 +55,9 @@ class VoterChanges {
   bool Answers(Instant now, const Uid& uid) const;
   bool Stays(Instant now, const Uid& uid) const;
   bool QuorumStays(Instant now) const;
+  bool SuccessorExists(Instant now) const;
+  bool MayGetVote(const Uid& uid, const Peer& peer) const;
+  bool AddSuccessor(Instant now, Outbox& out);
   bool StopAwaitsChange(Instant now) const;
   bool Abandoned(Instant now, const Slot& slot) const;
   const Peer* SpareFor(Instant now, const Slot& slot) const;

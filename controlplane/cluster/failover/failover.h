@@ -103,6 +103,8 @@ class Failover {
 
   // After StepDown: false while the other nodes need this one's vote to keep a leader.
   bool MayStop() const { return core_ == nullptr || (!vote_wait_.IsWaiting(Now()) && core_->MayStop(Now())); }
+  // Whether the voters have changed so recently that the next step of that change may be under way.
+  bool VotesAreMoving() const { return Now() - voters_changed_at_ < election::kConfigHurried * 2; }
 
   // A leaf hears no leader itself; its data plane gets the address that its hubs report. Absent: this node is a hub.
   void Follow(std::optional<LeaderAddress> leader);
@@ -213,6 +215,7 @@ class Failover {
 
   std::function<void()> stepped_down_;
   Instant step_down_end_;
+  Instant voters_changed_at_;
   FailoverCounters counters_;
   std::shared_ptr<metrics::Histogram> election_seconds_ = std::make_shared<metrics::Histogram>(metrics::kLagSeconds);
 };

@@ -58,7 +58,8 @@ absl::Status Failover::Drain() {
 void Failover::Undrain() { drained_ = false; }
 
 void Failover::StepDown(std::string_view node_id, std::function<void()> done) {
-  const bool handing_over = Transfer(node_id).ok();
+  const bool has_spare = core_ != nullptr && core_->HasSpareSuccessor(Now());
+  const bool handing_over = !has_spare && Transfer(node_id).ok();
   Step([](auto& core, Instant now, Outbox&) { core.BeginStop(now); });
   is_stopping_ = true;
   MoveVote(data_plane_);
@@ -162,6 +163,7 @@ void Failover::OnEvent(const election::Event& event) {
       tell("info", "failover_leader", NodeOf(event.detail) + " is the leader: " + term);
       break;
     case Kind::kConfig:
+      voters_changed_at_ = Now();
       tell("info", "voters_changed", "the voters are " + Voters() + " (config " +
                                          std::to_string(core_->config().id.term) + "." +
                                          std::to_string(core_->config().id.version) + ")");

@@ -33,9 +33,10 @@ class Leaving {
 
   explicit Leaving(Deps deps) : deps_(deps) {}
 
-  // These are Cluster::StepDown, Cluster::MayStop and Cluster::Leave.
+  // These are Cluster::StepDown and the methods of Cluster with the same names.
   void HandOver(std::function<void()> done);
   bool MayStop();
+  bool VotesAreMoving() const { return deps_.failover.VotesAreMoving(); }
   void Leave(std::function<void()> done);
 
  private:

@@ -79,6 +79,8 @@ class Cluster : public admin::ClusterApi {
   virtual void StepDown(std::function<void()> done) = 0;
   // After StepDown: false while the nodes that keep serving need this node's vote, or need it as their last hub.
   virtual bool MayStop() = 0;
+  // True while the voters are changed step by step. A node that may not stop yet then has a reason to keep waiting.
+  virtual bool VotesAreMoving() = 0;
   // After StepDown: true while leaves shut down too, and no hub stays to take over their usage.
   virtual bool AwaitsLeaves() = 0;
   // Why policy from other nodes is not stored; empty: it is.

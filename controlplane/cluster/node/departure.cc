@@ -11,6 +11,7 @@ constexpr Duration kDeparturePoll = Duration::Millis(25);
 constexpr Duration kDrainShows = Duration::Millis(300);
 constexpr Duration kDrainSlack = Duration::Seconds(10);
 constexpr Duration kVoteWaitMax = Duration::Seconds(20);  // an election and a few changes of the voters
+constexpr Duration kVoteMoveMax = Duration::Seconds(60);  // all changes that replace the largest number of voters
 
 }  // namespace
 
@@ -31,8 +32,9 @@ void Departure::Poll() {
   const Duration waited = uv::Loop::Now() - began_;
   // Asked at every poll, so that it sees each leaf that stops.
   const bool awaits_leaves = deps_.cluster.AwaitsLeaves() && waited < deps_.drain_max + kDrainSlack;
+  const Duration vote_wait = deps_.cluster.VotesAreMoving() ? kVoteMoveMax : kVoteWaitMax;
   if (handed_over_ == nullptr && !awaits_leaves && DataPlaneDrained(waited) &&
-      (waited >= kVoteWaitMax || deps_.cluster.MayStop())) {
+      (waited >= vote_wait || deps_.cluster.MayStop())) {
     handed_over_ = std::make_shared<std::atomic<bool>>(false);
     deps_.hand_over([flag = handed_over_] { *flag = true; });
   }

@@ -27,6 +27,7 @@ class ClusterImpl final : public Cluster {
   void Leave(std::function<void()> done) override;
   void StepDown(std::function<void()> done) override;
   bool MayStop() override { return parts_->leaving.MayStop(); }
+  bool VotesAreMoving() override { return parts_->leaving.VotesAreMoving(); }
   bool AwaitsLeaves() override { return parts_->role.AwaitsStoppingLeaves(); }
   std::vector<std::string> NodesWithOtherKeys() const override { return PeersWithOtherKeys(*roster_, *links_); }
   std::string SyncProblem() const override { return sync_->Problem(); }

@@ -28,5 +28,5 @@ aurora_test(cluster_sim_test PCH messages
           calls_test.cc gossip_keys_test.cc joining_test.cc leaf_test.cc leaving_test.cc limits_test.cc metrics_test.cc
           peer_paths_test.cc roles_test.cc status_test.cc voters_test.cc yielding_test.cc
   DEPS cluster_sim_system LABELS unit COST 15)
-aurora_test(bucket_sim_test PCH messages SOURCES bucket_faults_test.cc bucket_start_test.cc scenario.cc
+aurora_test(bucket_sim_test PCH messages SOURCES bucket_faults_test.cc bucket_start_test.cc succession_test.cc scenario.cc
   DEPS cluster_sim_system LABELS unit COST 15)

@@ -166,8 +166,10 @@ void World::Fault() {
       });
       return;
     case 13:
-    case 14:
       ShutDown(m);
+      return;
+    case 14:
+      ShutDownVoters(m);
       return;
     default:
       Operate();
@@ -177,12 +179,25 @@ void World::Fault() {
 // The SIGTERM of a control plane: it ends when its vote is not needed, and starts again later.
 void World::ShutDown(Machine& m) {
   Call(m, [](Election& e, Instant now, Outbox& out) {
-    if (!e.Transfer(now, "", out).ok()) {
+    if (!e.HasSpareSuccessor(now) && !e.Transfer(now, "", out).ok()) {
       e.PassVoteOn(now, out).IgnoreError();
     }
     e.BeginStop(now);
   });
   StopWhenFree(m, m.core.get(), std::min(t_ + 20 * kSecond, chaos_until_));
+}
+
+// A deployment stops all voters a moment apart, if it has other nodes to take their place.
+void World::ShutDownVoters(Machine& m) {
+  if (m.core == nullptr || m.core->config().VoterCount() >= machines_.size()) {
+    ShutDown(m);
+    return;
+  }
+  for (const auto& machine : machines_) {
+    if (m.core->config().Votes(machine->uid)) {
+      At(std::min(t_ + Between(0, kSecond), chaos_until_ - 1), [this, voter = machine.get()] { ShutDown(*voter); });
+    }
+  }
 }
 
 void World::StopWhenFree(Machine& m, const Election* core, int64_t latest) {

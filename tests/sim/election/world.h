@@ -126,6 +126,7 @@ class World {
   void Network(int64_t for_us);
   void Operate();
   void ShutDown(Machine& m);
+  void ShutDownVoters(Machine& m);
   void StopWhenFree(Machine& m, const Election* core, int64_t latest);
   void Calm();
 

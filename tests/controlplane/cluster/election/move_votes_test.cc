@@ -9,10 +9,12 @@ namespace {
 using Names = std::vector<std::string>;
 
 // Shuts the nodes down as the driver does: each one ends as soon as it may, and leaves the roster.
-void ShutDown(Bench& bench, const Names& names) {
+void ShutDown(Bench& bench, const Names& names, int64_t within_ms = 15'000) {
   for (const std::string& name : names) {
     bench.Call(name, [&](Election& e, Outbox& out) {
-      e.Transfer(bench.now, "", out).IgnoreError();
+      if (!e.HasSpareSuccessor(bench.now)) {
+        e.Transfer(bench.now, "", out).IgnoreError();
+      }
       e.BeginStop(bench.now);
     });
   }
@@ -22,7 +24,7 @@ void ShutDown(Bench& bench, const Names& names) {
     }
     return bench.dead.contains(name);
   };
-  REQUIRE(bench.RunUntil([&] { return std::ranges::count_if(names, ended) == std::ssize(names); }, 15'000));
+  REQUIRE(bench.RunUntil([&] { return std::ranges::count_if(names, ended) == std::ssize(names); }, within_ms));
   std::vector<Member> members;
   for (const auto& [name, node] : bench.nodes) {
     if (!bench.dead.contains(name)) {
@@ -134,6 +136,44 @@ TEST_CASE("a cluster that shuts down as a whole keeps its voters") {
   Settle(bench);
   ShutDown(bench, {"a", "b", "c"});
   CHECK(bench.core("a").config().VoterCount() == 3);
+}
+
+TEST_CASE("a cluster with observers that shuts down as a whole keeps its voters") {
+  Bench bench({"a", "b", "c", "d", "e"}, 3);
+  Settle(bench);
+  ShutDown(bench, {"a", "b", "c", "d", "e"});
+  CHECK(bench.core("a").config().Voters() == Names{"a", "b", "c"});
+}
+
+TEST_CASE("any number of voters that stop together pass their votes to the members that stay") {
+  const size_t voters = GENERATE(3U, 5U, 9U);
+  const size_t staying = GENERATE(1U, 3U);
+  const bool has_leader = GENERATE(true, false);
+  CAPTURE(voters, staying, has_leader);
+  Names all;
+  while (all.size() < voters + staying) {
+    all.emplace_back(1, static_cast<char>('a' + all.size()));
+  }
+  Bench bench(all, voters);
+  Settle(bench);
+  if (!has_leader) {  // The successor stops before the lease reaches it.
+    bench.Call("a", [&](Election& e, Outbox& out) { REQUIRE(e.Transfer(bench.now, "b", out).ok()); });
+  }
+
+  ShutDown(bench, Names(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(voters)), 60'000);
+  bench.Run(2000);
+  const std::string successor = bench.Active();
+  REQUIRE(successor >= all[voters]);
+  CHECK(ServesWithoutGap(bench, successor, 30'000));
+}
+
+TEST_CASE("voters that stop together give no vote to a region that has none") {
+  Bench bench({"a", "b", "c"});
+  bench.Add("d", {.uid = "d", .node_id = "d", .region = "far"}, bench.nodes.at("a").disk);
+  bench.Introduce();
+  Settle(bench);
+  ShutDown(bench, {"a", "b", "c"});
+  CHECK(bench.core("d").config().Voters() == Names{"a", "b", "c"});
 }
 
 TEST_CASE("the votes of nodes that left move to the nodes that replace them") {
