@@ -5,6 +5,7 @@
 
 #include "controlplane/bucket/archive/head.h"
 #include "controlplane/policy/store/row_codec.h"
+#include "shared/schema/kinds.h"
 
 namespace aurora::clustersim {
 namespace {
@@ -14,6 +15,9 @@ constexpr Duration kNewcomersEvery = Ms(25);
 void AddRecords(const v1::BucketRecords& records, BucketContents& contents) {
   contents.spending.Merge(records);
   for (const v1::BucketRow& row : records.rows()) {
+    if (row.kind() != schema::kAuthKey) {
+      continue;
+    }
     contents.keys.insert(row.id());
     if (store::DecodeRow(row.row()).value().facts.ended_at.has_value()) {
       contents.revoked.insert(row.id());
@@ -66,6 +70,12 @@ void BucketInvariants::OnChange(Bucket::Author author) {
     return;
   }
 
+  const bool is_displaced = contents_.head.displaced_cluster_id() == before.head.identity().cluster_id() &&
+                            !contents_.head.displaced_cluster_id().empty();
+  if (is_displaced && std::exchange(expects_yield_, false)) {
+    return;
+  }
+
   CheckNothingLost(before);
   if (contents_.head.claim().restoring() && contents_.head.claim().term() != before.head.claim().term()) {
     NoteRestore(contents_.head.claim());
@@ -75,7 +85,7 @@ void BucketInvariants::OnChange(Bucket::Author author) {
 // The two sides of a restore beside members do not know of each other, so `--strict` cannot wait for the other side.
 void BucketInvariants::NoteRestore(const v1::BucketClaim& claim) {
   const auto is_survivor = [](const Machine* one) { return !one->destroyed() && !one->LastClusterId().empty(); };
-  if (claim.term() > 1 && std::ranges::any_of(world_.machines(), is_survivor)) {
+  if (excuses_restores_ && claim.term() > 1 && std::ranges::any_of(world_.machines(), is_survivor)) {
     world_.invariants().StopCheckingRevocations();
   }
 }
@@ -124,7 +134,7 @@ void BucketInvariants::Review() {
     if (newcomer.joined != machine->joined()) {
       newcomer = {.joined = machine->joined(), .is_checked = false, .owed = contents_};
     }
-    if (!newcomer.is_checked && machine->IsReady()) {
+    if (!newcomer.is_checked && machine != exempt_ && machine->IsReady()) {
       newcomer.is_checked = true;
       CheckNewcomer(*machine, newcomer.owed);
     }

@@ -31,6 +31,12 @@ class BucketInvariants {
   // These two report a command before it is sent, and its success when its response has no warning about the bucket.
   void OnRevoking(const std::string& key);
   void OnRevocationStored(const std::string& key);
+  // For histories in which all nodes reach the bucket alike, so that no hub runs beside a restore.
+  void KeepCheckingAfterRestores() { excuses_restores_ = false; }
+  // The machine is going to run another cluster, without the bucket.
+  void Exempt(const Machine& machine) { exempt_ = &machine; }
+  // The next write by another cluster is no violation.
+  void ExpectNewClusterToYield() { expects_yield_ = true; }
 
  private:
   // A node that has not been ready with its present disk yet.
@@ -50,6 +56,9 @@ class BucketInvariants {
   const Spending& spending_;
   BucketContents contents_;
   Instant last_intrusion_;
+  bool excuses_restores_ = true;
+  bool expects_yield_ = false;
+  const Machine* exempt_ = nullptr;
   std::map<std::string, Instant> revoking_;  // by key
   std::map<uint32_t, Newcomer> newcomers_;   // by the indexes of hosts
 };

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "controlplane/cluster/node_db/cluster_switch.h"
+#include "controlplane/peers/calls.h"
 #include "shared/config/drain.h"
 #include "shared/crypto/random.h"
 #include "shared/rolepage/control_writer.h"
@@ -19,6 +19,11 @@ absl::StatusOr<std::optional<std::string>> ResolveKey(std::string_view /*kind*/,
   return row.facts.ended_at.has_value() ? std::nullopt : std::optional(std::string(id));
 }
 
+absl::StatusOr<std::optional<std::string>> ResolveField(std::string_view /*kind*/, std::string_view /*id*/,
+                                                        const replication::Row& row) {
+  return row.Newest()->deleted ? std::nullopt : std::optional(row.Newest()->spec);
+}
+
 }  // namespace
 
 ControlPlane::ControlPlane(const config::Config& config, std::function<void(Ending)> on_end)
@@ -29,6 +34,7 @@ ControlPlane::ControlPlane(const config::Config& config, std::function<void(Endi
 
 ControlPlane::~ControlPlane() {
   departure_.reset();
+  file_.reset();
   bucket_.reset();
   cluster_.reset();
   identity_.election.reset();
@@ -37,27 +43,39 @@ ControlPlane::~ControlPlane() {
 }
 
 absl::StatusOr<std::unique_ptr<ControlPlane>> ControlPlane::Open(const config::Config& config, Ledger& ledger,
+                                                                 const SettingsFile& file,
                                                                  std::function<void(Ending)> on_end) {
   std::unique_ptr<ControlPlane> opened(new ControlPlane(config, std::move(on_end)));
-  AURORA_RETURN_IF_ERROR(opened->OpenState(ledger));
+  AURORA_RETURN_IF_ERROR(opened->OpenState(ledger, file));
   return opened;
 }
 
-absl::Status ControlPlane::OpenState(Ledger& ledger) {
-  AURORA_RETURN_IF_ERROR(identity::CompleteSwitch(config_.storage.state_dir, /*patience=*/Duration()));
+absl::Status ControlPlane::OpenState(Ledger& ledger, const SettingsFile& file) {
   AURORA_ASSIGN_OR_RETURN(page_, rolepage::ControlPage::Open(config_.storage.runtime_dir + "/role.page"));
   AURORA_ASSIGN_OR_RETURN(identity_, identity::OpenIdentity(config_, epoch_));
   OpenStore();
 
   AURORA_ASSIGN_OR_RETURN(cluster_, cluster::Cluster::Open(ClusterDeps()));
-  cluster_->SetAnswerer([this](const std::string& /*method*/, const std::string& request, auto respond) {
-    respond(request + " at " + config_.cluster.node_id);
+  cluster_->SetAnswerer([this](const std::string& method, const std::string& request, auto respond) {
+    respond(Answer(method, request));
   });
   if (!config_.storage.bucket_url.empty()) {
     bucket_ = std::make_unique<BucketService>(
         BucketService::Deps{config_, loop_, mailbox_, *cluster_, *store_, *page_, ledger, uid()});
   }
+  if (!file.empty()) {
+    file_ = std::make_unique<FileService>(FileService::Deps{config_, *cluster_, *store_, *bucket_, file});
+  }
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> ControlPlane::Answer(const std::string& method, const std::string& request) const {
+  if (method != peers::kFileVersion.name) {
+    return request + " at " + config_.cluster.node_id;
+  }
+  AURORA_ASSIGN_OR_RETURN(const v1::FileVersion version,
+                          file_ == nullptr ? v1::FileVersion() : file_->rollout().Respond());
+  return version.SerializeAsString();
 }
 
 void ControlPlane::OpenStore() {
@@ -66,6 +84,7 @@ void ControlPlane::OpenStore() {
   options.fresh_node_uid = identity_.identity.node_uid;
   options.epoch = epoch_;
   options.resolve[std::string(schema::kAuthKey)] = ResolveKey;
+  options.resolve[std::string(schema::kAppliedFile)] = ResolveField;
   options.on_head = [this](uint64_t head, uint64_t urgent) {
     page_->writer().AnnounceCommit();
     if (cluster_ != nullptr) {
@@ -97,7 +116,10 @@ cluster::ClusterDeps ControlPlane::ClusterDeps() {
   deps.version = AURORA_VERSION;
   deps.epoch = epoch_;
   deps.local = [this] { return LocalState(); };
-  deps.may_serve = [this] { return config_.storage.bucket_url.empty() || (bucket_ != nullptr && bucket_->IsLoaded()); };
+  deps.may_serve = [this] {
+    const bool is_loaded = config_.storage.bucket_url.empty() || (bucket_ != nullptr && bucket_->IsLoaded());
+    return is_loaded && (file_ == nullptr || file_->MayServe());
+  };
   deps.warning = [this] { return bucket_ != nullptr && warning_.empty() ? bucket_->Warning() : warning_; };
   deps.restart = [this] {
     if (!std::exchange(stopping_, true)) {

@@ -17,6 +17,7 @@
 #include "shared/rolepage/control_page.h"
 #include "shared/uv/timer.h"
 #include "tests/sim/cluster/bucket_service.h"
+#include "tests/sim/cluster/settings_file.h"
 
 namespace aurora::clustersim {
 
@@ -26,6 +27,7 @@ class ControlPlane {
 
   // `on_end` must destroy this object, but not before it has returned.
   static absl::StatusOr<std::unique_ptr<ControlPlane>> Open(const config::Config& config, Ledger& ledger,
+                                                            const SettingsFile& file,
                                                             std::function<void(Ending)> on_end);
   ~ControlPlane();
 
@@ -38,13 +40,16 @@ class ControlPlane {
   store::Store& store() { return *store_; }
   // Returns null if the node has no bucket.
   BucketService* bucket() { return bucket_.get(); }
+  // Returns null if the node has no settings file.
+  const FileService* file() const { return file_.get(); }
   const std::string& uid() const { return identity_.identity.node_uid; }
   bool stopping() const { return stopping_; }
 
  private:
   ControlPlane(const config::Config& config, std::function<void(Ending)> on_end);
 
-  absl::Status OpenState(Ledger& ledger);
+  absl::Status OpenState(Ledger& ledger, const SettingsFile& file);
+  absl::StatusOr<std::string> Answer(const std::string& method, const std::string& request) const;
   void OpenStore();
   cluster::ClusterDeps ClusterDeps();
   roster::LocalState LocalState() const;
@@ -61,6 +66,7 @@ class ControlPlane {
   std::unique_ptr<store::Store> store_;
   std::unique_ptr<cluster::Cluster> cluster_;
   std::unique_ptr<BucketService> bucket_;
+  std::unique_ptr<FileService> file_;
   std::optional<cluster::Departure> departure_;
   std::string warning_;
   bool stopping_ = false;

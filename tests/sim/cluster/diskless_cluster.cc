@@ -7,14 +7,24 @@
 
 namespace aurora::clustersim {
 
-Machines DisklessCluster::StartNodes(size_t count, Settings settings) {
+Machines DisklessCluster::StartNodes(size_t count, Settings settings, const SettingsFile& file) {
   settings["AURORA_STORAGE_BUCKET_URL"] = kBucketUrl;
   Machines started;
   while (started.size() < count) {
     started.push_back(&world_.Add(absl::StrCat("n", world_.machines().size() + 1), settings));
+    started.back()->SetFile(file);
     started.back()->Start();
   }
   return started;
+}
+
+void DisklessCluster::Retire(const Machines& machines) {
+  std::ranges::for_each(machines, [](Machine* machine) { machine->Stop(); });
+  const auto runs = [](const Machine* one) {
+    return one->Runs(Programs::kControlPlane) || one->Runs(Programs::kDataPlane);
+  };
+  world_.Within(Seconds(90), "the nodes have shut down", [&] { return std::ranges::none_of(machines, runs); });
+  std::ranges::for_each(machines, &Machine::Destroy);
 }
 
 void DisklessCluster::AwaitReady(const Machines& machines, Duration limit) {
@@ -59,13 +69,32 @@ void DisklessCluster::AwaitStored(const Machines& machines, Duration limit) {
 }
 
 bool DisklessCluster::Revoke(const Machine& at, const std::string& key) {
+  const absl::StatusOr<v1::Propagation> result = RevokeAndReport(at, key);
+  return result.ok() && !result->has_not_in_bucket();
+}
+
+absl::StatusOr<v1::Propagation> DisklessCluster::RevokeAndReport(const Machine& at, const std::string& key) {
   invariants_.OnRevoking(key);
-  const absl::StatusOr<v1::Propagation> result = admin_.Revoke(at, key);
-  const bool is_stored = result.ok() && !result->has_not_in_bucket();
-  if (is_stored) {
+  absl::StatusOr<v1::Propagation> result = admin_.Revoke(at, key);
+  if (result.ok() && !result->has_not_in_bucket()) {
     invariants_.OnRevocationStored(key);
   }
-  return is_stored;
+  return result;
+}
+
+SettingsFile DisklessCluster::FieldsOf(const Machine& machine) {
+  SettingsFile fields;
+  if (machine.control_plane() != nullptr) {
+    machine.InControlPlane([&] { fields = StoredFields(machine.config()); });
+  }
+  return fields;
+}
+
+absl::Status DisklessCluster::EditByHand(const Machine& hub, const std::string& field, const std::string& value) {
+  const auto submit = [&](cluster::Cluster& /*cluster*/, const admin::Reply<store::WriteResult>& reply) {
+    hub.control_plane()->store().Submit(WriteOfField(field, value), reply);
+  };
+  return admin_.Call<store::WriteResult>(hub, "apply " + field + "=" + value, submit).status();
 }
 
 Machines DisklessCluster::Remaining() const {

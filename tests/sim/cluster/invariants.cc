@@ -64,12 +64,15 @@ void Invariants::OnWrite(const std::string& key) {
 }
 
 void Invariants::OnStrictRevocation(const std::string& key, const Machine& at, Instant began,
-                                    const v1::LeftNodes& left) {
+                                    const v1::Propagation& result) {
   Revocation revocation{.key = key, .excused = removed_, .at = began};
-  revocation.excused.insert(left.node_ids().begin(), left.node_ids().end());
+  for (const v1::LeftNodes* const mentioned : {&result.left(), &result.removed()}) {
+    revocation.excused.insert(mentioned->node_ids().begin(), mentioned->node_ids().end());
+  }
   for (const Machine* const machine : world_.machines()) {
-    // A write says nothing about the nodes of another cluster.
-    if (machine->LastClusterId() != at.ClusterId()) {
+    // A write says nothing about the nodes of another cluster, or about those that a bucket's cluster has forgotten.
+    const bool is_forgotten = !at.config().storage.bucket_url.empty() && machine->LeftFor() >= Seconds(115);
+    if (machine->LastClusterId() != at.ClusterId() || is_forgotten) {
       revocation.excused.insert(machine->name());
     }
   }
@@ -78,6 +81,10 @@ void Invariants::OnStrictRevocation(const std::string& key, const Machine& at, I
   for (const Machine* const machine : world_.machines()) {
     CheckRevocations(*machine);
   }
+}
+
+void Invariants::ForgetRevocation(const std::string& key) {
+  std::erase_if(revocations_, [&key](const Revocation& revocation) { return revocation.key == key; });
 }
 
 void Invariants::AfterEvent(const Process& process) {

@@ -29,7 +29,9 @@ class Invariants {
   // These report what is done to the cluster.
   void OnChange(Change change);
   void OnWrite(const std::string& key);
-  void OnStrictRevocation(const std::string& key, const Machine& at, Instant began, const v1::LeftNodes& left);
+  void OnStrictRevocation(const std::string& key, const Machine& at, Instant began, const v1::Propagation& result);
+  // The revocation may have been lost with the nodes that had it.
+  void ForgetRevocation(const std::string& key);
   void OnRemoved(const std::string& node_id) { removed_.insert(node_id); }
   void OnDrained(const std::string& node_id) { drained_.insert(node_id); }
   void OnUndrained(const std::string& node_id) { drained_.erase(node_id); }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controlplane/cluster/node_db/cluster_switch.h"
 #include "shared/config/stored/cluster_dir.h"
 #include "shared/rolepage/boottime.h"
 #include "shared/rolepage/switch_file.h"
@@ -15,7 +16,6 @@ namespace aurora::clustersim {
 namespace {
 
 constexpr Duration kOpenAgainAfter = Ms(100);
-constexpr Duration kDataPlaneStopsWithin = Seconds(45);  // as in controlplane/main/startup.h
 constexpr int64_t kDriftPpmMax = 200;
 
 bool Includes(Programs programs, Programs one) {
@@ -85,10 +85,11 @@ void Machine::Start(Programs programs) {
 
   Kernel& kernel = Kernel::Get();
   if (Includes(programs, Programs::kControlPlane) && control_.process == nullptr) {
+    left_at_ = Instant::Never();
     control_.process = kernel.Spawn(host_, "cp");
     control_.config = config_;
     kernel.After(kernel.Between(Ms(1), Ms(50)), control_.process,
-                 [this] { OpenControlPlane(Kernel::Get().now() + kDataPlaneStopsWithin); });
+                 [this] { OpenControlPlane(Kernel::Get().now() + identity::kDataPlaneStopsWithin); });
   }
   if (Includes(programs, Programs::kDataPlane) && data_.process == nullptr && !is_witness()) {
     data_.process = kernel.Spawn(host_, "dp");
@@ -102,13 +103,27 @@ void Machine::BeginBucketSetup() {
     bucket_setup_.reset();
     AURORA_CHECK(LoadConfig().ok());
     control_.config = config_;
-    OpenControlPlane(Kernel::Get().now() + kDataPlaneStopsWithin);
+    OpenControlPlane(Kernel::Get().now() + identity::kDataPlaneStopsWithin);
   };
   bucket_setup_ = std::make_unique<Fiber>([this, open_with_new_settings](Fiber& fiber) {
     if (SetUpForBucket(*control_.config, fiber)) {
       Kernel::Get().After(Ms(1), control_.process, open_with_new_settings);
     }
   });
+}
+
+// A node that yields through its bucket is an empty one afterwards.
+absl::Status Machine::CompleteSwitch() {
+  const bool was_set_up = !config::AwaitsBucketSetup(*control_.config);
+  AURORA_RETURN_IF_ERROR(identity::CompleteSwitch(directory_, /*patience=*/Duration()));
+  if (!was_set_up || !config::AwaitsBucketSetup(*control_.config)) {
+    return absl::OkStatus();
+  }
+
+  ForgetDisk();
+  AURORA_RETURN_IF_ERROR(LoadConfig());
+  control_.config = config_;
+  return absl::OkStatus();
 }
 
 void Machine::OpenControlPlane(Instant patience_ends) {
@@ -119,14 +134,19 @@ void Machine::OpenControlPlane(Instant patience_ends) {
     return;
   }
 
+  if (const absl::Status switched = CompleteSwitch(); !switched.ok()) {
+    observer_.on_error(absl::StrCat(name(), " cannot complete its switch: ", switched.message()));
+    return;
+  }
   if (config::AwaitsBucketSetup(*control_.config)) {
     BeginBucketSetup();
     return;
   }
 
-  auto opened = ControlPlane::Open(*control_.config, ledger_, [this](ControlPlane::Ending ending) {
+  auto opened = ControlPlane::Open(*control_.config, ledger_, file_, [this](ControlPlane::Ending ending) {
     Kernel::Get().After(Ms(1), control_.process, [this, ending] {
       Close(control_);
+      left_at_ = Kernel::Get().now();
       Note(Change::kLoss, "has shut down", Programs::kControlPlane);
       if (ending == ControlPlane::Ending::kReopen) {
         Start(Programs::kControlPlane);
@@ -141,7 +161,8 @@ void Machine::OpenControlPlane(Instant patience_ends) {
 }
 
 void Machine::OpenDataPlane() {
-  if (config::AwaitsBucketSetup(*data_.config)) {
+  const bool is_switching = !data_.config->storage.bucket_url.empty() && rolepage::SwitchIsPending(directory_);
+  if (is_switching || config::AwaitsBucketSetup(*data_.config)) {
     Kernel::Get().After(kOpenAgainAfter, data_.process, [this] {
       data_.config = config_;  // The control plane loads the settings again after the setup.
       OpenDataPlane();
@@ -247,6 +268,10 @@ void Machine::LoseDisk() {
   Note(Change::kLoss, "loses its disk");
   std::filesystem::remove_all(directory_);
   AURORA_CHECK(std::filesystem::create_directories(directory_));
+  ForgetDisk();
+}
+
+void Machine::ForgetDisk() {
   disk_created_ = Kernel::Get().now();
   ledger_ = {};
   has_served_ = false;

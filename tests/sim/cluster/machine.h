@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "shared/config/config.h"
 #include "tests/sim/cluster/control_plane.h"
@@ -58,6 +59,8 @@ class Machine {
   void SetProviderReachable(bool reachable);
   // The setting applies from the next start on. An empty value removes it.
   void Set(const std::string& variable, const std::string& value);
+  // It also applies from the next start on. Requires: the node has a bucket.
+  void SetFile(SettingsFile file) { file_ = std::move(file); }
 
   const std::string& name() const { return host_.name; }
   Host& host() const { return host_; }
@@ -66,6 +69,9 @@ class Machine {
   // It is on the disk, and only a world with Spending fills it.
   Ledger& ledger() { return ledger_; }
   const Ledger& ledger() const { return ledger_; }
+  const SettingsFile& file() const { return file_; }
+  // Returns for how long the control plane has been off after an orderly stop.
+  Duration LeftFor() const { return left_at_ == Instant::Never() ? Duration() : Kernel::Get().now() - left_at_; }
   bool is_witness() const;
   bool destroyed() const { return destroyed_; }
   bool provider_reachable() const { return provider_reachable_; }
@@ -116,8 +122,10 @@ class Machine {
 
   void Note(Change change, std::string_view text, Programs programs = Programs::kBoth) const;
   void Boot();
+  void ForgetDisk();
   absl::Status LoadConfig();
   void BeginBucketSetup();
+  absl::Status CompleteSwitch();
   void OpenControlPlane(Instant patience_ends);
   void OpenDataPlane();
   template <class Program>
@@ -137,6 +145,8 @@ class Machine {
   Slot<DataPlane> data_;
   std::unique_ptr<Fiber> bucket_setup_;  // It runs in the process of the control plane.
   Ledger ledger_;
+  SettingsFile file_;
+  Instant left_at_ = Instant::Never();
   bool provider_reachable_ = true;
   bool destroyed_ = false;
   bool has_served_ = false;

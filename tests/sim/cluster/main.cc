@@ -2,12 +2,14 @@
 // Source: docs/internals/testing.md#the-simulator-of-the-cluster.
 #include <cinttypes>
 #include <cstdio>
+#include <string>
 #include <string_view>
 
 #include <sys/resource.h>
 
 #include "absl/strings/numbers.h"
 #include "tests/sim/cluster/random_bucket_history.h"
+#include "tests/sim/cluster/random_deployments.h"
 #include "tests/sim/cluster/random_history.h"
 #include "tests/sim/cluster/scale.h"
 #include "tests/sim/sim_main.h"
@@ -16,17 +18,18 @@ namespace aurora::clustersim {
 namespace {
 
 constexpr const char* kUsage =
-    "usage: cluster-sim [--seed FIRST] [--seeds COUNT | --nodes COUNT] [--bucket] [--history | --log]\n"
-    "  --bucket   runs histories of nodes that have a bucket and no lasting disks\n"
-    "  --nodes    runs one cluster of this size, at least 50, and prints its figures\n"
-    "  --history  prints the faults, commands and events also of a run that passes\n"
-    "  --log      prints them with the nodes' whole log\n";
+    "usage: cluster-sim [--seed FIRST] [--seeds COUNT | --nodes COUNT] [--bucket | --deployments] [--history | --log]\n"
+    "  --bucket       runs histories of nodes that have a bucket and no lasting disks\n"
+    "  --deployments  runs histories in which such nodes get new settings files\n"
+    "  --nodes        runs one cluster of this size, at least 50, and prints its figures\n"
+    "  --history      prints the faults, commands and events also of a run that passes\n"
+    "  --log          prints them with the nodes' whole log\n";
 
 struct Options {
   uint64_t first = 1;
   uint64_t seeds = 1;
   uint64_t nodes = 0;
-  bool bucket = false;
+  std::string_view kind;  // the flag that has chosen the histories, or none
   bool history = false;
   bool log = false;
 };
@@ -41,13 +44,13 @@ bool Parse(int argc, char** argv, Options& options) {
     if (flag == "--history" || flag == "--log") {
       options.history = true;
       options.log |= flag == "--log";
-    } else if (flag == "--bucket") {
-      options.bucket = true;
+    } else if (flag == "--bucket" || flag == "--deployments") {
+      options.kind = flag;
     } else if (number == nullptr || ++i == argc || !absl::SimpleAtoi(argv[i], number)) {
       return false;
     }
   }
-  return options.nodes == 0 ? options.seeds > 0 : options.nodes >= 50 && options.seeds == 1 && !options.bucket;
+  return options.nodes == 0 ? options.seeds > 0 : options.nodes >= 50 && options.seeds == 1 && options.kind.empty();
 }
 
 // Returns true if the run has passed.
@@ -56,9 +59,9 @@ bool Report(World& world, uint64_t seed, const Options& options) {
     std::printf("%strace %016" PRIx64 "\n", world.Describe().c_str(), world.kernel().trace());
   }
   if (world.failed()) {
-    std::printf("seed %" PRIu64 " fails: %s\n  replay: cluster-sim --seed %" PRIu64 " --log%s%s\n", seed,
-                world.failure().c_str(), seed, options.bucket ? " --bucket" : "",
-                options.nodes == 0 ? "" : " --nodes ...");
+    std::printf("seed %" PRIu64 " fails: %s\n  replay: cluster-sim --seed %" PRIu64 " --log %s%s\n", seed,
+                world.failure().c_str(), seed, std::string(options.kind).c_str(),
+                options.nodes == 0 ? "" : "--nodes ...");
   }
   std::fflush(stdout);
   return !world.failed();
@@ -70,8 +73,13 @@ bool RunHistories(const Options& options) {
   Duration simulated;
   for (uint64_t seed = options.first; seed < options.first + options.seeds; ++seed) {
     World world(seed, options.log ? History::Detail::kWholeLog : History::Detail::kEvents);
-    const auto run = options.bucket ? RunRandomBucketHistory : RunRandomHistory;
-    run(world);
+    if (options.kind.empty()) {
+      RunRandomHistory(world);
+    } else if (options.kind == "--bucket") {
+      RunRandomBucketHistory(world);
+    } else {
+      RunRandomDeployments(world);
+    }
     violations += Report(world, seed, options) ? 0U : 1U;
     events += world.kernel().events();
     simulated = simulated + (world.now() - Instant());

@@ -42,6 +42,7 @@ std::string Summary(const v1::Propagation& propagation) {
   add("unreachable", propagation.unreachable());
   add("gone", propagation.gone());
   add("left", propagation.left().node_ids());
+  add("removed", propagation.removed().node_ids());
   add("not serving", propagation.not_serving());
   if (propagation.has_not_in_bucket()) {
     absl::StrAppend(&text, "; not in the bucket: ", propagation.not_in_bucket());
@@ -151,7 +152,7 @@ absl::StatusOr<v1::Propagation> Operator::Revoke(const Machine& at, const std::s
   const Instant began = world_.now();
   absl::StatusOr<v1::Propagation> result = Write(at, key, /*spec=*/std::nullopt);
   if (IsStrictSuccess(result)) {
-    world_.invariants().OnStrictRevocation(key, at, began, result->left());
+    world_.invariants().OnStrictRevocation(key, at, began, *result);
   }
   return result;
 }
