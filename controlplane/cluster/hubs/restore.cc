@@ -26,7 +26,7 @@ bool Restore::ShouldPromote(Instant now, const Node& self, std::span<const Node>
     return true;
   }
   const auto senior = std::ranges::count_if(nodes, [&self](const Node& node) {
-    return node.member && !node.fixed && !node.stopping && node.serves_stale &&
+    return node.member && node.leaf && !node.fixed && !node.stopping && node.serves_stale &&
            std::tie(node.started_ms, node.uid) < std::tie(self.started_ms, self.uid);
   });
   return !self.fixed && (facts.sees_most_leaves || facts.claim_lapsed) && overdue >= kRestoreTurn * senior;

@@ -9,6 +9,7 @@ import time
 import pytest
 from support.diskless import (
     PROVIDER_KEY,
+    Task,
     await_one_cluster,
     await_ready,
     deployment_on,
@@ -137,6 +138,42 @@ def test_a_hub_restores_the_cluster_for_empty_leaves_that_were_waiting(deploymen
     assert hub.spent_requests() == 1
 
 
+@pytest.mark.parametrize("waits_for_promotion", [False, True])
+def test_leaves_whose_hub_was_killed_lose_no_spending(deployment, waits_for_promotion):
+    hubs = deployment.start_ready(3)
+    key = deployment.set_up(hubs[0])
+    leaves = deployment.start(2)
+    await_one_cluster(*hubs, *leaves)
+    assert [node["role"] for node in hubs[0].ctl("nodes", "list")["nodes"]].count("leaf") == 2
+    assert [leaf.chat(key) for leaf in leaves] == [200, 200]
+    until(lambda: [leaf.spent_requests() for leaf in leaves] == [2, 2], "the leaves have the totals")
+    deployment.await_writes(3)
+
+    kill(*hubs)
+    assert {leaf.chat(key) for leaf in leaves * 10} == {200}
+    if waits_for_promotion:
+        await_one_writer(leaves)
+    terminate(*leaves)
+
+    (new,) = deployment.start_ready()
+    assert new.spent_requests() == 22
+    until(lambda: new.ctl("usage", "summary")["total"]["requests"] == 22, lambda: new.ctl("usage", "summary"), 30)
+
+
+@pytest.mark.parametrize("end", [terminate, kill])
+def test_a_task_of_another_cluster_may_get_the_address_of_one_that_has_ended(deployment, end):
+    stays, ends = deployment.start_ready(2)
+    end(ends)
+
+    other_prefix = {"AURORA_STORAGE_BUCKET_URL": deployment.variables["AURORA_STORAGE_BUCKET_URL"] + "x"}
+    other = Task(deployment.variables | other_prefix, host=ends.host)
+    deployment.tasks.append(other)
+    await_ready(other)
+    deployment.await_writes(4)
+    assert other.is_ready() and other.run("status").returncode == 0, other.status()
+    assert "two clusters" not in stays.status() + other.status()
+
+
 def test_in_active_passive_a_restore_needs_the_operators_word(deployment):
     deployment.variables["CLUSTER_FAILOVER_MODE"] = "active_passive"
     (old,) = deployment.start_ready()
@@ -195,9 +232,24 @@ def test_a_gateway_does_not_move_into_a_bucket_with_a_new_encryption_key(deploym
     assert used.chat(key) == 200
 
 
-def test_the_warning_s_remedy_saves_a_gateway_whose_bucket_an_empty_node_has_taken(deployment):
+def test_a_cluster_that_empty_nodes_have_just_created_yields_to_the_running_gateway(deployment, tmp_path):
+    used, key = used_node(deployment)
+    (tmp_path / "aurora.yaml").write_text("policy:\n  teams:\n    support: {budget_usd: 200}\n")
+    early = deployment.start_ready(2, "--config", str(tmp_path / "aurora.yaml"))
+    used.start()
+
+    await_one_cluster(used, *early)
+    assert {cluster_of(task) for task in early} == {cluster_of(used)}
+    assert [task.chat(key) for task in early] == [200, 200]
+    terminate(used, *early)
+    assert deployment.start_ready()[0].chat(key) == 200
+
+
+def test_the_warning_s_remedy_saves_a_gateway_whose_bucket_a_cluster_in_use_has_taken(deployment):
     used, key = used_node(deployment)
     (early,) = deployment.start_ready()
+    early.ctl("keys", "create", "--name", "of-early")
+    deployment.await_writes(2)
     used.start()
     until(lambda: "delete their state and the prefix's objects" in used.status(), used.status, 30)
 

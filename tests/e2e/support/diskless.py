@@ -29,8 +29,10 @@ _prefixes = (f"cluster-{number}" for number in itertools.count())
 
 
 class Task:
-    def __init__(self, variables: dict[str, str], *flags: str, programs: str = BIN, home: Path | None = None) -> None:
-        self.host = free_address()
+    def __init__(
+        self, variables: dict[str, str], *flags: str, programs: str = BIN, home: Path | None = None, host: str = ""
+    ) -> None:
+        self.host = host or free_address()
         self.programs = programs
         self.home = home or Path(tempfile.mkdtemp(prefix="aurora-task-"))
         self.state = self.home / ".local/state/aurora"

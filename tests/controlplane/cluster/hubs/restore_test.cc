@@ -50,6 +50,19 @@ TEST_CASE("a leaf does not restore the hubs beside a hub, in a minority, without
   CHECK(restore.ShouldPromote(late, all[3], leaves, {.serves = true, .ordered = true}));
 }
 
+TEST_CASE("after the claim has lapsed, leaves take their turns at once, without a majority and beside suspect hubs") {
+  std::vector<Node> all = SixNodes();
+  constexpr Restore::Facts kLapsed{.serves = true, .claim_lapsed = true};
+  Restore restore(kBegin, Duration::Max());
+  CHECK(!restore.ShouldPromote(kBegin, all[3], all, kLapsed));
+
+  all[0].suspect = all[1].suspect = all[2].suspect = true;
+  CHECK(restore.ShouldPromote(kBegin, all[3], all, kLapsed));
+  CHECK(!restore.ShouldPromote(kBegin, all[4], all, kLapsed));
+  CHECK(restore.ShouldPromote(kBegin + kRestoreTurn, all[4], all, kLapsed));
+  CHECK(!restore.ShouldPromote(kBegin + kRestoreTurn, all[3], all, kFit));
+}
+
 TEST_CASE("a leaf whose streams outlive a partition still knows that it is in the minority, also after a restart") {
   const std::vector<Node> all = SixNodes();
   RecentNodes recent;
