@@ -61,7 +61,7 @@ struct Flags {
   Watch watch;
   bool repair = false;
   std::string interval = "2s";
-  bool new_cluster = false;
+  RestoreFlags restore;
   bool self = false;
   std::vector<std::string> nodes;
   bool local = false;  // the command needs no node
@@ -321,9 +321,9 @@ class Builder {
     Leaf(backup, "list", "List backups, in descending order of name", [](Session& s) { return BackupList(s); });
     WithName(Slow(backup, "verify", "Check a backup", [this](Session& s) { return BackupVerify(s, f_.id); }));
     WithName(Slow(backup, "delete", "Delete a backup", [this](Session& s) { return BackupDelete(s, f_.id); }));
-    WithName(Slow(backup, "restore", "Merge a backup; newer values and revocations are kept",
-                  [this](Session& s) { return BackupRestore(s, f_.id, f_.new_cluster); }))
-        ->add_flag("--new-cluster", f_.new_cluster, "Accept a backup of another cluster that no longer exists");
+    AddRestoreFlags(WithName(Slow(backup, "restore", "Merge a backup, and list the newer values that are kept",
+                                  [this](Session& s) { return BackupRestore(s, f_.id, f_.restore); })),
+                    f_.restore);
     AddBackupTransfer(*backup, action_, f_.local);
   }
 

@@ -46,6 +46,7 @@ struct Review {
   std::function<int(const grpc::Status&)> explain_failure = {};  // instead of Session::Fail
   bool done = false;
   std::string undoes = {};            // the change whose undo was planned
+  bool restores_secrets = false;      // the person has confirmed a plan that says so
   std::optional<int> exit_code = {};  // the write was not sent
 
   bool requested() const { return plan_only || max_affected.has_value(); }

@@ -8,7 +8,7 @@ aurora_module(admin_handlers PCH messages
        metadata_filter.cc plans/rule_conditions.cc
        people/block.cc people/block_effects.cc people/lists.cc people/names.cc people/named_usage.cc people/roster.cc
        changes/calls.cc changes/recorder.cc changes/repricer.cc
-       changes/undo.cc changes/view.cc
+       changes/undo.cc changes/view.cc changes/revival.cc changes/written_fields.cc backup/exact.cc
        handlers.cc handlers_backup.cc
        handlers_catalog.cc handlers_cluster.cc handlers_entities.cc handlers_failover.cc handlers_guardrails.cc
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc

@@ -153,7 +153,8 @@ class NodeCalls {
 class BackupCalls {
  public:
   // `own` responds for this node to the questions that a backup sends to all nodes.
-  BackupCalls(const Deps& deps, traffic::Worker& worker, Handlers& own) : deps_(deps), worker_(worker), own_(own) {}
+  BackupCalls(const Deps& deps, traffic::Worker& worker, Handlers& own, Repricer& repricer)
+      : deps_(deps), worker_(worker), own_(own), repricer_(repricer) {}
 
   void Create(const Caller& c, const std::string& name, bool scheduled, Reply<v1::CreateBackupResponse> reply);
   void Handle(const Caller& c, const v1::CreateBackupRequest& r, Reply<v1::CreateBackupResponse> reply);
@@ -168,10 +169,14 @@ class BackupCalls {
   void Verify(const v1::VerifyBackupRequest& r, const Reply<v1::VerifyBackupResponse>& reply);
   void Download(const Caller& c, const v1::DownloadBackupRequest& r, const Reply<v1::DownloadBackupResponse>& reply);
   void Restore(const Caller& c, const v1::RestoreBackupRequest& r, const Reply<v1::RestoreBackupResponse>& reply);
+  // Lists what still differs from the backup, after it has made the policy equal to it if that is asked for.
+  void CompareAfterMerge(const Caller& c, const v1::RestoreBackupRequest& r, v1::RestoreBackupResponse merged,
+                         const Reply<v1::RestoreBackupResponse>& reply);
 
   const Deps& deps_;
   traffic::Worker& worker_;
   Handlers& own_;
+  Repricer& repricer_;
 };
 
 // The audit log.

@@ -138,7 +138,7 @@ Handlers::Handlers(Deps deps)
   policy_.emplace(deps_);
   cluster_.emplace(deps_);
   node_.emplace(deps_);
-  backup_.emplace(deps_, *worker_, *this);
+  backup_.emplace(deps_, *worker_, *this, *repricer_);
   backup_responder_ = std::make_unique<BackupResponder>(deps_, *worker_, *services_);
   backup_scheduler_ = std::make_unique<BackupScheduler>(deps_, *backup_);
   audit_.emplace(deps_, *worker_, *services_, *peer_calls_);

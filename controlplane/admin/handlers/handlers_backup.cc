@@ -6,11 +6,15 @@
 #include "absl/strings/str_join.h"
 #include "controlplane/admin/backup/collect.h"
 #include "controlplane/admin/backup/restore.h"
+#include "controlplane/admin/budgets/reconciler.h"
 #include "controlplane/admin/handlers/audit/audited.h"
 #include "controlplane/admin/handlers/backup/cluster_nodes.h"
+#include "controlplane/admin/handlers/backup/exact.h"
 #include "controlplane/admin/handlers/backup/in_bucket.h"
 #include "controlplane/admin/handlers/backup/key_check.h"
 #include "controlplane/admin/handlers/backup/other_nodes.h"
+#include "controlplane/admin/handlers/changes/recorder.h"
+#include "controlplane/admin/handlers/changes/repricer.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/usage/worker.h"
@@ -241,6 +245,10 @@ void BackupCalls::Download(const Caller& c, const v1::DownloadBackupRequest& r,
 }
 
 void BackupCalls::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Reply<v1::RestoreBackupResponse> reply) {
+  if (absl::Status wrong = CheckRestore(deps_, r); !wrong.ok()) {
+    reply(std::move(wrong));
+    return;
+  }
   WithLocalFile(deps_, r.name(), reply, [this, c, r, reply] { Restore(c, r, reply); });
 }
 
@@ -255,8 +263,8 @@ void BackupCalls::Restore(const Caller& c, const v1::RestoreBackupRequest& r,
     ClusterNodes nodes(deps_, own_);
     return backup::RestoreRecords(nodes, records);
   };
-  deps_.backups->Restore(std::move(request), [reply, name = r.name(), store = deps_.store, cluster = deps_.cluster,
-                                              fresh = r.new_cluster()](
+  deps_.backups->Restore(std::move(request), [this, c, r, reply, name = r.name(), store = deps_.store,
+                                              cluster = deps_.cluster, fresh = r.new_cluster()](
                                                  const absl::StatusOr<backup::RestoreResult>& restored) {
     if (!restored.ok()) {
       reply(Failed(*store, "backup_restore_failed", "restoring", name, restored.status()));
@@ -277,8 +285,35 @@ void BackupCalls::Restore(const Caller& c, const v1::RestoreBackupRequest& r,
     response.set_conflicts(static_cast<int64_t>(restored->conflicts));
     response.set_usage_requests_added(restored->added.usage_requests);
     response.set_audit_entries_added(restored->added.audit_entries);
-    reply(std::move(response));
+    CompareAfterMerge(c, r, std::move(response), reply);
   });
+}
+
+void BackupCalls::CompareAfterMerge(const Caller& c, const v1::RestoreBackupRequest& r,
+                                    v1::RestoreBackupResponse merged, const Reply<v1::RestoreBackupResponse>& reply) {
+  const auto comparison = std::make_shared<BackupComparison>(deps_, c, r);
+  const auto response = std::make_shared<v1::RestoreBackupResponse>(std::move(merged));
+  const auto done = [=, this](const absl::Status& status) {
+    const std::optional<store::Entry>& last = comparison->last();
+    if (!status.ok()) {
+      reply(WithContext("the backup was merged, and all newer values are kept", status));
+    } else if (!last.has_value()) {
+      reply(*response);
+    } else {
+      const v1::ChangeRecord& record = std::static_pointer_cast<ChangeRecorder>(c.journal)->record();
+      repricer_.Add(c, record, response->backup().created_at().seconds() * 1000, deps_.unix_ms());
+      deps_.budgets->Hurry();
+      ReplyMaybeRevoked(deps_.enforcement, *last, r.options(), comparison->revokes(), *response, reply);
+    }
+  };
+
+  if (const absl::Status read = comparison->Read(backup::BackupPath(deps_.backup_dir, r.name())); !read.ok()) {
+    done(read);
+  } else if (r.exact()) {
+    deps_.store->Transact([=](const store::Transaction& tx) { return comparison->Revert(tx, *response); }, done);
+  } else {
+    deps_.store->Read([=](store::Reader& reader) { return comparison->ListKept(reader, *response); }, done);
+  }
 }
 
 }  // namespace aurora::admin

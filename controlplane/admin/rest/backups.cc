@@ -1,5 +1,6 @@
 // The routes of backups.
 #include <array>
+#include <functional>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -61,8 +62,12 @@ void Restore(Call call) {
     return;
   }
   request.set_name(call.id);
-  RunOnFile<v1::RestoreBackupRequest, v1::RestoreBackupResponse>(
-      call, request, [](const auto& r) { return JsonResponse(200, protojson::ToJson(r)); });
+  if (const absl::Status status = Options(call, request.mutable_options()); !status.ok()) {
+    Fail(call, status);
+    return;
+  }
+  call.error = std::bind_front(FailureOfFile, call);
+  Show(call, request);
 }
 
 void Delete(Call call) {
@@ -77,7 +82,7 @@ constexpr std::array kBackupRoutes = {
     Route{Method::kPost, "backups", "", Create, {"CreateBackup", kEntity}},
     Route{Method::kDelete, "backups/:name", "", Delete, {"DeleteBackup"}},
     Route{Method::kPost, "backups/:name/verify", "", VerifyBackup, {"VerifyBackup", kEntity}},
-    Route{Method::kPost, "backups/:name/restore", "", Restore, {"RestoreBackup"}},
+    Route{Method::kPost, "backups/:name/restore", "wait timeout_ms", Restore, {"RestoreBackup"}},
 };
 
 }  // namespace

@@ -77,7 +77,8 @@ std::string AdviceFor(const Alarm& alarm) {
                                      : "That change also disables a key, so correct only what fails.") +
            (" Details: aurora-ctl changes " + id);
   }
-  return IsUndoable(alarm) ? "Undo: aurora-ctl undo " + id
+  const bool disables_keys = std::ranges::any_of(alarm.change->rows(), &v1::ChangedRow::has_disable);
+  return IsUndoable(alarm) ? "Undo: aurora-ctl undo " + id + (disables_keys ? " --enable-keys" : "")
                            : "That cannot be undone: " + alarm.change->rows(alarm.row).permanent() + ".";
 }
 

@@ -1,7 +1,10 @@
 #include <algorithm>
 
+#include <CLI/CLI.hpp>
+
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/flags.h"
 
 namespace aurora::ctl {
 namespace {
@@ -34,6 +37,33 @@ void WarnOfGaps(const Session& session, const v1::Backup& backup) {
   }
   if (!backup.problem().empty()) {
     session.err << "aurora-ctl: warning: " << backup.problem() << "\n";
+  }
+}
+
+void PrintRestored(const Session& session, const std::string& name, const v1::RestoreBackupResponse& response) {
+  Json all = protojson::ToJson(response);
+  Json body = {{"name", name},
+               {"created_at", all["backup"]["created_at"]},
+               {"rows", response.rows()},
+               {"changed", response.changed()},
+               {"conflicts", response.conflicts()},
+               {"reverted", response.reverted()},
+               {"kept_count", response.kept_count()},
+               {"limit_totals", response.backup().limit_totals()},
+               {"usage_requests_added", response.usage_requests_added()},
+               {"audit_entries_added", response.audit_entries_added()},
+               {"missing_nodes", all["backup"]["missing_nodes"]},
+               {"lacks", all["backup"]["lacks"]}};
+  if (!PrintsTables(session)) {
+    body["revertible"] = response.revertible();
+    body["kept"] = all["kept"];
+  }
+  PrintEntity(session.out, session.format, body);
+
+  if (PrintsTables(session) && !response.kept().empty()) {
+    session.out << "\nThese were left as they are, and differ from the backup:\n";
+    Print(session.out, session.format, all, all["kept"],
+          {{"KIND", "kind"}, {"NAME", "name"}, {"SINCE-THEN", "action"}, {"FIELDS", "fields"}, {"STAYS", "permanent"}});
   }
 }
 
@@ -91,28 +121,47 @@ int BackupDelete(Session& session, const std::string& name) {
   return kOk;
 }
 
-int BackupRestore(Session& session, const std::string& name, bool new_cluster) {
+void AddRestoreFlags(CLI::App* command, RestoreFlags& flags) {
+  command->add_flag("--new-cluster", flags.new_cluster, "Accept a backup of another cluster that no longer exists");
+  CLI::Option* const exact = command->add_flag(
+      "--exact", flags.exact, "Also make the policy equal to the backup; revocations, blocks and disabled keys stay");
+  command->add_flag("--restore-secrets", flags.restore_secrets, "Also restore secrets that were replaced or deleted")
+      ->needs(exact);
+  AddWaitFlags(command, flags.write);
+  AddPlanFlags(command);
+  command->add_flag("-y,--yes")->description("Do not ask before a harmful change");
+}
+
+int BackupRestore(Session& session, const std::string& name, const RestoreFlags& flags) {
+  if (session.review.requested() && !flags.exact) {
+    return session.Fail(kUsage, "--plan and --max-affected need --exact; a merge keeps all newer values");
+  }
   v1::RestoreBackupRequest request;
   request.set_name(name);
-  request.set_new_cluster(new_cluster);
+  request.set_new_cluster(flags.new_cluster);
+  request.set_exact(flags.exact);
+  request.set_restore_secrets(flags.restore_secrets);
+  Apply(flags.write, request.mutable_options());
+
+  session.review.question = "Make the policy equal to the backup?";
   v1::RestoreBackupResponse response;
-  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
+  const grpc::Status status = flags.exact ? session.Call(request, &response) : session.client->Call(request, &response);
+  if (!status.ok()) {
     return FailBackupWrite(session, status);
   }
-  Json backup = protojson::ToJson(response.backup());
-  Json body = {{"name", name},
-               {"created_at", backup["created_at"]},
-               {"rows", response.rows()},
-               {"changed", response.changed()},
-               {"conflicts", response.conflicts()},
-               {"limit_totals", response.backup().limit_totals()},
-               {"usage_requests_added", response.usage_requests_added()},
-               {"audit_entries_added", response.audit_entries_added()},
-               {"missing_nodes", backup["missing_nodes"]},
-               {"lacks", backup["lacks"]}};
-  PrintEntity(session.out, session.format, body);
+  if (flags.exact && !response.has_kept_count()) {
+    return session.Fail(kConflict, "the node's version does not support --exact, and has only merged the backup");
+  }
+
+  PrintRestored(session, name, response);
   WarnOfGaps(session, response.backup());
-  return kOk;
+  if (response.revertible() > 0) {
+    session.err << "aurora-ctl: warning: changes since the backup are kept. To make the policy equal to it, repeat the "
+                   "command with --exact; --exact --plan shows what that would do\n";
+  } else if (flags.exact && response.kept_count() > 0 && !PrintsTables(session)) {
+    session.err << "aurora-ctl: warning: some entities still differ from the backup; see the field kept\n";
+  }
+  return response.has_propagation() ? session.CheckEnforced(response.propagation(), flags.write) : kOk;
 }
 
 }  // namespace aurora::ctl

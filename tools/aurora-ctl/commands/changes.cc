@@ -20,6 +20,8 @@ struct ChangeFlags {
   int limit = 20;
   bool partial = false;
   bool force = false;
+  bool restore_secrets = false;
+  bool enable_keys = false;
   WriteFlags write;
 };
 
@@ -69,6 +71,7 @@ int ChangesUndo(Session& session, const ChangeFlags& flags) {
   request.set_id(flags.id);
   request.set_partial(flags.partial);
   request.set_force(flags.force);
+  request.set_enable_keys(flags.enable_keys);
   Apply(flags.write, request.mutable_options());
 
   if (const std::optional<int> code = ReviewWrite(session, request)) {
@@ -78,6 +81,8 @@ int ChangesUndo(Session& session, const ChangeFlags& flags) {
   if (!session.review.undoes.empty()) {
     request.set_id(session.review.undoes);
   }
+
+  request.set_restore_secrets(flags.restore_secrets || session.review.restores_secrets);
 
   v1::UndoChangeResponse response;
   if (const grpc::Status status = session.client->Call(request, &response); !status.ok()) {
@@ -115,6 +120,8 @@ void AddChanges(CLI::App& app, std::function<int(Session&)>& action) {
   undo->add_option("ID", flags->id, "The change; by default your latest one");
   undo->add_flag("--partial", flags->partial, "Skip the entities that cannot be restored");
   undo->add_flag("--force", flags->force, "Also restore the entities that were edited since");
+  undo->add_flag("--restore-secrets", flags->restore_secrets, "Confirm that replaced secrets are used again");
+  undo->add_flag("--enable-keys", flags->enable_keys, "Also enable the API keys that a larger change has disabled");
   AddWaitFlags(undo, flags->write);
   AddPlanFlags(undo);
   undo->add_flag("-y,--yes")->description("Do not ask before a harmful change");

@@ -161,7 +161,14 @@ int BackupCreate(Session& session, const std::string& name);  // "": the node ch
 int BackupList(Session& session);
 int BackupVerify(Session& session, const std::string& name);
 int BackupDelete(Session& session, const std::string& name);
-int BackupRestore(Session& session, const std::string& name, bool new_cluster);
+struct RestoreFlags {
+  bool new_cluster = false;
+  bool exact = false;
+  bool restore_secrets = false;
+  WriteFlags write;
+};
+void AddRestoreFlags(CLI::App* command, RestoreFlags& flags);
+int BackupRestore(Session& session, const std::string& name, const RestoreFlags& flags);
 // Adds `download` and `import`. `local` is set if the chosen command needs no connection.
 void AddBackupTransfer(CLI::App& backup, std::function<int(Session&)>& action, bool& local);
 void AddKubernetes(CLI::App& group, std::function<int(Session&)>& action, bool& local);

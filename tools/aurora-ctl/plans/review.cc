@@ -66,6 +66,7 @@ std::optional<int> AskFirst(Session& session, const v1::PlanChangeRequest& reque
   if (!plan.entities().empty() && IsOutdated(session, request, plan)) {
     return session.Fail(kConflict, "somebody has edited this since the plan, so nothing was changed; run it again");
   }
+  session.review.restores_secrets = plan.restores_secrets();
   return std::nullopt;
 }
 
@@ -142,7 +143,7 @@ std::optional<int> ReviewWrite(Session& session, const google::protobuf::Message
     PrintsTables(session) ? PrintPlan(session.out, plan)
                           : PrintEntity(session.out, session.format, protojson::ToJson(plan));
   } else if (status.ok() &&
-             (review.requested() || !plan.problems().empty() || plan.traffic().affected() > 0 || !plan.has_traffic())) {
+             (review.requested() || request->has_restore_backup() || !plan.problems().empty() || plan.traffic().affected() > 0 || !plan.has_traffic())) {
     PrintPlan(session.err, plan);
   }
   if (const int code = CheckPlan(session, status, plan); code != kOk || review.plan_only) {

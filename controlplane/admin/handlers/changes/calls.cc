@@ -147,7 +147,10 @@ void ChangeCalls::Handle(const Caller& c, const v1::UndoChangeRequest& r, const 
     const std::optional<store::Entry>& last = undo->last();
     v1::UndoChangeResponse response;
     *response.mutable_undone() = view.Show(*change, last.has_value() ? record : *earlier_undo);
-    response.mutable_warnings()->Add(undo->warnings().begin(), undo->warnings().end());
+    undo->Describe(response);
+    for (const v1::ChangedEntity& entity : response.restored_secrets()) {
+      response.add_warnings(entity.kind() + " " + entity.name() + " has its earlier secrets again");
+    }
     if (!last.has_value()) {
       reply(std::move(response));
       return;
@@ -165,7 +168,9 @@ void ChangeCalls::Handle(const Caller& c, const v1::UndoChangeRequest& r, const 
 
 void RehearseUndo(const Deps& deps, const Caller& caller, const v1::UndoChangeRequest& request,
                   const Reply<AnyResponse>& reply) {
-  const auto undo = std::make_shared<Undo>(deps, caller, request);
+  v1::UndoChangeRequest confirmed = request;
+  confirmed.set_restore_secrets(true);
+  const auto undo = std::make_shared<Undo>(deps, caller, std::move(confirmed));
   const auto work = [=, alarms = deps.failures->alarms()](const store::Transaction& tx) -> absl::Status {
     changes::History history(tx.reader.db());
     AURORA_ASSIGN_OR_RETURN(const v1::ChangeRecord change, ChangeToUndo(history, caller, request.id(), alarms));
@@ -179,7 +184,7 @@ void RehearseUndo(const Deps& deps, const Caller& caller, const v1::UndoChangeRe
     }
     auto response = std::make_unique<v1::UndoChangeResponse>();
     response->mutable_undone()->set_id(undo->recorder().record().undoes());
-    response->mutable_warnings()->Add(undo->warnings().begin(), undo->warnings().end());
+    undo->Describe(*response);
     reply(AnyResponse(std::move(response)));
   };
   deps.changes->Fetch([&deps, work, done](const ChangeKeeper::Hubs& /*hubs*/) { TransactWrites(deps, work, done); });

@@ -1,9 +1,9 @@
 #include "controlplane/admin/handlers/changes/recorder.h"
 
 #include <algorithm>
-#include <set>
 
 #include "controlplane/admin/handlers/access/team.h"
+#include "controlplane/admin/handlers/changes/written_fields.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/admin/handlers/policy/unreadable_secrets.h"
 #include "controlplane/changes/alarm/risks.h"
@@ -14,7 +14,6 @@
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
 #include "shared/fields/propagation.h"
-#include "shared/json/parse.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
@@ -22,23 +21,6 @@ namespace {
 
 constexpr size_t kChangeIdBytes = 6;
 constexpr size_t kVersionsOfPriceMax = 16;
-
-// What an administrator has written of an entity. The scope of a workflow stands for its active version.
-nlohmann::json WrittenFields(const Deps& deps, store::Reader& reader, const store::Entry& entry, std::string shown) {
-  if (v1::WorkflowScopeSpec scope;
-      entry.kind == schema::kWorkflowScope && scope.ParseFromString(entry.resolved.value_or(""))) {
-    const absl::StatusOr<store::Entry> version = GetLive(reader, schema::kWorkflow, scope.active_id());
-    shown = version.ok() ? ShowRow(deps.entity_kinds, schema::kWorkflow, reader, *version).value_or("") : "";
-  }
-  nlohmann::json fields = ParseJson(entry.kind == schema::kApplySet ? "" : shown);
-  if (!fields.is_object()) {
-    return nlohmann::json::object();
-  }
-  for (const char* const name : {"id", "active", "created_at", "updated_at"}) {
-    fields.erase(name);
-  }
-  return fields;
-}
 
 // Returns the live entities of a kind whose ids begin with `prefix`.
 std::vector<nlohmann::json> ShownEntities(const Deps& deps, store::Reader& reader, std::string_view kind,
@@ -60,18 +42,6 @@ nlohmann::json ReplacedPrice(const Deps& deps, store::Reader& reader, const stor
   const std::string selector = price.id.substr(0, price.id.rfind('@') + 1);
   const std::vector<nlohmann::json> others = ShownEntities(deps, reader, schema::kPricing, selector, price.id);
   return others.empty() || others.size() + 1 >= kVersionsOfPriceMax ? nlohmann::json::object() : others.back();
-}
-
-std::set<std::string> DifferingFields(const nlohmann::json& before, const nlohmann::json& after) {
-  std::set<std::string> names;
-  for (const auto& [one, other] : {std::pair(&before, &after), std::pair(&after, &before)}) {
-    for (auto field = one->begin(); field != one->end() && !other->empty(); ++field) {
-      if (!other->contains(field.key()) || (*other)[field.key()] != field.value()) {
-        names.insert(field.key());
-      }
-    }
-  }
-  return names;
 }
 
 bool HasLowerLimit(const v1::RateLimits& before, const v1::RateLimits& after) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controlplane/admin/handlers/access/method_table.h"
+#include "controlplane/admin/handlers/backup/exact.h"
 #include "controlplane/admin/handlers/budgets/periods.h"
 #include "controlplane/admin/handlers/changes/undo.h"
 #include "controlplane/admin/handlers/entities_impl.h"
@@ -49,6 +50,7 @@ bool IsHarmful(const v1::PlanChangeResponse& plan) {
   };
   const v1::PlanTraffic& traffic = plan.traffic();
   return traffic.newly_rejected() + traffic.withheld() + traffic.loses_guardrail() + traffic.loses_budget() > 0 ||
+         plan.restores_secrets() ||
          std::any_of(plan.problems().begin(), plan.problems().end(), replaces_something);
 }
 
@@ -90,6 +92,8 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
     };
     if (request_.has_undo_change()) {
       RehearseUndo(rehearsal_.deps(), caller_, request_.undo_change(), rehearsed);
+    } else if (request_.has_restore_backup()) {
+      RehearseRestore(rehearsal_.deps(), caller_, request_.restore_backup(), rehearsed);
     } else {
       method.rehearse(writers_, caller_, *write, rehearsed);
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -122,12 +123,27 @@ void DescribeUndo(std::span<const RehearsedRow> rows, const v1::UndoChangeRespon
                   v1::PlanChangeResponse& plan) {
   plan.set_undoes(undo.undone().id());
   *plan.mutable_warnings() = undo.warnings();
+  for (const v1::ChangedEntity& entity : undo.restored_secrets()) {
+    AddPlanProblem(entity.kind(), entity.name(),
+                   "a secret that was replaced would be in use again; do not undo this if it has leaked", plan);
+    plan.set_restores_secrets(true);
+  }
 
   const auto is_enabled = [](const RehearsedRow::Version& key) { return ShownVersion(key).value("enabled", false); };
   for (const RehearsedRow& row : rows) {
     if (row.kind == schema::kAuthKey && !is_enabled(row.before) && is_enabled(row.after)) {
       AddPlanProblem(row.kind, row.id, "it would work again; keep it disabled if its secret has leaked", plan);
     }
+  }
+}
+
+void DescribeRestore(const v1::RestoreBackupResponse& restore, v1::PlanChangeResponse& plan) {
+  constexpr int kNamedMax = 20;
+  for (const v1::ChangedEntity& kept : restore.kept() | std::views::take(kNamedMax)) {
+    plan.add_warnings(absl::StrCat(kept.kind(), " ", kept.name(), " stays: ", kept.permanent()));
+  }
+  if (restore.kept_count() > kNamedMax) {
+    plan.add_warnings(absl::StrCat(restore.kept_count() - kNamedMax, " more entities stay"));
   }
 }
 
@@ -159,6 +175,8 @@ void DescribeEntities(std::span<const RehearsedRow> rows, const google::protobuf
   WarningsByEntity warnings;
   if (const auto* const undo = google::protobuf::DynamicCastToGenerated<v1::UndoChangeResponse>(&response)) {
     DescribeUndo(rows, *undo, plan);
+  } else if (const auto* restore = google::protobuf::DynamicCastToGenerated<v1::RestoreBackupResponse>(&response)) {
+    DescribeRestore(*restore, plan);
   } else {
     warnings = WarningsIn(response);
   }

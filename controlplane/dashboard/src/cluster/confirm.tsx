@@ -15,7 +15,7 @@ interface Props<T> {
   method?: "POST" | "DELETE";
   body?: unknown;
   on?: string; // the node that shall do it
-  done: (answer: T) => string;
+  done: (answer: T) => ReactNode;
   danger?: boolean;
   children: ReactNode;
   onClose: () => void;

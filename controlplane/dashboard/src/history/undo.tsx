@@ -13,17 +13,19 @@ import type { PolicyChange } from "./api";
 interface Undone {
   undone: PolicyChange;
   warnings: string[];
+  keys_left_disabled: number;
   propagation: Propagation | null;
 }
 
 // `changes`: their ids, the oldest first. `partial`: skip the entities that cannot be restored.
-export function UndoButton({ changes, partial = false }: { changes: string[]; partial?: boolean }) {
+// `enableKeys`: also enable the keys that a larger change has disabled.
+export function UndoButton({ changes, partial = false, enableKeys = false }: { changes: string[]; partial?: boolean; enableKeys?: boolean }) {
   const queries = useQueryClient();
   const run = useMutation<void, ApiError>({
     mutationFn: async () => {
       for (const id of [...changes].reverse()) {
-        const { data } = await writeReviewed<Undone>({ method: "POST", path: `changes/${encodeURIComponent(id)}/undo?partial=${partial}&wait=all&timeout_ms=3000`, body: {} });
-        toastWritten(`Undone: ${data.undone.summary}`, data);
+        const { data } = await writeReviewed<Undone>({ method: "POST", path: `changes/${encodeURIComponent(id)}/undo?partial=${partial}&wait=all&timeout_ms=3000`, body: enableKeys ? { enable_keys: true } : {} });
+        toastWritten(`Undone: ${data.undone.summary}`, data, data.keys_left_disabled > 0 && <UndoButton changes={[id]} partial={partial} enableKeys />);
       }
     },
     onError: (error) => {
@@ -31,7 +33,7 @@ export function UndoButton({ changes, partial = false }: { changes: string[]; pa
       const body = (
         <>
           <Trouble error={error} />
-          {error.status === 409 && !partial && <UndoButton changes={changes} partial />}
+          {error.status === 409 && !partial && <UndoButton changes={changes} partial enableKeys={enableKeys} />}
         </>
       );
       toast("Not undone", body, true);
@@ -40,7 +42,7 @@ export function UndoButton({ changes, partial = false }: { changes: string[]; pa
   });
   return (
     <ActionButton needs="write" team className="small undo" disabled={run.isPending} onClick={() => run.mutate()}>
-      {run.isPending ? "Undoing…" : partial ? "Undo what can be undone" : "Undo"}
+      {run.isPending ? "Undoing…" : enableKeys ? "Enable the keys too" : partial ? "Undo what can be undone" : "Undo"}
     </ActionButton>
   );
 }

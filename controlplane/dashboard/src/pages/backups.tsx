@@ -11,6 +11,7 @@ import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { NodeChoice } from "../components/nodechoice";
 import { PageHead } from "../components/shell";
 import { compact, size } from "../format";
+import { RestoreResult, type Restored } from "../history/restored";
 
 interface Backup {
   name: string;
@@ -22,18 +23,6 @@ interface Backup {
   audit_entries: number;
   lacks: string[];
   bucket_url?: string;
-}
-
-interface Restored {
-  changed: number;
-  conflicts: number;
-  usage_requests_added: number;
-  audit_entries_added: number;
-}
-
-function describe(restored: Restored): string {
-  const added = `${compact(restored.usage_requests_added)} requests and ${compact(restored.audit_entries_added)} audit entries`;
-  return `${compact(restored.changed)} rows were restored, and the records of ${added}.`;
 }
 
 function Lacks({ of }: { of: Backup }) {
@@ -149,10 +138,10 @@ export default function Backups() {
           path={`${path}/restore`}
           body={{}}
           on={on}
-          done={describe}
+          done={(merged) => <RestoreResult merged={merged} path={`${path}/restore`} on={on} />}
           onClose={close}
         >
-          <p>The backup is merged into all nodes. Newer changes and all revocations are kept, and nothing counts twice.</p>
+          <p>The backup is merged into all nodes. Newer changes and all revocations are kept, and nothing counts twice. You then see what differs from the backup, and can make the policy equal to it.</p>
           <Lacks of={opened.of} />
         </ConfirmDialog>
       )}

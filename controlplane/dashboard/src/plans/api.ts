@@ -5,6 +5,7 @@ export interface WriteRequest {
   method: string;
   path: string;
   body?: unknown;
+  on?: string; // the node that shall do it
 }
 
 export interface Effect {
@@ -27,13 +28,14 @@ export interface PlannedTraffic {
 
 export interface Plan {
   harmful: boolean;
-  entities: { result: string; not_evaluated: string[] }[];
+  entities: { kind: string; name: string; result: string; not_evaluated: string[] }[];
   problems: { kind: string; name: string; message: string }[];
   traffic: PlannedTraffic | null;
   unknown: string[];
   warnings?: string[];
+  restores_secrets?: boolean;
 }
 
 export const ineffectiveOf = ({ warnings = [] }: Plan): string[] => warnings.filter((warning) => warning.includes(": it has no effect"));
 
-export const planOf = async ({ method, path, body }: WriteRequest, headers: Record<string, string> = {}): Promise<Plan> => (await call<Plan>(method, `plan/${path}`, body, undefined, "", headers)).data;
+export const planOf = async ({ method, path, body, on = "" }: WriteRequest, headers: Record<string, string> = {}): Promise<Plan> => (await call<Plan>(method, `plan/${path}`, body, undefined, on, headers)).data;

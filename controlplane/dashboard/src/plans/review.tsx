@@ -4,27 +4,31 @@ import { useEffect, useState } from "react";
 import { ApiError, call, kDeclined, type Answer } from "../api/client";
 import { Dialog } from "../components/basics";
 import { ineffectiveOf, planOf, type Plan, type WriteRequest } from "./api";
-import { PlanView } from "./view";
+import { PlannedEntities, PlanView } from "./view";
 
 export interface ReviewedRequest extends WriteRequest {
   preview?: boolean; // ask even if the plan shows no harm
+  listed?: boolean; // the question names the entities, because no form shows them
   urgent?: boolean; // it disables a key, which never waits for a plan
 }
 
 interface Question {
   plan: Plan;
+  listed: boolean;
   answer: (confirmed: boolean) => void;
 }
 
 let ask = (question: Question) => question.answer(false);
 
 export async function writeReviewed<T>(request: ReviewedRequest, headers: Record<string, string> = {}): Promise<Answer<T>> {
-  const { method, path, body, preview = false, urgent = false } = request;
+  const { method, path, body, on = "", preview = false, listed = false, urgent = false } = request;
   // A plan that is unavailable must not block a change. If the write is invalid, it reports that itself.
   const plan = urgent ? null : await planOf(request, headers).catch((error: ApiError) => (preview ? Promise.reject(error) : null));
   const asks = plan !== null && (plan.harmful || preview || ineffectiveOf(plan).length > 0);
-  if (asks && !(await new Promise<boolean>((answer) => ask({ plan, answer })))) throw new ApiError(409, kDeclined, "It was not confirmed.", "");
-  const written = await call<T & { warnings?: string[] }>(method, path, body, undefined, "", headers);
+  if (asks && !(await new Promise<boolean>((answer) => ask({ plan, listed, answer })))) throw new ApiError(409, kDeclined, "It was not confirmed.", "");
+  // Such a plan is harmful, so the person has just confirmed it.
+  const confirmed = plan?.restores_secrets === true ? { ...(body as object), restore_secrets: true } : body;
+  const written = await call<T & { warnings?: string[] }>(method, path, confirmed, undefined, on, headers);
   const unseen = asks ? [] : (plan?.problems.map(({ message }) => message) ?? []);
   if (unseen.length > 0) written.data.warnings = [...new Set([...(written.data.warnings ?? []), ...unseen])];
   return written;
@@ -44,6 +48,7 @@ export function PlanQuestion() {
   };
   return (
     <Dialog title={harmful ? "This change may do harm" : ineffective ? "A part of this has no effect" : "Effect of this change"} onClose={() => answer(false)}>
+      {question.listed && <PlannedEntities of={question.plan} />}
       <PlanView of={question.plan} />
       <div className="dialog-actions">
         <button type="button" onClick={() => answer(false)}>

@@ -46,6 +46,19 @@ function Traffic({ of }: { of: PlannedTraffic }) {
   );
 }
 
+const kEntitiesShown = 50;
+
+export function PlannedEntities({ of: { entities } }: { of: Plan }) {
+  return (
+    <ul className="plain wrap-any" aria-label="Changed entities">
+      {entities.slice(0, kEntitiesShown).map(({ kind, name, result }) => (
+        <li key={kind + name}>{`${kind} ${name} would be ${result}.`}</li>
+      ))}
+      {entities.length > kEntitiesShown && <li>{count(entities.length - kEntitiesShown)} more entities would change.</li>}
+    </ul>
+  );
+}
+
 export function PlanView({ of }: { of: Plan }) {
   const fields = [...new Set(of.entities.flatMap((entity) => (entity.result === "deleted" ? [] : entity.not_evaluated)))];
   return (
