@@ -2,13 +2,16 @@
 
 #include <algorithm>
 
+#include "shared/base/mask_secrets.h"
 #include "shared/base/status.h"
 #include "shared/config/encoding/text_file.h"
 #include "shared/config/value.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/sha256.h"
 #include "shared/fields/fields.h"
+#include "shared/policyfile/variables.h"
 #include "shared/schema/kinds.h"
+#include "shared/schema/unread_secret.h"
 
 namespace aurora::policyfile {
 namespace {
@@ -41,7 +44,8 @@ absl::StatusOr<std::string> SecretOf(const config::Environment& environment, con
 }
 
 // The node gets only the hash of a key's secret. It rejects a `value` that is not a reference.
-absl::Status ResolveKeyValue(const config::Environment& environment, const std::string& folder, Json& spec) {
+absl::Status ResolveKeyValue(const config::Environment& environment, const std::string& folder, Json& spec,
+                             std::vector<std::string>* unread) {
   constexpr size_t kCharactersMin = 20;
   constexpr int kOverlapSeconds = 300;  // A kubelet takes up to about two minutes to update a mounted Secret.
   const auto value = spec.find("value");
@@ -52,7 +56,14 @@ absl::Status ResolveKeyValue(const config::Environment& environment, const std::
   if (spec.contains("sha256")) {
     return InvalidArgument("is set together with sha256, want one of them");
   }
-  AURORA_ASSIGN_OR_RETURN(const std::string secret, SecretOf(environment, folder, text));
+  const absl::StatusOr<std::string> read = SecretOf(environment, folder, text);
+  if (!read.ok() && unread != nullptr) {  // Without a secret, a document leaves that of its key as it is.
+    unread->push_back("value (" + MaskSecrets(text) + ")");
+    spec.erase("value");
+    spec.erase("overlap_seconds");
+    return absl::OkStatus();
+  }
+  AURORA_ASSIGN_OR_RETURN(const std::string secret, read);
   if (secret.size() < kCharactersMin || std::ranges::any_of(secret, [](char c) { return c <= ' ' || c > '~'; })) {
     return InvalidArgument("want at least 20 printable ASCII characters without spaces, as of `openssl rand -hex 32`");
   }
@@ -66,10 +77,10 @@ absl::Status ResolveKeyValue(const config::Environment& environment, const std::
 
 absl::Status ResolveSecretTexts(const config::Environment& environment, const std::string& folder,
                                 const fields::MessageRule& rule, const std::string& path,
-                                nlohmann::ordered_json& object) {
+                                nlohmann::ordered_json& object, std::vector<std::string>* unread) {
   for (size_t i = 0; object.is_array() && i < object.size(); ++i) {
     AURORA_RETURN_IF_ERROR(
-        ResolveSecretTexts(environment, folder, rule, path + "[" + std::to_string(i) + "]", object[i]));
+        ResolveSecretTexts(environment, folder, rule, path + "[" + std::to_string(i) + "]", object[i], unread));
   }
   for (const fields::FieldRule& field : rule.fields) {
     const auto value = object.find(field.member());
@@ -80,11 +91,15 @@ absl::Status ResolveSecretTexts(const config::Environment& environment, const st
     const std::string at = path + "." + field.member();
     const std::string text = value->is_string() ? value->get<std::string>() : "";
     if (field.message != nullptr) {
-      AURORA_RETURN_IF_ERROR(ResolveSecretTexts(environment, folder, *field.message, at, *value));
+      AURORA_RETURN_IF_ERROR(ResolveSecretTexts(environment, folder, *field.message, at, *value, unread));
     } else if (text.starts_with("env:") || text.starts_with("file:")) {
       const absl::StatusOr<std::string> secret = SecretOf(environment, folder, text);
-      AURORA_RETURN_IF_ERROR(WithContext(at, secret.status()));
-      *value = *secret;
+      if (!secret.ok() && unread != nullptr) {
+        unread->push_back(at.substr(at.find('.') + 1) + " (" + MaskSecrets(text) + ")");
+      } else {
+        AURORA_RETURN_IF_ERROR(WithContext(at, secret.status()));
+      }
+      *value = secret.value_or(schema::kUnreadSecret);
     }
   }
   return absl::OkStatus();
@@ -97,15 +112,17 @@ std::string HexSha256(std::string_view text) {
   return crypto::HexLower({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
-absl::Status ResolveSecrets(const config::Environment& environment, const std::string& folder, Document& document) {
+absl::Status ResolveSecrets(const config::Environment& environment, const std::string& folder, Document& document,
+                            std::vector<std::string>* unread) {
+  AURORA_RETURN_IF_ERROR(ResolveVariables(environment, document));
   if (document.kind == schema::kAuthKey) {
-    return WithContext("spec.value", ResolveKeyValue(environment, folder, document.spec));
+    return WithContext("spec.value", ResolveKeyValue(environment, folder, document.spec, unread));
   }
   if (!schema::HasSharedCalls(schema::InfoOfKind(document.kind)) && document.kind != schema::kProvider) {
     return absl::OkStatus();
   }
   AURORA_RETURN_IF_ERROR(
-      ResolveSecretTexts(environment, folder, *fields::FindKind(document.kind), "spec", document.spec));
+      ResolveSecretTexts(environment, folder, *fields::FindKind(document.kind), "spec", document.spec, unread));
   const auto credentials = document.spec.find("credentials");
   if (document.kind != schema::kProvider || credentials == document.spec.end()) {
     return absl::OkStatus();

@@ -141,6 +141,34 @@ void AddSettings(std::span<const Setting> settings, Schema& section) {
   }
 }
 
+// Lets the URLs, regions and numbers in a schema of policy be {env: NAME, default: VALUE}. `name`: that of the field.
+void AllowVariables(std::string_view name, Schema& schema) {
+  if (!schema.is_structured()) {
+    return;
+  }
+  for (const auto& [key, inner] : schema.items()) {
+    AllowVariables(key == "items" ? name : key, inner);
+  }
+
+  const auto type = schema.find("type");
+  if (type == schema.end() || !type->is_array() || type->empty()) {
+    return;
+  }
+  const bool is_place = name.ends_with("url") || name.ends_with("region") || name.ends_with("regions");
+  if (type->front() == "integer" || type->front() == "number" || (is_place && type->front() == "string")) {
+    type->push_back("object");
+    schema["properties"] = {{"env", {{"type", "string"}}},
+                            {"default", {{"type", Schema::array({"string", "number"})}}}};
+    schema["required"] = Schema::array({"env"});
+    schema["additionalProperties"] = false;
+  }
+}
+
+Schema WithVariables(Schema schema) {
+  AllowVariables("", schema);
+  return schema;
+}
+
 }  // namespace
 
 nlohmann::ordered_json SettingsFileSchema() {
@@ -157,8 +185,8 @@ nlohmann::ordered_json SettingsFileSchema() {
 
   file["properties"]["policy"] = {{"if", {{"type", "array"}}},
                                   {"then", {{"items", schemas.Define("Document", DocumentSchema(schemas))}}},
-                                  {"else", ShortFormSchema(schemas)}};
-  file["$defs"] = schemas.definitions();
+                                  {"else", WithVariables(ShortFormSchema(schemas))}};
+  file["$defs"] = WithVariables(schemas.definitions());
   return file;
 }
 
@@ -170,7 +198,7 @@ nlohmann::ordered_json FileSchema() {
           {"if", {{"type", "array"}}},
           {"then", {{"items", document}}},
           {"else", document},
-          {"$defs", schemas.definitions()}};
+          {"$defs", WithVariables(schemas.definitions())}};
 }
 
 }  // namespace aurora::policyfile

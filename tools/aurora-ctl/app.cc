@@ -161,15 +161,20 @@ class Builder {
   }
 
   void Files() {
-    File(Leaf(&app_, "apply", "Create or replace the entities in policy files, atomically",
-              [this](Session& s) { return ApplyFiles(s, "", f_.files, f_.apply, f_.write); }));
+    CLI::App* apply = Leaf(&app_, "apply", "Create or replace the entities in policy files, atomically",
+                           [this](Session& s) { return ApplyFiles(s, "", f_.files, f_.apply, f_.write); });
+    File(apply);
+    AddExactFlags(apply, f_.apply);
     CLI::App* diff = Leaf(&app_, "diff", "Show what apply would change; exit code 9 if there are changes",
                           [this](Session& s) { return DiffFiles(s, f_.files, f_.apply); });
     Input(diff);
     AddApplyFlags(diff, f_.apply, false);
-    Leaf(&app_, "export", "Print the policy as documents for apply, without secrets",
-         [this](Session& s) { return Export(s, f_.kinds); })
-        ->add_option("KIND", f_.kinds, "Kinds to export, such as Alias");
+    AddExactFlags(diff, f_.apply);
+    CLI::App* exporting = Leaf(&app_, "export", "Print the policy as documents for apply, without secrets",
+                               [this](Session& s) { return Export(s, f_.kinds, f_.apply.keep_self_service); });
+    exporting->add_option("KIND", f_.kinds, "Kinds to export, such as Alias");
+    exporting->add_flag("--without-self-service", f_.apply.keep_self_service,
+                        "Omit the keys and limits that teams manage");
     CLI::App* litellm = Leaf(Group("import", "Convert the configuration of another gateway"), "litellm",
                              "Convert the models, teams, keys and spend of a LiteLLM proxy",
                              [this](Session& s) { return ImportLiteLlm(s, f_.import, f_.apply, f_.write); });

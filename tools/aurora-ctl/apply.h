@@ -20,6 +20,7 @@ struct Step {
   grpc::Status call;
   std::string name;  // the name that the node uses
   std::string result;
+  bool adopted = false;
   std::vector<std::string> warnings;
   v1::Propagation propagation;
 };
@@ -35,6 +36,7 @@ struct TextFile {
 struct Source {
   std::vector<TextFile> files;                  // empty: the documents come from no file
   std::vector<policyfile::Document> documents;  // of all files, in their order
+  std::vector<std::string> unread = {};         // the secrets that a diff could not read
 };
 // Of a folder every YAML and JSON file is read, by name. Nothing: `code` is the exit code, and the error was printed.
 std::optional<Source> ReadSource(Session& session, const std::string& kind, const std::vector<std::string>& paths,

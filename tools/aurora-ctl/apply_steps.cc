@@ -92,6 +92,7 @@ v1::ApplyRequest ApplySteps::Select(const Indexes& indexes) const {
   v1::ApplyRequest request;
   *request.mutable_options() = whole_.options();
   request.set_dry_run(whole_.dry_run());
+  request.set_unread_secrets(whole_.unread_secrets());
   for (const int index : indexes) {
     *request.add_documents() = whole_.documents(index);
   }

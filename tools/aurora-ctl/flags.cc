@@ -122,9 +122,16 @@ void AddBudgetFlags(CLI::App* command, KeyFlags& f) {
       ->needs(budget);
 }
 
+void AddExactFlags(CLI::App* command, ApplyFlags& flags) {
+  CLI::Option* exact = command->add_flag(
+      "--exact", flags.exact, "Also prune what no file describes; implies --prune, --keep-disabled and the owner git");
+  command->add_flag("--keep-self-service", flags.keep_self_service, "Leave the keys and limits that teams manage")
+      ->needs(exact);
+}
+
 void AddApplyFlags(CLI::App* command, ApplyFlags& flags, bool dry_run) {
   CLI::Option* owner =
-      command->add_option("--owner", flags.owner, "Owner label for the entities that these files create");
+      command->add_option("--owner", flags.owner, "Owner of the entities in these files; adopts those that have none");
   command
       ->add_flag("--prune", flags.prune,
                  "Delete the owner's entities that are no longer in the "

@@ -24,6 +24,7 @@ void AddPeriodFlag(CLI::App* command, std::string& period);
 void AddListFlags(CLI::App* command, ListFlags& list);
 void AddMetadataFlag(CLI::App* command, ListFlags& list);
 void AddBudgetFlags(CLI::App* command, KeyFlags& f);
+void AddExactFlags(CLI::App* command, ApplyFlags& flags);
 // --owner and --prune; with `dry_run` also --dry-run.
 void AddApplyFlags(CLI::App* command, ApplyFlags& flags, bool dry_run);
 

@@ -95,6 +95,7 @@ std::vector<FlagSet> CommonFlagSets() {
           {"findings", {"--guardrail", "--rule", "--effect"}},
           {"login", {"--issuer", "--client-id", "--scopes", "--issuer-ca", "--use-proxy", "--no-browser"}},
           {"owners", {"--owner", "--prune", "--keep-disabled"}},
+          {"exactness", {"--exact", "--keep-self-service"}},
           {"waiting", {"--wait", "--wait-timeout-ms", "--strict"}},
           {"planning", {"--plan", "--max-affected", "--yes"}},
           {"reverting", {"--revert-on-errors", "--no-history"}}};

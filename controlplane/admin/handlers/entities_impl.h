@@ -39,6 +39,7 @@ struct PutState {
   Entity entity;
   std::optional<store::Entry> same;  // an entry with another id that already holds this value
   std::vector<std::string> warnings;
+  bool unread_secrets = false;  // as in DocumentIn
 };
 
 // ---- kVersions (handlers_workflows.cc) ----

@@ -11,6 +11,7 @@
 #include "controlplane/admin/handlers/policy/placeholder_key.h"
 #include "controlplane/admin/handlers/policy/prices.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
+#include "controlplane/admin/handlers/policy/undescribed.h"
 #include "controlplane/admin/services/services.h"
 #include "controlplane/admin/services/system.h"
 #include "controlplane/admin/sums/words.h"
@@ -226,7 +227,7 @@ void AddExportLag(const NodeFacts& facts, int64_t now_ms, v1::GetNodeStatusRespo
 
 }  // namespace
 
-void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest&, Reply<v1::GetNodeStatusResponse> reply) {
+void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest& r, Reply<v1::GetNodeStatusResponse> reply) {
   v1::GetNodeStatusResponse base;
   const NodeFacts facts = deps_.facts();
   base.set_node_id(deps_.config->cluster.node_id);
@@ -285,8 +286,8 @@ void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest&, Reply<v1:
   }
   ReplyFromStore<v1::GetNodeStatusResponse>(
       *deps_.store, std::move(reply),
-      [base, &config = *deps_.config, now_s = deps_.unix_ms() / 1000](store::Reader& reader,
-                                                                      v1::GetNodeStatusResponse* out) -> absl::Status {
+      [base, r, &config = *deps_.config, now_s = deps_.unix_ms() / 1000](
+          store::Reader& reader, v1::GetNodeStatusResponse* out) -> absl::Status {
         *out = base;
         AURORA_RETURN_IF_ERROR(WarnOfOldCatalog(reader, now_s, *out));
         AURORA_ASSIGN_OR_RETURN(schema::Position head, reader.Head());
@@ -313,7 +314,7 @@ void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest&, Reply<v1:
         out->set_providers(providers);
         out->set_models(models);
         out->set_aliases(aliases);
-        return absl::OkStatus();
+        return r.undescribed() ? AddUndescribed(reader, config.admin.oidc, now_s * 1000, *out) : absl::OkStatus();
       });
 }
 

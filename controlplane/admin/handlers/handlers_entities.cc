@@ -55,7 +55,8 @@ MaybeWrite ReplaceEdit(const store::EditContext& ctx, PutState& state, const cry
     AURORA_ASSIGN_OR_RETURN(old, DecodeEntity(*state.kind, *ctx.current.resolved));
     team::DropEdits(*old);
   }
-  AURORA_RETURN_IF_ERROR(SealSecretTexts(keys, ctx.current.kind + "/" + ctx.current.id, old.get(), state.entity.get()));
+  AURORA_RETURN_IF_ERROR(SealSecretTexts(keys, ctx.current.kind + "/" + ctx.current.id, old.get(), state.entity.get(),
+                                         state.unread_secrets));
   if (state.kind->name == schema::kCredit) {
     state.warnings = CompleteCredit(ctx, now_ms / 1000, static_cast<v1::CreditSpec&>(*state.entity));
   } else if (state.kind->name == schema::kBudget) {
@@ -287,6 +288,7 @@ store::WriteRequest EntityWrite(const Deps& deps, const Caller& caller, const st
 absl::StatusOr<Plan> PlanEntity(const DocumentIn& in, const Kind& kind) {
   auto state = std::make_shared<PutState>();
   state->kind = &kind;
+  state->unread_secrets = in.unread_secrets;
   AURORA_ASSIGN_OR_RETURN(state->entity, ReadEntity(kind, in.name, in.spec, in.now_ms / 1000));
   Plan plan{std::string(kind.name), kind.id(*state->entity), {}, state};
   plan.write = kind.writes == Writes::kVersions

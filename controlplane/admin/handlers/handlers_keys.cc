@@ -114,6 +114,7 @@ MaybeKeyWrite UpdateEdit(const store::EditContext& ctx, const v1::AuthKey& in,
 struct KeyOwner {
   std::string name;
   bool enables_own_keys = false;
+  bool is_team = false;  // the caller has that role
 };
 
 // For the document of a disabled key, unless it says `enabled: false`.
@@ -140,6 +141,7 @@ MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, v1::AuthKey in, const 
     AURORA_RETURN_IF_ERROR(ApplyFields(in, EveryField(), &spec));
     replication::Write write;
     AURORA_RETURN_IF_ERROR(TakeDeclaredSecret(ctx, in, now_ms, in_use, &spec, &write.facts));
+    spec.set_self_service(owner.is_team);
     SetMillis(now_ms, spec.mutable_created_at());
     *spec.mutable_updated_at() = spec.created_at();
     write.spec = spec.SerializeAsString();
@@ -202,10 +204,9 @@ absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
   AURORA_RETURN_IF_ERROR(ApplyFields(key, EveryField(), &spec));
   AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
   auto state = std::make_shared<PutState>();
-  store::Edit edit = [key, state, owner = KeyOwner{std::string(in.owner), in.enable_own_keys},
-                      by_team = in.caller.role == "team", in_use = in.secrets_in_use,
-                      now = in.now_ms](const store::EditContext& ctx) -> MaybeKeyWrite {
-    if (by_team) {
+  store::Edit edit = [key, state, owner = KeyOwner{std::string(in.owner), in.enable_own_keys, in.caller.role == "team"},
+                      in_use = in.secrets_in_use, now = in.now_ms](const store::EditContext& ctx) -> MaybeKeyWrite {
+    if (owner.is_team) {
       AURORA_RETURN_IF_ERROR(CheckSecretOfNewKey(ctx, key, *in_use));
     }
     return DocumentEdit(ctx, key, owner, now, *in_use, *state);
@@ -275,6 +276,7 @@ void AccessCalls::Handle(const Caller& c, const v1::CreateAuthKeyRequest& r, Rep
   }
   NewSecret secret = MakeSecret(kKeyPrefix);
   *spec.add_secrets() = secret.stored;
+  spec.set_self_service(c.role == "team");
   SetMillis(deps_.unix_ms(), spec.mutable_created_at());
   *spec.mutable_updated_at() = spec.created_at();
   const bool enabled = !r.auth_key().has_enabled() || r.auth_key().enabled();

@@ -17,6 +17,7 @@
 #include "shared/http/url.h"
 #include "shared/provider/identity.h"
 #include "shared/provider/placeholder.h"
+#include "shared/schema/unread_secret.h"
 
 namespace aurora::admin {
 namespace {
@@ -133,11 +134,21 @@ absl::Status Reseal(const crypto::SealKeys& keys, const std::string& provider, v
   return absl::OkStatus();
 }
 
+// For a dry run that adds a credential without knowing it. The text also passes for a pair of AWS keys.
+absl::Status SealUnread(const crypto::SealKeys& keys, const std::string& aad, v1::SealedCredential* credential) {
+  if (keys.current.empty()) {
+    return FailedPrecondition("credentials cannot be stored: this node has no AURORA_ENCRYPTION_KEY");
+  }
+  AURORA_ASSIGN_OR_RETURN(*credential->mutable_sealed(), crypto::Seal(keys.current.Reveal(), "UNREAD:unread", aad));
+  credential->set_redacted(schema::kUnreadSecret);
+  return absl::OkStatus();
+}
+
 // Makes the encrypted credentials of a put. A credential with an api_key is encrypted, or kept if the stored one holds
 // the same text. One without an api_key keeps the stored credential of the same id. Credentials that were encrypted
 // with the previous key are encrypted again.
-absl::Status SealAll(const v1::Provider& in, const crypto::SealKeys& keys,
-                     const v1::ProviderSpec& old, v1::ProviderSpec* spec) {
+absl::Status SealAll(const v1::Provider& in, const crypto::SealKeys& keys, const v1::ProviderSpec& old,
+                     bool unread_secrets, v1::ProviderSpec* spec) {
   for (int i = 0; i < in.credentials_size(); ++i) {
     const v1::ProviderCredential& c = in.credentials(i);
     const std::string id = c.id().empty() ? "key-" + std::to_string(i + 1) : c.id();
@@ -153,6 +164,12 @@ absl::Status SealAll(const v1::Provider& in, const crypto::SealKeys& keys,
     }
     out->set_id(id);
     out->set_weight(WeightOf(c));
+    if (unread_secrets && c.api_key() == schema::kUnreadSecret) {
+      if (stored == old.credentials().end()) {
+        AURORA_RETURN_IF_ERROR(SealUnread(keys, aad, out));
+      }
+      continue;
+    }
     if (!c.has_api_key()) {
       if (stored == old.credentials().end()) {
         return kinds::Bad(field + ".api_key",
@@ -217,16 +234,20 @@ absl::Status SealAll(const v1::Provider& in, const crypto::SealKeys& keys,
 }
 
 // The type and the region choose the host too, which SealSecretTexts does not know.
-absl::Status SealHeaders(const crypto::SealKeys& keys, const v1::ProviderSpec& old, v1::ProviderSpec* spec) {
+absl::Status SealHeaders(const crypto::SealKeys& keys, const v1::ProviderSpec& old, bool unread_secrets,
+                         v1::ProviderSpec* spec) {
   AURORA_RETURN_IF_ERROR(CheckSecretTexts(spec));
   for (const v1::ProviderHeader& header : spec->headers()) {
+    if (unread_secrets && header.value().text() == schema::kUnreadSecret) {
+      continue;
+    }
     if (kinds::IsRedacted(header.value().text()) && !old.headers().empty() && OriginOf(old) != OriginOf(*spec)) {
       return kinds::Bad("headers[" + header.name() + "].value",
                         "is required again: requests move to " + OriginOf(*spec) +
                             ", and a stored secret is not sent to another host");
     }
   }
-  return SealSecretTexts(keys, std::string(schema::kProvider) + "/" + spec->name(), &old, spec);
+  return SealSecretTexts(keys, std::string(schema::kProvider) + "/" + spec->name(), &old, spec, unread_secrets);
 }
 
 // The data plane would leave out a provider whose credentials cannot assume its role.
@@ -251,10 +272,11 @@ void NameStored(const v1::ProviderSpec& old, v1::Provider* in) {
   }
 }
 
-store::WriteRequest ProviderWrite(const Deps& deps, const Caller& caller, const v1::PutProviderRequest& r) {
+store::WriteRequest ProviderWrite(const Deps& deps, const Caller& caller, const v1::PutProviderRequest& r,
+                                  bool unread_secrets = false) {
   store::Edit edit =
-      [in = r.provider(), reseal_only = r.reseal_only(), keep = r.keep_credentials(), now = deps.unix_ms(),
-       &config = *deps.config,
+      [in = r.provider(), unread_secrets, reseal_only = r.reseal_only(), keep = r.keep_credentials(),
+       now = deps.unix_ms(), &config = *deps.config,
        keys = crypto::SealKeys(deps.config->storage.encryption_key, deps.config->storage.encryption_key_previous)](
           const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     if (OwnProviderInEffect(config, ctx.reader, in.name()) != nullptr) {
@@ -271,7 +293,7 @@ store::WriteRequest ProviderWrite(const Deps& deps, const Caller& caller, const 
       for (v1::SealedCredential& credential : *old.mutable_credentials()) {
         AURORA_RETURN_IF_ERROR(Reseal(keys, in.name(), &credential));
       }
-      AURORA_RETURN_IF_ERROR(SealHeaders(keys, v1::ProviderSpec(old), &old));
+      AURORA_RETURN_IF_ERROR(SealHeaders(keys, v1::ProviderSpec(old), /*unread_secrets=*/false, &old));
       return PutEdit(ctx, std::move(old), now);
     }
     v1::Provider provider = in;
@@ -280,8 +302,8 @@ store::WriteRequest ProviderWrite(const Deps& deps, const Caller& caller, const 
     }
     v1::ProviderSpec spec = ProviderTraits::ToSpec(provider);
     spec.set_expects_estimates(old.expects_estimates() || old.base_url() != spec.base_url());
-    AURORA_RETURN_IF_ERROR(SealAll(provider, keys, old, &spec));
-    AURORA_RETURN_IF_ERROR(SealHeaders(keys, old, &spec));
+    AURORA_RETURN_IF_ERROR(SealAll(provider, keys, old, unread_secrets, &spec));
+    AURORA_RETURN_IF_ERROR(SealHeaders(keys, old, unread_secrets, &spec));
     AURORA_RETURN_IF_ERROR(CheckKeysOfRole(keys, spec));
     AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
     return PutEdit(ctx, std::move(spec), now);
@@ -299,7 +321,8 @@ absl::StatusOr<Plan> PlanProvider(const DocumentIn& in) {
   request.set_keep_credentials(std::find(given.begin(), given.end(), "credentials") == given.end());
   AURORA_RETURN_IF_ERROR(kinds::TakeName("name", in.name, provider.mutable_name()));
   AURORA_RETURN_IF_ERROR(kinds::Validate(ProviderTraits::ToSpec(provider)));
-  return Plan{std::string(schema::kProvider), provider.name(), ProviderWrite(in.deps, in.caller, request), nullptr};
+  return Plan{std::string(schema::kProvider), provider.name(),
+              ProviderWrite(in.deps, in.caller, request, in.unread_secrets), nullptr};
 }
 
 absl::StatusOr<std::string> ShowProvider(const store::Entry& entry) {

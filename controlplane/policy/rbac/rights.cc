@@ -123,19 +123,27 @@ constexpr std::array kCalls = {
     CallRule{"DownloadBackup", kAccess},  // the file holds token hashes and encrypted credentials
 };
 
+// All that the role deployer may call. It reads policy for `export` and `diff`, and the status to check the result.
+constexpr auto kDeployerCalls = std::to_array<std::string_view>(
+    {"Apply", "PlanChange", "UndoChange", "ListChanges", "ListAuthKeys", "GetAuthKey", "ListProviders", "GetProvider",
+     "ListModels", "GetModel", "ListAliases", "GetAlias", "ListModelOverrides", "GetModelOverride", "ListEntities",
+     "GetEntity", "GetNodeStatus", "GetClusterStatus"});
+
 struct RightName {
   Right right;
   std::string_view name;
 };
-constexpr std::array kRightNames = {RightName{kRead, "read"}, RightName{kOperate, "operate"},
-                                    RightName{kWrite, "write"}, RightName{kAccess, "access"}, RightName{kOwn, "team"}};
+constexpr std::array kRightNames = {RightName{kRead, "read"},   RightName{kOperate, "operate"},
+                                    RightName{kWrite, "write"}, RightName{kAccess, "access"},
+                                    RightName{kOwn, "team"},    RightName{kDeploy, "deploy"}};
 
 // In the order of what they may do.
 struct RoleRights {
   std::string_view role;
   std::array<Right, 4> rights;  // kSelf fills what is left
 };
-constexpr std::array kRoles = {RoleRights{kViewer, {kRead}}, RoleRights{kOperator, {kRead, kOperate}},
+constexpr std::array kRoles = {RoleRights{kViewer, {kRead}}, RoleRights{kDeployer, {kDeploy}},
+                               RoleRights{kOperator, {kRead, kOperate}},
                                RoleRights{kAdmin, {kRead, kOperate, kWrite, kAccess}}, RoleRights{kTeam, {kOwn}}};
 
 const RoleRights* FindRole(std::string_view role) {
@@ -202,12 +210,13 @@ absl::Status Check(std::string_view role, std::string_view method, bool only_ask
                                              : std::string(method) + " needs the admin token AURORA_MASTER_KEY");
   }
   const Right needed = only_asks && call->right != kSelf ? kRead : call->right;
-  if (Has(*found, needed) || (role == kTeam && call->team)) {
+  const bool deploys = std::ranges::contains(kDeployerCalls, method);
+  if (Has(*found, needed) || (role == kTeam && call->team) || (deploys && Has(*found, kDeploy))) {
     return absl::OkStatus();
   }
   return PermissionDenied(std::string(method) + " needs the permission \"" + NameOf(needed) + "\", which the role " +
                           std::string(role) + " does not have; ask an administrator for a token with the role " +
-                          std::string(LeastRole(needed)));
+                          std::string(LeastRole(needed)) + (deploys && needed == kWrite ? " or deployer" : ""));
 }
 
 bool MayReadTexts(std::string_view role) {

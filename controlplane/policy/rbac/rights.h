@@ -15,6 +15,7 @@
 namespace aurora::access {
 
 inline constexpr std::string_view kViewer = "viewer";
+inline constexpr std::string_view kDeployer = "deployer";  // compares, applies and undoes policy
 inline constexpr std::string_view kOperator = "operator";
 inline constexpr std::string_view kAdmin = "admin";
 inline constexpr std::string_view kTeam = "team";  // administers the keys and limits at or below a user path
@@ -26,6 +27,7 @@ enum class Right : uint8_t {
   kWrite,    // policy
   kAccess,   // admin tokens, join tokens and gossip keys
   kOwn,      // what lies at or below the caller's user path
+  kDeploy,   // the calls that a pipeline needs for policy files
 };
 
 struct CallRule {
@@ -39,7 +41,7 @@ std::span<const CallRule> Calls();
 const CallRule* FindCall(std::string_view method);
 
 bool IsRole(std::string_view role);
-// "viewer, operator, admin, team".
+// "viewer, deployer, operator, admin, team".
 std::string RoleNames();
 // The names of the rights that a role has, as answers show them. An unknown role has none.
 std::vector<std::string> RightsOf(std::string_view role);

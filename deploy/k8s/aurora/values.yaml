@@ -197,7 +197,7 @@ config: ""
 
 # Policy that a Job applies after each sync (docs/reference/helm-chart.md#policy-in-values).
 policy:
-  # A list of documents as for `aurora-ctl apply`: {kind, name, spec}. An empty list prunes all that the release created.
+  # A list of documents as for `aurora-ctl apply`: {kind, name, spec}. An empty list prunes all that the release owns.
   documents: null
   # Your ConfigMap with more documents, in entries named *.yaml or *.json.
   existingConfigMap: ""

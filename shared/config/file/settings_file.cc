@@ -130,7 +130,8 @@ bool HasReference(std::string_view text, const std::string& reference) {
 }
 
 bool TreeHasReference(const yaml::Node& node, const std::string& reference) {
-  return HasReference(node.text, reference) ||
+  const bool is_that_variable = node.name == "env" && "env:" + node.text == reference;
+  return is_that_variable || HasReference(node.text, reference) ||
          std::ranges::any_of(node.children, [&](const auto& child) { return TreeHasReference(child, reference); });
 }
 

@@ -155,7 +155,7 @@ void AddAccess(CLI::App& app, std::function<int(Session&)>& action) {
   create
       ->add_option_function<std::string>(
           "--role", [flags](const std::string& v) { flags->token.set_role(absl::AsciiStrToLower(v)); },
-          "viewer, operator, admin or team")
+          "viewer, deployer, operator, admin or team")
       ->required();
   create->add_option_function<std::string>(
       "--user-path", [flags](const std::string& v) { flags->token.set_user_path(v); },

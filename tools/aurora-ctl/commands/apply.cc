@@ -9,50 +9,40 @@
 #include "absl/strings/str_join.h"
 #include "controlplane/startup_policy/declared.h"
 #include "shared/base/status.h"
-#include "shared/json/parse.h"
-#include "shared/policyfile/form.h"
 #include "shared/policyfile/hints.h"
 #include "shared/policyfile/mistakes.h"
 #include "shared/policyfile/request.h"
-#include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 #include "shared/schema/settings_owner.h"
 #include "tools/aurora-ctl/apply_steps.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/differences.h"
 #include "tools/aurora-ctl/plans/review.h"
-#include "tools/aurora-ctl/plans/text.h"
+#include "tools/aurora-ctl/undescribed.h"
 
 namespace aurora::ctl {
 namespace {
 
 using Json = nlohmann::ordered_json;
 
-std::string Title(const policyfile::Document& document) {
-  return document.kind + " " + document.name;
-}
-
-// Of the row with this index in the node's answer. Behind the documents come the rows that are pruned.
-std::string TitleOf(const Source& source, const v1::ApplyResponse& response, int index) {
-  const auto at = static_cast<size_t>(index);
-  const v1::AppliedDocument& row = response.documents(index);
-  return at < source.documents.size() ? Title(source.documents[at]) : row.kind() + " " + row.name();
-}
-
-void PrintWarning(const Session& session, const std::string& title, const std::string& warning) {
-  session.err << "aurora-ctl: " << title << ": " << warning << "\n";
-}
-
 int FailAt(const Session& session, const Source& source, size_t index, const absl::Status& mistake) {
   const std::string message(Std(mistake.message()));
   return session.Fail(kUsage, Where(source, {index, message}) + message);
 }
 
-absl::Status Resolve(const Session& session, Source& source, size_t* index) {
+// With `secrets_optional`, those that cannot be read are listed in the source.
+absl::Status Resolve(const Session& session, Source& source, size_t* index, bool secrets_optional = false) {
   *index = 0;
   for (const TextFile& file : source.files) {
     const std::string folder = file.path.substr(0, file.path.rfind('/') + 1);
     for (size_t i = 0; i < file.documents; ++i, ++*index) {
-      AURORA_RETURN_IF_ERROR(policyfile::ResolveSecrets(session.environment, folder, source.documents[*index]));
+      policyfile::Document& document = source.documents[*index];
+      std::vector<std::string> unread;
+      AURORA_RETURN_IF_ERROR(
+          policyfile::ResolveSecrets(session.environment, folder, document, secrets_optional ? &unread : nullptr));
+      for (const std::string& secret : unread) {
+        source.unread.push_back(Title(document) + ": " + secret);
+      }
     }
   }
   for (; *index < source.documents.size(); ++*index) {  // from no file
@@ -65,15 +55,20 @@ v1::ApplyRequest RequestOf(const Source& source, const ApplyFlags& flags, const 
   v1::ApplyRequest request = policyfile::RequestOf(source.documents, flags.owner, flags.keep_disabled);
   request.set_prune(flags.prune);
   request.set_dry_run(flags.dry_run);
+  request.set_adopt(flags.adopt && !flags.owner.empty());
+  request.set_exact(flags.exact);
+  request.set_keep_self_service(flags.keep_self_service);
+  request.set_unread_secrets(!source.unread.empty());
   Apply(write, request.mutable_options());
   return request;
 }
 
 // Has the node check the documents again and again, each time without the mistake that it has found.
 std::vector<policyfile::FoundMistake> AllMistakes(const Session& session, const Source& source) {
-  return policyfile::FindMistakes(source.documents, [&session](const std::vector<policyfile::Document>& remaining) {
+  return policyfile::FindMistakes(source.documents, [&](const std::vector<policyfile::Document>& remaining) {
     v1::ApplyRequest request = policyfile::RequestOf(remaining, /*owner=*/"", /*keep_disabled=*/false);
     request.set_dry_run(true);
+    request.set_unread_secrets(!source.unread.empty());
     v1::ApplyResponse response;
     const grpc::Status status = FitsOneStep(request) ? session.client->Call(request, &response) : grpc::Status::OK;
     return status.error_code() == grpc::StatusCode::INVALID_ARGUMENT ? InvalidArgument(status.error_message())
@@ -122,7 +117,11 @@ struct Applied {
     for (const std::string& warning : step.warnings) {
       PrintWarning(session, title, warning);
     }
+    if (step.adopted) {
+      row["adopted"] = true;
+    }
     rows.push_back(row);
+    row["result"] = ResultText(row);
     if (kind == schema::kWorkflow && title.size() > kind.size() + 1) {
       row["name"] = title.substr(kind.size() + 1);  // its scope, instead of the generated id of the version
     }
@@ -192,10 +191,16 @@ bool IsFragment(const Session& session, Source source, ApplyFlags flags) {
 
 // The policy of a settings file has the same owner as when a node applies it, so that both prune the same entities.
 ApplyFlags FlagsFor(const Session& session, const Source& source, ApplyFlags flags) {
+  if (flags.exact) {
+    flags.owner = flags.owner.empty() ? "git" : flags.owner;
+    flags.prune = true;
+    flags.keep_disabled = true;
+  }
   if (!flags.owner.empty() || source.files.size() != 1 || !source.files.front().policy.has_value()) {
     return flags;
   }
   flags.owner = schema::kSettingsOwner;
+  flags.adopt = false;
   flags.keep_disabled = true;
 
   const bool was_asked_to_prune = std::exchange(flags.prune, true);
@@ -231,56 +236,6 @@ bool IsNew(const ApplyFlags& flags) {
   return flags.dry_run || flags.prune || !flags.owner.empty();
 }
 
-void PrintChanges(const Session& session, const Json& rows) {
-  for (const Json& row : rows) {
-    session.out << row["kind"].get<std::string>() << " " << Cell(row["name"]) << ": "
-                << row["result"].get<std::string>() << "\n";
-    for (const Json& change : row["changes"]) {
-      session.out << "  " << change["field"].get<std::string>() << ": " << Shown(change["before"]) << " -> "
-                  << Shown(change["after"]) << "\n";
-    }
-    if (row["result"] == "changed" && row["changes"].empty()) {
-      session.out << "  a secret\n";
-    }
-  }
-}
-
-Json ChangesIn(const v1::AppliedDocument& document) {
-  Json changes = Json::array();
-  const Json before = ParseOrderedJson(document.before());
-  const Json after = ParseOrderedJson(document.after());
-  if (before.is_object() && after.is_object()) {
-    for (const policyfile::Change& change : policyfile::ChangesOf(before, after)) {
-      Json row;
-      row["field"] = change.field;
-      row["before"] = change.before;
-      row["after"] = change.after;
-      changes.push_back(std::move(row));
-    }
-  }
-  return changes;
-}
-
-int PrintDiff(Session& session, const v1::ApplyRequest& request, const Json& rows) {
-  v1::PlanChangeResponse plan;
-  const grpc::Status planned = WantsPlan(session) ? FetchPlan(session, request, &plan) : grpc::Status::CANCELLED;
-  if (PrintsTables(session)) {
-    PrintChanges(session, rows);
-    if (planned.ok() && !rows.empty()) {
-      PrintPlan(session.out << "\n", plan);
-    }
-  } else {
-    Json body;
-    body["differences"] = rows;
-    if (planned.ok()) {
-      body["plan"] = protojson::ToJson(plan);
-    }
-    Print(session.out, session.format, body, rows, {});
-  }
-  const int code = CheckPlan(session, planned, plan);
-  return code != kOk || rows.empty() ? code : kDiff;
-}
-
 int PrintApplied(const Session& session, const Source& source, const v1::ApplyResponse& response,
                  const WriteFlags& write) {
   Applied applied;
@@ -289,6 +244,7 @@ int PrintApplied(const Session& session, const Source& source, const v1::ApplyRe
     Step step;
     step.name = document.name();
     step.result = document.result();
+    step.adopted = document.adopted();
     step.warnings.assign(document.warnings().begin(), document.warnings().end());
     applied.Add(session, document.kind(), TitleOf(source, response, i), step);
   }
@@ -296,26 +252,6 @@ int PrintApplied(const Session& session, const Source& source, const v1::ApplyRe
     applied.code = kPartial;
   }
   return applied.Print(session);
-}
-
-// Also prints the warnings.
-Json DifferencesIn(const Session& session, const Source& source, const v1::ApplyResponse& response) {
-  Json rows = Json::array();
-  for (int i = 0; i < response.documents_size(); ++i) {
-    const v1::AppliedDocument& document = response.documents(i);
-    for (const std::string& warning : document.warnings()) {
-      PrintWarning(session, TitleOf(source, response, i), warning);
-    }
-    if (document.result() != "unchanged") {
-      Json row;
-      row["kind"] = document.kind();
-      row["name"] = document.name();
-      row["result"] = document.result();
-      row["changes"] = ChangesIn(document);
-      rows.push_back(std::move(row));
-    }
-  }
-  return rows;
 }
 
 int FailLargeOwner(const Session& session) {
@@ -395,7 +331,7 @@ int DiffLarge(Session& session, const Source& source, const v1::ApplyRequest& re
   if (!FitsOneStep(planned) && session.review.requested()) {
     return FailLargePlan(session);
   }
-  return PrintDiff(session, planned, DifferencesIn(session, source, steps.response()));
+  return PrintDiff(session, source, planned, steps.response());
 }
 
 }  // namespace
@@ -434,6 +370,9 @@ int ApplyFiles(Session& session, const std::string& kind, const std::vector<std:
   if (!source.has_value()) {
     return code;
   }
+  if (flags.exact && !FetchUndescribed(session, /*limit=*/1, "--exact", &code).has_value()) {
+    return code;
+  }
   const ApplyFlags effective = FlagsFor(session, *source, flags);
   return ApplyDocuments(session, *std::move(source), effective, write);
 }
@@ -445,9 +384,17 @@ int DiffFiles(Session& session, const std::vector<std::string>& paths, const App
     return code;
   }
   size_t index = 0;
-  if (const absl::Status status = Resolve(session, *source, &index); !status.ok()) {
+  if (const absl::Status status = Resolve(session, *source, &index, /*secrets_optional=*/true); !status.ok()) {
     return FailAt(session, *source, index, status);
   }
+  if (flags.exact || !source->unread.empty()) {
+    const std::string feature =
+        flags.exact ? "--exact" : "a diff without the secret of " + Cell(source->unread.front());
+    if (!FetchUndescribed(session, /*limit=*/1, feature, &code).has_value()) {
+      return code;
+    }
+  }
+
   ApplyFlags dry = FlagsFor(session, *source, flags);
   dry.dry_run = true;
   v1::ApplyResponse response;
@@ -455,12 +402,15 @@ int DiffFiles(Session& session, const std::vector<std::string>& paths, const App
   if (!FitsOneStep(request)) {
     return DiffLarge(session, *source, request);
   }
-  const grpc::Status status = session.client->Call(request, &response);
+  constexpr int kListedMax = 1000;
+  v1::ApplyRequest listing = request;
+  listing.set_list_undescribed(kListedMax);
+  const grpc::Status status = session.client->Call(listing, &response);
   if (!status.ok()) {
     return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ? FailOld(session)
                                                                   : FailCall(session, *source, status);
   }
-  return PrintDiff(session, request, DifferencesIn(session, *source, response));
+  return PrintDiff(session, *source, request, response);
 }
 
 }  // namespace aurora::ctl

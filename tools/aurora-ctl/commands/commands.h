@@ -87,6 +87,9 @@ struct ApplyFlags {
   bool prune = false;
   bool dry_run = false;
   bool keep_disabled = false;
+  bool exact = false;
+  bool keep_self_service = false;
+  bool adopt = true;  // not for a settings file whose owner is only implied
 };
 // `kind` "" = any.
 int ApplyFiles(Session& session, const std::string& kind, const std::vector<std::string>& paths,
@@ -94,7 +97,7 @@ int ApplyFiles(Session& session, const std::string& kind, const std::vector<std:
 // kDiff if an apply would change something.
 int DiffFiles(Session& session, const std::vector<std::string>& paths, const ApplyFlags& flags);
 // Empty `kinds`: all.
-int Export(Session& session, const std::vector<std::string>& kinds);
+int Export(Session& session, const std::vector<std::string>& kinds, bool without_self_service);
 struct ImportFlags {
   std::vector<std::string> paths;
   std::string url = {};  // of a running proxy

@@ -91,6 +91,14 @@ void WarnOfPrunedDependents(Session& session, v1::ApplyRequest request) {
   if (!session.client->Call(request, &plan).ok()) {
     return;  // the apply fails in the same way
   }
+  for (const v1::AppliedDocument& document : plan.documents()) {
+    if (document.undescribed()) {
+      session.Fail(kOk, "warning: no file describes " + document.kind() + " " + Cell(document.name()) +
+                            (document.has_label() ? " (" + Cell(document.label()) + ")" : "") + ", so it is pruned");
+      session.review.question = "Apply and prune anyway?";
+    }
+  }
+
   PolicyAfter policy(session, plan);
   for (const v1::AppliedDocument& document : plan.documents()) {
     if (const std::string warning = document.result() == "deleted" ? policy.WarningOf(document) : "";

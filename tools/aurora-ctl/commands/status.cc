@@ -1,10 +1,12 @@
+#include "shared/base/status.h"
+
 #include <chrono>
 #include <thread>
 #include <vector>
 
-#include "shared/base/status.h"
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/undescribed.h"
 
 namespace aurora::ctl {
 namespace {
@@ -23,9 +25,10 @@ std::string ModelsCell(Session& session, const v1::GetNodeStatusResponse& node) 
 }
 
 int StatusOnce(Session& session) {
+  v1::GetNodeStatusRequest request;
+  request.set_undescribed(true);
   v1::GetNodeStatusResponse response;
-  if (const grpc::Status status =
-          session.Call(v1::GetNodeStatusRequest(), &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   Json body = protojson::ToJson(response);
@@ -63,6 +66,10 @@ int StatusOnce(Session& session) {
     body["warnings"] = response.warnings_size();  // a line each says more than a cell with all of them
     body.erase("catalog_warning");
     body["alarms"] = response.alarms_size();
+    body.erase("undescribed");
+    if (response.has_undescribed()) {
+      body["undescribed"] = UndescribedLine(response.undescribed());
+    }
   }
   if (session.format == Format::kTable || session.format == Format::kWide) {
     body["models"] = ModelsCell(session, response);

@@ -17,7 +17,7 @@ struct Caller {
 
   std::string actor;           // the name in the audit log: "token", "socket uid 0", or that of an admin token
   std::string address = {};    // the IP address from which the call came; "" = the node's own socket
-  std::string role = {};       // viewer | operator | admin | team; "" = no limits
+  std::string role = {};       // viewer | deployer | operator | admin | team; "" = no limits
   std::string user_path = {};  // of the role team: the paths that it administers, one on each line
   std::string token_id = {};   // the admin token's row; "" = another way to sign in
   std::string node_id = {};    // the node that shall answer; "" = the one that was called

@@ -3,6 +3,7 @@
 
 #include "controlplane/admin/handlers/access/new_secret.h"
 #include "controlplane/admin/handlers/access/token_book.h"
+#include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/validate.h"
@@ -98,6 +99,23 @@ absl::Status CheckFree(store::Reader& reader, const std::string& name) {
                                                  " is taken by another admin token; rotate or revoke that one");
 }
 
+// An older member would reject the token, and report its row as one that it cannot read.
+absl::Status CheckMembersKnowRole(const ClusterApi* cluster, const std::string& role) {
+  constexpr fields::Version kVersionWithDeployer = 700;
+  if (cluster == nullptr || role != access::kDeployer) {
+    return absl::OkStatus();
+  }
+  std::string older;
+  for (const auto& [node, version] : cluster->OlderMembers()) {
+    if (version < kVersionWithDeployer) {
+      older.append(older.empty() ? "" : ", ").append(node);
+    }
+  }
+  return older.empty()
+             ? absl::OkStatus()
+             : FailedPrecondition("versions before 0.7.0 do not know the role deployer; first upgrade " + older);
+}
+
 std::string RoleOf(const Caller& caller) {
   return std::string(caller.role.empty() ? access::kAdmin : caller.role);
 }
@@ -141,6 +159,7 @@ void AccessCalls::Handle(const Caller& c, const v1::CreateAdminTokenRequest& r,
   if (status.ok() && in.has_expires_at() && in.expires_at().seconds() * 1000 <= deps_.unix_ms()) {
     status = kinds::Bad("expires_at", "is in the past");
   }
+  status.Update(CheckMembersKnowRole(deps_.cluster, spec.role()));
   if (!status.ok()) {
     reply(std::move(status));
     return;

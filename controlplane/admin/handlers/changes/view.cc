@@ -10,6 +10,7 @@
 #include "controlplane/changes/undo/summary.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "shared/schema/kinds.h"
 
 namespace aurora::admin {
 namespace {
@@ -28,6 +29,9 @@ const char* StateOfChange(const v1::ChangeRecord& record, const v1::ChangeRecord
 }  // namespace
 
 bool MaySee(const Caller& caller, const v1::ChangedRow& row) {
+  if (caller.role == access::kDeployer) {
+    return changes::IsBookkeeping(row) || schema::IsInFiles(schema::InfoOfKind(changes::ShownKind(row)));
+  }
   const auto is_own = [&caller](const std::string& path) { return access::Covers(caller.user_path, path); };
   return caller.role != access::kTeam ||
          (!row.user_paths().empty() && std::all_of(row.user_paths().begin(), row.user_paths().end(), is_own));

@@ -85,7 +85,9 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
     } else if (request_.has_apply()) {
       request_.mutable_apply()->set_dry_run(true);  // Its response then names workflows by their scope.
     }
-    replay_.set_probe(caller_.role.empty() || access::Check(caller_.role, method.name, false).ok());
+    // A stored secret stands in for an unread one, and a probe would send it to whichever host the document names.
+    const bool may_write = caller_.role.empty() || access::Check(caller_.role, method.name, false).ok();
+    replay_.set_probe(may_write && !request_.apply().unread_secrets());
 
     const auto rehearsed = [self = shared_from_this()](absl::StatusOr<AnyResponse> response) {
       response.ok() ? self->OnRehearsed(*std::move(response)) : self->reply_(response.status());

@@ -13,6 +13,7 @@
 #include "controlplane/admin/handlers/policy/new_guardrails.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/rbac/rights.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
@@ -105,15 +106,53 @@ absl::Status WriteDocument(const Deps& deps, const store::Transaction& tx, const
   return absl::OkStatus();
 }
 
+void AddLabel(const store::Entry& entry, v1::AppliedDocument& out) {
+  if (std::string label = LabelOf(entry); !label.empty()) {
+    out.set_label(std::move(label));
+  }
+}
+
+void NoteOwner(const ApplySet::Row& row, v1::AppliedDocument& out) {
+  if (row.adopted) {
+    out.set_adopted(true);
+    AddLabel(row.after, out);
+  } else if (!row.other_owner.empty()) {
+    out.add_warnings("belongs to the owner " + row.other_owner +
+                     ", so removing it from these files does not prune it; remove it from that owner's files");
+  }
+}
+
+absl::Status ListUndescribed(const Deps& deps, store::Reader& reader, Job& job) {
+  const v1::ApplyRequest& r = job.request;
+  AURORA_ASSIGN_OR_RETURN(const std::vector<v1::ApplySetSpec> sets, ReadApplySets(reader));
+  UndescribedQuery query{.described = DescribedBy(sets, r.owner()),
+                         .now_ms = job.now_ms,
+                         .with_stopped_keys = r.documents().empty() && r.owner().empty()};
+  for (const ApplySet::Row& row : job.rows) {
+    query.described.emplace(row.kind, row.id);
+  }
+
+  AURORA_ASSIGN_OR_RETURN(auto found, FindUndescribed(reader, deps.config->admin.oidc, query));
+  *job.response.mutable_undescribed() = SummarizeUndescribed(std::move(found), r.list_undescribed());
+  return absl::OkStatus();
+}
+
 absl::Status UpdateSet(const Deps& deps, const store::Transaction& tx, Job& job) {
-  ApplySet set(job.caller, job.request.owner(), job.now_ms);
-  AURORA_ASSIGN_OR_RETURN(const std::vector<ApplySet::Pruned> pruned,
-                          set.Update(tx, job.rows, job.request.documents_size(), job.request.prune()));
+  ApplySet set(job.caller, job.request, deps.config->admin.oidc, job.now_ms);
+  AURORA_ASSIGN_OR_RETURN(const std::vector<ApplySet::Pruned> pruned, set.Update(tx, job.rows));
+  for (size_t i = 0; i < job.rows.size(); ++i) {
+    NoteOwner(job.rows[i], *job.response.mutable_documents(static_cast<int>(i)));
+  }
+
   for (const ApplySet::Pruned& row : pruned) {
     v1::AppliedDocument* const out = job.response.add_documents();
     out->set_kind(row.kind);
     out->set_name(row.id);
     out->set_result(row.disabled ? "disabled" : "deleted");
+    AddLabel(row.before, *out);
+    if (row.undescribed) {
+      out->set_undescribed(true);
+    }
     NoteWritten(job, row.after);
     job.revokes = job.revokes || Revokes(row.before, row.after, job.now_ms);
     AURORA_RETURN_IF_ERROR(ShowInto(deps, job, row.kind, tx.reader, row.before, out->mutable_before()));
@@ -150,6 +189,9 @@ absl::Status WriteAll(const Deps& deps, const store::Transaction& tx, Job& job) 
   if (!workflows.empty()) {
     AURORA_RETURN_IF_ERROR(CheckGuardrailsRun(tx.reader, workflows, job));
   }
+  if (job.request.list_undescribed() > 0 && job.caller.role != access::kTeam) {
+    AURORA_RETURN_IF_ERROR(ListUndescribed(deps, tx.reader, job));
+  }
   return job.request.dry_run() ? absl::CancelledError("a dry run writes nothing") : absl::OkStatus();
 }
 
@@ -160,6 +202,15 @@ absl::Status CheckApply(const v1::ApplyRequest& r) {
                                        std::to_string(kDocumentsMax) +
                                        " are written in one step; aurora-ctl apply takes more");
   }
+  if (r.unread_secrets() && !r.dry_run()) {
+    return kinds::Bad("unread_secrets", "needs dry_run");
+  }
+  if (r.exact() && !r.prune()) {
+    return kinds::Bad("exact", "needs prune and an owner");
+  }
+  if (r.exact() && r.documents().empty()) {
+    return kinds::Bad("documents", "at least one is required, because an exact apply would prune the whole policy");
+  }
   if (!r.owner().empty()) {
     return kinds::CheckSegment("owner", r.owner());
   }
@@ -169,7 +220,8 @@ absl::Status CheckApply(const v1::ApplyRequest& r) {
   if (r.prune()) {
     return kinds::Bad("owner", "is required with prune: it selects the rows that may be deleted");
   }
-  return r.documents().empty() ? kinds::Bad("documents", "at least one is required") : absl::OkStatus();
+  const bool only_lists = r.dry_run() && r.list_undescribed() > 0;
+  return r.documents().empty() && !only_lists ? kinds::Bad("documents", "at least one is required") : absl::OkStatus();
 }
 
 // A workflow's document names a scope, not the version that has a tag.
@@ -209,9 +261,9 @@ absl::Status PlanDocuments(const Deps& deps, Job& job) {
   job.plans.reserve(static_cast<size_t>(r.documents_size()));
   for (int i = 0; i < r.documents_size(); ++i) {
     const v1::ApplyDocument& document = r.documents(i);
-    absl::StatusOr<Plan> plan =
-        PlanOf({deps, job.caller, document.name(), document.spec(), job.now_ms, r.owner(), r.enable_own_keys(), in_use},
-               document.kind());
+    absl::StatusOr<Plan> plan = PlanOf({deps, job.caller, document.name(), document.spec(), job.now_ms, r.owner(),
+                                        r.enable_own_keys(), in_use, r.unread_secrets()},
+                                       document.kind());
     AURORA_RETURN_IF_ERROR(AtDocument(i, plan.status()));
     job.plans.push_back(*std::move(plan));
     job.documents.push_back(i);

@@ -7,11 +7,14 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
+#include "absl/strings/numbers.h"
 #include "controlplane/admin/handlers/policy/plan.h"
+#include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/resolve.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/sha256.h"
 #include "shared/schema/kinds.h"
+#include "shared/schema/settings_owner.h"
 
 namespace aurora::admin {
 namespace {
@@ -47,8 +50,8 @@ bool HasTimedIds(std::string_view name) {
 }
 
 // An older row of the same name still counts for past requests.
-std::string_view Subject(bool timed, std::string_view id) {
-  return timed ? id.substr(0, id.rfind('@')) : id;
+EntityName SubjectOf(const std::string& kind, const std::string& id) {
+  return {kind, HasTimedIds(kind) ? id.substr(0, id.rfind('@')) : id};
 }
 
 template <class Rows>
@@ -64,25 +67,6 @@ std::string DisablesDigest(const store::Entry& key) {
   }
   const crypto::Digest digest = crypto::Sha256Of(text);
   return crypto::HexLower({reinterpret_cast<const char*>(digest.data()), 8});
-}
-
-// The entry for a row that the files describe. `old`: the set before.
-v1::ApplySetRow EntryOf(const v1::ApplySetSpec& old, const ApplySet::Row& row) {
-  const auto known = FindIn(old.rows(), row.kind, row.id);
-  const bool ours = !row.before.has_value() ||
-                    (known != old.rows().end() && !known->made().empty() && known->made() == MadeAt(*row.before));
-  v1::ApplySetRow out;
-  out.set_kind(row.kind);
-  out.set_id(row.id);
-  out.set_made(ours ? MadeAt(row.after) : "");
-  if (row.kind == schema::kAuthKey && row.after.row.facts.Disabled()) {
-    if (!row.before.has_value() || !row.before->row.facts.Disabled()) {
-      out.set_disables(DisablesDigest(row.after));
-    } else if (known != old.rows().end()) {
-      out.set_disables(known->disables());
-    }
-  }
-  return out;
 }
 
 absl::StatusOr<v1::ApplySetSpec> ReadSet(const store::Entry& entry) {
@@ -106,97 +90,184 @@ absl::StatusOr<ApplySet::Disable> ApplySet::DisableOf(store::Reader& reader, con
   return Disable();
 }
 
-absl::StatusOr<bool> ApplySet::OthersHave(store::Reader& reader, std::string_view kind, std::string_view id) const {
-  AURORA_ASSIGN_OR_RETURN(const auto sets, reader.List(schema::kApplySet, "", store::kListMax));
-  for (const store::Entry& entry : sets) {
-    AURORA_ASSIGN_OR_RETURN(const v1::ApplySetSpec set, ReadSet(entry));
-    if (entry.id != owner_ && FindIn(set.rows(), kind, id) != set.rows().end()) {
-      return true;
+absl::Status ApplySet::Load(store::Reader& reader) {
+  AURORA_ASSIGN_OR_RETURN(std::vector<v1::ApplySetSpec> sets, ReadApplySets(reader));
+  for (v1::ApplySetSpec& set : sets) {
+    if (set.owner() == request_.owner()) {
+      old_ = std::move(set);
+      continue;
+    }
+    for (const v1::ApplySetRow& row : set.rows()) {
+      if (IsInFiles(row)) {
+        others_.emplace(EntityName(row.kind(), row.id()), Claim{set.owner(), row.made()});
+      }
     }
   }
-  return false;
-}
 
-// A row of the set that the files no longer describe.
-absl::Status ApplySet::Leave(const store::Transaction& tx, const v1::ApplySetRow& row, bool prune,
-                             std::vector<Pruned>& out) {
-  AURORA_ASSIGN_OR_RETURN(std::optional<store::Entry> entry, FindRow(tx.reader, row.kind(), row.id()));
-  if (row.made().empty() || !entry.has_value() || MadeAt(*entry) != row.made()) {
-    return absl::OkStatus();  // it belongs to others, or is gone
-  }
-  const bool key = row.kind() == schema::kAuthKey;
-  if (!prune || key) {
-    *next_.add_rows() = row;  // a key that comes back into the files is still the owner's
-  }
-  if (!prune) {
-    return absl::OkStatus();
-  }
-  AURORA_ASSIGN_OR_RETURN(const bool others, OthersHave(tx.reader, row.kind(), row.id()));
-  if (others) {
-    return absl::OkStatus();
-  }
-  const store::WriteRequest write = key                               ? DisableKeyWrite(caller_, row.id())
-                                    : row.kind() == schema::kWorkflow ? DeactivateWrite(caller_, row.id(), entry->id)
-                                                                      : DeleteWrite(caller_, row.kind(), row.id());
-  AURORA_ASSIGN_OR_RETURN(const store::WriteResult result, tx.write(write));
-  if (result.changed && key) {
-    next_.mutable_rows()->rbegin()->set_disables(DisablesDigest(result.entry));
-    next_.mutable_rows()->rbegin()->set_pruned(true);
-  }
-  if (result.changed) {
-    out.push_back({row.kind(), row.id(), *std::move(entry), result.entry, key});
-  } else if (key) {
-    pruned_earlier_.push_back(*std::move(entry));
+  for (const v1::ApplySetRow& row : old_.rows()) {
+    old_rows_.emplace(EntityName(row.kind(), row.id()), &row);
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<ApplySet::Pruned>> ApplySet::Update(const store::Transaction& tx,
-                                                               const std::vector<Row>& rows, int documents,
-                                                               bool prune) {
-  v1::ApplySetSpec old;
-  AURORA_ASSIGN_OR_RETURN(const auto stored, FindRow(tx.reader, schema::kApplySet, owner_));
-  if (stored.has_value()) {
-    AURORA_ASSIGN_OR_RETURN(old, ReadSet(*stored));
+// Returns the entry for a row that the files describe.
+v1::ApplySetRow ApplySet::Describe(Row& row) const {
+  const EntityName name(row.kind, row.id);
+  const auto found = old_rows_.find(name);
+  const v1::ApplySetRow& known = found == old_rows_.end() ? v1::ApplySetRow::default_instance() : *found->second;
+  const std::string made = row.before.has_value() ? MadeAt(*row.before) : "";
+  const bool is_own = !row.before.has_value() || (!known.made().empty() && known.made() == made);
+
+  // A node applies its settings file unattended. If that adopted, a rollback of the file would prune a person's work.
+  if (!is_own && (request_.adopt() || request_.owner() != schema::kSettingsOwner)) {
+    for (auto [other, end] = others_.equal_range(name); other != end; ++other) {
+      if (!made.empty() && other->second.made == made) {
+        row.other_owner = other->second.owner;
+      }
+    }
+    row.adopted = row.other_owner.empty() && !MadeAt(row.after).empty();
   }
-  next_.set_owner(owner_);
-  for (const Row& row : rows) {
-    if (FindIn(next_.rows(), row.kind, row.id) == next_.rows().end()) {
-      *next_.add_rows() = EntryOf(old, row);
+
+  v1::ApplySetRow out;
+  out.set_kind(row.kind);
+  out.set_id(row.id);
+  out.set_made(is_own || row.adopted ? MadeAt(row.after) : "");
+  if (row.kind == schema::kAuthKey && row.after.row.facts.Disabled()) {
+    const bool was_disabled = row.before.has_value() && row.before->row.facts.Disabled();
+    out.set_disables(was_disabled ? known.disables() : DisablesDigest(row.after));
+  }
+  return out;
+}
+
+bool ApplySet::Owns(const v1::ApplySetRow& row, const store::Entry& entry) const {
+  if (!row.made().empty()) {
+    return row.made() == MadeAt(entry);
+  }
+
+  // The files described the row without adopting it, because an older version applied them or another owner had it.
+  // An entity that was created since then is another one of the same name.
+  const int64_t applied_ms = old_.updated_at().seconds() * 1000 + old_.updated_at().nanos() / 1'000'000;
+  int64_t made_ms = 0;
+  return request_.owner() != schema::kSettingsOwner && !others_.contains({row.kind(), row.id()}) &&
+         absl::SimpleAtoi(MadeAt(entry), &made_ms) && made_ms <= applied_ms;
+}
+
+// A row of the set that the files no longer describe.
+absl::Status ApplySet::Leave(const store::Transaction& tx, v1::ApplySetRow row) {
+  AURORA_ASSIGN_OR_RETURN(std::optional<store::Entry> entry, FindRow(tx.reader, row.kind(), row.id()));
+  if (!entry.has_value() || !Owns(row, *entry)) {
+    return absl::OkStatus();
+  }
+
+  row.set_made(MadeAt(*entry));
+  row.set_left(!row.pruned());
+  if (request_.prune() && !others_.contains({row.kind(), row.id()})) {
+    return Prune(tx, std::move(row), *std::move(entry), /*undescribed=*/false);
+  }
+  if (!request_.prune() || !row.disables().empty()) {
+    *next_.add_rows() = std::move(row);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ApplySet::Prune(const store::Transaction& tx, v1::ApplySetRow row, store::Entry entry, bool undescribed) {
+  const bool key = row.kind() == schema::kAuthKey;
+  const store::WriteRequest write = key                               ? DisableKeyWrite(caller_, row.id())
+                                    : row.kind() == schema::kWorkflow ? DeactivateWrite(caller_, row.id(), entry.id)
+                                                                      : DeleteWrite(caller_, row.kind(), row.id());
+  AURORA_ASSIGN_OR_RETURN(const store::WriteResult result, tx.write(write));
+  if (result.changed) {
+    pruned_.push_back({row.kind(), row.id(), std::move(entry), result.entry, key, undescribed});
+  } else if (key) {
+    pruned_earlier_.push_back(std::move(entry));
+  }
+
+  // The set keeps a key, so that it is enabled when it comes back into the files.
+  if (key && result.changed) {
+    row.set_disables(DisablesDigest(result.entry));
+    row.set_pruned(true);
+    row.clear_left();
+  }
+  if (key) {
+    *next_.add_rows() = std::move(row);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ApplySet::PruneUndescribed(const store::Transaction& tx, std::set<EntityName> described) {
+  for (const auto& [name, claim] : others_) {
+    described.insert(name);
+  }
+  AURORA_ASSIGN_OR_RETURN(const std::vector<v1::UndescribedEntity> found,
+                          FindUndescribed(tx.reader, oidc_, {.described = std::move(described), .now_ms = now_ms_}));
+
+  for (const v1::UndescribedEntity& entity : found) {
+    if (entity.self_service() && request_.keep_self_service()) {
+      continue;
+    }
+    AURORA_ASSIGN_OR_RETURN(std::optional<store::Entry> entry, FindRow(tx.reader, entity.kind(), entity.name()));
+    if (entry.has_value()) {
+      v1::ApplySetRow row;
+      row.set_kind(entity.kind());
+      row.set_id(entity.name());
+      row.set_made(MadeAt(*entry));
+      AURORA_RETURN_IF_ERROR(Prune(tx, std::move(row), *std::move(entry), /*undescribed=*/true));
     }
   }
-  std::vector<Pruned> pruned;
-  for (const v1::ApplySetRow& row : old.rows()) {
-    const bool timed = HasTimedIds(row.kind());
-    const bool kept = std::any_of(rows.begin(), rows.end(), [&](const Row& now) {
-      return now.kind == row.kind() && Subject(timed, now.id) == Subject(timed, row.id());
-    });
-    if (!kept) {
-      AURORA_RETURN_IF_ERROR(Leave(tx, row, prune, pruned));
-    } else if (FindIn(next_.rows(), row.kind(), row.id()) == next_.rows().end()) {
-      *next_.add_rows() = row;  // an older price
-    }
+  return absl::OkStatus();
+}
+
+absl::Status ApplySet::Store(const store::Transaction& tx) {
+  // The rows of the files come first. A key that no longer fits stays disabled when it returns to them.
+  while (static_cast<size_t>(next_.rows_size()) > kinds::kApplySetRowsMax && next_.rows().rbegin()->pruned()) {
+    next_.mutable_rows()->RemoveLast();
   }
-  *next_.mutable_updated_at() = old.updated_at();
-  if (next_.SerializeAsString() == old.SerializeAsString()) {
-    return pruned;
+  next_.set_owner(request_.owner());
+  *next_.mutable_updated_at() = old_.updated_at();
+  if (next_.SerializeAsString() == old_.SerializeAsString()) {
+    return absl::OkStatus();
   }
+
   SetMillis(now_ms_, next_.mutable_updated_at());
+  const int documents = request_.documents_size();
   store::Attribution audit = AuditOf(caller_, "put");
   audit.detail = "applied " + std::to_string(documents) + (documents == 1 ? " document" : " documents");
-  if (!pruned.empty()) {
-    audit.detail += " and pruned " + std::to_string(pruned.size());
+  if (!pruned_.empty()) {
+    audit.detail += " and pruned " + std::to_string(pruned_.size());
   }
-  const store::WriteRequest write{std::string(schema::kApplySet), owner_,
-                                  [spec = next_.SerializeAsString()](
-                                      const store::EditContext&) -> absl::StatusOr<std::optional<replication::Write>> {
-                                    replication::Write out;
-                                    out.spec = spec;
-                                    return out;
-                                  },
-                                  std::move(audit)};
-  AURORA_RETURN_IF_ERROR(tx.write(write).status());
-  return pruned;
+  store::Edit edit = [spec = next_.SerializeAsString()](
+                         const store::EditContext&) -> absl::StatusOr<std::optional<replication::Write>> {
+    replication::Write out;
+    out.spec = spec;
+    return out;
+  };
+  return tx.write({std::string(schema::kApplySet), request_.owner(), std::move(edit), std::move(audit)}).status();
+}
+
+absl::StatusOr<std::vector<ApplySet::Pruned>> ApplySet::Update(const store::Transaction& tx, std::vector<Row>& rows) {
+  AURORA_RETURN_IF_ERROR(Load(tx.reader));
+  std::set<EntityName> described;
+  std::set<EntityName> subjects;
+  for (Row& row : rows) {
+    if (described.emplace(row.kind, row.id).second) {
+      *next_.add_rows() = Describe(row);
+      subjects.insert(SubjectOf(row.kind, row.id));
+    }
+  }
+
+  for (const v1::ApplySetRow& row : old_.rows()) {
+    if (!subjects.contains(SubjectOf(row.kind(), row.id()))) {
+      AURORA_RETURN_IF_ERROR(Leave(tx, row));
+    } else if (!described.contains({row.kind(), row.id()})) {
+      *next_.add_rows() = row;  // another version of a price
+    }
+  }
+
+  if (request_.exact()) {
+    AURORA_RETURN_IF_ERROR(PruneUndescribed(tx, std::move(described)));
+  }
+  AURORA_RETURN_IF_ERROR(Store(tx));
+  return std::move(pruned_);
 }
 
 }  // namespace aurora::admin

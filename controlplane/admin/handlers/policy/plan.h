@@ -30,6 +30,7 @@ struct DocumentIn {
   std::string_view owner = {};
   bool enable_own_keys = false;  // a key is enabled if, and only if, the owner has disabled it
   std::shared_ptr<SecretsInUse> secrets_in_use = std::make_shared<SecretsInUse>();
+  bool unread_secrets = false;  // of a dry run: a secret may be schema::kUnreadSecret
 };
 
 struct Plan {

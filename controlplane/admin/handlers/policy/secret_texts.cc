@@ -14,6 +14,7 @@
 #include "shared/crypto/rsa.h"
 #include "shared/fields/values.h"
 #include "shared/http/url.h"
+#include "shared/schema/unread_secret.h"
 
 namespace aurora::admin {
 namespace {
@@ -141,8 +142,8 @@ absl::Status CheckSecretTexts(Message* entity) {
   return absl::OkStatus();
 }
 
-absl::Status SealSecretTexts(const crypto::SealKeys& keys, std::string_view row, const Message* stored,
-                             Message* entity) {
+absl::Status SealSecretTexts(const crypto::SealKeys& keys, std::string_view row, const Message* stored, Message* entity,
+                             bool unread_secrets) {
   const std::unique_ptr<Message> old(entity->New());
   if (stored != nullptr) {
     old->CopyFrom(*stored);
@@ -151,6 +152,13 @@ absl::Status SealSecretTexts(const crypto::SealKeys& keys, std::string_view row,
   for (const FoundSecret& secret : SecretTextsOf(entity)) {
     const auto before = std::ranges::find(old_secrets, secret.path, &FoundSecret::path);
     const bool is_stored = before != old_secrets.end();
+    if (unread_secrets && secret.text->text() == schema::kUnreadSecret) {
+      if (is_stored) {
+        *secret.text = *before->text;
+        continue;
+      }
+      secret.text->set_text("unread");
+    }
     if (is_stored && kinds::IsRedacted(secret.text->text())) {
       AURORA_RETURN_IF_ERROR(CheckSameServers(*before, secret));
     }

@@ -18,9 +18,11 @@ namespace aurora::admin {
 absl::Status CheckSecretTexts(google::protobuf::Message* entity);
 
 // Encrypts the texts. A redacted form keeps the text of `stored`, which may be null. What has not changed keeps its
-// bytes unless they need the previous key. `row`: "KIND/ID".
+// bytes unless they need the previous key. `row`: "KIND/ID". `unread_secrets`: this is a dry run, in which
+// schema::kUnreadSecret stands for the stored text or for any new one.
 absl::Status SealSecretTexts(const crypto::SealKeys& keys, std::string_view row,
-                             const google::protobuf::Message* stored, google::protobuf::Message* entity);
+                             const google::protobuf::Message* stored, google::protobuf::Message* entity,
+                             bool unread_secrets);
 
 struct StoredSecret {
   std::string sealed;

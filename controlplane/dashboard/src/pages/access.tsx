@@ -33,6 +33,7 @@ type Opened = { action: "create" } | { action: "rotate" | "revoke"; of: AdminTok
 const kWait = "wait=all&timeout_ms=3000";
 const kRoles: Record<string, string> = {
   viewer: "viewer: reads everything",
+  deployer: "deployer: applies and undoes policy, for a pipeline",
   operator: "operator: also nodes, failover and backups",
   team: "team: the keys and limits of one user path",
   admin: "admin: everything",

@@ -22,6 +22,7 @@ interface Applied {
   kind: string;
   name: string;
   result: string;
+  adopted?: boolean;
   warnings: string[];
   changes: ChangedField[];
 }
@@ -49,7 +50,7 @@ async function textOf(file: File): Promise<string> {
 }
 
 function Differences({ of }: { of: Applied[] }) {
-  const rows = of.filter((document) => document.result !== "unchanged");
+  const rows = of.filter((document) => document.result !== "unchanged" || document.adopted);
   if (rows.length === 0) {
     return (
       <p role="status">
@@ -65,7 +66,7 @@ function Differences({ of }: { of: Applied[] }) {
             <strong className="wrap-any">
               {document.kind} {document.name}
             </strong>
-            <Badge tone={kTones[document.result] ?? "info"}>{document.result}</Badge>
+            <Badge tone={kTones[document.result] ?? "info"}>{document.adopted ? `${document.result}, adopted` : document.result}</Badge>
           </div>
           <ChangedFields of={document.changes} />
         </li>
@@ -155,7 +156,7 @@ function Apply() {
       <details>
         <summary>Delete entities that are no longer in the file</summary>
         <div className="fields">
-          <Field label="Owner" hint="A label for these files, such as the team's name. The cluster records which entities they created.">
+          <Field label="Owner" hint="A label for these files, such as the team's name. The entities in them become this owner's, unless another owner has them.">
             {(id, hint) => <input id={id} value={owner} autoComplete="off" aria-describedby={hint} onChange={(event) => change(() => setOwner(event.target.value))} />}
           </Field>
           <label className="check">
