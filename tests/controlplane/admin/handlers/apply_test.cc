@@ -118,19 +118,21 @@ TEST_CASE("a file is applied in any order, once, and a dry run says the same and
   CHECK(files.Results({kAlias}) == "unchanged");
 }
 
-TEST_CASE("prune deletes what the owner's file made and no longer has, and nothing that others made") {
+TEST_CASE("prune deletes what the owner's file no longer has, and nothing that it never had or that others describe") {
   Files files;
   const Doc foreign{"Alias", "foreign", R"({"targets":[{"model":"local/m"}]})"};
   const Doc shared{"Alias", "shared", R"({"targets":[{"model":"local/m"}]})"};
-  CHECK(files.Results({foreign}) == "created");
-  CHECK(files.Results({kProvider, kAlias, foreign, shared, kKey}, "team") ==
+  const Doc adopted{"Alias", "adopted", R"({"targets":[{"model":"local/m"}]})"};
+  CHECK(files.Results({foreign, adopted}) == "created created");
+  CHECK(files.Results({kProvider, kAlias, adopted, shared, kKey}, "team") ==
         "created created unchanged created created");
   CHECK(files.Results({shared}, "other") == "unchanged");
   CHECK(files.Results({kProvider}, "team") == "unchanged");  // without prune all stay
-  CHECK(files.Results({kProvider}, "team", true, true) == "unchanged deleted disabled");
+  CHECK(files.Results({kProvider}, "team", true, true) == "unchanged deleted deleted disabled");
   CHECK(files.Has(schema::kAlias, "fast"));
-  CHECK(files.Results({kProvider}, "team", true) == "unchanged deleted disabled");
+  CHECK(files.Results({kProvider}, "team", true) == "unchanged deleted deleted disabled");
   CHECK_FALSE(files.Has(schema::kAlias, "fast"));
+  CHECK_FALSE(files.Has(schema::kAlias, "adopted"));
   CHECK(files.Has(schema::kAlias, "foreign"));
   CHECK(files.Has(schema::kAlias, "shared"));
   CHECK(files.Has(schema::kAuthKey, "ci"));

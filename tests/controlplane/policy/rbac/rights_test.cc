@@ -40,7 +40,7 @@ TEST_CASE("every call of the API has exactly one rule, and every rule is about a
 }
 
 TEST_CASE("a call without a rule is refused to every role, and an unknown role has no rights") {
-  for (const std::string_view role : {kViewer, kOperator, kAdmin, kTeam}) {
+  for (const std::string_view role : {kViewer, kDeployer, kOperator, kAdmin, kTeam}) {
     CHECK(absl::IsPermissionDenied(Check(role, "ReadEverybodysMail", false)));
   }
   for (const std::string& method : Methods()) {
@@ -77,6 +77,16 @@ TEST_CASE("a team may use what can be bounded by a user path, and names of model
             "PutEntity",    "RotateAuthKey",    "UpdateAuthKey",     "WhoAmI",        "ListKeyUsage", "ListTeams",
             "ListFindings", "ListServedModels", "ListChanges",       "UndoChange",    "PlanChange",   "ListPeople",
             "GetPerson",    "BlockPerson",      "UnblockPerson",     "FindAuthKey"});
+}
+
+TEST_CASE("a deployer may apply and undo, and reads only policy and the status") {
+  CHECK(Open(kDeployer) == std::set<std::string>{"Apply", "UndoChange", "PlanChange", "ListChanges", "ListAuthKeys",
+                                                 "GetAuthKey", "ListProviders", "GetProvider", "ListModels", "GetModel",
+                                                 "ListAliases", "GetAlias", "ListModelOverrides", "GetModelOverride",
+                                                 "ListEntities", "GetEntity", "GetNodeStatus", "GetClusterStatus",
+                                                 "WhoAmI"});
+  CHECK_FALSE(Check(kDeployer, "RestoreBackup", /*only_asks=*/true).ok());
+  CHECK_FALSE(MayReadTexts(kDeployer));
 }
 
 TEST_CASE("kept texts are for whoever operates the gateway or administers the team") {
