@@ -224,7 +224,11 @@ policy:
   teams:
     shop: {budget_usd: {env: USD, default: 50}}
   keys:
-    app: {team: shop, tags: ["env:prod"], metadata: {env: USD}, rate_limits: {requests_per_minute: {env: RPM, default: 6}}}
+    app:
+      team: shop
+      tags: ["env:prod"]
+      metadata: {env: USD}
+      rate_limits: {requests_per_minute: {env: RPM, default: 6}}
 """
 
 
@@ -237,11 +241,8 @@ def test_one_file_serves_two_environments(node: Node) -> None:
         return provider["region"], specs["Budget"]["limit_usd"], key["rate_limits"]["requests_per_minute"]
 
     assert deployed(URL="http://127.0.0.1:1", USD="") == ("us-east-1", 50, 6)
-    assert deployed(URL="http://127.0.0.1:2", REGION="eu-west-1", USD=" 2000.5\r", RPM="600") == (
-        "eu-west-1",
-        2000.5,
-        600,
-    )
+    production = deployed(URL="http://127.0.0.1:2", REGION="eu-west-1", USD=" 2000.5\r", RPM="600")
+    assert production == ("eu-west-1", 2000.5, 600)
 
     schema = json.loads(ctl(node, "config", "schema").stdout)
     jsonschema.validate(yaml.safe_load(SHORT_FORM), schema)
