@@ -310,7 +310,7 @@ void BackupCalls::CompareAfterMerge(const Caller& c, const v1::RestoreBackupRequ
   if (const absl::Status read = comparison->Read(backup::BackupPath(deps_.backup_dir, r.name())); !read.ok()) {
     done(read);
   } else if (r.exact()) {
-    deps_.store->Transact([=](const store::Transaction& tx) { return comparison->Revert(tx, *response); }, done);
+    TransactWrites(deps_, [=](const store::Transaction& tx) { return comparison->Revert(tx, *response); }, done);
   } else {
     deps_.store->Read([=](store::Reader& reader) { return comparison->ListKept(reader, *response); }, done);
   }

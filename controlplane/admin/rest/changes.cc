@@ -28,7 +28,11 @@ void UndoOneChange(Call call) {
 constexpr std::array kChangeRoutes = {
     Route{http::Method::kGet, "changes", "since page_size page_token", Query<v1::ListChangesRequest>, {"ListChanges"}},
     Route{http::Method::kGet, "changes/:id", "", ShowOneChange, {"ListChanges"}},
-    Route{http::Method::kPost, "changes/:id/undo", "partial force restore_secrets enable_keys wait timeout_ms", UndoOneChange, {"UndoChange"}},
+    Route{http::Method::kPost,
+          "changes/:id/undo",
+          "partial force restore_secrets enable_keys wait timeout_ms",
+          UndoOneChange,
+          {"UndoChange"}},
 };
 
 }  // namespace

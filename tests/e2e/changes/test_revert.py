@@ -83,7 +83,7 @@ def test_it_only_alerts_if_a_revert_would_loosen_a_rule_or_restore_a_secret(comp
     assert why in message and changes(company.nodes[0])[0]["id"] == change
     admin(company.nodes[0], "POST", "auth-keys", {"name": "of somebody else"})
     assert change in call(company.nodes[0], "POST", "changes/latest/undo").json()["error"]["message"]
-    company.nodes[0].ctl("undo")
+    company.nodes[0].ctl("undo", *([] if "configured" in why else ["--restore-secrets"]))
     company.await_calm()
 
 

@@ -82,13 +82,13 @@ def test_a_wrong_prune_is_undone_after_a_kill_with_its_secrets_and_the_undo_can_
     assert len(json.loads(node.ctl("audit", "list", "--search", change).stdout)["entries"]) == len(EVERY_KIND)
     restart(node)
 
-    undo = json.loads(node.ctl("undo").stdout)["change"]["id"]
+    undo = json.loads(node.ctl("undo", "--enable-keys").stdout)["change"]["id"]
     assert (node.ctl("export").stdout, stored_provider(node)) == (whole, encrypted)
     assert "give its id" in refusal(node)
     assert not json.loads(node.ctl("undo", change).stdout).get("change")
     node.ctl("undo", undo)
     assert node.ctl("export").stdout == pruned and changes(node, change)[0]["state"] == "applied"
-    node.ctl("undo", change)
+    node.ctl("undo", change, "--enable-keys")
     apply(node, [], "--owner", "all", "--prune")
     assert node.ctl("export").stdout == pruned, "the owner has its entities again"
     assert not any(PROVIDER_KEY.encode() in record for (record,) in query(node, "SELECT record FROM change_record"))
@@ -164,7 +164,8 @@ def test_a_forced_undo_says_that_an_earlier_secret_returns(node):
     change = latest(node)
     apply(node, [provider("http://127.0.0.1:9/v1", "another")])
     assert "earlier secrets would return" in refusal(node, change)
-    assert "has its earlier secrets again" in node.ctl("undo", change, "--force").stderr
+    assert "--restore-secrets" in refusal(node, change, "--force")
+    assert "has its earlier secrets again" in node.ctl("undo", change, "--force", "--restore-secrets").stderr
 
 
 def test_an_older_export_warns_of_the_key_that_it_enables(node):

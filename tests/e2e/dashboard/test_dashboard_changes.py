@@ -111,3 +111,21 @@ def test_a_team_is_not_told_all_clear_while_its_requests_fail(browser: Browser, 
     sign_in(browser, f"http://{busy.host}:7949", token, "overview")
     browser.see(".attention >> text=Recent failures")
     quiet(browser)
+
+
+def test_an_undo_asks_before_it_restores_a_secret_and_offers_to_enable_keys(browser: Browser, busy: Node) -> None:
+    def server(secret: str) -> dict[str, object]:
+        return document("McpServer", "rotated", url="http://127.0.0.1:9/mcp", secret=secret, enabled=False)
+
+    apply(busy, server("the-secret-that-has-leaked"), key_document("leaked", "/leaked"))
+    apply(busy, server("the-secret-that-replaces-it"), key_document("leaked", "/leaked", enabled=False))
+    visit(browser, busy, "history")
+    browser.click("button.undo >> nth=0")
+    browser.see(f"{QUESTION} >> text=/secret that was replaced would be in use again/")
+    browser.click("dialog >> text=Change it anyway")
+    browser.see("text=/has its earlier secrets again/")
+    assert not admin(busy, "GET", "auth-keys/leaked")["enabled"]
+
+    browser.click("text=Enable the keys too")
+    browser.click("dialog >> text=Change it anyway")
+    until(lambda: admin(busy, "GET", "auth-keys/leaked")["enabled"], "the key is enabled")

@@ -160,14 +160,16 @@ def name_and_undo(company, mistake, seconds):
     make(company, first)
     began = time.monotonic()
     [change] = changes(second, "--limit", "1")
+    flags = ["--enable-keys"] if mistake == "prune with the wrong file" else []
     try:
         [alarm] = until(lambda: alarms(second), lambda: f"an alarm; {company.statuses[-20:]}", seconds)
         took = time.monotonic() - began
         assert alarm["entity"].startswith(entity) and alarm["change_id"] == change["id"], alarm
         advice = "If that was intended, .* aurora-ctl changes" if mistake in LOCKOUTS else "Undo: aurora-ctl undo"
-        assert re.search(rf"Cause: {change['actor']} .* ago\. {advice} {change['id']}$", alarm["message"])
+        words = " ".join([change["id"], *flags])
+        assert re.search(rf"Cause: {change['actor']} .* ago\. {advice} {words}$", alarm["message"])
         assert alarm["undoable"] == (mistake not in LOCKOUTS)
     finally:
-        third.ctl("undo", change["id"])
+        third.ctl("undo", change["id"], *flags)
         company.await_calm()
     return alarm, took

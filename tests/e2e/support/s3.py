@@ -23,7 +23,7 @@ import pytest
 
 from support.netns import Namespace, probe
 from support.node import free_address, until
-from support.suites import BUILD, E2E, install_seaweedfs, running
+from support.suites import BUILD, E2E, install_minio, install_seaweedfs, running
 
 BUCKET = "aurora-state"
 KEYS = {"AWS_ACCESS_KEY_ID": "AKIAOFTHETEST", "AWS_SECRET_ACCESS_KEY": "secret/of+the+test"}
@@ -137,6 +137,32 @@ def seaweedfs() -> Iterator[Server]:
             for target, size in ((f"/{BUCKET}", 0), (f"/{BUCKET}/first", 1 << 16)):
                 request = Request(method="PUT", target=target, body=bytes(size))
                 until(lambda request=request: server.accepts(request), f"SeaweedFS has {target}", 120)
+            yield server
+
+
+@contextlib.contextmanager
+def minio() -> Iterator[Server]:
+    """It verifies the signatures of KEYS. The bucket's policy allows the tests' own requests, which have none."""
+    if not shutil.which("micromamba"):
+        pytest.skip("micromamba is needed to install MinIO")
+    with one_installer():
+        install_minio()
+
+    user, password = KEYS.values()
+    address = f"127.0.0.1:{SERVER_PORT}"
+    resources = [f"arn:aws:s3:::{BUCKET}", f"arn:aws:s3:::{BUCKET}/*"]
+    statement = {"Effect": "Allow", "Principal": "*", "Action": "s3:*", "Resource": resources}
+    policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]})
+    with isolated_server() as server:
+        variables = [f"HOME={server.folder}", f"MINIO_ROOT_USER={user}", f"MINIO_ROOT_PASSWORD={password}"]
+        variables += ["MINIO_UPDATE=off", "MINIO_BROWSER=off"]
+        command = [str(BUILD / "minio/bin/minio"), "server", "--address", address, str(server.folder / "data")]
+        with running(*server.space.enter, "env", "-i", *variables, *command):
+            until(lambda: server.accepts(Request(target="/minio/health/cluster")), "MinIO responds", 120)
+            put = ["curl", "-fsS", "--noproxy", "*", "--retry", "5", "-X", "PUT", "--user", f"{user}:{password}"]
+            put += ["--aws-sigv4", "aws:amz:us-east-1:s3", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
+            server.space.run(*put, f"http://{address}/{BUCKET}")
+            server.space.run(*put, "--json", policy, f"http://{address}/{BUCKET}?policy=")
             yield server
 
 

@@ -85,6 +85,10 @@ def install_seaweedfs() -> None:
     install_conda("seaweedfs", "seaweedfs=4.18")
 
 
+def install_minio() -> None:
+    install_conda("minio", "minio-server=2025.01.20.14.49.07")
+
+
 def install_export() -> None:
     install_seaweedfs()
     subprocess.run([E2E / "venv", "export"], check=True, stdout=subprocess.DEVNULL)

@@ -142,8 +142,8 @@ std::optional<int> ReviewWrite(Session& session, const google::protobuf::Message
   if (status.ok() && review.plan_only) {
     PrintsTables(session) ? PrintPlan(session.out, plan)
                           : PrintEntity(session.out, session.format, protojson::ToJson(plan));
-  } else if (status.ok() &&
-             (review.requested() || request->has_restore_backup() || !plan.problems().empty() || plan.traffic().affected() > 0 || !plan.has_traffic())) {
+  } else if (status.ok() && (review.requested() || request->has_restore_backup() || !plan.problems().empty() ||
+                             plan.traffic().affected() > 0 || !plan.has_traffic())) {
     PrintPlan(session.err, plan);
   }
   if (const int code = CheckPlan(session, status, plan); code != kOk || review.plan_only) {

@@ -15,11 +15,10 @@ namespace aurora::admin {
 namespace {
 
 constexpr auto kForwarded = std::to_array<std::string_view>(
-    {"GetNodeStatus",  "GetEffectiveConfig", "GetProviderStatus", "TestProvider",     "ListExchanges",
-     "ListEvents",     "GetSyncStatus",      "ListSyncConflicts", "GetClusterStatus", "ListNodes",
-     "ListGossipKeys", "GetFailoverStatus",  "UnsafeRecover",     "RepriceUsage",     "CreateBackup",
-     "ListBackups",    "VerifyBackup",       "RestoreBackup",     "DeleteBackup",     "DownloadBackup",
-     "PlanChange"});  // The plan of a restore needs the node's file.
+    {"GetNodeStatus", "GetEffectiveConfig", "GetProviderStatus", "TestProvider", "ListExchanges",  "ListEvents",
+     "GetSyncStatus", "ListSyncConflicts",  "GetClusterStatus",  "ListNodes",    "ListGossipKeys", "GetFailoverStatus",
+     "UnsafeRecover", "RepriceUsage",       "CreateBackup",      "ListBackups",  "VerifyBackup",   "RestoreBackup",
+     "DeleteBackup",  "DownloadBackup",     "PlanChange"});  // The plan of a restore needs the node's file.
 
 const AdminMethod* FindForwarded(std::string_view method) {
   return std::ranges::find(kForwarded, method) == kForwarded.end() ? nullptr : FindMethod(method);

@@ -1,5 +1,5 @@
-// BackupComparison: finds the entities that differ from a backup, and makes them equal to it with ordinary writes, as an
-// undo does. Source: docs/reference/backups.md#restore. Thread: Read on the backups', the rest on the store's.
+// BackupComparison: finds the entities that differ from a backup, and makes them equal to it with ordinary writes, as
+// an undo does. Source: docs/reference/backups.md#restore. Thread: Read on the backups', the rest on the store's.
 // Bounds: the backup's policy is held in memory. Always: no API key works again, and no admin token or block changes.
 #pragma once
 
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "aurora/v1/changes.pb.h"
-#include "controlplane/admin/handlers/calls.h"
+#include "controlplane/admin/handlers/listing.h"
 #include "controlplane/policy/store/store.h"
 
 namespace aurora::admin {

@@ -117,9 +117,9 @@ absl::Status Undo::Run(const store::Transaction& tx, const v1::ChangeRecord& cha
   recorder_->record().set_partly(left_out || !blocked_.empty() || !stopped_keys_.empty());
   warnings_.insert(warnings_.end(), blocked_.begin(), blocked_.end());
   if (!stopped_keys_.empty()) {
-    warnings_.push_back(absl::StrCat("these keys still do not work, because they may have leaked: ",
-                                     FirstSentences(stopped_keys_), ". To enable them too: aurora-ctl undo ",
-                                     change.id(), " --enable-keys"));
+    warnings_.push_back(
+        absl::StrCat("these keys still do not work, because they may have leaked: ", FirstSentences(stopped_keys_),
+                     ". To enable them too: aurora-ctl undo ", change.id(), " --enable-keys"));
   }
   return absl::OkStatus();
 }
@@ -226,8 +226,9 @@ std::string Undo::WhyBlocked(const v1::ChangedRow& row, const store::EditContext
       return "the change has not reached this node yet";
     case changes::Obstacle::kEdited:
       if (!request_.force() || changes::IsBookkeeping(row)) {
-        return RestoresOlderSecret(deps_, row, context.current) ? "it was edited since, and its earlier secrets would return"
-                                                         : "it was edited since";
+        return RestoresOlderSecret(deps_, row, context.current)
+                   ? "it was edited since, and its earlier secrets would return"
+                   : "it was edited since";
       }
       break;
     case changes::Obstacle::kNone:

@@ -50,8 +50,7 @@ bool IsHarmful(const v1::PlanChangeResponse& plan) {
   };
   const v1::PlanTraffic& traffic = plan.traffic();
   return traffic.newly_rejected() + traffic.withheld() + traffic.loses_guardrail() + traffic.loses_budget() > 0 ||
-         plan.restores_secrets() ||
-         std::any_of(plan.problems().begin(), plan.problems().end(), replaces_something);
+         plan.restores_secrets() || std::any_of(plan.problems().begin(), plan.problems().end(), replaces_something);
 }
 
 }  // namespace
