@@ -123,7 +123,7 @@ def test_a_key_a_credit_and_a_workflow_that_were_added_by_hand_are_listed_and_pr
     assert undescribed(node) == set() and aliases(node) == {"theirs"} and export(node, "Credit", "Workflow") == []
     assert ctl(node, "diff", "--exact", files=files).stdout == ""
 
-    ctl(node, "undo")
+    ctl(node, "undo", "--enable-keys")
     assert export(node) == before
 
 
