@@ -74,6 +74,11 @@ void CollectNewer(const Message& message, const MessageRule& rule, const std::st
   }
   const google::protobuf::Reflection& values = *message.GetReflection();
   for (const FieldRule& field : rule.fields) {
+    if (field.zero == Zero::kHonoured && IsSet(message, field) && NumberOf(message, field) == 0) {
+      const std::string zero = path + (path.empty() ? "" : ".") + field.member() + " = 0";
+      out.push_back({zero, kVersionWithExplicitZero, OnOlderNode::kReject});
+    }
+
     const bool is_newer = field.on_older_node != OnOlderNode::kAccept;
     if ((!is_newer && field.message == nullptr) || field.number == 0 || !IsSet(message, field)) {
       continue;

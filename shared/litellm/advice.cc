@@ -28,7 +28,6 @@ constexpr AdviceRow kAdvice[] = {
     {"soft_budget", Severity::kChanged, "is not imported: set alert_percent on the budget"},
     {"max_budget rpm_limit tpm_limit *max_parallel_requests", Severity::kProtection,
      "is not imported: set it as a number on a key or a user path, with aurora-ctl budgets set or rate-limits set"},
-    {"expires", Severity::kProtection, "is not imported: it is not a date, so the key does not expire"},
     {"guardrails policies policy_attachments", Severity::kProtection,
      "is not imported: select guardrails for a model or a user path with a Workflow"},
     {"allowed_ips", Severity::kProtection, "is not imported: restrict client addresses in a firewall or an ingress"},

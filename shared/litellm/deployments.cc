@@ -67,8 +67,8 @@ void ReadFacts(Deployment& d) {
   const Node info = d.entry["model_info"];
   for (const auto& [theirs, ours] :
        {std::pair{"max_input_tokens", "context_window"}, {"max_output_tokens", "max_output_tokens"}}) {
-    if (const std::optional<double> tokens = info[theirs].Number(); tokens.has_value()) {
-      d.facts[ours] = static_cast<int64_t>(std::clamp(*tokens, 0.0, 1e12));
+    if (const std::optional<double> tokens = info[theirs].Number(); tokens >= 1.0) {
+      d.facts[ours] = static_cast<int64_t>(std::min(*tokens, 1e12));
     }
   }
   if (const std::optional<std::string> base = d.ParamOrInfo("base_model").Text(); base.has_value()) {

@@ -191,6 +191,9 @@ inline constexpr int64_t kTimeoutMaxMs = 86'400'000;
 bool ReadRateLimits(const Node& holder, Json& limits);
 // `spend`: what was spent of it in the current period.
 void ReadBudget(const Node& holder, const Node& spend, const std::string& scope, Draft& draft);
+// False: a budget or limit cannot be imported, and has a note. The keys that it restricts must not work.
+bool CarriesLimits(const Node& holder);
+void SayDisabledWithout(const Node& restriction);
 bool IsBlocked(const Node& holder);
 // LiteLLM's times are in UTC, and some lack the zone.
 std::string WithZone(const std::string& time);

@@ -141,16 +141,18 @@ class KeyReader {
     if (!limits.empty()) {
       spec["rate_limits"] = std::move(limits);
     }
-    ReadExpiry(key["expires"], spec);
+    const bool has_expiry = ReadExpiry(key["expires"], spec);
     ReadTags(key["metadata"]["tags"], spec);
     if (Json metadata = ReadMetadata(key); !metadata.empty()) {
       spec["metadata"] = std::move(metadata);
     }
-    spec["enabled"] = !IsBlocked(key) && has_requests && (team == nullptr || team->usable);
+    const bool has_limits = CarriesLimits(key);
+    const bool is_complete = CallsModels(key) && has_limits && has_expiry;
+    spec["enabled"] = !IsBlocked(key) && has_requests && is_complete && (team == nullptr || team->usable);
 
     draft_.Add("AuthKey", id, std::move(spec));
     ReadBudget(key, key["spend"], "key:" + id, draft_);
-    ReadKeyType(key);
+    ReadRoutes(key);
     IgnoreBookkeeping(key);
   }
 
@@ -175,10 +177,15 @@ class KeyReader {
   }
 
   // Every key of Aurora calls models, and none administers.
-  static void ReadKeyType(const Node& key) {
-    if (key["key_type"].Text() == "management" || key["key_type"].Text() == "read_only") {
-      key["key_type"].Say(Severity::kProtection, "is not imported: the key can call models here; disable it");
+  static bool CallsModels(const Node& key) {
+    const bool only_manages = key["key_type"].Text() == "management" || key["key_type"].Text() == "read_only";
+    if (only_manages) {
+      key["key_type"].Say(Severity::kChanged, "is not imported, so the key is disabled: it could call models here");
     }
+    return !only_manages;
+  }
+
+  static void ReadRoutes(const Node& key) {
     for (const Node& route : key["allowed_routes"].Elements()) {
       if (route.Text() != "llm_api_routes") {
         key["allowed_routes"].Say(Severity::kProtection, "is not imported: the key can call every route of its models");
@@ -201,13 +208,16 @@ class KeyReader {
     }
   }
 
-  static void ReadExpiry(const Node& node, Json& spec) {
-    const std::string text = node.Text().value_or("");
-    if (text.find('-') != std::string::npos) {
-      spec["expires_at"] = WithZone(text);
-    } else if (!text.empty()) {
-      node.Say(Severity::kProtection, "is not imported: it is not a date, so the key does not expire");
+  // Returns false if the key has an expiry that is no date.
+  static bool ReadExpiry(const Node& node, Json& spec) {
+    const std::optional<std::string> text = node.Text();
+    if (text.value_or("").contains('-')) {
+      spec["expires_at"] = WithZone(*text);
+    } else if (node.present() && text != "") {
+      SayDisabledWithout(node);
+      return false;
     }
+    return true;
   }
 
   Draft& draft_;

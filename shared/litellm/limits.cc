@@ -1,7 +1,9 @@
 // Reads the rate limits and budgets of keys, teams and the whole proxy.
 #include <algorithm>
 #include <cmath>
+#include <vector>
 
+#include "shared/config/value.h"
 #include "shared/litellm/draft.h"
 
 namespace aurora::litellm {
@@ -24,6 +26,34 @@ std::string_view PeriodOf(const std::string& duration) {
   return "";
 }
 
+// Returns the shortest period that is not shorter than the duration, so that the budget allows no more than before.
+std::string_view PeriodNotBelow(const std::string& duration) {
+  constexpr int64_t kHourS = 3600;
+  constexpr int64_t kDayS = 24 * kHourS;
+  constexpr std::pair<std::string_view, int64_t> kUnits[] = {
+      {"s", 1}, {"m", 60}, {"h", kHourS}, {"d", kDayS}, {"w", 7 * kDayS}};
+  constexpr std::pair<std::string_view, int64_t> kPeriods[] = {
+      {"hour", kHourS}, {"day", kDayS}, {"week", 7 * kDayS}, {"month", 30 * kDayS}};
+
+  const size_t digits = std::min(duration.find_first_not_of("0123456789"), duration.size());
+  const int64_t count = config::ParseInt(duration.substr(0, digits)).value_or(0);
+  for (const auto& [unit, unit_s] : kUnits) {
+    for (const auto& [period, period_s] : kPeriods) {
+      if (duration.substr(digits) == unit && count > 0 && count <= period_s / unit_s) {
+        return period;
+      }
+    }
+  }
+  return "total";
+}
+
+bool IsSetToSomething(const Node& node) {
+  if (node.is_object()) {
+    return !node.Members().empty();
+  }
+  return node.is_list() ? !node.Elements().empty() : node.present();
+}
+
 void SayAllowsNothing(const Node& node) {
   node.Say(Severity::kChanged, "allows nothing: the key is imported as disabled, or each key of the team or member");
 }
@@ -42,16 +72,17 @@ void ReadSpend(const Node& holder, const Node& spend, bool resets, Json& budget)
 
 void AddBudget(const Node& holder, const Node& spend, double usd, const std::string& scope, Draft& draft) {
   const Node duration = holder["budget_duration"];
-  const std::string_view period = PeriodOf(duration.Text().value_or(duration.present() ? "?" : ""));
+  const std::string text = duration.Text().value_or(duration.present() ? "?" : "");
+  std::string_view period = PeriodOf(text);
   if (period.empty()) {
-    holder["max_budget"].Say(Severity::kProtection,
-                             "is not imported, so nothing limits the spend: budgets are for an hour, a day, a week, a "
-                             "month or in total; choose one with aurora-ctl budgets set");
-  } else {
-    Json budget = Json::object({{"limit_usd", BudgetAmount(usd)}});
-    ReadSpend(holder, spend, period != "total", budget);
-    draft.Add("Budget", scope + "@" + std::string(period), std::move(budget));
+    period = PeriodNotBelow(text);
+    holder["max_budget"].Say(Severity::kChanged, "gets the period " + std::string(period) +
+                                                     ", because Aurora has none of its length; adjust it with "
+                                                     "aurora-ctl budgets set");
   }
+  Json budget = Json::object({{"limit_usd", BudgetAmount(usd)}});
+  ReadSpend(holder, spend, period != "total", budget);
+  draft.Add("Budget", scope + "@" + std::string(period), std::move(budget));
   if (holder["budget_duration"].Text() == "31d") {  // LiteLLM aligns only 30d with the calendar
     holder["budget_duration"].Say(Severity::kChanged, "becomes a calendar month, so the budget restarts on the 1st");
   }
@@ -100,6 +131,29 @@ void ReadBudget(const Node& holder, const Node& spend, const std::string& scope,
   } else if (usd.has_value()) {
     AddBudget(holder, spend, *usd, scope, draft);
   }
+}
+
+bool CarriesLimits(const Node& holder) {
+  const Node tier = holder["litellm_budget_table"];
+  std::vector<Node> lost = {holder["model_max_budget"], holder["budget_limits"], tier["model_max_budget"]};
+  for (const char* name : {"max_budget", "rpm_limit", "tpm_limit", "max_parallel_requests"}) {
+    lost.push_back(tier[name]);
+    if (!holder[name].Number().has_value()) {
+      lost.push_back(holder[name]);
+    }
+  }
+
+  std::erase_if(lost, [](const Node& node) { return !IsSetToSomething(node); });
+  for (const Node& node : lost) {
+    SayDisabledWithout(node);
+  }
+  return lost.empty();
+}
+
+void SayDisabledWithout(const Node& restriction) {
+  restriction.Skip(Severity::kProtection,
+                   "is not imported, so the key is imported as disabled, or each key of the team or member; set what "
+                   "replaces it, and then enable the key");
 }
 
 // A value that is no boolean blocks, and is reported as unread.

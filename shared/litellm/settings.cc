@@ -111,7 +111,7 @@ int64_t MillisOf(const Node& seconds, int64_t max_ms) {
 void ReadResilience(const std::function<Node(std::string_view)>& setting, Json& resilience) {
   const Node retries = setting("num_retries").present() ? setting("num_retries") : setting("max_retries");
   if (const std::optional<int64_t> count = CountOf(retries, 10); count.has_value()) {
-    resilience["max_retries"] = *count == 0 ? -1 : *count;  // 0 would mean the default
+    resilience["max_retries"] = *count == 0 ? -1 : *count;  // A node of 0.6.0 reads 0 as the default.
   }
   if (const std::optional<int64_t> count = CountOf(setting("allowed_fails"), 9999); count.has_value()) {
     resilience["breaker_failures"] = *count + 1;

@@ -69,7 +69,8 @@ void ReadPathLimits(const Node& holder, const Node& spend, Team& owner, Draft& d
   }
   ReadBudget(holder, spend, "path:" + owner.path, draft);
   owner.listed = true;
-  owner.usable = !IsBlocked(holder) && has_requests && owner.usable;
+  const bool is_complete = CarriesLimits(holder);
+  owner.usable = !IsBlocked(holder) && has_requests && is_complete && owner.usable;
 }
 
 void ReadMembership(const Node& entry, const Team& team, Draft& draft) {

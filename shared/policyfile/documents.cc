@@ -4,6 +4,8 @@
 #include <array>
 #include <iterator>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "shared/base/mask_secrets.h"
 #include "shared/base/status.h"
 #include "shared/config/file/doubts.h"
@@ -166,9 +168,35 @@ absl::StatusOr<std::optional<std::vector<Json>>> ReadJson(std::string_view text)
   return ReadInARow(objects, limits);
 }
 
-}  // namespace
+// JSON cannot tell a blank from null, nor 007 from 7, so this looks at documents before they become JSON. The error has
+// a line for each mistake.
+absl::Status SettleSpellings(std::vector<yaml::Node>& documents) {
+  constexpr size_t kLinesMax = 20;
+  std::vector<std::string> lines;
+  const auto reject = [&lines](const yaml::Node& field, const std::string& text) {
+    if (lines.size() < kLinesMax) {
+      lines.push_back(absl::StrCat("line ", field.line, ": ", text));
+    }
+  };
 
-absl::StatusOr<std::vector<Json>> ParseValues(std::string_view saved, const yaml::Limits& limits) {
+  for (yaml::Node& document : documents) {
+    for (yaml::Node& member : document.children) {
+      if (http::EqualsIgnoreCase(member.name, "name") && config::LosesDigitsAsNumber(member)) {
+        reject(member, "name: is read as a number, and so loses its leading zeros or plus sign; put it in quotes");
+      }
+      if (!http::EqualsIgnoreCase(member.name, "spec")) {
+        continue;
+      }
+      config::KeepSpellings(member);
+      for (const yaml::Node& empty : config::TakeEmptyRestrictions(member, config::SpelledNull::kAllowed)) {
+        reject(empty, config::EmptyRestrictionText(empty));
+      }
+    }
+  }
+  return lines.empty() ? absl::OkStatus() : InvalidArgument(absl::StrJoin(lines, "\n"));
+}
+
+absl::StatusOr<std::vector<Json>> ReadValues(std::string_view saved, const yaml::Limits& limits, bool are_documents) {
   const std::string text = yaml::WithPlainSpaces(saved);
   const std::string_view trimmed = config::Trim(text);
   if (trimmed.size() > kMaxDocumentBytes) {
@@ -186,14 +214,15 @@ absl::StatusOr<std::vector<Json>> ParseValues(std::string_view saved, const yaml
       return *std::move(values);
     }
   }
-  AURORA_ASSIGN_OR_RETURN(const std::vector<yaml::Node> nodes, ReadYaml(saved, limits));
+  AURORA_ASSIGN_OR_RETURN(std::vector<yaml::Node> nodes, ReadYaml(saved, limits));
+  if (are_documents) {
+    AURORA_RETURN_IF_ERROR(SettleSpellings(nodes));
+  }
   std::vector<Json> out;
   out.reserve(nodes.size());
   std::ranges::transform(nodes, std::back_inserter(out), FromYaml);
   return out;
 }
-
-namespace {
 
 // The name that is meant, whatever its case; else the text itself.
 template <size_t N>
@@ -272,6 +301,10 @@ std::string PlaceText(int line, const Document& document) {
 
 }  // namespace
 
+absl::StatusOr<std::vector<Json>> ParseValues(std::string_view saved, const yaml::Limits& limits) {
+  return ReadValues(saved, limits, /*are_documents=*/false);
+}
+
 std::string KindOf(const std::string& text) {
   const std::string_view kind = config::KindNamed(text);
   return kind.empty() ? text : std::string(kind);
@@ -315,7 +348,7 @@ int Lines::Of(size_t document, std::string_view field) const {
 
 absl::StatusOr<std::vector<Document>> ParseDocuments(std::string_view text, std::string_view default_kind,
                                                      const yaml::Limits& limits) {
-  AURORA_ASSIGN_OR_RETURN(std::vector<Json> values, ParseValues(text, limits));
+  AURORA_ASSIGN_OR_RETURN(std::vector<Json> values, ReadValues(text, limits, /*are_documents=*/true));
   std::vector<Document> out;
   for (Json& value : values) {
     absl::StatusOr<Document> document = FromObject(value, default_kind);
@@ -334,19 +367,6 @@ absl::StatusOr<std::vector<Document>> ParseDocuments(std::string_view text, std:
     return InvalidArgument("no document in it");
   }
   return out;
-}
-
-std::vector<std::string> DoubtsAbout(std::string_view text) {
-  // JSON has no comments and no leading zeros, and a file of this size was written by a program.
-  constexpr size_t kHandWrittenBytesMax = 1 << 20;
-  const std::string_view trimmed = config::Trim(text);
-  if (text.size() > kHandWrittenBytesMax || trimmed.starts_with('{') || trimmed.starts_with('[')) {
-    return {};
-  }
-
-  yaml::Node documents;
-  documents.children = ReadYaml(text, {}).value_or(std::vector<yaml::Node>());
-  return config::DoubtsAbout(documents);
 }
 
 std::optional<Mistake> ReadMistake(std::string_view message, size_t count) {
@@ -377,8 +397,11 @@ absl::StatusOr<std::vector<Document>> DocumentsOf(const yaml::Node& list) {
                            "such as `providers:` and `keys:`");
   }
 
+  std::vector<yaml::Node> nodes = list.children;
+  AURORA_RETURN_IF_ERROR(SettleSpellings(nodes));
+
   std::vector<Document> out;
-  for (const yaml::Node& node : list.children) {
+  for (const yaml::Node& node : nodes) {
     Json value = FromYaml(node);
     absl::StatusOr<Document> document = FromObject(value, "");
     AURORA_RETURN_IF_ERROR(WithContext("line " + std::to_string(node.line), document.status()));

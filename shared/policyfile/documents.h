@@ -33,9 +33,6 @@ absl::StatusOr<std::vector<nlohmann::ordered_json>> ParseValues(std::string_view
 absl::StatusOr<std::vector<Document>> ParseDocuments(std::string_view text, std::string_view default_kind,
                                                      const yaml::Limits& limits = {});
 
-// Returns warnings such as "line 12: …" about values that may not mean what they seem to.
-std::vector<std::string> DoubtsAbout(std::string_view text);
-
 // The kind that is meant, whatever its case, or by the name of its group of commands, such as "rate-limits"; else the
 // text itself.
 std::string KindOf(const std::string& text);

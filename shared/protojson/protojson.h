@@ -5,6 +5,7 @@
 // - Enums are lower-case names without their prefix: PROVIDER_TYPE_OPENAI -> "openai", ..._UNSPECIFIED -> "".
 // - bytes are base64; a Timestamp is RFC 3339 UTC or null; a StringList is an array or null; an unset message is null;
 //   a JsonObject is that object; a SecretText is a string; an unset `optional` field is left out.
+// - A number of policy that is not set is null (zeros.h).
 // - A oneof is one member under the oneof's name, or null. The string "type" beside it names the field that is set.
 // From JSON:
 // - Unknown fields, duplicate keys, wrong types, numbers out of range and text that is not UTF-8 are refused.

@@ -3,6 +3,7 @@
 #include <google/protobuf/descriptor.h>
 
 #include "shared/protojson/names.h"
+#include "shared/protojson/zeros.h"
 
 namespace aurora::protojson {
 namespace {
@@ -108,7 +109,7 @@ Json Schemas::Member(const FieldDescriptor& field, Use use) {
   }
   Json schema = field.is_repeated() ? Json{{"type", "array"}, {"items", Value(field, use)}} : Value(field, use);
   const bool may_be_unset = !field.is_repeated() && field.cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE;
-  return use == Use::kInput || may_be_unset ? OrNull(std::move(schema)) : schema;
+  return use == Use::kInput || may_be_unset || ShowsNullIfUnset(field) ? OrNull(std::move(schema)) : schema;
 }
 
 Json Schemas::Object(const Descriptor& type, Use use) {

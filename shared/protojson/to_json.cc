@@ -5,6 +5,7 @@
 #include "shared/crypto/encoding.h"
 #include "shared/protojson/names.h"
 #include "shared/protojson/protojson.h"
+#include "shared/protojson/zeros.h"
 
 namespace aurora::protojson {
 namespace {
@@ -125,6 +126,8 @@ Json ToJson(const Message& message) {
         list.push_back(Element(message, reflection, field, k));
       }
       out[field.name()] = std::move(list);
+    } else if (!reflection.HasField(message, &field) && ShowsNullIfUnset(field)) {
+      out[field.name()] = nullptr;
     } else if (!field.has_optional_keyword() || reflection.HasField(message, &field)) {
       out[field.name()] = One(message, reflection, field);
     }

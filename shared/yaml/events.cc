@@ -29,6 +29,14 @@ class Feed final : public std::streambuf {
   }
   bool was_cut() const { return was_cut_; }
 
+  // The mark of a null that was left out is that of whatever follows it.
+  bool SpellsNull(const YAML::Mark& mark) const {
+    const size_t begin = std::min(static_cast<size_t>(std::max(mark.pos, 0)), text_.size());
+    std::string_view word = std::string_view(text_).substr(begin, sizeof("null"));
+    word = word.substr(0, word.find_first_of(" \t\n,]}"));
+    return word == "null" || word == "Null" || word == "NULL" || word == "~";
+  }
+
  private:
   int_type underflow() override {
     constexpr size_t kPieceBytes = 2048;
@@ -88,7 +96,9 @@ class Recorder final : public YAML::EventHandler {
     anchors_.clear();
   }
   void OnDocumentEnd() override {}
-  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override { Add(Node::Type::kNull, mark, "", anchor); }
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    Add(Node::Type::kNull, mark, "", anchor).is_blank = !feed_.SpellsNull(mark);
+  }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     Add(Node::Type::kNull, mark, "", YAML::NullAnchor).meaning = anchors_.at(anchor);
   }

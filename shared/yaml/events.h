@@ -19,6 +19,7 @@ inline constexpr int kMaxDepth = 32;
 struct Event {
   Node::Type type = Node::Type::kNull;
   bool tagged = false;
+  bool is_blank = false;
   int line = 0;
   uint32_t begin = 0;    // of a scalar's text
   uint32_t size = 0;     // the bytes of a scalar, or the children of a list or map, in which names count too

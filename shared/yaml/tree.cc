@@ -67,6 +67,7 @@ class TreeBuilder {
     Node node;
     node.type = from.type;
     node.line = from.line;
+    node.is_blank = from.is_blank;
     if (node.IsScalar()) {
       node.text = events_.TextOf(from);
       bytes_ += BytesInJson(node.text);

@@ -22,8 +22,9 @@ struct Node {
   Type type = Type::kNull;
   int line = 0;      // For a member of a map, this is the line of its name.
   std::string name;  // It is empty unless the node is a member of a map.
-  std::string text;  // A null has the text "null" if it is spelled out, and none if the value was left out.
+  std::string text;
   std::vector<Node> children;
+  bool is_blank = false;  // It is a null that is not spelled out, as when nothing follows a colon.
 
   bool IsScalar() const { return type == Type::kPlain || type == Type::kQuoted; }
   // Returns the member with this name in any case, or null.

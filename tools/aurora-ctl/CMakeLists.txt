@@ -3,7 +3,7 @@ if(AURORA_GRPC_FREE)
 endif()
 aurora_module(ctl PCH messages
   SOURCES app.cc apply_steps.cc client.cc completion.cc connect.cc contexts.cc csv.cc entry.cc exit_codes.cc flags.cc help.cc kinds.cc
-       logins.cc mistakes.cc names.cc output.cc price.cc session.cc set.cc surprises.cc sources.cc times.cc access/admin_tokens.cc
+       logins.cc mistakes.cc names.cc output.cc price.cc session.cc set.cc sources.cc times.cc access/admin_tokens.cc
        access/login.cc commands/apply.cc commands/audit.cc commands/backup.cc commands/cluster.cc commands/entities.cc
        commands/catalog.cc commands/changes.cc traffic/commands.cc plans/review.cc plans/text.cc plans/rehearse.cc
        traffic/explain.cc commands/export.cc commands/failover.cc commands/import.cc commands/join_tokens.cc commands/invitations.cc
@@ -16,7 +16,7 @@ aurora_module(ctl PCH messages
   DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardrails_config
        aurora::litellm aurora::idprovider aurora::openid aurora::protojson aurora::proto gRPC::grpc++
   PRIVATE_DEPS aurora::catalog aurora::fields aurora::json aurora::client_loopback aurora::kube_secrets CLI11::CLI11
-       aurora::signin aurora::startup_policy aurora::time_zone)
+       aurora::startup_policy aurora::time_zone)
 aurora_compiled_by(ctl target)
 target_compile_definitions(${target} PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 aurora_binary(aurora-ctl SOURCES main.cc DEPS aurora::ctl)

@@ -241,6 +241,10 @@ class Builder {
       WarnOfDependents(s, kind, f_.id);
       return EntityDelete(s, kind, f_.id, f_.write);
     }));
+    if (kind == schema::kTeam) {
+      remove->add_flag("--disable-keys", f_.write.disable_keys,
+                       "Disable its working keys; without this they prevent it");
+    }
     AddWriteFlags(remove, f_.write);
     return app;
   }

@@ -134,7 +134,9 @@ grpc::Status ApplySteps::Call(const Indexes& step, bool dry_run, v1::ApplyRespon
 grpc::Status ApplySteps::CheckConflicts() {
   std::map<std::string, Indexes> claims;
   for (int i = 0; i < whole_.documents_size(); ++i) {
-    claims[ClaimOf(whole_.documents(i))].push_back(i);
+    const v1::ApplyDocument& document = whole_.documents(i);
+    claims[ClaimOf(document)].push_back(i);
+    claims[document.kind() + " " + document.name()].push_back(i);
   }
   claims.erase("");
 

@@ -137,6 +137,10 @@ grpc::Status Client::CallOnce(const google::protobuf::Message& request, google::
   if (!if_match.empty()) {
     context.AddMetadata("if-match", if_match);
   }
+  if (only_creates_ && IsWrite(request)) {
+    context.AddMetadata("if-none-match", "*");
+  }
+  context.AddMetadata("x-aurora-explicit-zero", "true");
   const std::string path = "/" + method->service()->full_name() + "/" + method->name();
   grpc::Status status = grpc::internal::BlockingUnaryCall<google::protobuf::MessageLite, google::protobuf::MessageLite>(
       channel_.get(), {path.c_str(), grpc::internal::RpcMethod::NORMAL_RPC}, &context, request, response);

@@ -45,6 +45,8 @@ class Client {
   void UseNode(const std::string& node_id) { options_.node = node_id; }
   const std::string& node() const { return options_.node; }
   void UseToken(std::string_view token) { options_.token = crypto::Secret(token); }
+  // Makes the writes from now on fail if their entity exists.
+  void OnlyCreate() { only_creates_ = true; }
   // For calls that take long.
   void AllowAtLeast(int64_t timeout_ms) { options_.timeout_ms = std::max(options_.timeout_ms, timeout_ms); }
 
@@ -64,6 +66,7 @@ class Client {
   ClientOptions options_;
   std::map<std::string, std::string> told_;
   std::string change_id_;
+  bool only_creates_ = false;
   std::shared_ptr<grpc::Channel> channel_;
 };
 

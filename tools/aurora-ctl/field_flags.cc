@@ -90,13 +90,16 @@ std::string SyntaxOf(const FieldRule& field) {
   return field.type == fields::Type::kJson ? "; a JSON object" : "";
 }
 
+// The word none unsets such a number.
+bool HasNoDefault(const FieldRule& field) {
+  return field.default_value == "no limit" || field.default_value == "none" || field.default_value == "never";
+}
+
 std::string HelpOfField(const FieldRule& field) {
   std::string help(field.help.empty() ? field.label : field.help);
   help += (field.choices.empty() ? "" : ": " + fields::ChoicesText(field)) + SyntaxOf(field);
-  const bool zero_is_off =
-      field.default_value == "no limit" || field.default_value == "none" || field.default_value == "never";
-  if (field.max > 0 && zero_is_off) {
-    return help + "; default: 0 = " + std::string(field.default_value);
+  if (field.max > 0 && HasNoDefault(field)) {
+    return help + "; default: none";
   }
   return field.default_value.empty() ? help : help + "; default: " + std::string(field.default_value);
 }
@@ -123,11 +126,14 @@ std::string HelpOf(const FieldFlag& flag) {
 }
 
 std::string CheckKeyLimit(std::string& text) {
+  if (text == "none" || text == "default") {
+    return "";
+  }
   const absl::StatusOr<int64_t> whole = protojson::ReadWhole(text);
   if (!whole.ok()) {
     return std::string(Std(whole.status().message()));
   }
-  return *whole < -1 ? "want 0 or more, not " + text + "; 0 and -1 mean no limit" : "";
+  return *whole < -1 ? "want 1 or more, not " + text + "; none means no limit" : "";
 }
 
 // The node checks all values. These are also usage errors before it is called, as in released versions.
@@ -168,6 +174,9 @@ absl::StatusOr<Json> ValueFromFlag(const FieldRule& field, const std::string& te
   }
   if (field.list) {
     return ListFromFlag(field, text);
+  }
+  if (field.zero != fields::Zero::kLiteral && (text == "default" || (text == "none" && HasNoDefault(field)))) {
+    return Json();
   }
   if (field.type == fields::Type::kInteger || field.type == fields::Type::kDouble) {
     AURORA_ASSIGN_OR_RETURN(const double number, protojson::ReadNumber(text));

@@ -25,6 +25,7 @@ struct WriteFlags {
   bool strict = false;
   std::string revert_on_errors = {};  // a valid duration, or ""
   bool no_history = false;
+  bool disable_keys = false;  // of a team that is deleted
 
   // Some commands (rotate, deactivate) wait for all members by default.
   bool WantsAll(bool by_default = false) const { return strict || wait == "all" || (wait.empty() && by_default); }

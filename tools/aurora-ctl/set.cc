@@ -17,7 +17,6 @@
 #include "tools/aurora-ctl/field_flags.h"
 #include "tools/aurora-ctl/flags.h"
 #include "tools/aurora-ctl/kinds.h"
-#include "tools/aurora-ctl/surprises.h"
 
 namespace aurora::ctl {
 namespace {
@@ -131,6 +130,7 @@ int SetEntity(Session& session, const std::string& kind, const Typed& typed) {
   }
   policyfile::Document document{kind, *name, Json::object()};
   absl::Status mistake;
+  bool exists = false;
   if (kind == schema::kPricing) {  // a price never changes; this one takes its place
     mistake = CompletePrice(session, typed, document.spec);
   } else {
@@ -140,6 +140,7 @@ int SetEntity(Session& session, const std::string& kind, const Typed& typed) {
         mistake = stored.status();
       } else if (stored->has_value() && (*stored)->name == *name) {
         document = **std::move(stored);
+        exists = true;
       }
     });
     if (!status.ok()) {
@@ -153,12 +154,12 @@ int SetEntity(Session& session, const std::string& kind, const Typed& typed) {
     return session.Fail(kUsage, Std(mistake.message()));
   }
 
-  if (typed.creates) {
-    WarnOfOverwriting(session, document);
+  // The node rejects this too, but one of version 0.6.0 would overwrite the entity.
+  if (typed.creates && exists) {
+    return session.Fail(kConflict, kind + " " + *name + " already exists; change it with `set`");
   }
-  if (name->starts_with("key:") && schema::InfoOfKind(kind).references == schema::References::kScope) {
-    const bool has_own_name = kind == schema::kModelBudget || kind == schema::kCredit;
-    WarnIfNoKeyIsMeant(session, has_own_name ? typed.name.substr(0, typed.name.rfind('@')) : typed.name);
+  if (typed.creates) {
+    session.client->OnlyCreate();
   }
   return ApplyDocuments(session, {{}, {std::move(document)}}, {}, typed.write);
 }
@@ -190,8 +191,7 @@ void AddSet(CLI::App& group, const std::string& kind, std::function<int(Session&
   }
   AddSetOptions(group.add_subcommand("set", "Create an entry, or change the given fields"), kind, action);
   if (kind == schema::kTeam) {
-    AddSetOptions(group.add_subcommand("create", "Create a team; it warns and asks before it changes one"), kind,
-                  action);
+    AddSetOptions(group.add_subcommand("create", "Create a team; fails if it exists"), kind, action);
   }
 }
 

@@ -47,12 +47,12 @@ absl::StatusOr<std::vector<std::string>> FilesAt(const std::string& path) {
   return out;
 }
 
-// Of two documents with one name the last one counts, so the files would change something each time they are applied.
+// Of two documents with one name the last one counts, unless the node rejects them because they restrict something.
 void WarnOfTwins(const Session& session, const Source& source) {
   std::set<std::pair<std::string, std::string>> seen;
   for (size_t i = 0; i < source.documents.size(); ++i) {
     if (!seen.emplace(source.documents[i].kind, source.documents[i].name).second) {
-      session.err << "aurora-ctl: " << Where(source, {i, ""}) << "is described more than once; the last one is used\n";
+      session.err << "aurora-ctl: " << Where(source, {i, ""}) << "is described more than once; keep one of them\n";
       return;
     }
   }
@@ -61,16 +61,7 @@ void WarnOfTwins(const Session& session, const Source& source) {
 // Reads a file of documents, or else the `policy` of a settings file.
 absl::StatusOr<std::vector<policyfile::Document>> ReadDocuments(const Session& session, TextFile& file,
                                                                 const std::string& kind) {
-  const auto warn = [&](const std::vector<std::string>& warnings) {
-    for (const std::string& warning : warnings) {
-      session.Fail(kOk, "warning: " + file.path + " " + warning);
-    }
-  };
-
   auto documents = policyfile::ParseDocuments(file.text, kind);
-  if (documents.ok()) {
-    warn(policyfile::DoubtsAbout(file.text));
-  }
   if (documents.ok() || !kind.empty()) {
     return documents;
   }
@@ -83,7 +74,9 @@ absl::StatusOr<std::vector<policyfile::Document>> ReadDocuments(const Session& s
     AURORA_RETURN_IF_ERROR(settings.status());
     return InvalidArgument("has no documents below `policy`; `policy: []` prunes all that it created");
   }
-  warn(settings->policy->warnings);
+  for (const std::string& warning : settings->policy->warnings) {
+    session.Fail(kOk, "warning: " + file.path + " " + warning);
+  }
   file.is_short = settings->policy->is_short;
   if (file.is_short && !settings->policy->list.ok()) {
     const absl::Status all = startup_policy::CheckAlone(settings->policy, session.environment);

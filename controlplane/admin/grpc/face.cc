@@ -217,6 +217,10 @@ class Service final : public grpc::Service {
     if (const auto tag = metadata.find("if-match"); tag != metadata.end()) {
       caller->if_match.assign(tag->second.data(), tag->second.size());
     }
+    if (const auto tag = metadata.find("if-none-match"); tag != metadata.end()) {
+      caller->if_none_match.assign(tag->second.data(), tag->second.size());
+    }
+    caller->explicit_zero = metadata.contains("x-aurora-explicit-zero");
     return nullptr;
   }
 
@@ -245,7 +249,7 @@ class Service final : public grpc::Service {
     if (grpc::ServerUnaryReactor* rejection = Identify(call, &caller)) {
       return rejection;
     }
-    if (!caller.if_match.empty() && !TakesPrecondition(*request)) {
+    if (!(caller.if_match + caller.if_none_match).empty() && !TakesPrecondition(*request)) {
       return Refuse(call.method, call.context,
                     InvalidArgument("If-Match: applies only to writes of one policy entity"));
     }

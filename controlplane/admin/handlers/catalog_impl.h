@@ -7,11 +7,13 @@
 #include <functional>
 
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/policy/checked_write.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/validate.h"
 #include "shared/protojson/protojson.h"
+#include "shared/protojson/zeros.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
@@ -98,13 +100,13 @@ store::WriteRequest PutWrite(const Deps& deps, const Caller& caller, const std::
 template <class Traits>
 absl::StatusOr<Plan> PlanKind(const DocumentIn& in) {
   typename Traits::View view;
-  AURORA_RETURN_IF_ERROR(protojson::FromJsonText(in.spec, &view).status());
+  AURORA_RETURN_IF_ERROR(protojson::FromWrittenText(in.spec, &view, in.caller.explicit_zero).status());
   AURORA_RETURN_IF_ERROR(Traits::TakeId(in.name, &view));
   typename Traits::Spec spec = Traits::ToSpec(view);
   AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
   const std::string id = Traits::Id(view);
-  return Plan{std::string(Traits::kKind), id, PutWrite<Traits>(in.deps, in.caller, id, std::move(spec), in.now_ms),
-              nullptr};
+  return Plan{std::string(Traits::kKind), id, PutWrite<Traits>(in.deps, in.caller, id, spec, in.now_ms), nullptr,
+              spec.SerializeAsString()};
 }
 
 template <class Traits>
@@ -122,8 +124,11 @@ void PutKind(const Deps& deps, const Caller& caller, const typename Traits::View
     reply(status);
     return;
   }
-  ReplyToWrite<Response>(deps, caller, PutWrite<Traits>(deps, caller, Traits::Id(in), std::move(spec), deps.unix_ms()),
-                         options, v1::WAIT_FOR_LOCAL, std::move(reply), FillPut<Traits, Response>(view));
+  const std::string id = Traits::Id(in);
+  WriteUnlessWidening(deps, caller, {std::string(Traits::kKind), id, spec.SerializeAsString()}, reply, [=, &deps] {
+    ReplyToWrite<Response>(deps, caller, PutWrite<Traits>(deps, caller, id, spec, deps.unix_ms()), options,
+                           v1::WAIT_FOR_LOCAL, reply, FillPut<Traits, Response>(view));
+  });
 }
 
 }  // namespace aurora::admin

@@ -21,8 +21,8 @@ using Entity = std::unique_ptr<google::protobuf::Message>;
 // InvalidArgument lists the existing kinds.
 absl::StatusOr<const kinds::Kind*> SharedKind(std::span<const kinds::Kind> kinds, std::string_view name);
 // The entity of a request: parsed, named, completed and valid.
-absl::StatusOr<Entity> ReadEntity(const kinds::Kind& kind, std::string_view name, std::string_view json,
-                                  int64_t now_s);
+absl::StatusOr<Entity> ReadEntity(const Caller& caller, const kinds::Kind& kind, std::string_view name,
+                                  std::string_view json, int64_t now_s);
 absl::StatusOr<Entity> DecodeEntity(const kinds::Kind& kind, std::string_view bytes);
 std::string EntityJson(const google::protobuf::Message& entity);
 // The spec of a row as JSON, without hashes and secrets; "" if this version cannot read it.
@@ -39,6 +39,7 @@ struct PutState {
   Entity entity;
   std::optional<store::Entry> same;  // an entry with another id that already holds this value
   std::vector<std::string> warnings;
+  bool disables_key = false;    // the document of a key says `enabled: false`
   bool unread_secrets = false;  // as in DocumentIn
 };
 

@@ -7,17 +7,20 @@
 #include "controlplane/admin/handlers/budgets/team_budgets.h"
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/metadata_filter.h"
+#include "controlplane/admin/handlers/policy/checked_write.h"
 #include "controlplane/admin/handlers/policy/new_guardrails.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/placeholder_key.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/admin/handlers/policy/prices.h"
 #include "controlplane/admin/handlers/policy/secret_texts.h"
+#include "controlplane/admin/handlers/policy/team_deletion.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/rbac/team_paths.h"
 #include "shared/fields/stored_form.h"
 #include "shared/protojson/protojson.h"
+#include "shared/protojson/zeros.h"
 
 namespace aurora::admin {
 namespace {
@@ -283,18 +286,54 @@ store::WriteRequest EntityWrite(const Deps& deps, const Caller& caller, const st
   return team::BoundWrite(caller, std::move(request));
 }
 
+// No check reads a catalog, which can be large. Secrets stay out of the copy.
+std::string ProposedValueOf(const Message& entity) {
+  if (entity.GetDescriptor() == v1::CatalogSpec::descriptor()) {
+    return "";
+  }
+  const Entity copy(entity.New());
+  copy->CopyFrom(entity);
+  RedactSecretTexts(copy.get());
+  return copy->SerializeAsString();
+}
+
+void PutReplacing(const Deps& deps, const Caller& caller, const v1::PutEntityRequest& r,
+                  const std::shared_ptr<PutState>& state, int64_t now_ms, Reply<v1::PutEntityResponse> reply) {
+  const Kind& kind = *state->kind;
+  const bool is_budget = kind.name == schema::kBudget || kind.name == schema::kModelBudget;
+  if (is_budget && deps.rehearsal == nullptr) {
+    reply = deps.budgets->AfterPut(std::move(reply));
+  } else if (kind.name == schema::kCalendar && deps.rehearsal == nullptr) {
+    reply = deps.budgets->AfterCalendar<v1::PutEntityResponse>(std::move(reply));
+  }
+
+  store::WriteRequest request =
+      EntityWrite(deps, caller, state, ReadEntity(caller, kind, r.name(), r.entity(), now_ms / 1000 + 1), now_ms);
+  if (kind.name == schema::kGuardrail) {
+    request.edit = RejectShadowedGuardrail(std::move(request.edit));
+  }
+  ReplyToWrite<v1::PutEntityResponse>(deps, caller, std::move(request), r.options(), v1::WAIT_FOR_LOCAL,
+                                      std::move(reply),
+                                      [state](store::WriteResult& result, v1::PutEntityResponse* out) {
+                                        if (state->same) {
+                                          result.entry = *state->same;  // the row to wait for; none was written
+                                        }
+                                        return FillPut(*state, result, out);
+                                      });
+}
+
 }  // namespace
 
 absl::StatusOr<Plan> PlanEntity(const DocumentIn& in, const Kind& kind) {
   auto state = std::make_shared<PutState>();
   state->kind = &kind;
   state->unread_secrets = in.unread_secrets;
-  AURORA_ASSIGN_OR_RETURN(state->entity, ReadEntity(kind, in.name, in.spec, in.now_ms / 1000));
-  Plan plan{std::string(kind.name), kind.id(*state->entity), {}, state};
+  AURORA_ASSIGN_OR_RETURN(state->entity, ReadEntity(in.caller, kind, in.name, in.spec, in.now_ms / 1000));
+  Plan plan{std::string(kind.name), kind.id(*state->entity), {}, state, ProposedValueOf(*state->entity)};
   plan.write = kind.writes == Writes::kVersions
                    ? VersionWrite(in.deps, in.caller, state, in.now_ms)
-                   : EntityWrite(in.deps, in.caller, state, ReadEntity(kind, in.name, in.spec, in.now_ms / 1000 + 1),
-                                 in.now_ms);
+                   : EntityWrite(in.deps, in.caller, state,
+                                 ReadEntity(in.caller, kind, in.name, in.spec, in.now_ms / 1000 + 1), in.now_ms);
   return plan;
 }
 
@@ -334,13 +373,14 @@ void ClearField(const char* field, Message* entity) {
   }
 }
 
-absl::StatusOr<Entity> ReadEntity(const Kind& kind, std::string_view name, std::string_view json, int64_t now_s) {
+absl::StatusOr<Entity> ReadEntity(const Caller& caller, const Kind& kind, std::string_view name, std::string_view json,
+                                  int64_t now_s) {
   if (name.size() > kNameBytesMax) {
     return InvalidArgument("name: is " + std::to_string(name.size()) + " bytes long; at most " +
                            std::to_string(kNameBytesMax) + " are allowed");
   }
   Entity entity(kind.prototype()->New());
-  AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, entity.get()).status());
+  AURORA_RETURN_IF_ERROR(protojson::FromWrittenText(json, entity.get(), caller.explicit_zero).status());
   ClearField("created_at", entity.get());
   ClearField("updated_at", entity.get());
   EnableByDefault(entity.get());
@@ -378,6 +418,7 @@ void PolicyCalls::Handle(const Caller& c, const v1::ListEntitiesRequest& r, Repl
   ReplyFromStore<Response>(
       *deps_.store, std::move(reply),
       [kind = *kind, page = *page, filter = *filter, c](store::Reader& reader, Response* out) -> absl::Status {
+        out->set_explicit_zero(true);
         return ListInto(
             reader, kind->name, page, out,
             [&reader, kind](const store::Entry& entry, Response* o) -> absl::Status {
@@ -411,8 +452,8 @@ void PolicyCalls::Handle(const Caller& c, const v1::GetEntityRequest& r, Reply<v
 void PolicyCalls::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v1::PutEntityResponse> reply) {
   const int64_t now_ms = deps_.unix_ms();
   const auto kind = SharedKind(deps_.entity_kinds, r.kind());
-  auto entity = kind.ok() ? ReadEntity(**kind, r.name(), r.entity(), now_ms / 1000)
-                          : absl::StatusOr<Entity>(kind.status());
+  auto entity =
+      kind.ok() ? ReadEntity(c, **kind, r.name(), r.entity(), now_ms / 1000) : absl::StatusOr<Entity>(kind.status());
   absl::Status status = entity.ok() ? CheckOptions(r.options()) : entity.status();
   if (!status.ok()) {
     reply(std::move(status));
@@ -430,33 +471,18 @@ void PolicyCalls::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v
     reply(std::move(response));
     return;
   }
-  if (state->kind->writes == Writes::kVersions) {
-    PutVersion(deps_, c, r, std::move(state), std::move(reply));
-    return;
-  }
   if (state->kind->name == schema::kTeam) {
     PutTeamWithBudgets(*this, c, r, reply);
     return;
   }
-  const bool is_budget = state->kind->name == schema::kBudget || state->kind->name == schema::kModelBudget;
-  if (is_budget && deps_.rehearsal == nullptr) {
-    reply = deps_.budgets->AfterPut(std::move(reply));
-  } else if (state->kind->name == schema::kCalendar && deps_.rehearsal == nullptr) {
-    reply = deps_.budgets->AfterCalendar<v1::PutEntityResponse>(std::move(reply));
-  }
-  store::WriteRequest request =
-      EntityWrite(deps_, c, state, ReadEntity(*state->kind, r.name(), r.entity(), now_ms / 1000 + 1), now_ms);
-  if (state->kind->name == schema::kGuardrail) {
-    request.edit = RejectShadowedGuardrail(std::move(request.edit));
-  }
-  ReplyToWrite<v1::PutEntityResponse>(
-      deps_, c, std::move(request), r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
-      [state](store::WriteResult& result, v1::PutEntityResponse* out) {
-        if (state->same) {
-          result.entry = *state->same;  // the row to wait for; none was written
-        }
-        return FillPut(*state, result, out);
-      });
+  ProposedRow row{std::string(state->kind->name), id, ProposedValueOf(*state->entity)};
+  WriteUnlessWidening(deps_, c, std::move(row), reply, [this, c, r, state, now_ms, reply] {
+    if (state->kind->writes == Writes::kVersions) {
+      PutVersion(deps_, c, r, state, reply);
+    } else {
+      PutReplacing(deps_, c, r, state, now_ms, reply);
+    }
+  });
 }
 
 void PolicyCalls::Handle(const Caller& c, const v1::DeactivateEntityRequest& r,
@@ -482,6 +508,10 @@ void PolicyCalls::Handle(const Caller& c, const v1::DeleteEntityRequest& r, Repl
   }
   if ((*kind)->writes == Writes::kVersions) {
     DeleteVersion(deps_, c, r, std::move(reply));
+    return;
+  }
+  if ((*kind)->name == schema::kTeam) {
+    DeleteTeam(deps_, c, RowNameOf(**kind, r.name()), r, std::move(reply));
     return;
   }
   if ((*kind)->name == schema::kCalendar && deps_.rehearsal == nullptr) {

@@ -10,6 +10,7 @@
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/policy/apply_set.h"
+#include "controlplane/admin/handlers/policy/checked_write.h"
 #include "controlplane/admin/handlers/policy/declared_secret.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/plan.h"
@@ -21,6 +22,7 @@
 #include "shared/crypto/sha256.h"
 #include "shared/fields/values.h"
 #include "shared/protojson/protojson.h"
+#include "shared/protojson/zeros.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
@@ -117,17 +119,20 @@ struct KeyOwner {
   bool is_team = false;  // the caller has that role
 };
 
-// For the document of a disabled key, unless it says `enabled: false`.
+// For the document of a disabled key, unless it says `enabled: false`. The document may be older than the disable, so
+// it enables the key only if the same files have said `enabled: false` or have pruned the key since.
 absl::Status DecideEnabled(const store::EditContext& ctx, const KeyOwner& owner, v1::AuthKey& in, PutState& state) {
   AURORA_ASSIGN_OR_RETURN(const ApplySet::Disable disable, ApplySet::DisableOf(ctx.reader, ctx.current));
   const bool own = !owner.name.empty() && disable.owner == owner.name;
   if (own && (disable.pruned || owner.enables_own_keys || in.enabled())) {
     in.set_enabled(true);
-  } else if (in.enabled()) {
-    state.warnings.emplace_back(kEnablesDisabledKey);
+  } else if (own) {
+    state.warnings.emplace_back("is disabled; enabled: true would enable it");
   } else {
-    state.warnings.emplace_back(owner.enables_own_keys ? "was disabled outside these files, and stays disabled"
-                                                       : "is disabled; enabled: true would enable it");
+    in.clear_enabled();
+    const std::string why = owner.name.empty() ? "is disabled, and a file without an owner does not enable it"
+                                               : "was disabled outside these files, and stays disabled";
+    state.warnings.push_back(why + "; `aurora-ctl keys update " + ctx.current.id + " --enabled true` enables it");
   }
   return absl::OkStatus();
 }
@@ -175,6 +180,12 @@ store::WriteRequest Request(const Caller& caller, std::string_view action, const
   return team::BoundWrite(caller, {std::string(schema::kAuthKey), id, std::move(edit), AuditOf(caller, action)});
 }
 
+ProposedRow ProposedKey(const std::string& id, const v1::AuthKeySpec& spec) {
+  v1::AuthKeyResolved key;
+  *key.mutable_spec() = spec;
+  return {std::string(schema::kAuthKey), id, key.SerializeAsString()};
+}
+
 template <class Response>
 auto FillKey(std::string value = "") {
   return [value](const store::WriteResult& result, Response* out) -> absl::Status {
@@ -190,7 +201,7 @@ auto FillKey(std::string value = "") {
 
 absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
   v1::AuthKey key;
-  AURORA_RETURN_IF_ERROR(protojson::FromJsonText(in.spec, &key).status());
+  AURORA_RETURN_IF_ERROR(protojson::FromWrittenText(in.spec, &key, in.caller.explicit_zero).status());
   AURORA_RETURN_IF_ERROR(kinds::TakeName("id", in.name, key.mutable_id()));
   AURORA_RETURN_IF_ERROR(kinds::CheckSegment("name", key.id()));
   AURORA_RETURN_IF_ERROR(CheckDeclaredSecret(key));
@@ -204,6 +215,7 @@ absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
   AURORA_RETURN_IF_ERROR(ApplyFields(key, EveryField(), &spec));
   AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
   auto state = std::make_shared<PutState>();
+  state->disables_key = key.has_enabled() && !key.enabled();
   store::Edit edit = [key, state, owner = KeyOwner{std::string(in.owner), in.enable_own_keys, in.caller.role == "team"},
                       in_use = in.secrets_in_use, now = in.now_ms](const store::EditContext& ctx) -> MaybeKeyWrite {
     if (owner.is_team) {
@@ -212,7 +224,8 @@ absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
     return DocumentEdit(ctx, key, owner, now, *in_use, *state);
   };
   edit = Guarded(in.deps, in.caller, std::move(edit));
-  return Plan{std::string(schema::kAuthKey), key.id(), Request(in.caller, "put", key.id(), std::move(edit)), state};
+  return Plan{std::string(schema::kAuthKey), key.id(), Request(in.caller, "put", key.id(), std::move(edit)), state,
+              ProposedKey(key.id(), spec).value};
 }
 
 absl::StatusOr<std::string> ShowKey(const store::Entry& entry) {
@@ -300,9 +313,10 @@ void AccessCalls::Handle(const Caller& c, const v1::CreateAuthKeyRequest& r, Rep
     return write;
   };
   edit = Guarded(deps_, c, std::move(edit));
-  ReplyToWrite<v1::CreateAuthKeyResponse>(deps_, c, Request(c, "create", id, std::move(edit)),
-                                          r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
-                                          FillKey<v1::CreateAuthKeyResponse>(secret.value));
+  WriteUnlessWidening(deps_, c, ProposedKey(id, spec), reply, [=, this, options = r.options()] {
+    ReplyToWrite<v1::CreateAuthKeyResponse>(deps_, c, Request(c, "create", id, edit), options, v1::WAIT_FOR_LOCAL,
+                                            reply, FillKey<v1::CreateAuthKeyResponse>(secret.value));
+  });
 }
 
 void AccessCalls::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r, Reply<v1::UpdateAuthKeyResponse> reply) {
@@ -328,9 +342,15 @@ void AccessCalls::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r, Rep
       next(std::move(response));
     };
   }
-  ReplyToWrite<v1::UpdateAuthKeyResponse>(deps_, c, Request(c, "update", r.auth_key().id(), std::move(edit)),
-                                          r.options(), revokes ? v1::WAIT_FOR_ALL : v1::WAIT_FOR_LOCAL,
-                                          std::move(reply), FillKey<v1::UpdateAuthKeyResponse>());
+
+  // Only the named fields are checked, so a mere disable never waits. The edit reports an unknown field.
+  v1::AuthKeySpec named;
+  ApplyFields(key, r.update_fields(), &named).IgnoreError();
+  WriteUnlessWidening(deps_, c, ProposedKey(key.id(), named), reply, [=, this, options = r.options()] {
+    ReplyToWrite<v1::UpdateAuthKeyResponse>(deps_, c, Request(c, "update", key.id(), edit), options,
+                                            revokes ? v1::WAIT_FOR_ALL : v1::WAIT_FOR_LOCAL, reply,
+                                            FillKey<v1::UpdateAuthKeyResponse>());
+  });
 }
 
 void AccessCalls::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,

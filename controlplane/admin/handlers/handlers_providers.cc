@@ -15,6 +15,7 @@
 #include "shared/crypto/seal.h"
 #include "shared/fields/values.h"
 #include "shared/http/url.h"
+#include "shared/protojson/zeros.h"
 #include "shared/provider/identity.h"
 #include "shared/provider/placeholder.h"
 #include "shared/schema/unread_secret.h"
@@ -317,12 +318,15 @@ store::WriteRequest ProviderWrite(const Deps& deps, const Caller& caller, const 
 absl::StatusOr<Plan> PlanProvider(const DocumentIn& in) {
   v1::PutProviderRequest request;
   v1::Provider& provider = *request.mutable_provider();
-  AURORA_ASSIGN_OR_RETURN(const std::vector<std::string> given, protojson::FromJsonText(in.spec, &provider));
+  AURORA_ASSIGN_OR_RETURN(const std::vector<std::string> given,
+                          protojson::FromWrittenText(in.spec, &provider, in.caller.explicit_zero));
   request.set_keep_credentials(std::find(given.begin(), given.end(), "credentials") == given.end());
   AURORA_RETURN_IF_ERROR(kinds::TakeName("name", in.name, provider.mutable_name()));
-  AURORA_RETURN_IF_ERROR(kinds::Validate(ProviderTraits::ToSpec(provider)));
+  v1::ProviderSpec spec = ProviderTraits::ToSpec(provider);
+  AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
+  spec.clear_headers();  // They hold secrets.
   return Plan{std::string(schema::kProvider), provider.name(),
-              ProviderWrite(in.deps, in.caller, request, in.unread_secrets), nullptr};
+              ProviderWrite(in.deps, in.caller, request, in.unread_secrets), nullptr, spec.SerializeAsString()};
 }
 
 absl::StatusOr<std::string> ShowProvider(const store::Entry& entry) {

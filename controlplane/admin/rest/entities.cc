@@ -79,6 +79,27 @@ void PutEntity(Call call) {
       [](const Response& r) { return WithEntityTag(JsonResponse(r.created() ? 201 : 200, Written(r)), r.entity()); });
 }
 
+// The node would report an entity that exists as a failed condition, which the client has not sent.
+void CreateEntity(Call call) {
+  const bool has_condition = !call.caller.if_match.empty() || !call.caller.if_none_match.empty();
+  if (has_condition || call.kind->writes == kinds::Writes::kOnce) {
+    PutEntity(std::move(call));
+    return;
+  }
+
+  call.caller.if_none_match = "*";
+  call.error = [error = std::move(call.error)](const absl::Status& status) {
+    constexpr std::string_view kCondition = "If-None-Match: ";
+    const std::string_view message = Std(status.message());
+    const size_t at = absl::IsAborted(status) ? message.find(kCondition) : std::string_view::npos;
+    if (at == std::string_view::npos) {
+      return error(status);
+    }
+    return error(AlreadyExists(std::string(message.substr(at + kCondition.size())) + "; replace it with PUT"));
+  };
+  PutEntity(std::move(call));
+}
+
 // A request that names a row and says whether to wait for the other members.
 template <class Request>
 bool NameEntity(const Call& call, Request* request) {
@@ -103,7 +124,9 @@ void DeactivateEntity(Call call) {
 void DeleteEntity(Call call) {
   using Response = v1::DeleteEntityResponse;
   v1::DeleteEntityRequest request;
-  if (NameEntity(call, &request)) {
+  if (const absl::Status status = ReadQuery(call, &request); !status.ok()) {
+    Fail(call, status);
+  } else if (NameEntity(call, &request)) {
     Run<v1::DeleteEntityRequest, Response>(
         call, request, [](const Response& r) { return JsonResponse(200, protojson::ToJson(r)); });
   }
@@ -125,7 +148,7 @@ void EntityRoutes::Add(const kinds::Kind& kind) {
   const std::string_view one = patterns_.emplace_back(std::string(kind.rest) + (versioned ? "/*id" : "/*name"));
   const std::string_view of_list = kind.name == schema::kTeam ? kPageAndMetadataParameters : kPageParameters;
   routes_.push_back({Method::kGet, all, of_list, ListEntities, {"ListEntities"}, &kind});
-  routes_.push_back({Method::kPost, all, kWriteParameters, PutEntity, {"PutEntity", kWritten}, &kind});
+  routes_.push_back({Method::kPost, all, kWriteParameters, CreateEntity, {"PutEntity", kWritten}, &kind});
   if (versioned) {
     const std::string_view deactivate = patterns_.emplace_back(std::string(one) + "/deactivate");
     routes_.push_back(
@@ -133,7 +156,10 @@ void EntityRoutes::Add(const kinds::Kind& kind) {
   }
   routes_.push_back({Method::kGet, one, "", GetEntity, {"GetEntity", kEntity}, &kind});
   routes_.push_back({Method::kPut, one, kWriteParameters, PutEntity, {"PutEntity", kWritten}, &kind});
-  routes_.push_back({Method::kDelete, one, kWriteParameters, DeleteEntity, {"DeleteEntity"}, &kind});
+  const std::string_view of_delete = kind.name == schema::kTeam
+                                         ? patterns_.emplace_back(std::string(kWriteParameters) + " disable_keys")
+                                         : kWriteParameters;
+  routes_.push_back({Method::kDelete, one, of_delete, DeleteEntity, {"DeleteEntity"}, &kind});
 }
 
 }  // namespace aurora::admin::rest

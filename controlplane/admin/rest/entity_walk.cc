@@ -7,6 +7,8 @@
 
 #include "controlplane/admin/rest/routes.h"
 #include "shared/json/parse.h"
+#include "shared/policyfile/form.h"
+#include "shared/protojson/zeros.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin::rest {
@@ -56,10 +58,15 @@ void ReadOwn(const Running& job, const char* list) {
 void ReadShared(const Running& job) {
   v1::ListEntitiesRequest request;
   request.set_kind(std::string(job->kinds[job->at]));
-  ReadPage<v1::ListEntitiesRequest, v1::ListEntitiesResponse>(job, request, [](const v1::ListEntitiesResponse& page) {
+  const auto* const type = policyfile::TypeOfKind(request.kind());
+  using Response = v1::ListEntitiesResponse;
+  ReadPage<v1::ListEntitiesRequest, Response>(job, request, [type](const Response& page) {
     Json out = Json::array();
     for (const std::string& entity : page.entities()) {
       out.push_back(ParseOrderedJson(entity));
+      if (!page.explicit_zero()) {  // This is a leaf, and its hub is of version 0.6.0.
+        protojson::ZerosToNull(*type, out.back());
+      }
     }
     return out;
   });

@@ -1,4 +1,6 @@
 // The table of the admin REST API: which call belongs to each method and path. All decisions are made in Handlers.
+#include "controlplane/admin/rest/routes.h"
+
 #include <algorithm>
 #include <array>
 #include <optional>
@@ -10,10 +12,10 @@
 #include <nlohmann/json.hpp>
 
 #include "controlplane/admin/handlers/entities_impl.h"
-#include "controlplane/admin/rest/routes.h"
 #include "shared/base/utf8.h"
 #include "shared/fields/fields.h"
 #include "shared/fields/propagation.h"
+#include "shared/protojson/zeros.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin::rest {
@@ -40,8 +42,7 @@ absl::Status SetFromPath(const char* name, const std::string& value, Entity* ent
 template <class Entity>
 absl::StatusOr<std::vector<std::string>> Body(const Call& call, const char* id_field,
                                               Entity* entity) {
-  AURORA_ASSIGN_OR_RETURN(std::vector<std::string> fields,
-                          protojson::FromJsonText(call.body, entity));
+  AURORA_ASSIGN_OR_RETURN(std::vector<std::string> fields, protojson::FromWrittenText(call.body, entity));
   if (id_field == nullptr) {
     return fields;
   }

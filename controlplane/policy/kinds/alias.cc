@@ -1,4 +1,6 @@
 // Alias: a model name or a pattern, with its targets and rules.
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "controlplane/policy/kinds/declared.h"
@@ -55,6 +57,11 @@ absl::Status CheckAliasTargets(const std::string& prefix, const Holder& holder, 
     if (target.has_extra_body()) {
       AURORA_RETURN_IF_ERROR(CheckExtraBody(field + ".extra_body", target.extra_body().text()));
     }
+  }
+
+  const auto is_idle = [](const v1::AliasTarget& target) { return target.has_weight() && target.weight() == 0; };
+  if (!holder.targets().empty() && std::ranges::all_of(holder.targets(), is_idle)) {
+    return Bad(prefix + "targets", "all have the weight 0, so none would serve; omit the weights for equal shares");
   }
 
   absl::Status status = CheckTargetName(prefix + "search_model", holder.search_model(), alias);

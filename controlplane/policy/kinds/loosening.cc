@@ -82,6 +82,9 @@ bool IsLooser(const Message& before, const Message& after, const FieldDescriptor
     case fields::Loosens::kIfLower:
       return level(after) < level(before);
     case fields::Loosens::kIfHigherOrZero:
+      if (rule->zero == fields::Zero::kHonoured) {
+        return fields::IsSet(before, *rule) && (!fields::IsSet(after, *rule) || level(after) > level(before));
+      }
       return level(before) != 0 && (level(after) == 0 || level(after) > level(before));
     case fields::Loosens::kIfAdded:
       return !std::ranges::includes(TextSetOf(before, field), TextSetOf(after, field));

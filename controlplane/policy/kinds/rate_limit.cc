@@ -32,7 +32,7 @@ absl::Status Validate(const v1::RateLimitSpec& spec) {
   if (spec.requests_per_minute() + spec.requests_per_day() + spec.tokens_per_minute() + spec.tokens_per_day() +
           spec.concurrent_requests() ==
       0) {
-    return Bad("requests_per_minute", "is 0, as are the other limits; at least one must be more");
+    return Bad("requests_per_minute", "is not set, nor is any other limit; at least one is required");
   }
   return absl::OkStatus();
 }

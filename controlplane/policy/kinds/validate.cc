@@ -113,6 +113,10 @@ absl::Status Validate(const v1::ProviderSpec& spec) {
   if (const auto problem = provider::CheckExternalId(spec.role_arn(), spec.external_id()); !problem.empty()) {
     return Bad("external_id", Quote(spec.external_id()) + " " + std::string(problem));
   }
+  const auto is_idle = [](const v1::SealedCredential& key) { return key.has_weight() && key.weight() == 0; };
+  if (!spec.credentials().empty() && std::ranges::all_of(spec.credentials(), is_idle)) {
+    return Bad("credentials", "all have the weight 0, so none would serve; omit the weights, or set enabled: false");
+  }
   if (spec.client_credential() && !spec.credentials().empty()) {
     return Bad("client_credential", "true excludes credentials; store those in a second provider");
   }

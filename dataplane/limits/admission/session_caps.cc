@@ -14,7 +14,7 @@ uint64_t SessionHash(std::string_view text, uint64_t hash = 0xcbf2'9ce4'8422'232
 }
 
 void KeepLowerCap(const model::CountedLimit& limit, const model::CountedLimit*& lowest) {
-  if (limit.max > 0 && (lowest == nullptr || limit.max < lowest->max)) {
+  if (limit.max != model::SessionCap::kNoLimit && (lowest == nullptr || limit.max < lowest->max)) {
     lowest = &limit;
   }
 }
@@ -53,6 +53,13 @@ bool FindSession(const model::SharedLimits& shared, const model::UsageRecord& re
 }
 
 Refusal ReserveInSession(agent_sessions::Counter& counter, const SessionHold& session, agent_sessions::Amount amount) {
+  // The counter takes 0 for no limit.
+  for (const model::CountedLimit* const limit : {session.requests, session.cost}) {
+    if (limit != nullptr && limit->max == 0) {
+      return {.limit = limit, .retry_after = {}, .session = true};
+    }
+  }
+
   using agent_sessions::Verdict;
   const agent_sessions::Amount cap{session.requests == nullptr ? 0 : session.requests->max,
                                    session.cost == nullptr ? 0 : session.cost->max};

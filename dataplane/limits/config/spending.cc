@@ -182,10 +182,13 @@ void AddRateLimit(const std::string& bytes, model::SharedLimits& shared) {
 
 void AddSessionCap(const std::string& bytes, model::SharedLimits& shared) {
   if (v1::SessionCapSpec spec; ParseEnabled(bytes, spec)) {
+    constexpr int64_t kNoLimit = model::SessionCap::kNoLimit;
     const int64_t cost = spec.limit_usd() > 0 ? std::max<int64_t>(MicroUsdOf(spec.limit_usd()), 1) : 0;
     shared.session_caps[OwnerIn(spec.scope())] = {
-        .requests = {.max = spec.max_requests(), .path = PathIn(spec.scope())},
-        .cost = {.max = cost, .unit = model::LimitUnit::kMicroUsd, .path = PathIn(spec.scope())},
+        .requests = {.max = spec.has_max_requests() ? spec.max_requests() : kNoLimit, .path = PathIn(spec.scope())},
+        .cost = {.max = spec.has_limit_usd() ? cost : kNoLimit,
+                 .unit = model::LimitUnit::kMicroUsd,
+                 .path = PathIn(spec.scope())},
         .header = spec.header(),
         .required = spec.require_session()};
   }

@@ -279,7 +279,7 @@ int Health::SoonestCredential(const model::Provider& provider, Instant now, Inst
   const size_t n = std::min<size_t>(provider.credentials.size(), kCredentialsMax);
   for (size_t i = 0; i < n; ++i) {
     const Instant at = std::max(ReadyAt(provider.credentials[i].slot, target), now);
-    if (soonest < 0 || at < ready) {
+    if (provider.credentials[i].weight > 0 && (soonest < 0 || at < ready)) {
       soonest = static_cast<int>(i);
       ready = at;
     }
@@ -289,7 +289,8 @@ int Health::SoonestCredential(const model::Provider& provider, Instant now, Inst
 
 bool Health::HasCredential(const model::Provider& provider, uint32_t tried, Instant now) const {
   for (size_t i = 0; i < std::min<size_t>(provider.credentials.size(), kCredentialsMax); ++i) {
-    if ((tried >> i & 1u) == 0 && CredentialReady(provider.credentials[i].slot, now)) {
+    if ((tried >> i & 1u) == 0 && provider.credentials[i].weight > 0 &&
+        CredentialReady(provider.credentials[i].slot, now)) {
       return true;
     }
   }
@@ -303,7 +304,7 @@ int Health::ChooseCredential(const model::Provider& provider, uint32_t tried, In
     double least = 0;
     for (size_t i = 0; i < n; ++i) {
       const model::Credential& credential = provider.credentials[i];
-      if ((tried >> i & 1u) != 0 || !CredentialReady(credential.slot, now)) {
+      if ((tried >> i & 1u) != 0 || credential.weight == 0 || !CredentialReady(credential.slot, now)) {
         continue;
       }
       const double distance = DistanceOf(conversation, credential.id, credential.weight);
@@ -317,7 +318,7 @@ int Health::ChooseCredential(const model::Provider& provider, uint32_t tried, In
   uint64_t total = 0;
   for (size_t i = 0; i < n; ++i) {
     if ((tried >> i & 1u) == 0 && CredentialReady(provider.credentials[i].slot, now)) {
-      total += std::max<uint32_t>(provider.credentials[i].weight, 1);
+      total += provider.credentials[i].weight;
     }
   }
   if (total == 0) {
@@ -326,7 +327,7 @@ int Health::ChooseCredential(const model::Provider& provider, uint32_t tried, In
   uint64_t pick = n == 1 ? 0 : rng_.Below(total);
   for (size_t i = 0; i < n; ++i) {
     if ((tried >> i & 1u) == 0 && CredentialReady(provider.credentials[i].slot, now)) {
-      const uint64_t weight = std::max<uint32_t>(provider.credentials[i].weight, 1);
+      const uint64_t weight = provider.credentials[i].weight;
       if (pick < weight) {
         return static_cast<int>(i);
       }

@@ -123,7 +123,8 @@ std::vector<Choice> Targets::Alternatives(Loop loop, Choice first) const {
     const ptrdiff_t before = std::ssize(choices);
     const uint32_t excluded = step == 0 ? tried_ | 1U << (first.credential & 31) : 0;
     for (uint32_t c = 0; c < std::min<size_t>(credentials.size(), 32); ++c) {
-      if ((excluded >> c & 1) == 0 && loop.health->CredentialReady(credentials[c].slot, loop.now)) {
+      if ((excluded >> c & 1) == 0 && credentials[c].weight > 0 &&
+          loop.health->CredentialReady(credentials[c].slot, loop.now)) {
         choices.push_back({i, static_cast<int8_t>(c), true});
       }
     }

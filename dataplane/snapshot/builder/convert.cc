@@ -105,7 +105,7 @@ absl::Status AddCredential(std::string_view id, std::string_view secret, std::st
   c.id = id;
   c.lasting_id = metrics::Lasting(c.id).c_str();
   c.slot = slots.credentials.Of(p.name + "/" + c.id);
-  c.weight = weight == 0 ? 1 : weight;
+  c.weight = weight;
   const std::string_view service = provider::InfoOf(p.type).signing_name;
   if (!account && !service.empty() && secret.find(':') != std::string_view::npos) {
     std::optional<aws::Keys> keys = aws::ParseKeys(secret);
@@ -160,7 +160,7 @@ model::Resilience ResilienceOf(const aurora::v1::ProviderResilience& r) {
 
 model::AliasTarget AliasTargetOf(const aurora::v1::AliasTarget& t) {
   model::AliasTarget out{.model = t.model(),
-                         .weight = t.weight() == 0 ? 1 : t.weight(),
+                         .weight = t.has_weight() ? t.weight() : 1,
                          .order = t.order(),
                          .timeout = Duration::Millis(t.timeout_ms()),
                          .first_token_timeout = Duration::Millis(t.first_token_timeout_ms()),
@@ -181,6 +181,9 @@ template <class Holder>
 std::vector<model::AliasTarget> AliasTargetsOf(const Holder& holder, std::string_view region, std::string* elsewhere) {
   std::vector<model::AliasTarget> targets;
   for (const aurora::v1::AliasTarget& t : holder.targets()) {
+    if (t.has_weight() && t.weight() == 0) {
+      continue;
+    }
     if (UsedIn(t.only_in_regions(), region)) {
       targets.push_back(AliasTargetOf(t));
     } else {
@@ -349,7 +352,7 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
       return FailedPrecondition("provider " + p.name + ": credential " + c.id() + " " +
                                 std::string(provider::kIdentityRefused));
     }
-    AURORA_RETURN_IF_ERROR(AddCredential(c.id(), text, proto.token_url(), c.weight(), slots, p));
+    AURORA_RETURN_IF_ERROR(AddCredential(c.id(), text, proto.token_url(), c.has_weight() ? c.weight() : 1, slots, p));
   }
   AURORA_RETURN_IF_ERROR(AddHeaders(proto, keys, p));
   return p;

@@ -33,20 +33,59 @@ constexpr auto kRestrictions = std::to_array<Restriction>({
     {"person_budget_usd", "sets no budget; give the amount"},
     {"expires_at", "means never; give the date"},
     {"base_url", "means the vendor's own URL; give the URL"},
+    {"denied_models", "denies no model; name the models"},
+    {"models", "restricts no model; name the models"},
+    {"enabled", "means true; write true or false"},
+    {"owner", "means no person, so no block or budget of theirs applies; name the person"},
+    {"person_header", "names no person, so no block or budget of theirs applies; name the header"},
+    {"person_from_body", "means false; write true or false"},
+    {"require_session", "means false; write true or false"},
+    {"reject_unpriced", "means false; write true or false"},
+    {"deny_unowned_objects", "means false; write true or false"},
+    {"pinned", "means false; write true or false"},
+    {"limit_usd", "sets no limit; give the amount"},
+    {"max_requests", "sets no limit; give the number"},
+    {"input_tokens_per_minute", "sets no limit; give the number"},
+    {"output_tokens_per_minute", "sets no limit; give the number"},
+    {"address_concurrency", "sets no limit; give the number"},
+    {"max_characters", "sets no limit; give the number"},
+    {"max_messages", "sets no limit; give the number"},
+    {"weight", "means 1; give the number"},
+    {"guardrails", "names no guardrail; give its value"},
+    {"patterns", "finds nothing; give the patterns"},
+    {"roles", "checks only the default roles; name the roles"},
+    {"direction", "checks only requests; write input, output or both"},
+    {"tag", "matches every tag; name the tag"},
+    {"above_input_tokens", "matches every size; give the number"},
+    {"rules", "leaves only the default; give the rules"},
 });
 
-template <class Visit>
-void VisitFields(const yaml::Node& node, const Visit& visit) {
-  visit(node);
-  if (node.name != "extra_body") {  // Its members are the provider's.
-    for (const yaml::Node& child : node.children) {
-      VisitFields(child, visit);
-    }
-  }
+// The members of these belong to the provider or the user.
+bool HoldsFreeJson(const yaml::Node& node) {
+  return node.name == "extra_body" || node.name == "metadata";
 }
 
-bool IsEmptyRestriction(const yaml::Node& node) {
-  return node.type == yaml::Node::Type::kNull && std::ranges::count(kRestrictions, node.name, &Restriction::field) > 0;
+struct EmptyValues {
+  bool spelled_null;
+  bool quoted_path;
+
+  bool Contain(const yaml::Node& field) const {
+    if (field.type == yaml::Node::Type::kNull) {
+      return (field.is_blank || spelled_null) && IsRestriction(field.name);
+    }
+    return quoted_path && field.name == "user_path" && field.IsScalar() && field.text.empty();
+  }
+};
+
+void MoveEmptyValues(yaml::Node& node, const EmptyValues& empty, std::vector<yaml::Node>& out) {
+  for (yaml::Node& child : node.children) {
+    if (empty.Contain(child)) {
+      out.push_back(child);
+    } else if (!HoldsFreeJson(child)) {
+      MoveEmptyValues(child, empty, out);
+    }
+  }
+  std::erase_if(node.children, [&empty](const yaml::Node& child) { return empty.Contain(child); });
 }
 
 }  // namespace
@@ -56,37 +95,30 @@ bool LosesDigitsAsNumber(const yaml::Node& node) {
   return number.has_value() && std::to_string(*number) != node.text;
 }
 
-std::vector<const yaml::Node*> EmptyRestrictions(const yaml::Node& node) {
-  std::vector<const yaml::Node*> fields;
-  VisitFields(node, [&fields](const yaml::Node& field) {
-    if (IsEmptyRestriction(field)) {
-      fields.push_back(&field);
-    }
-  });
+void KeepSpellings(yaml::Node& spec) {
+  if (LosesDigitsAsNumber(spec)) {
+    spec.type = yaml::Node::Type::kQuoted;
+  }
+  if (!HoldsFreeJson(spec)) {
+    std::ranges::for_each(spec.children, KeepSpellings);
+  }
+}
+
+bool IsRestriction(std::string_view field) {
+  return std::ranges::contains(kRestrictions, field, &Restriction::field);
+}
+
+std::vector<yaml::Node> TakeEmptyRestrictions(yaml::Node& spec, SpelledNull spelled_null) {
+  // A template with an unset variable leaves `user_path: ""`. So does a copy of a response, which has its times too.
+  const bool is_response = spec.Find("created_at") != nullptr;
+  std::vector<yaml::Node> fields;
+  MoveEmptyValues(spec, {.spelled_null = spelled_null == SpelledNull::kRejected, .quoted_path = !is_response}, fields);
   return fields;
 }
 
 std::string EmptyRestrictionText(const yaml::Node& field) {
   const Restriction& restriction = *std::ranges::find(kRestrictions, field.name, &Restriction::field);
   return absl::StrCat(field.name, ": has no value, which ", restriction.if_empty, ", or remove the line");
-}
-
-std::vector<std::string> DoubtsAbout(const yaml::Node& documents) {
-  constexpr size_t kWarningsMax = 20;
-  std::vector<std::string> warnings;
-  VisitFields(documents, [&warnings](const yaml::Node& field) {
-    if (warnings.size() == kWarningsMax) {
-      return;
-    }
-    if (IsEmptyRestriction(field)) {
-      warnings.push_back(absl::StrCat("line ", field.line, ": ", EmptyRestrictionText(field)));
-    } else if (LosesDigitsAsNumber(field)) {
-      // The value is not shown, because it may be a secret.
-      warnings.push_back(absl::StrCat("line ", field.line, ": a value is read as a number, and so loses its leading ",
-                                      "zeros or plus sign; put it in quotes if it is text"));
-    }
-  });
-  return warnings;
 }
 
 }  // namespace aurora::config

@@ -1,8 +1,10 @@
-// Values in YAML policy that mean something else than they seem to. Documents keep the meaning that earlier versions
-// gave them, and get a warning. Source: docs/reference/one-file.md#mistakes. Thread: pure. Errors: none.
+// Values in YAML policy that would mean something else than they seem to.
+// Source: docs/reference/policy-files.md#rejected-mistakes. Thread: pure. Errors: none.
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "shared/yaml/tree.h"
@@ -11,12 +13,16 @@ namespace aurora::config {
 
 // Returns true for a value such as 004711, which is another text once it has been read as a number.
 bool LosesDigitsAsNumber(const yaml::Node& node);
+// Turns such values into text. A field's own type then decides, so 004711 stays in a name, and is a number in a limit.
+void KeepSpellings(yaml::Node& spec);
 
-// Returns the fields below `node` that restrict something but have no value, as when all entries are commented out.
-std::vector<const yaml::Node*> EmptyRestrictions(const yaml::Node& node);
+bool IsRestriction(std::string_view field);
+
+// The API shows an unset field as null, so a document may say that. The short form may not.
+enum class SpelledNull : uint8_t { kAllowed, kRejected };
+
+// Removes and returns the fields that restrict something but have no value, as when all entries are commented out.
+std::vector<yaml::Node> TakeEmptyRestrictions(yaml::Node& spec, SpelledNull spelled_null);
 std::string EmptyRestrictionText(const yaml::Node& field);
-
-// Returns a warning such as "line 12: …" for each value of these two kinds, up to 20.
-std::vector<std::string> DoubtsAbout(const yaml::Node& documents);
 
 }  // namespace aurora::config

@@ -11,7 +11,6 @@
 #include "absl/strings/str_split.h"
 #include "shared/base/status.h"
 #include "shared/config/encoding/text_file.h"
-#include "shared/config/file/doubts.h"
 #include "shared/config/file/short_form.h"
 #include "shared/config/registry.h"
 #include "shared/provider/placeholder.h"
@@ -148,7 +147,6 @@ std::shared_ptr<const FilePolicy> MakeFilePolicy(std::string_view origin, yaml::
   auto file = std::make_shared<FilePolicy>(FilePolicy{.path = std::string(origin), .list = yaml::Node()});
   file->is_short = IsShortForm(policy);
   if (!file->is_short) {
-    file->warnings = DoubtsAbout(policy);
     file->list = std::move(policy);
     return file;
   }
@@ -179,12 +177,13 @@ absl::StatusOr<SettingsFile> ParseSettings(std::string_view bytes, std::string_v
 
 bool DeclaresProvider(const FilePolicy& policy, std::string_view name, std::string_view variable) {
   const std::string reference = "env:" + std::string(variable);
-  if (!policy.list.ok()) {
-    return HasReference(policy.unparsed, reference);
+  if (!policy.list.ok() && HasReference(policy.unparsed, reference)) {
+    return true;
   }
 
   // A document whose kind is mistyped counts too, so that a typo does not send its key to the vendor's default URL.
-  return std::ranges::any_of(policy.list->children, [&](const yaml::Node& document) {
+  const yaml::Node& list = policy.list.ok() ? *policy.list : policy.partial;
+  return std::ranges::any_of(list.children, [&](const yaml::Node& document) {
     const yaml::Node* const kind = document.Find("kind");
     const yaml::Node* const named = document.Find("name");
     const yaml::Node* const spec = document.Find("spec");

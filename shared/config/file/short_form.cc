@@ -84,16 +84,6 @@ std::string PathOfTeam(const std::string& team) {
   return team.starts_with('/') ? team : "/" + team;
 }
 
-// A field's own type decides how text is read, so 004711 stays as it is in a name, and is a number in a limit.
-void KeepSpellings(Node& node) {
-  if (LosesDigitsAsNumber(node)) {
-    node.type = Node::Type::kQuoted;
-  }
-  if (node.name != "extra_body" && node.name != "metadata") {
-    std::ranges::for_each(node.children, KeepSpellings);
-  }
-}
-
 // Returns "; ADVICE" for each member of a section that is no policy.
 std::string AdviceForMembers(const Node& section) {
   std::vector<std::string> advice;
@@ -119,7 +109,7 @@ bool LooksMisplaced(std::string_view kind, const Node& entry) {
   if (kind == schema::kAlias) {
     return entry.name == "fallback" || entry.name == "fallbacks" || entry.name == "targets" || entry.name == "strategy";
   }
-  return entry.type == Node::Type::kNull && (!KindNamed(entry.name).empty() || !EmptyRestrictions(entry).empty());
+  return entry.type == Node::Type::kNull && (!KindNamed(entry.name).empty() || IsRestriction(entry.name));
 }
 
 bool LooksLikeVariable(const std::string& text) {
@@ -204,6 +194,11 @@ void Expander::AddEntry(std::string_view kind, const Node& entry) {
   if (kind == schema::kTeam) {
     declared_teams_.push_back(name);
   }
+  // The entity above it would lack this restriction. No entity is likely to have such a name.
+  if (entry.type == Node::Type::kNull && entry.name.contains('_') && IsRestriction(entry.name)) {
+    Reject(entry, title + "has the name of a field; indent it below its entity, and give it a value");
+    return;
+  }
   if (LooksMisplaced(kind, entry)) {
     Warn(entry, title + "has the name of a field or a section; check its indentation");
   }
@@ -219,8 +214,8 @@ void Expander::AddEntry(std::string_view kind, const Node& entry) {
     return;
   }
   KeepSpellings(spec);
-  for (const Node* const empty : EmptyRestrictions(spec)) {
-    Reject(*empty, title + EmptyRestrictionText(*empty));
+  for (const Node& empty : TakeEmptyRestrictions(spec, SpelledNull::kRejected)) {
+    Reject(empty, title + EmptyRestrictionText(empty));
   }
 
   std::string mistake;

@@ -6,6 +6,7 @@
 #include "shared/config/value.h"
 #include "shared/crypto/sha256.h"
 #include "shared/protojson/protojson.h"
+#include "shared/protojson/zeros.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
 #include "tools/aurora-ctl/commands/commands.h"
@@ -42,7 +43,7 @@ absl::StatusOr<std::vector<std::string>> FromFlags(const Session& session, const
   for (const auto& [name, value] : given.items()) {
     value = merged[name];
   }
-  return protojson::FromJson(given, key);
+  return protojson::FromWrittenJson(std::move(given), key);
 }
 
 constexpr std::string_view kShownOnce = "The value is shown only once; save it now.\n";
@@ -156,6 +157,10 @@ int KeysFind(Session& session, const std::string& sha256) {
 int KeysCreate(Session& session, const KeyFlags& flags, const WriteFlags& write) {
   v1::CreateAuthKeyRequest request;
   absl::Status status = FromFlags(session, flags, {}, request.mutable_auth_key()).status();
+  // A script with an unset variable would create a key that no team's budget covers.
+  if (const auto path = flags.values.find("--user-path"); path != flags.values.end() && path->second.empty()) {
+    status.Update(InvalidArgument("--user-path: is empty; name the path, or omit the flag for a key without a team"));
+  }
   request.mutable_auth_key()->set_enabled(!request.auth_key().has_enabled() || request.auth_key().enabled());
   if (status.ok() && request.auth_key().has_expires_at()) {
     status = CheckNotPassed("--expires", flags.values.at("--expires"), request.auth_key().expires_at());

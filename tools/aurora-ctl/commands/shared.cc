@@ -2,6 +2,8 @@
 // at once.
 #include "shared/base/status.h"
 #include "shared/json/parse.h"
+#include "shared/policyfile/form.h"
+#include "shared/protojson/zeros.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
 #include "tools/aurora-ctl/commands/commands.h"
@@ -51,7 +53,11 @@ grpc::Status SharedEach(Session& session, const std::string& kind, const std::fu
   v1::ListEntitiesResponse all;
   grpc::Status status = session.List(request, &all);
   for (const std::string& entity : all.entities()) {
-    each(Parsed(entity));
+    Json parsed = Parsed(entity);
+    if (!all.explicit_zero()) {
+      protojson::ZerosToNull(*policyfile::TypeOfKind(kind), parsed);
+    }
+    each(parsed);
   }
   return status;
 }
@@ -93,6 +99,7 @@ int SharedDelete(Session& session, const std::string& kind, const std::string& i
   v1::DeleteEntityRequest request;
   request.set_kind(kind);
   request.set_name(*name);
+  request.set_disable_keys(write.disable_keys);
   Apply(write, request.mutable_options());
   v1::DeleteEntityResponse response;
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {

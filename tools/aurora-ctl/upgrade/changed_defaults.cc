@@ -400,6 +400,40 @@ AllAffected FindRegionalProviders(const Survey& survey) {
   return providers;
 }
 
+// Version 0.6.0 does not record whether a 0 was written, so these may have been meant as one.
+AllAffected FindCapsWithoutLimit(const Survey& survey) {
+  AllAffected caps;
+  for (const Entity& cap : EnabledEntities(survey, schema::kSessionCap)) {
+    if (cap.value("limit_usd", Entity()).is_null() && cap.value("max_requests", Entity()).is_null()) {
+      caps.push_back({std::string(schema::kSessionCap), NameOfLimit(cap), "limits neither cost nor requests"});
+    }
+  }
+  return caps;
+}
+
+AllAffected FindDisabledKeys(const Survey& survey) {
+  AllAffected keys;
+  for (const v1::AuthKey& key : survey.keys) {
+    if (!key.enabled()) {
+      keys.push_back(AffectedKey(key, "is disabled"));
+    }
+  }
+  return keys;
+}
+
+// A node warns of these when it reads its settings file.
+AllAffected FindRejectedSettingsFiles(const Survey& survey) {
+  AllAffected nodes;
+  for (const NodeSurvey& node : survey.nodes) {
+    for (const std::string& warning : node.warnings) {
+      if (warning.contains(": has no value, which ") || warning.contains("loses its leading zeros")) {
+        nodes.push_back({"Node", node.member.node_id(), warning});
+      }
+    }
+  }
+  return nodes;
+}
+
 constexpr auto kChangedDefaults = std::to_array<ChangedDefault>({
     {"limits-on-root", "Limits on / also count the keys without a team.",
      "A budget includes what these keys have spent in its current period. Raise it first if that would exhaust it, "
@@ -455,6 +489,15 @@ constexpr auto kChangedDefaults = std::to_array<ChangedDefault>({
     {"team-restrictions", "A team's administrator cannot lift the restrictions that its keys have today.",
      "An administrator with the role admin can. The team can still lift those that it sets after the upgrade.",
      FindRestrictedKeysOfTeams},
+    {"explicit-zero",
+     "In a file or a script, a session cap or a weight of 0 allows nothing, and a limit of 0 is rejected.",
+     "What is stored keeps its meaning. Remove each 0 that stands for no limit or the default.", FindCapsWithoutLimit},
+    {"disabled-keys", "A file with enabled: true no longer enables a key that was disabled in another way.",
+     "If a pipeline is to enable the key, let it use --owner or run `aurora-ctl keys update NAME --enabled true`.",
+     FindDisabledKeys},
+    {"empty-restrictions", "A settings file with an empty restriction is rejected, and leading zeros stay in a text.",
+     "Correct the lines. Until then, the upgraded node serves its stored policy and applies no edit of the file.",
+     FindRejectedSettingsFiles},
     {"metrics-of-people", "Metrics no longer name a path that may be a person's.",
      "To keep the series of a team, declare it with `aurora-ctl teams create`.", FindBudgetsOfPeople},
 });

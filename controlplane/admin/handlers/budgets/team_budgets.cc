@@ -20,11 +20,17 @@ absl::StatusOr<Plan> PlanTeamBudget(const DocumentIn& in, const v1::TeamSpec& te
       Plan plan, PlanOf({in.deps, in.caller, BudgetIdOfTeam(team, per_person), spec, in.now_ms}, schema::kBudget));
 
   const double usd = per_person ? team.person_budget_usd() : team.budget_usd();
-  plan.write.edit = [=, state = plan.state, put = plan.write.edit](const store::EditContext& ctx) {
+  const bool only_creates = !in.caller.if_none_match.empty();
+  plan.write.edit = [=, state = plan.state, put = plan.write.edit](
+                        const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     auto& budget = static_cast<v1::BudgetSpec&>(*state->entity);
     budget.set_people_only(per_person);
     if (ctx.current.resolved.has_value()) {
       budget.ParseFromString(*ctx.current.resolved);
+      if (only_creates && budget.limit_usd() != usd) {
+        return AlreadyExists("the Budget " + ctx.current.id +
+                             " already exists with another amount; create the team without one, and then change it");
+      }
     }
     budget.set_limit_usd(usd);
     budget.set_enabled(true);

@@ -191,7 +191,7 @@ void DescribeEntities(std::span<const RehearsedRow> rows, const google::protobuf
       plan.add_unknown("Guardrail " + row.id + ": its effect on real prompts, beyond what it has found as a monitor");
     }
     for (const std::string& warning : from_file ? warnings[{entity.kind(), row.id}] : warnings[{}]) {
-      if (warning == kEnablesDisabledKey || IsAboutNewTarget(warning, changes)) {
+      if (IsAboutNewTarget(warning, changes)) {
         AddPlanProblem(row.kind, row.id, warning, plan);
       } else {
         plan.add_warnings(absl::StrCat(entity.kind(), " ", row.id, ": ", warning));

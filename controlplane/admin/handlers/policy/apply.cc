@@ -1,8 +1,11 @@
 // Apply: the documents of a file in one transaction, all or none. A dry run makes the same writes and undoes them, so
 // it says exactly what an apply would do.
 #include <algorithm>
+#include <array>
+#include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -10,11 +13,15 @@
 #include "controlplane/admin/handlers/access/revoking.h"
 #include "controlplane/admin/handlers/budgets/team_budgets.h"
 #include "controlplane/admin/handlers/policy/apply_set.h"
+#include "controlplane/admin/handlers/policy/checked_write.h"
 #include "controlplane/admin/handlers/policy/new_guardrails.h"
 #include "controlplane/admin/handlers/policy/plan.h"
+#include "controlplane/admin/handlers/policy/team_deletion.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "shared/json/parse.h"
 #include "shared/schema/kinds.h"
+#include "shared/schema/settings_owner.h"
 
 namespace aurora::admin {
 namespace {
@@ -102,7 +109,8 @@ absl::Status WriteDocument(const Deps& deps, const store::Transaction& tx, const
     out->mutable_warnings()->Assign(plan.state->warnings.begin(), plan.state->warnings.end());
   }
   const bool versions = plan.kind == schema::kWorkflow;
-  job.rows.push_back({plan.kind, versions ? plan.id : after.id, std::move(before), after});
+  job.rows.push_back({plan.kind, versions ? plan.id : after.id, std::move(before), after,
+                      plan.state != nullptr && plan.state->disables_key});
   return absl::OkStatus();
 }
 
@@ -137,6 +145,19 @@ absl::Status ListUndescribed(const Deps& deps, store::Reader& reader, Job& job) 
   return absl::OkStatus();
 }
 
+// A node compares its settings file by dry runs that prune more than it later does, so those only get a warning.
+absl::Status CheckPrunedTeam(store::Reader& reader, const Job& job, v1::AppliedDocument& team) {
+  AURORA_ASSIGN_OR_RETURN(const std::string why, WhyTeamIsNotPruned(reader, team.name(), job.now_ms));
+  if (why.empty()) {
+    return absl::OkStatus();
+  }
+  if (!job.request.dry_run() || job.request.owner() != schema::kSettingsOwner) {
+    return InvalidArgument(why);
+  }
+  team.add_warnings(why);
+  return absl::OkStatus();
+}
+
 absl::Status UpdateSet(const Deps& deps, const store::Transaction& tx, Job& job) {
   ApplySet set(job.caller, job.request, deps.config->admin.oidc, job.now_ms);
   AURORA_ASSIGN_OR_RETURN(const std::vector<ApplySet::Pruned> pruned, set.Update(tx, job.rows));
@@ -152,6 +173,9 @@ absl::Status UpdateSet(const Deps& deps, const store::Transaction& tx, Job& job)
     AddLabel(row.before, *out);
     if (row.undescribed) {
       out->set_undescribed(true);
+    }
+    if (row.kind == schema::kTeam) {
+      AURORA_RETURN_IF_ERROR(CheckPrunedTeam(tx.reader, job, *out));
     }
     NoteWritten(job, row.after);
     job.revokes = job.revokes || Revokes(row.before, row.after, job.now_ms);
@@ -254,6 +278,23 @@ absl::Status AddBudgetsOfTeams(const Deps& deps, Job& job) {
   return absl::OkStatus();
 }
 
+// The last of two documents counts, so the restrictions of the first would only seem to apply.
+absl::Status CheckTwins(const Job& job) {
+  constexpr std::array kRestricting = {
+      schema::kAuthKey,    schema::kTeam,      schema::kBudget,   schema::kModelBudget, schema::kRateLimit,
+      schema::kSessionCap, schema::kGuardrail, schema::kWorkflow, schema::kMcpServer,   schema::kModelOverride};
+  std::map<std::pair<std::string_view, std::string_view>, const std::string*> specs;
+  for (int i = 0; i < job.request.documents_size(); ++i) {
+    const Plan& plan = job.plans[static_cast<size_t>(i)];
+    const std::string& spec = job.request.documents(i).spec();
+    const auto [first, is_new] = specs.try_emplace({plan.kind, plan.id}, &spec);
+    if (!is_new && std::ranges::contains(kRestricting, plan.kind) && ParseJson(*first->second) != ParseJson(spec)) {
+      return AtDocument(i, InvalidArgument("would replace an earlier document of the same name; merge the two"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status PlanDocuments(const Deps& deps, Job& job) {
   const v1::ApplyRequest& r = job.request;
   AURORA_RETURN_IF_ERROR(CheckApply(r));
@@ -268,6 +309,8 @@ absl::Status PlanDocuments(const Deps& deps, Job& job) {
     job.plans.push_back(*std::move(plan));
     job.documents.push_back(i);
   }
+
+  AURORA_RETURN_IF_ERROR(CheckTwins(job));
 
   const bool is_put_of_team = job.plans.size() == 1 && job.plans.front().kind == schema::kTeam;
   if (!job.caller.if_match.empty() || (is_put_of_team && !job.caller.if_none_match.empty())) {
@@ -291,6 +334,40 @@ void Finish(const Deps& deps, const std::shared_ptr<Job>& job, const Reply<v1::A
                     reply);
 }
 
+void RunJob(const Deps& deps, const std::shared_ptr<Job>& job, Reply<v1::ApplyResponse> reply) {
+  if (!job->request.dry_run() && deps.rehearsal == nullptr) {
+    reply = deps.budgets->AfterApply(std::move(reply));
+  }
+  TransactWrites(
+      deps, [&deps, job](const store::Transaction& tx) { return WriteAll(deps, tx, *job); },
+      [&deps, job, reply](absl::Status written) {
+        if (!written.ok() && !(job->request.dry_run() && absl::IsCancelled(written))) {
+          reply(std::move(written));
+          return;
+        }
+        if (deps.references == nullptr) {
+          Finish(deps, job, reply);
+          return;
+        }
+        std::vector<ReferenceFinder::Row> rows;
+        rows.reserve(job->rows.size());
+        for (const ApplySet::Row& row : job->rows) {
+          rows.push_back({row.kind, row.after.id, row.after.resolved});
+        }
+        for (int i = static_cast<int>(job->rows.size()); i < job->response.documents_size(); ++i) {
+          rows.push_back({job->response.documents(i).kind(), job->response.documents(i).name(), std::nullopt});
+        }
+        deps.references->Look(std::move(rows), [&deps, job, reply](const ReferenceFinder::Lists& lists) {
+          for (size_t i = 0; i < lists.size(); ++i) {
+            for (const std::string& warning : lists[i]) {
+              job->response.mutable_documents(static_cast<int>(i))->add_warnings(warning);
+            }
+          }
+          Finish(deps, job, reply);
+        });
+      });
+}
+
 }  // namespace
 
 void PolicyCalls::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::ApplyResponse> reply) {
@@ -302,37 +379,19 @@ void PolicyCalls::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::A
     reply(std::move(status));
     return;
   }
-  if (!r.dry_run() && deps_.rehearsal == nullptr) {
-    reply = deps_.budgets->AfterApply(std::move(reply));
+
+  // The budgets of teams follow the documents, and their paths are those of the teams.
+  std::vector<ProposedRow> rows;
+  for (Plan& plan : std::span(job->plans).first(static_cast<size_t>(r.documents_size()))) {
+    rows.push_back({plan.kind, plan.id, std::move(plan.proposed)});
   }
-  TransactWrites(
-      deps_, [this, job](const store::Transaction& tx) { return WriteAll(deps_, tx, *job); },
-      [this, job, reply](absl::Status written) {
-        if (!written.ok() && !(job->request.dry_run() && absl::IsCancelled(written))) {
-          reply(std::move(written));
-          return;
-        }
-        if (deps_.references == nullptr) {
-          Finish(deps_, job, reply);
-          return;
-        }
-        std::vector<ReferenceFinder::Row> rows;
-        rows.reserve(job->rows.size());
-        for (const ApplySet::Row& row : job->rows) {
-          rows.push_back({row.kind, row.after.id, row.after.resolved});
-        }
-        for (int i = static_cast<int>(job->rows.size()); i < job->response.documents_size(); ++i) {
-          rows.push_back({job->response.documents(i).kind(), job->response.documents(i).name(), std::nullopt});
-        }
-        deps_.references->Look(std::move(rows), [this, job, reply](const ReferenceFinder::Lists& lists) {
-          for (size_t i = 0; i < lists.size(); ++i) {
-            for (const std::string& warning : lists[i]) {
-              job->response.mutable_documents(static_cast<int>(i))->add_warnings(warning);
-            }
-          }
-          Finish(deps_, job, reply);
-        });
-      });
+  CheckProposedRows(deps_, c, std::move(rows), [this, job, reply](const std::optional<Widening>& widening) {
+    if (widening.has_value()) {
+      reply(AtDocument(static_cast<int>(widening->row), widening->error));
+    } else {
+      RunJob(deps_, job, reply);
+    }
+  });
 }
 
 }  // namespace aurora::admin

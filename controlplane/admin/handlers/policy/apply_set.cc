@@ -134,7 +134,9 @@ v1::ApplySetRow ApplySet::Describe(Row& row) const {
   out.set_made(is_own || row.adopted ? MadeAt(row.after) : "");
   if (row.kind == schema::kAuthKey && row.after.row.facts.Disabled()) {
     const bool was_disabled = row.before.has_value() && row.before->row.facts.Disabled();
-    out.set_disables(was_disabled ? known.disables() : DisablesDigest(row.after));
+    // Files that begin to say `enabled: false` take over a disable, so that a later edit of that line counts.
+    const bool takes_over = row.disables_key && known.disables().empty() && !request_.enable_own_keys();
+    out.set_disables(was_disabled && !takes_over ? known.disables() : DisablesDigest(row.after));
   }
   return out;
 }

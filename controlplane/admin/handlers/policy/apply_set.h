@@ -26,6 +26,7 @@ class ApplySet {
     std::string id;
     std::optional<store::Entry> before;
     store::Entry after;
+    bool disables_key = false;  // the document says `enabled: false`
     // Update sets these two.
     bool adopted = false;
     std::string other_owner = {};  // who keeps a row that would otherwise be adopted

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "controlplane/admin/handlers/policy/typing_error.h"
-#include "controlplane/policy/kinds/field.h"
 #include "shared/http/message.h"
 #include "shared/provider/model_names.h"
 
@@ -85,7 +84,7 @@ bool DeniesKnownModel(const KnownPolicy& policy, std::string_view entry) {
   });
 }
 
-std::string WhyMistyped(const KnownPolicy& policy, std::string_view name) {
+std::string MistypedName(const KnownPolicy& policy, std::string_view name) {
   if (!NameSearch{.prefix = false, .any_case = false}.Anywhere(policy, name, /*aliases=*/true).empty()) {
     return "";
   }
@@ -97,7 +96,7 @@ std::string WhyMistyped(const KnownPolicy& policy, std::string_view name) {
     }
   }
   const auto meant = std::ranges::find_if(known, [name](const auto& other) { return IsTypingError(name, other); });
-  return meant == known.end() ? "" : kinds::Quote(name) + " is no known model; did you mean " + *meant + "?";
+  return meant == known.end() ? "" : *meant;
 }
 
 }  // namespace aurora::admin

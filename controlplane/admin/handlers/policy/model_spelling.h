@@ -12,8 +12,8 @@ namespace aurora::admin {
 // The spelling in which `pattern` (shared/base/model_pattern.h) matches a known model, or with `aliases` an alias.
 // "": it matches as it is, or in no spelling.
 std::string Respelled(const KnownPolicy& policy, std::string_view pattern, bool aliases);
-// A sentence if no alias or model has this name, and one is a typing error away; otherwise "".
-std::string WhyMistyped(const KnownPolicy& policy, std::string_view name);
+// The alias or model that is a typing error away, if none has this name; otherwise "".
+std::string MistypedName(const KnownPolicy& policy, std::string_view name);
 
 // Returns true if this entry of denied_models covers a known model under one of its names.
 bool DeniesKnownModel(const KnownPolicy& policy, std::string_view entry);

@@ -37,7 +37,8 @@ std::vector<std::string> UserPathsOf(std::string_view kind, std::string_view id,
   return {scope.starts_with(kPathScope) ? scope.substr(kPathScope.size()) : ""};
 }
 
-// "/a/b" gives "/a" and "/a/b".
+}  // namespace
+
 std::vector<std::string> PathAndAncestors(std::string_view path) {
   std::vector<std::string> out;
   for (size_t end = 2; end <= path.size(); ++end) {
@@ -47,8 +48,6 @@ std::vector<std::string> PathAndAncestors(std::string_view path) {
   }
   return out;
 }
-
-}  // namespace
 
 std::vector<std::string_view> PathSpellings::Kinds() {
   return {schema::kAuthKey,       schema::kBudget,      schema::kRateLimit,  schema::kGuardrail, schema::kModelOverride,
@@ -113,31 +112,59 @@ bool PathSpellings::IsTeam(const std::string& path) const {
   return rows_.contains({std::string(schema::kTeam), path});
 }
 
-// A key is suspect on a path without rules, and a rule on a path without keys.
-std::string PathSpellings::MeantBy(const std::string& path, bool of_key) const {
+// Returns the siblings that are one typing error away. Like the argument, they are in lower case.
+std::vector<std::string> PathSpellings::MistypedAs(const std::string& lower) const {
   constexpr int kSiblingsMax = 1000;  // The status checks every key, and a path may have very many below it.
-  const auto [own_rules, own_keys] = UsesOf(path);
-  if ((of_key ? own_rules : own_keys) > 0 || path.find('@') != std::string::npos) {
-    return "";
-  }
-
-  const std::string lower = absl::AsciiStrToLower(path);
   const std::string parent = lower.substr(0, lower.rfind('/') + 1);
+  std::vector<std::string> siblings;
   auto at = spellings_.lower_bound(parent);
   for (int i = 0; i < kSiblingsMax && at != spellings_.end() && at->first.starts_with(parent); ++i) {
     if (const size_t slash = at->first.find('/', parent.size()); slash != std::string::npos) {
       at = spellings_.lower_bound(at->first.substr(0, slash) + static_cast<char>('/' + 1));
       continue;
     }
-    const auto& [other, uses] = *at->second.begin();
-    const bool better_known =
-        of_key ? uses.first > 0 || (own_keys <= 1 && uses.second > 1) : uses != Uses(1, 0) || IsTeam(other);
     if (IsTypingError(std::string_view(lower).substr(parent.size()),
-                      std::string_view(at->first).substr(parent.size())) &&
-        better_known) {
-      return other;
+                      std::string_view(at->first).substr(parent.size()))) {
+      siblings.push_back(at->first);
     }
     ++at;
+  }
+  return siblings;
+}
+
+std::vector<std::string> PathSpellings::SimilarTo(const std::string& path) const {
+  const std::string lower = absl::AsciiStrToLower(path);
+  std::vector<std::string> groups = MistypedAs(lower);
+  if (spellings_.contains(lower)) {
+    groups.insert(groups.begin(), lower);
+  }
+
+  const std::string parent = path.substr(0, path.rfind('/') + 1);
+  std::vector<std::string> similar;
+  for (const std::string& group : groups) {
+    for (const auto& [other, uses] : spellings_.at(group)) {
+      if (other != path && other.starts_with(parent)) {
+        similar.push_back(other);
+      }
+    }
+  }
+  return similar;
+}
+
+// A key is suspect on a path without rules, and a rule on a path without keys.
+std::string PathSpellings::MeantBy(const std::string& path, bool of_key) const {
+  const auto [own_rules, own_keys] = UsesOf(path);
+  if ((of_key ? own_rules : own_keys) > 0 || path.find('@') != std::string::npos) {
+    return "";
+  }
+
+  for (const std::string& sibling : MistypedAs(absl::AsciiStrToLower(path))) {
+    const auto& [other, uses] = *spellings_.at(sibling).begin();
+    const bool better_known =
+        of_key ? uses.first > 0 || (own_keys <= 1 && uses.second > 1) : uses != Uses(1, 0) || IsTeam(other);
+    if (better_known) {
+      return other;
+    }
   }
   return "";
 }

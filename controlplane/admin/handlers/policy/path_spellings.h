@@ -13,6 +13,9 @@
 
 namespace aurora::admin {
 
+// "/a/b" gives "/a" and "/a/b".
+std::vector<std::string> PathAndAncestors(std::string_view path);
+
 class PathSpellings {
  public:
   // The kinds whose rows have user paths.
@@ -27,6 +30,11 @@ class PathSpellings {
   // A sentence if `path`, or a path above it, is one typing error from a path that is better known; otherwise "".
   std::string NearMiss(std::string_view path, bool of_key) const;
   bool IsTeam(const std::string& path) const;
+  // Whether a limit, team or other rule, or a key, is at or below the path.
+  bool HasRules(const std::string& path) const { return UsesOf(path).first > 0; }
+  bool HasKeys(const std::string& path) const { return UsesOf(path).second > 0; }
+  // Returns the known paths beside this one whose last segment differs only in case or by one typing error.
+  std::vector<std::string> SimilarTo(const std::string& path) const;
   // A sentence if a limit on `path` would move a person from the default that has counted them; otherwise "".
   std::string MovesPerson(std::string_view path) const;
 
@@ -35,6 +43,7 @@ class PathSpellings {
 
   void Count(const std::vector<std::string>& paths, bool of_key, int64_t change);
   Uses UsesOf(const std::string& spelling) const;
+  std::vector<std::string> MistypedAs(const std::string& lower) const;
   std::string MeantBy(const std::string& path, bool of_key) const;
 
   std::map<std::pair<std::string, std::string>, std::vector<std::string>> rows_;  // by kind and id

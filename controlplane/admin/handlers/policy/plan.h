@@ -17,10 +17,6 @@
 
 namespace aurora::admin {
 
-// A warning that a person must confirm.
-inline constexpr std::string_view kEnablesDisabledKey =
-    "was disabled, and enabled: true enables it; remove that line if the file is older";
-
 struct DocumentIn {
   const Deps& deps;
   const Caller& caller;
@@ -38,6 +34,7 @@ struct Plan {
   std::string id;  // the row that the document describes; for a workflow its scope
   store::WriteRequest write;
   std::shared_ptr<PutState> state;  // for kinds that share their calls
+  std::string proposed = {};        // the value of its ProposedRow (widening.h)
 };
 
 absl::StatusOr<Plan> PlanOf(const DocumentIn& in, std::string_view kind);

@@ -272,6 +272,18 @@ void ReferenceFinder::Look(std::vector<Row> rows, std::function<void(Lists)> don
   });
 }
 
+// A write waits for this, so it does not ask the members for their regions.
+void ReferenceFinder::CheckWrite(std::vector<ProposedRow> rows, std::string team_paths,
+                                 std::function<void(std::optional<Widening>)> done) {
+  traffic::Worker::Task task = [this, rows = std::move(rows), team_paths = std::move(team_paths),
+                                done = std::move(done)](bool run) {
+    done(run && Refresh() ? FindWidening(known_, *reader_, rows, team_paths) : std::nullopt);
+  };
+  if (!worker_.Post(task)) {
+    task(false);
+  }
+}
+
 void ReferenceFinder::LookAtAll(std::function<void(std::vector<std::string>)> done) {
   Run([this, done = std::move(done)](bool run) {
     if (!run || !Refresh()) {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "controlplane/admin/handlers/policy/references.h"
+#include "controlplane/admin/handlers/policy/widening.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/policy/store/reader.h"
 #include "shared/config/openid/jwt.h"
@@ -50,6 +51,9 @@ class ReferenceFinder {
 
   // The warnings of each of these rows, as if all of them were in force.
   void Look(std::vector<Row> rows, std::function<void(Lists)> done);
+  // Runs FindWidening (widening.h) against the stored policy.
+  void CheckWrite(std::vector<ProposedRow> rows, std::string team_paths,
+                  std::function<void(std::optional<Widening>)> done);
   // The warnings of the whole policy, "Alias fast: targets[0].model: …".
   void LookAtAll(std::function<void(std::vector<std::string>)> done);
   // Waits for the running question.

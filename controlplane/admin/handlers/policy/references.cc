@@ -191,21 +191,6 @@ std::string WhyClosed(const KnownPolicy& policy, const std::string& name) {
   return selector.empty() ? "" : "the model override " + kinds::Quote(selector) + " denies it to all keys";
 }
 
-bool Hides(const v1::AliasRule& earlier, const v1::AliasRule& later) {
-  const bool covers_path = earlier.user_path().empty() || access::Covers(earlier.user_path(), later.user_path());
-  const bool covers_tag = earlier.tag().empty() || earlier.tag() == later.tag();
-  return covers_path && covers_tag && earlier.above_input_tokens() <= later.above_input_tokens();
-}
-
-bool MatchesAliasPattern(const KnownPolicy& policy, std::string_view name) {
-  for (size_t size = 0; size < name.size(); ++size) {
-    if (policy.aliases.contains(std::string(name.substr(0, size)) + "*")) {
-      return true;
-    }
-  }
-  return false;
-}
-
 class Collector {
  public:
   // `id`: of the row that is checked.
@@ -305,8 +290,7 @@ class Collector {
     const bool prefix = entry.ends_with('*');
     entry.remove_suffix(prefix ? 1 : 0);
     const size_t slash = entry.find('/');
-    if ((prefix && slash == std::string_view::npos) || policy_.aliases.contains(entry) ||
-        MatchesAliasPattern(policy_, entry)) {
+    if ((prefix && slash == std::string_view::npos) || MatchesAlias(policy_, entry)) {
       return;
     }
     if (prefix || slash == entry.size() - 1) {
@@ -314,8 +298,9 @@ class Collector {
       Add(field, prefix && ListsMissing(policy_) && !why.ends_with('?') ? "" : why, ", so this matches nothing");
     } else {
       const std::string why = WhyNoModel(policy_, entry, Want::kThere);
-      const std::string mistyped = why.ends_with('?') ? "" : WhyMistyped(policy_, entry);
-      Add(field, mistyped.empty() ? why : mistyped, ", so this matches nothing");
+      const std::string meant = why.ends_with('?') ? "" : MistypedName(policy_, entry);
+      Add(field, meant.empty() ? why : kinds::Quote(entry) + " is no known model; did you mean " + meant + "?",
+          ", so this matches nothing");
     }
   }
 
@@ -331,7 +316,7 @@ class Collector {
   void BudgetModels(const v1::ModelBudgetSpec& spec) {
     for (int i = 0; i < spec.models_size(); ++i) {
       const std::string& pattern = spec.models(i);
-      if (policy_.aliases.contains(pattern) && !WhyNoModel(policy_, pattern, Want::kThere).empty()) {
+      if (IsOnlyAlias(policy_, pattern)) {
         Add(kinds::Indexed("models", i), kinds::Quote(pattern) + " is an alias",
             ", so this matches nothing; name its targets");
       }
@@ -525,6 +510,25 @@ bool RefersToScope(std::string_view kind) {
 }
 
 }  // namespace
+
+bool Hides(const v1::AliasRule& earlier, const v1::AliasRule& later) {
+  const bool covers_path = earlier.user_path().empty() || access::Covers(earlier.user_path(), later.user_path());
+  const bool covers_tag = earlier.tag().empty() || earlier.tag() == later.tag();
+  return covers_path && covers_tag && earlier.above_input_tokens() <= later.above_input_tokens();
+}
+
+bool MatchesAlias(const KnownPolicy& policy, std::string_view name) {
+  for (size_t size = 0; size < name.size(); ++size) {
+    if (policy.aliases.contains(std::string(name.substr(0, size)) + "*")) {
+      return true;
+    }
+  }
+  return policy.aliases.contains(name);
+}
+
+bool IsOnlyAlias(const KnownPolicy& policy, const std::string& name) {
+  return policy.aliases.contains(name) && !WhyNoModel(policy, name, Want::kThere).empty();
+}
 
 std::vector<std::string_view> KindsWithNames() {
   std::vector<std::string_view> out;

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "aurora/v1/policy.pb.h"
 #include "controlplane/admin/handlers/policy/capacity_patterns.h"
 #include "controlplane/admin/handlers/policy/path_spellings.h"
 #include "shared/config/provider.h"
@@ -65,6 +66,13 @@ std::vector<std::string_view> KindsWithNames();
 
 // Whose limit or budget the row is; "" = it is neither.
 std::string ScopeOf(std::string_view kind, std::string_view value);
+
+// Whether an alias has this name, and certainly no model.
+bool IsOnlyAlias(const KnownPolicy& policy, const std::string& name);
+// Whether clients can request this name through an alias, which may have a wildcard.
+bool MatchesAlias(const KnownPolicy& policy, std::string_view name);
+// Whether the earlier rule of an alias matches all requests of the later one.
+bool Hides(const v1::AliasRule& earlier, const v1::AliasRule& later);
 
 // False: no row of this kind and value can have a warning.
 bool MayWarn(std::string_view kind, std::string_view value);

@@ -29,7 +29,7 @@ const kNamedBy: Record<string, string> = { teams: "path", models: "id", "model-o
 
 function shownOf(field: FieldRule, entity: Entity): string {
   const value = entity[memberOf(field)];
-  if (!applies(field, entity) || value === undefined || value === null || value === 0 || (field.type === "secret" && field.name !== "url")) return "";
+  if (!applies(field, entity) || value === undefined || value === null || (value === 0 && !field.optional) || (field.type === "secret" && field.name !== "url")) return "";
   if (field.message !== undefined) {
     const inner = fieldsOf(field.message);
     if (field.list) return asList(value).map((row) => shownOf(inner[0]!, asEntity(row))).filter(Boolean).join(", ");

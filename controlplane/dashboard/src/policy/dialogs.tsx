@@ -7,7 +7,7 @@ import { parseJson } from "../api/json";
 import { writeIfAbsent, writeIfUnchanged } from "../api/unchanged";
 import { Dialog, Field, Trouble } from "../components/basics";
 import { Actions, Done, type Written } from "../keys/result";
-import { PreviewButton, writeReviewed } from "../plans/review";
+import { PreviewButton, writeReviewed, type ReviewedRequest } from "../plans/review";
 import { Dependents, useDependents } from "./dependents";
 import { checkRenamedHeaders, complete, draftOf, withMarkedHeaders } from "./edits";
 import { EntityForm } from "./form";
@@ -34,6 +34,11 @@ const pathOf = (kind: Kind, entity: Entity) => `${kind.path}/${encodeURIComponen
 
 const sameScope = (a: Entity, b: Entity) => ["provider", "model", "user_path"].every((field) => (a[field] ?? "") === (b[field] ?? ""));
 
+const kScopeTaken = "This provider, model and user path already have a workflow, so nothing was saved. Edit that one.";
+
+const createWorkflow = (request: ReviewedRequest): Promise<Answer<Written>> =>
+  writeReviewed<Written>(request).catch((error: ApiError) => Promise.reject(error.code === "already_exists" ? new ApiError(error.status, error.code, kScopeTaken, error.node) : error));
+
 // `of`: what the form began with; null for a new entity.
 export function save(kind: Kind, made: Entity, of: Entity | null, preview = false): Promise<Answer<Written>> {
   if (kind.versions !== true) {
@@ -42,8 +47,10 @@ export function save(kind: Kind, made: Entity, of: Entity | null, preview = fals
   }
   // Saving an earlier version of a workflow activates it again, and a price only ever gains versions.
   const body = of !== null && isSame(made, draftOf(kind, of)) ? editable(kind.message, of) : made;
-  const request = { method: "POST", path: `${kind.path}?${kWait}`, body, preview };
-  return of?.active === true && sameScope(of, made) ? writeIfUnchanged(pathOf(kind, of), of, request) : writeReviewed<Written>(request);
+  if (kind.path !== "workflows") return writeReviewed<Written>({ method: "POST", path: `${kind.path}?${kWait}`, body, preview });
+  if (of === null || !sameScope(of, made)) return createWorkflow({ method: "POST", path: `workflows?${kWait}`, body, preview });
+  const request = { method: "PUT", path: `workflows/${encodeURIComponent(String(of.scope))}?${kWait}`, body, preview };
+  return of.active === true ? writeIfUnchanged(pathOf(kind, of), of, request) : writeReviewed<Written>(request);
 }
 
 export function useWrite<T>(kind: Kind, write: (input: T) => Promise<Answer<Written>>) {
@@ -52,7 +59,7 @@ export function useWrite<T>(kind: Kind, write: (input: T) => Promise<Answer<Writ
     mutationFn: write,
     gcTime: 0,
     onSettled: () =>
-      Promise.all([["policy", kind.path], ["node", "status"], ["providers"], ["limits"], ["teams"], ["people"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
+      Promise.all([["policy", kind.path], ["node", "status"], ["providers"], ["limits"], ["teams"], ["people"], ["keys"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
   });
 }
 
@@ -120,7 +127,8 @@ export function EditDialog({ kind, of, onClose }: { kind: Kind; of: Entity | nul
 }
 
 export function DeleteDialog({ kind, of, onClose }: { kind: Kind; of: Entity; onClose: () => void }) {
-  const run = useWrite(kind, () => writeIfUnchanged<Written>(pathOf(kind, of), of, { method: "DELETE", path: `${pathOf(kind, of)}?${kWait}` }));
+  const [disablesKeys, setDisablesKeys] = useState(false);
+  const run = useWrite(kind, () => writeIfUnchanged<Written>(pathOf(kind, of), of, { method: "DELETE", path: `${pathOf(kind, of)}?${kWait}${disablesKeys ? "&disable_keys=true" : ""}` }));
   const dependents = useDependents(kind, kind.name(of));
   return (
     <Dialog title={`Delete ${labelOf(kind, of)}?`} onClose={onClose} sticky={run.isPending}>
@@ -137,6 +145,12 @@ export function DeleteDialog({ kind, of, onClose }: { kind: Kind; of: Entity; on
           <p>It stops applying to requests on all nodes.</p>
           <InFileNotice {...namedInFiles(kind, of)} />
           <Dependents of={dependents} />
+          {kind.path === "teams" && (
+            <label className="check">
+              <input type="checkbox" checked={disablesKeys} onChange={({ target }) => setDisablesKeys(target.checked)} />
+              Disable its keys. A team with working keys cannot be deleted otherwise
+            </label>
+          )}
           {run.error !== null && <Trouble error={run.error} />}
           <Actions onClose={onClose} busy={run.isPending || dependents.isLoading} action="Delete" danger />
         </form>

@@ -108,11 +108,9 @@ function List(props: InputProps) {
 function Numeral(props: InputProps) {
   const { field, value, onChange } = props;
   const [text] = useState(value === 0 && !field.optional && !field.required ? "" : String(value ?? ""));
-  // The API cannot tell 0 from an absent value here, so a weight of 0 would get a full share.
-  const zeroIsDefault = !field.optional && Number(field.default) > 0;
   const edit = ({ target }: Edit) => {
     const number = target.value === "" ? undefined : Number(target.value);
-    target.setCustomValidity(number === 0 && zeroIsDefault ? `0 would mean the default, ${field.default}. Enter a higher value, or leave it empty.` : "");
+    target.setCustomValidity(number === 0 && field.zero === "REJECTED" ? `0 is not allowed. Enter a higher value, or leave it empty for the default: ${field.default}.` : "");
     onChange(number);
   };
   return (

@@ -16,7 +16,7 @@ const kFreeCacheReads = ["anthropic", "bedrock"];
 
 type Rate = keyof typeof kRates;
 
-interface Capacity extends Record<Rate, number> {
+interface Capacity extends Record<Rate, number | null> {
   name: string;
   models: string[];
   enabled: boolean;
@@ -48,7 +48,7 @@ function QuotaChart({ capacity, rate, slots, providers }: { capacity: Capacity; 
     return { requests_per_minute: group.attempts, tokens_per_minute: tokens, input_tokens_per_minute: input, output_tokens_per_minute: group.output_tokens }[rate];
   };
   const credentials = capacity.per_credential === false ? 1 : Math.max(1, sum(providers.map((provider) => Math.max(1, provider.credentials.length))));
-  const quota = capacity[rate] * credentials;
+  const quota = (capacity[rate] ?? 0) * credentials;
   const models = [...new Set(slots.flatMap(({ groups }) => groups.map(modelOf)))].sort();
   const series = models.map((label, i): Series => ({ label, colour: kColours[i] ?? "rest" }));
   const limit: Series[] = quota === 0 ? [] : [{ label: credentials > 1 ? `Quota of ${credentials} credentials` : "Quota", colour: "bad", limit: true }];
@@ -70,7 +70,7 @@ export function QuotaCharts({ names }: { names: string[] }) {
   const chartsOf = (capacity: Capacity) => {
     const slots = slotsOf({ ...summary, groups: summary.groups.filter((group) => owners.get(modelOf(group)) === capacity) }, "minute");
     const named = providers.filter(({ name }) => capacity.models.some((pattern) => pattern.startsWith(`${name}/`)));
-    const stated = (Object.keys(kRates) as Rate[]).filter((rate) => capacity[rate] > 0);
+    const stated = (Object.keys(kRates) as Rate[]).filter((rate) => (capacity[rate] ?? 0) > 0);
     const rates: Rate[] = stated.length > 0 ? stated : ["requests_per_minute"];
     return rates.map((rate) => <QuotaChart key={`${capacity.name} ${rate}`} capacity={capacity} rate={rate} slots={slots} providers={named} />);
   };
