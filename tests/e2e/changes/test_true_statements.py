@@ -9,7 +9,7 @@ from support.cluster import Cluster
 from support.exporting import set_price
 from support.mistakes import alarms, changes
 from support.node import Node, until
-from support.plans import QUESTION, apply, at_terminal, document
+from support.plans import apply, document
 from support.released import admin
 
 
@@ -132,36 +132,6 @@ def test_a_healthy_cluster_warns_of_nothing_although_its_nodes_start_far_apart()
             assert [line for line in logs.splitlines() if text in line and '"warn"' in line] == []
     finally:
         cluster.stop()
-
-
-def test_a_budget_for_the_name_of_a_team_warns_and_asks(node):
-    node.ctl("teams", "create", "sales")
-    new_key(node, "crm", "--team", "emea/retail", "--owner", "cy@example.com")
-    meant = {"sales": "/sales", "Retail": "/emea/retail", "cy@example.com": "/emea/retail/cy@example.com"}
-    for name, path in meant.items():
-        code, seen = at_terminal(node, "budgets", "set", name, "--usd", "5")
-        assert code == 1 and f"write {path}" in seen and QUESTION in seen, seen
-        assert limit_of(node, f"key:{name}") is None
-
-    assert "write /sales" in node.ctl("budgets", "set", "sales", "--usd", "5").stderr
-    assert limit_of(node, "key:sales") == 5
-    assert "write /sales" in node.ctl("session-caps", "set", "sales", "--usd", "5").stderr
-    for scope in ("crm", "key:sales", "/sales"):
-        code, seen = at_terminal(node, "budgets", "set", scope, "--usd", "6")
-        assert code == 0 and QUESTION not in seen, seen
-
-
-def test_creating_a_team_that_exists_warns_and_asks(node):
-    assert at_terminal(node, "teams", "create", "ops", "--budget", "500")[0] == 0
-    assert node.ctl("teams", "create", "ops", "--budget", "500").stderr == ""
-    code, seen = at_terminal(node, "teams", "create", "ops", "--budget", "5")
-    assert code == 1 and "already exists" in seen and "from 500" in seen and QUESTION in seen, seen
-    assert limit_of(node, "path:/ops") == 500
-
-    assert at_terminal(node, "teams", "create", "ops", "--budget", "5", answer=lambda: "y")[0] == 0
-    assert "already exists" in node.ctl("teams", "create", "ops", "--budget", "7").stderr
-    assert limit_of(node, "path:/ops") == 7
-    assert node.ctl("teams", "set", "ops", "--budget", "9").stderr == ""
 
 
 @pytest.mark.parametrize(

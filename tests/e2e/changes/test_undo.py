@@ -168,12 +168,6 @@ def test_a_forced_undo_says_that_an_earlier_secret_returns(node):
     assert "has its earlier secrets again" in node.ctl("undo", change, "--force", "--restore-secrets").stderr
 
 
-def test_an_older_export_warns_of_the_key_that_it_enables(node):
-    assert "enables it" not in apply(node, [api_key("exported", enabled=True)]).stderr
-    admin(node, "PATCH", "auth-keys/exported", {"enabled": False})
-    assert "was disabled, and enabled: true enables it" in apply(node, [api_key("exported", enabled=True)]).stderr
-
-
 @pytest.mark.parametrize("field", [{"expires_at": "2026-01-01T00:00:00Z"}, {"enabled": False}])
 def test_a_rotation_warns_if_its_secret_does_not_work(node, field):
     [name] = field

@@ -125,7 +125,7 @@ class Aurora:
         aliases = {}
         for document in yaml.safe_load_all(self.ctl({}, "", "export", "Alias").stdout):
             for target in document["spec"]["targets"] if document else ():
-                target = {**target, "order": 0, "weight": 0}
+                target = {**target, "order": 0, "weight": None}
                 name = f"probe-{len(aliases)}"
                 probe = aliases.setdefault(
                     json.dumps(target), {"kind": "Alias", "name": name, "spec": {"targets": [target]}}

@@ -294,6 +294,24 @@ def test_a_rejected_first_policy_stops_the_start(run: Run, home: str) -> None:
     assert gateway.process.wait(60) == 2 and "line 2: Alias a" in gateway.errors.read_text()
 
 
+@pytest.mark.parametrize("spec", ["{allowed_models: }", "{rate_limits: {requests_per_minute: 0}}"])
+def test_a_node_whose_file_is_rejected_as_a_mistake_serves_its_stored_policy(run: Run, home: str, spec: str) -> None:
+    policy = (
+        "policy:\n- {kind: Alias, name: a, spec: {targets: [{model: b/c}]}}\n- {kind: AuthKey, name: app, spec: %s}\n"
+    )
+    Path(home, "aurora.yaml").write_text(policy % "{}")
+    first = run("--config", "aurora.yaml")
+    await_ready(first)
+    first.process.terminate()
+    first.process.wait(60)
+
+    Path(home, "aurora.yaml").write_text(policy % spec)
+    second = run("--config", "aurora.yaml")
+    await_ready(second)
+    until(lambda: "the stored one stays in effect" in second.errors.read_text(), "the node says so")
+    assert "line 3: " in second.errors.read_text()
+
+
 def test_an_old_copy_never_reverts_the_edits_of_a_cluster() -> None:
     with split(2) as cluster:
         creator, joiner = cluster.nodes

@@ -186,22 +186,33 @@ policy:
 @pytest.mark.parametrize(
     ("text", "warning"),
     [
-        (
-            "policy:\n- kind: AuthKey\n  name: a\n  spec:\n    allowed_models:\n    # - b\n",
-            "line 5: .*allows every model",
-        ),
-        ("policy:\n- {kind: AuthKey, name: a, spec: {description: 004711}}\n", "line 2: .*loses its leading zeros"),
-        (README.replace("team: search", "team: serach"), 'line 10: the team "serach" .* did you mean search'),
         ("keys: {app: {}}\n", "line 1: keys is ignored; move it below `policy:`"),
         (README.replace("team: search", "team: sales"), 'line 10: the team "sales" is not among `teams`'),
         (README.replace("env:OPENAI", "OPENAI"), "line 3: api_key looks like the name of a variable"),
         (README.replace("  teams:", "    fallbacks: [openai/a]\n  teams:"), "line 7: Alias fallbacks: .*indentation"),
     ],
-    ids=["empty list", "leading zeros", "misspelt team", "outside policy", "other team", "no env", "indentation"],
+    ids=["outside policy", "other team", "no env", "indentation"],
 )
 def test_a_file_whose_meaning_is_in_doubt_is_valid_with_a_warning(tmp_path: Path, text: str, warning: str) -> None:
     code, lines = validate(tmp_path, text)
     assert code == 0 and any(re.search(f"warning: f.yaml: {warning}", line) for line in lines), lines
+
+
+@pytest.mark.parametrize(
+    ("text", "error"),
+    [
+        (
+            "policy:\n- kind: AuthKey\n  name: a\n  spec:\n    allowed_models:\n    # - b\n",
+            "line 5: .*allows every model",
+        ),
+        ("policy:\n  keys:\n    a:\n    allowed_models:\n    # - b\n", "line 4: .*indent it below its entity"),
+        (README.replace("team: search", "team: serach"), "line 10: .*write /search"),
+    ],
+    ids=["empty list", "misplaced list", "misspelt team"],
+)
+def test_a_file_that_would_widen_access_is_invalid(tmp_path: Path, text: str, error: str) -> None:
+    code, lines = validate(tmp_path, text)
+    assert code != 0 and any(re.search(f"f.yaml: {error}", line) for line in lines), lines
 
 
 def test_the_schema_accepts_the_examples_and_rejects_mistakes(tmp_path: Path, shared: Node) -> None:

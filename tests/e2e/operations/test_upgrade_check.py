@@ -16,6 +16,7 @@ DOCUMENTS = """
 - {kind: Model, name: demo/gpt-4o-2024-08-06, spec: {upstream_id: demo}}
 - {kind: Model, name: "demo/ft:gpt-4.1:acme::abc", spec: {upstream_id: demo}}
 - {kind: Workflow, name: "/#/sales", spec: {features: {fallback: false}}}
+- {kind: SessionCap, name: "path:/agents", spec: {}}
 - {kind: Guardrail, name: for-ann, spec: {type: sensitive_data, user_path: /eng/ann@example.com}}
 """
 
@@ -69,6 +70,7 @@ def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_
     node.ctl("apply", "-f", str(tmp_path / "policy.yaml"), "--wait", "all")
     node.create_key("intern")
     node.create_key("bot", "--team", "sales", "--providers", "demo")
+    node.ctl("keys", "deactivate", node.create_key("leaked", "--team", "eng")[0])
     ann = node.create_key("laptop", "--team", "eng", "--owner", "ann@example.com")[1]
     for model in ("gpt-4o-2024-08-06", "ft:gpt-4.1:acme::abc"):
         assert node.chat(ann, model).status == 200
@@ -90,6 +92,8 @@ def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_
         ("guardrails-of-people", "for-ann"),
         ("guarded-identifiers", "for-ann"),
         ("team-restrictions", "bot"),
+        ("explicit-zero", "path:/agents"),
+        ("disabled-keys", "leaked"),
         ("metrics-of-people", "path:/eng/ann@example.com@month"),
     }
 

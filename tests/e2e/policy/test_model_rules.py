@@ -58,7 +58,7 @@ def test_a_team_cannot_lift_the_provider_to_which_an_administrator_has_restricte
 
 def test_the_rules_of_a_team_bind_every_key_that_it_creates_for_itself(node):
     node.ctl("teams", "create", "eng", "--providers", "main", "--deny-models", "claude-opus-*", "--wait", "all")
-    node.ctl("teams", "create", "eng", "--budget", "100", "--wait", "all")
+    node.ctl("teams", "set", "eng", "--budget", "100", "--wait", "all")
     team = as_team(node, "/eng")
     assert team("PUT", "teams/eng", {"display_name": "no rules"}).status == 403
     key = team("POST", "auth-keys?wait=all", {"name": "own", "user_path": "/eng/search"}).json()["value"]

@@ -242,15 +242,15 @@ def test_a_terminal_does_not_ask_without_harm_or_before_a_key_is_disabled(hub: N
         "update west --enabled true",
         "update west --rpm 1 --yes",
         "update west --rpm 2 -o json",
-        "update west --rpm 0",
+        "update west --rpm none",
     ):
         code, seen = at_terminal(hub, "keys", *command.split())
         assert code == 0 and QUESTION not in seen, seen
 
 
-def test_a_file_that_enables_a_disabled_key_is_harmful(hub: Node) -> None:
+def test_the_plan_of_a_file_does_not_enable_a_disabled_key(hub: Node) -> None:
     apply(hub, key_document("off", "/off", enabled=False))
-    assert "was disabled, and" in plan(hub, key_document("off", "/off", enabled=True))["problems"][0]["message"]
+    assert plan(hub, key_document("off", "/off", enabled=True))["entities"] == []
 
 
 def test_a_confirmed_change_is_written_unless_somebody_was_faster(hub: Node) -> None:

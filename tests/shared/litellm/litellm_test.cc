@@ -205,11 +205,33 @@ TEST_CASE("a key whose rate limit allows nothing is disabled, and that is said")
   CHECK(Has(Said(got, "keys[0]." + name), "the key is imported as disabled"));
 }
 
+TEST_CASE("a budget with an unusual duration gets the next longer period") {
+  const auto [duration, period] = GENERATE(table<std::string, std::string>({{"30s", "hour"},
+                                                                            {"6h", "day"},
+                                                                            {"3d", "week"},
+                                                                            {"2w", "month"},
+                                                                            {"90d", "total"},
+                                                                            {"2mo", "total"},
+                                                                            {"?", "total"}}));
+  const Imported got = Key(R"("max_budget":5,"budget_duration":")" + duration + "\"");
+  CHECK(Spec(got, "Budget", "key:k@" + period) == R"({"limit_usd":5})");
+  CHECK(Has(Said(got, "keys[0].max_budget"), "gets the period " + period));
+}
+
+TEST_CASE("a key with a restriction that cannot be carried over is disabled") {
+  const std::string field = GENERATE(R"("max_budget":"much")", R"("rpm_limit":"many")", R"("expires":5)",
+                                     R"("model_max_budget":{"a":1})", R"("budget_limits":[{"max_budget":1}])",
+                                     R"("litellm_budget_table":{"max_budget":1})", R"("key_type":"read_only")");
+  CAPTURE(field);
+  CHECK(Spec(Key(field), "AuthKey", "k").ends_with(R"("enabled":false})"));
+  CHECK(Spec(Key(R"("model_max_budget":{},"budget_limits":[],"max_budget":null)"), "AuthKey", "k")
+            .ends_with(R"("enabled":true})"));
+}
+
 TEST_CASE("each field of a key that is set and not taken is said, and no other") {
   const Imported got =
       Key(R"("model_max_budget":{"a":1},"soft_budget":0,"spend":2.5,"user_id":"u","of_next_year":true,)"
-          R"("metadata":{"model_rpm_limit":{"a":1},"tags":[]},"rpm_limit":"many","expires":5,"max_budget":3,)"
-          R"("budget_duration":"90d")");
+          R"("metadata":{"model_rpm_limit":{"a":1},"tags":[]},"rpm_limit":"many","expires":5,"max_budget":"x")");
   for (const char* name : {"model_max_budget", "soft_budget", "spend", "user_id", "of_next_year",
                            "metadata.model_rpm_limit", "rpm_limit", "expires", "max_budget"}) {
     CAPTURE(name);

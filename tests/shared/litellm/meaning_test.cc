@@ -351,14 +351,14 @@ TEST_CASE("a member's rules bind the member's keys, and the rest of a membership
 )");
   CHECK(Spec(got, "Budget", "path:/t/ann@month") == R"({"limit_usd":5,"imported_usd":0})");
   CHECK(Spec(got, "Budget", "path:/t/bob@total") == R"({"limit_usd":0})");
+  CHECK(Spec(got, "Budget", "path:/t/di@total") == R"({"limit_usd":5})");
   CHECK(Spec(got, "RateLimit", "path:/t/ann") == R"({"requests_per_minute":2})");
   CHECK(Has(Spec(got, "AuthKey", "a"), R"("user_path":"/t/ann","allowed_models":["m"],"enabled":true)"));
   CHECK(Has(Spec(got, "AuthKey", "b"), R"("user_path":"/t/bob","enabled":true)"));
   CHECK(Has(Spec(got, "AuthKey", "c"), R"("user_path":"/t","enabled":true)"));
   CHECK(Has(Said(got, "teams[0].team_memberships[0].litellm_budget_table.budget_duration"), "calendar month"));
-  for (const std::string field :
-       {"members_with_roles[0].cap", "team_memberships[0].litellm_budget_table.odd", "team_memberships[2].budget_id",
-        "team_memberships[3].litellm_budget_table.max_budget", "team_memberships[4]", "keys[0].user_id"}) {
+  for (const std::string field : {"members_with_roles[0].cap", "team_memberships[0].litellm_budget_table.odd",
+                                  "team_memberships[2].budget_id", "team_memberships[4]", "keys[0].user_id"}) {
     CAPTURE(field);
     const auto note = std::ranges::find(got.notes, "teams[0]." + field, &Note::field);
     CHECK((note != got.notes.end() && note->severity == Severity::kProtection));

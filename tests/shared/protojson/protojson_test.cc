@@ -6,6 +6,7 @@
 #include "shared/base/status.h"
 #include "shared/protojson/typed.h"
 #include "shared/protojson/valid_text.h"
+#include "shared/protojson/zeros.h"
 #include "tests/support/test.h"
 
 namespace aurora::protojson {
@@ -45,8 +46,8 @@ TEST_CASE("a full key's body is this one") {
   CHECK(
       ToJsonText(key) ==
       R"({"id":"k1","name":"team","description":"","user_path":"","allowed_providers":[],)"
-      R"("allowed_models":["gpt-4o"],"denied_models":["o1"],"rate_limits":{"requests_per_minute":0,)"
-      R"("requests_per_day":0,"tokens_per_minute":0,"tokens_per_day":9007199254740993,"concurrent_requests":0},)"
+      R"("allowed_models":["gpt-4o"],"denied_models":["o1"],"rate_limits":{"requests_per_minute":null,)"
+      R"("requests_per_day":null,"tokens_per_minute":null,"tokens_per_day":9007199254740993,"concurrent_requests":null},)"
       R"("expires_at":"2026-07-28T10:00:00Z","enabled":true,"deactivated_at":null,"redacted_value":"",)"
       R"("created_at":"2026-07-28T10:00:00.120Z","updated_at":null,"value":"","provider_admin":false,)"
       R"("person_header":"","person_from_body":false,"tools":[],"priority":"","tags":[],"owner":"","metadata":null})");
@@ -98,7 +99,7 @@ TEST_CASE("a oneof is one member under its own name, chosen by the type beside i
   REQUIRE(FromJsonText(R"({"config":{"max_messages":3},"type":"length_limit"})", &spec).ok());
   CHECK(spec.length_limit().max_messages() == 3);
   const std::string written = ToJsonText(spec);
-  CHECK(written.find(R"("config":{"max_characters":0,"max_messages":3},"created_at")") != std::string::npos);
+  CHECK(written.find(R"("config":{"max_characters":null,"max_messages":3},"created_at")") != std::string::npos);
   CHECK(written.find("length_limit\":") == std::string::npos);
   v1::GuardrailSpec again;
   REQUIRE(FromJsonText(written, &again).ok());
@@ -268,6 +269,25 @@ TEST_CASE("a field takes words and numbers as they were typed") {
   CHECK(provider.type() == v1::PROVIDER_TYPE_OPENAI);
   v1::AliasTarget target;
   CHECK(MistakeOf(R"({"weight":"1.000"})", &target) == "weight: \"1.000\" can mean 1 or 1000; write 1 or 1000");
+}
+
+TEST_CASE("a written 0 is honoured or rejected, but from version 0.6.0 it means that a number is not set") {
+  v1::SessionCapSpec cap;
+  REQUIRE(FromWrittenText(R"({"limit_usd":0})", &cap).ok());
+  CHECK((cap.has_limit_usd() && !cap.has_max_requests()));
+  REQUIRE(FromWrittenText(R"({"limit_usd":0})", &cap, /*explicit_zero=*/false).ok());
+  CHECK_FALSE(cap.has_limit_usd());
+
+  v1::Provider provider;
+  REQUIRE(FromWrittenText(R"({"credentials":[{"weight":0}],"resilience":{"max_retries":0}})", &provider).ok());
+  CHECK(provider.credentials(0).has_weight());
+  CHECK(provider.resilience().max_retries() == -1);
+
+  const std::string timeout = R"({"timeouts":{"connect_ms":0}})";
+  CHECK(FromWrittenText(timeout, &provider).status().message() ==
+        "timeouts.connect_ms: 0 is not allowed; write a number above 0, or null (in a flag: default) for the default: "
+        "5000");
+  CHECK(FromWrittenText(timeout, &provider, /*explicit_zero=*/false).ok());
 }
 
 }  // namespace aurora::protojson

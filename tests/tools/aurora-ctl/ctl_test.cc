@@ -105,7 +105,7 @@ TEST_CASE("apply creates once and changes nothing the second time") {
   CHECK(f.Ctl({"aliases", "apply", "-f", "-"}, text) == 0);
   CHECK(f.out.str().find("unchanged") != std::string::npos);
   CHECK(f.Ctl({"apply", "-f", "-"}, text + "---\n" + text) == 0);
-  CHECK(f.err.str() == "aurora-ctl: - line 6: Alias fast: is described more than once; the last one is used\n");
+  CHECK(f.err.str() == "aurora-ctl: - line 6: Alias fast: is described more than once; keep one of them\n");
   CHECK(f.Ctl({"apply", "-f", "-"}, text + "  x: 1\n") == 2);
   CHECK(f.err.str().find("spec.x: no such field") != std::string::npos);
 }

@@ -172,9 +172,9 @@ TEST_CASE("-1 means no limit in every document that has limits") {
       {"Guardrail", "free", R"({"type":"length_limit","config":{"max_characters":7,"max_messages":-1}})"}};
   const auto answer = files.Apply(documents, "", false, true);
   REQUIRE(answer.ok());
-  CHECK(answer->documents(0).after().find(R"("requests_per_minute":0)") != std::string::npos);
-  CHECK(answer->documents(1).after().find(R"("requests_per_minute":0)") != std::string::npos);
-  CHECK(answer->documents(2).after().find(R"("max_messages":0)") != std::string::npos);
+  CHECK(answer->documents(0).after().find(R"("requests_per_minute":null)") != std::string::npos);
+  CHECK(answer->documents(1).after().find(R"("requests_per_minute":null)") != std::string::npos);
+  CHECK(answer->documents(2).after().find(R"("max_messages":null)") != std::string::npos);
   CHECK_FALSE(files.Apply({{"RateLimit", "path:/free", R"({"requests_per_minute":-2})"}}).ok());
 }
 
@@ -193,7 +193,7 @@ TEST_CASE("the status lists what leads nowhere until it is mended") {
   CHECK(warnings().empty());
 }
 
-TEST_CASE("a path that differs from a known one only in case is warned of, until it is corrected") {
+TEST_CASE("a path that differs from a known one only in case is warned of below the top level, until it is corrected") {
   Files files;
   const auto create = [&](const std::string& id, const std::string& path) {
     v1::CreateAuthKeyRequest request;
@@ -205,24 +205,25 @@ TEST_CASE("a path that differs from a known one only in case is warned of, until
     return made->warnings().empty() ? "" : made->warnings(0);
   };
   const auto status = [&] { return files.Call<v1::GetNodeStatusResponse>(v1::GetNodeStatusRequest())->warnings(); };
-  CHECK(create("right", "/search/a") == "");
-  for (const Doc& rule : {Doc{"Budget", "path:/SEARCH@month", R"({"limit_usd":5})"},
-                          Doc{"RateLimit", "path:/search/A", R"({"requests_per_minute":5})"}}) {
+  CHECK(create("right", "/eng/search/a") == "");
+  for (const Doc& rule : {Doc{"Budget", "path:/eng/SEARCH@month", R"({"limit_usd":5})"},
+                          Doc{"RateLimit", "path:/eng/search/A", R"({"requests_per_minute":5})"}}) {
     const auto dry = files.Apply({rule}, "", false, true);
     REQUIRE(dry.ok());
     REQUIRE_FALSE(dry->documents(0).warnings().empty());
-    CHECK(dry->documents(0).warnings(0).find(" differs from /search") != std::string::npos);
+    CHECK(dry->documents(0).warnings(0).find(" differs from /eng/search") != std::string::npos);
   }
-  CHECK(files.Results({{"Budget", "path:/search@month", R"({"limit_usd":5})"}}) == "created");
+  CHECK(files.Results({{"Budget", "path:/eng/search@month", R"({"limit_usd":5})"}}) == "created");
   CHECK(status().empty());
-  CHECK(create("stray", "/Search/b").starts_with("user_path: /Search differs from /search only in case"));
-  CHECK(create("next", "/search/b") == "");
+  CHECK(create("stray", "/eng/Search/b").starts_with("user_path: /eng/Search differs from /eng/search only in case"));
+  CHECK(create("next", "/eng/search/b") == "");
   const auto warnings = status();
   REQUIRE(warnings.size() == 2);
-  CHECK(warnings[0].starts_with("AuthKey stray: user_path: /Search differs"));
-  CHECK(warnings[1].starts_with("Budget path:/search@month: scope: /search differs from /Search"));
-  CHECK(files.Results({{"AuthKey", "stray", R"({"user_path":"/search/b"})"}}) == "changed");
+  CHECK(warnings[0].starts_with("AuthKey stray: user_path: /eng/Search differs"));
+  CHECK(warnings[1].starts_with("Budget path:/eng/search@month: scope: /eng/search differs from /eng/Search"));
+  CHECK(files.Results({{"AuthKey", "stray", R"({"user_path":"/eng/search/b"})"}}) == "changed");
   CHECK(status().empty());
+  CHECK(absl::IsInvalidArgument(files.Apply({{"Budget", "path:/ENG@month", R"({"limit_usd":5})"}}).status()));
 }
 
 TEST_CASE("a workflow shows the features that it does not mention as on") {

@@ -184,14 +184,14 @@ TEST_CASE("a rate limit covers a user path") {
   CHECK(rest.Call("POST", "auth-keys", R"({"name":"ours","user_path":"/team/ours"})").status == 201);
   const HttpAnswer created = rest.Call("PUT", "rate-limits/path:%2Fteam", R"({"requests_per_minute":600})");
   const std::string shown =
-      R"({"scope":"path:/team","requests_per_minute":600,"requests_per_day":0,"tokens_per_minute":0,)"
-      R"("tokens_per_day":0,"concurrent_requests":0,"enabled":true,"created_at":"2023-11-14T22:13:20Z",)"
+      R"({"scope":"path:/team","requests_per_minute":600,"requests_per_day":null,"tokens_per_minute":null,)"
+      R"("tokens_per_day":null,"concurrent_requests":null,"enabled":true,"created_at":"2023-11-14T22:13:20Z",)"
       R"("updated_at":"2023-11-14T22:13:20Z"})";
   CHECK(created.status == 201);
   CHECK(created.body == Written(shown));
   CHECK(rest.Call("GET", "rate-limits").body == R"({"rate_limits":[)" + shown + R"(],"next_page_token":""})");
   const Json none = Error(rest.Call("PUT", "rate-limits/path:%2Fteam", "{}"), 400);
-  CHECK(none["message"] == "requests_per_minute: is 0, as are the other limits; at least one must be more");
+  CHECK(none["message"] == "requests_per_minute: is not set, nor is any other limit; at least one is required");
   CHECK(Error(rest.Call("PUT", "rate-limits/key:k1", R"({"tokens_per_day":1})"), 400)["param"] == "scope");
   CHECK(Error(rest.Call("PUT", "rate-limits/path:%2Fteam", R"({"tokens_per_day":-2})"), 400)["param"] ==
         "tokens_per_day");

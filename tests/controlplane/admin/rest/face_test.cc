@@ -66,8 +66,8 @@ TEST_CASE(
 
   const std::string entity =
       R"({"id":"k1","name":"ci","description":"","user_path":"/team","allowed_providers":null,"allowed_models":null,)"
-      R"("denied_models":[],"rate_limits":{"requests_per_minute":0,"requests_per_day":0,"tokens_per_minute":0,)"
-      R"("tokens_per_day":0,"concurrent_requests":0},"expires_at":null,"enabled":true,"deactivated_at":null,)"
+      R"("denied_models":[],"rate_limits":{"requests_per_minute":null,"requests_per_day":null,"tokens_per_minute":null,)"
+      R"("tokens_per_day":null,"concurrent_requests":null},"expires_at":null,"enabled":true,"deactivated_at":null,)"
       R"("redacted_value":")" +
       redacted +
       R"(","created_at":"2023-11-14T22:13:20Z","updated_at":"2023-11-14T22:13:20Z","provider_admin":false,)"
@@ -176,12 +176,11 @@ TEST_CASE("a model's id may hold its slash as it is or encoded") {
   CHECK(rest.Call("PUT", "models/openai/gpt-4o", spec).status == 201);
   CHECK(rest.Call("PUT", "models/openai%2Fgpt-4o", spec).status == 200);
   const HttpAnswer got = rest.Call("GET", "models/openai%2fgpt-4o");
-  CHECK(
-      got.body ==
-      R"({"id":"gpt-4o","provider":"openai","upstream_id":"gpt-4o","base_model":"",)"
-      R"("display_name":"","context_window":0,)"
-      R"("max_output_tokens":0,"capabilities":[],"modalities":[],"enabled":true,)"
-      R"("created_at":"2023-11-14T22:13:20Z","updated_at":"2023-11-14T22:13:20Z","capability_overrides":[]})");
+  CHECK(got.body ==
+        R"({"id":"gpt-4o","provider":"openai","upstream_id":"gpt-4o","base_model":"",)"
+        R"("display_name":"","context_window":null,)"
+        R"("max_output_tokens":null,"capabilities":[],"modalities":[],"enabled":true,)"
+        R"("created_at":"2023-11-14T22:13:20Z","updated_at":"2023-11-14T22:13:20Z","capability_overrides":[]})");
   CHECK(rest.Call("PUT", "models/openai/gpt-4o",
                   R"({"id":"gpt-4o","provider":"openai","upstream_id":"gpt-4o"})")
             .status == 200);

@@ -183,6 +183,19 @@ TEST_CASE("credentials are drawn by weight, and a cooling or tried one is never 
   CHECK(health.ChooseCredential(p, 0, At(3000)) == 1);
 }
 
+TEST_CASE("a credential with the weight 0 is not used, even while the others cool down") {
+  Health health{Rng(7)};
+  const model::Provider p = Make({0, 1});
+  for (uint64_t conversation = 0; conversation < 100; ++conversation) {
+    CHECK(health.ChooseCredential(p, 0, At(0), conversation) == 1);
+  }
+  health.CoolCredential(p.credentials[1].slot, At(5000));
+  CHECK_FALSE(health.HasCredential(p, 0, At(100)));
+  CHECK(health.ChooseCredential(p, 0, At(100)) == -1);
+  Instant ready;
+  CHECK(health.SoonestCredential(p, At(100), ready) == 1);
+}
+
 TEST_CASE("a conversation keeps its credential, and many of them are spread by weight") {
   Health health{Rng(7)};
   Health another{Rng(8)};
