@@ -47,8 +47,9 @@ TEST_CASE("a full key's body is this one") {
       ToJsonText(key) ==
       R"({"id":"k1","name":"team","description":"","user_path":"","allowed_providers":[],)"
       R"("allowed_models":["gpt-4o"],"denied_models":["o1"],"rate_limits":{"requests_per_minute":null,)"
-      R"("requests_per_day":null,"tokens_per_minute":null,"tokens_per_day":9007199254740993,"concurrent_requests":null},)"
-      R"("expires_at":"2026-07-28T10:00:00Z","enabled":true,"deactivated_at":null,"redacted_value":"",)"
+      R"("requests_per_day":null,"tokens_per_minute":null,"tokens_per_day":9007199254740993,)"
+      R"("concurrent_requests":null},"expires_at":"2026-07-28T10:00:00Z","enabled":true,"deactivated_at":null,)"
+      R"("redacted_value":"",)"
       R"("created_at":"2026-07-28T10:00:00.120Z","updated_at":null,"value":"","provider_admin":false,)"
       R"("person_header":"","person_from_body":false,"tools":[],"priority":"","tags":[],"owner":"","metadata":null})");
 }

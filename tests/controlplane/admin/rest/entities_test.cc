@@ -129,7 +129,8 @@ TEST_CASE("a workflow is a new version each time, and one of a scope is active")
   CHECK(rest.Call("GET", "workflows/" + id).body == shown);
   CHECK(id.starts_with("00112233445566778899aabbccddeeff-7-"));
 
-  CHECK(rest.Call("POST", "workflows", shown).status == 200);  // the same value again
+  CHECK(rest.Call("POST", "workflows", shown).status == 409);
+  CHECK(rest.Call("PUT", "workflows/openai%2F%23%2Fteam", shown).status == 200);  // the same value again
   const HttpAnswer next = rest.Call("PUT", "workflows/openai%2F%23%2Fteam", R"({"name":"two"})");
   REQUIRE(next.status == 201);
   CHECK(Json::parse(next.body)["id"] != id);
@@ -168,7 +169,8 @@ TEST_CASE("a budget is one per scope and period") {
   CHECK(created.status == 201);
   CHECK(created.body == Written(shown));
   CHECK(rest.Call("GET", "budgets").body == R"({"budgets":[)" + shown + R"(],"next_page_token":""})");
-  CHECK(rest.Call("POST", "budgets", R"({"scope":"path:/team","period":"month","limit_usd":10})").status == 200);
+  CHECK(rest.Call("POST", "budgets", R"({"scope":"path:/team","period":"month","limit_usd":10})").status == 409);
+  CHECK(rest.Call("PUT", "budgets/path:/team@month", R"({"limit_usd":10})").status == 200);
   CHECK(Json::parse(rest.Call("GET", "budgets/path:/team@month").body)["limit_usd"] == 10.0);
   CHECK(Error(rest.Call("PUT", "budgets/path:/team@month", R"({"period":"day","limit_usd":1})"), 400)["param"] ==
         "period");

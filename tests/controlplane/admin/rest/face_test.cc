@@ -66,9 +66,9 @@ TEST_CASE(
 
   const std::string entity =
       R"({"id":"k1","name":"ci","description":"","user_path":"/team","allowed_providers":null,"allowed_models":null,)"
-      R"("denied_models":[],"rate_limits":{"requests_per_minute":null,"requests_per_day":null,"tokens_per_minute":null,)"
-      R"("tokens_per_day":null,"concurrent_requests":null},"expires_at":null,"enabled":true,"deactivated_at":null,)"
-      R"("redacted_value":")" +
+      R"("denied_models":[],"rate_limits":{"requests_per_minute":null,"requests_per_day":null,)"
+      R"("tokens_per_minute":null,"tokens_per_day":null,"concurrent_requests":null},"expires_at":null,)"
+      R"("enabled":true,"deactivated_at":null,"redacted_value":")" +
       redacted +
       R"(","created_at":"2023-11-14T22:13:20Z","updated_at":"2023-11-14T22:13:20Z","provider_admin":false,)"
       R"("person_header":"","person_from_body":false,"tools":[],"priority":"normal","tags":[],"owner":"",)"
