@@ -73,7 +73,10 @@ absl::Status BackupComparison::Read(const std::string& path) {
 
 store::Entry BackupComparison::InBackup(const std::string& kind, const std::string& id) const {
   const auto found = backup_.find({kind, id});
-  return found == backup_.end() ? store::Entry{.kind = kind, .id = id} : found->second;
+  store::Entry entry = found == backup_.end() ? store::Entry() : found->second;
+  entry.kind = kind;
+  entry.id = id;
+  return entry;
 }
 
 std::string BackupComparison::WhyStays(const v1::ChangedRow& row, const store::Entry& then,
@@ -88,7 +91,8 @@ std::string BackupComparison::WhyStays(const v1::ChangedRow& row, const store::E
     return "this version cannot read the value in the backup";
   }
 
-  const std::optional<replication::Write> write = changes::UndoWrite(row, {now.row, now.resolved}, {.counter = 1});
+  const replication::Dot any_dot{.origin = {}, .counter = 1};
+  const std::optional<replication::Write> write = changes::UndoWrite(row, {now.row, now.resolved}, any_dot);
   if (!write.has_value() || RevivesKey(now, *write, deps_.unix_ms())) {
     return "a key that is disabled or has expired may have leaked; `aurora-ctl keys update` lets it work again";
   }
