@@ -402,9 +402,9 @@ int DiffFiles(Session& session, const std::vector<std::string>& paths, const App
   if (!FitsOneStep(request)) {
     return DiffLarge(session, *source, request);
   }
-  constexpr int kListedMax = 1000;
+  constexpr int kUndescribedMax = 1000;
   v1::ApplyRequest listing = request;
-  listing.set_list_undescribed(kListedMax);
+  listing.set_list_undescribed(kUndescribedMax);
   const grpc::Status status = session.client->Call(listing, &response);
   if (!status.ok()) {
     return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ? FailOld(session)

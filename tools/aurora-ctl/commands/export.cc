@@ -16,9 +16,9 @@ using KindsAndNames = std::set<std::pair<std::string, std::string>>;
 
 // Returns the exit code.
 int FindSelfService(const Session& session, KindsAndNames& names) {
-  constexpr int kListedMax = 10'000;
+  constexpr int kOmittedMax = 10'000;
   int code = kOk;
-  const std::optional<v1::Undescribed> found = FetchUndescribed(session, kListedMax, "--without-self-service", &code);
+  const std::optional<v1::Undescribed> found = FetchUndescribed(session, kOmittedMax, "--without-self-service", &code);
   if (!found.has_value()) {
     return code;
   }
