@@ -312,7 +312,7 @@ TEST_CASE("a team can move each field of its own limit, or of the default that i
   for (const char* field :
        {"requests_per_minute", "requests_per_day", "tokens_per_minute", "tokens_per_day", "concurrent_requests"}) {
     changes.push_back({"RateLimit", field, 1, 2});
-    changes.push_back({"RateLimit", field, 1, 0});
+    changes.push_back({"RateLimit", field, 1, nullptr});
   }
   OwnBackend backend;
   const std::string granted = GENERATE("/a", "/*");

@@ -42,6 +42,7 @@ class TeamWrites : testing::Backend {
     v1::DeleteEntityRequest request;
     request.set_kind(kind);
     request.set_name(name);
+    request.set_disable_keys(kind == "Team");
     return Write<v1::DeleteEntityResponse>(caller, request) == "ok";
   }
 
