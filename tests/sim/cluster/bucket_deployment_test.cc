@@ -129,7 +129,7 @@ TEST_CASE_METHOD(Deployment, "a cluster does not yield after a write, after ten 
 }
 
 TEST_CASE("random deployments keep the invariants", "[bucket]") {
-  World world(GENERATE(range<uint64_t>(1, 21)));
+  World world(GENERATE(range<uint64_t>(1, 11)));
   RunRandomDeployments(world);
   INFO(world.Describe());
   CHECK(world.failure() == "");

@@ -82,8 +82,9 @@ TEST_CASE_METHOD(Silence, "a node that is cut off but reaches the bucket stays a
   const Machine& writer = diskless.AwaitWriter();
   world.Isolate({&leaf_or_hub});
 
-  KeepListed(writer, leaf_or_hub, Seconds(300));
-  CHECK(leaf_or_hub.IsLeaf() == is_leaf);
+  KeepListed(writer, leaf_or_hub, Seconds(100));
+  CHECK(leaf_or_hub.IsLeaf() == is_leaf);  // The claim has not lapsed.
+  KeepListed(writer, leaf_or_hub, Seconds(150));
   CHECK_FALSE(Operator::IsStrictSuccess(RevokeNewKey(writer)));
   CHECK(world.bucket().store().NamesWith("cut-off/").size() == 1);
 

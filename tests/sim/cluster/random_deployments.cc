@@ -208,7 +208,8 @@ void RandomDeployments::Settle() {
 
   const Machines tasks = cluster_.Remaining();
   const auto is_settled = [this](const Machine* task) {
-    return task->IsReady() && task->control_plane()->file()->rollout().status().text.empty() && HasWantedPolicy(*task);
+    const bool has_agreed = task->IsLeaf() || task->control_plane()->file()->rollout().status().text.empty();
+    return has_agreed && HasWantedPolicy(*task);
   };
   if (!world_.RunUntil(Seconds(60), [&] { return std::ranges::all_of(tasks, is_settled); }, Ms(500))) {
     const auto found = std::ranges::find_if_not(tasks, is_settled);

@@ -43,7 +43,8 @@ store::WriteRequest WriteOfField(const std::string& field, const std::optional<s
   const auto edit =
       [value](const store::EditContext& /*context*/) -> absl::StatusOr<std::optional<replication::Write>> {
     replication::Write write;
-    write.spec = value;
+    write.spec = value.value_or("");
+    write.deleted = !value.has_value();
     return std::optional(std::move(write));
   };
   return {.kind = std::string(schema::kAppliedFile), .id = field, .edit = edit};
