@@ -178,7 +178,8 @@ std::string WithHint(const Document& document, std::string_view mistake) {
   const size_t unknown_at = mistake.find(kUnknown);
   if (unknown_at == std::string_view::npos) {
     const auto* const example = std::ranges::find_if(kExamples, applies);
-    return std::string(mistake) + (example == kExamples.end() ? "" : std::string("; ") + example->advice);
+    const bool adds_nothing = example == kExamples.end() || mistake.contains(" write ");
+    return std::string(mistake) + (adds_nothing ? "" : std::string("; ") + example->advice);
   }
 
   const auto* const hint = std::ranges::find_if(kHints, applies);
