@@ -201,20 +201,21 @@ def test_a_key_shows_its_rules_and_what_is_left(alone):
 
 def test_a_person_has_one_total_however_their_budget_is_spelled(alone):
     def totals():
-        groups = admin(alone, "GET", "usage/summary?group_by=user_path&user_path=/one")["groups"]
+        groups = admin(alone, "GET", "usage/summary?group_by=user_path&user_path=/total")["groups"]
         return {group["group"]: group["cost_usd"] for group in groups}
 
-    key = team(alone, "/one", 2, person_header="x-user")
+    key = team(alone, "/total", 2, person_header="x-user")
     assert ask(alone, key, x_user="ann").status == 200
-    eventually(totals, {"/one/ann": 0.5}, 30)
-    write(alone, "budgets/path:/one/Ann@month", {"limit_usd": 3})
+    eventually(totals, {"/total/ann": 0.5}, 30)
+    write(alone, "budgets/path:/total/Ann@month", {"limit_usd": 3})
     assert ask(alone, key, x_user="Ann").status == 200
-    eventually(totals, {"/one/ann": 1}, 30)
+    eventually(totals, {"/total/ann": 1}, 30)
     eventually(lambda: remaining(alone, key, x_user="ann"), [2], 30)
 
 
 def test_a_key_is_not_under_the_budget_of_a_path_in_another_case(alone):
     write(alone, "budgets/path:/Web@month", {"limit_usd": 3})
+    write(alone, "teams/web", {})
     assert [remaining(alone, new_key(alone, path)) for path in ("/Web", "/web")] == [[3], []]
 
 

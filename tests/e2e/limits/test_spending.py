@@ -321,7 +321,7 @@ def test_a_team_only_tightens_its_own_rules(shared):
     for path, looser, tighter in (
         (MODELS, {"models": ["a*", "b*", "c*"], "limit_usd": 6, "period": "day", "enabled": False}, {"limit_usd": 4}),
         (CREDIT, {"amount_usd": 6, "expires_at": "2100-01-01T00:00:00Z", "model_budget": "m"}, {"amount_usd": 4}),
-        (CAP, {"limit_usd": 0, "max_requests": 6, "require_session": False, "header": "x"}, {"max_requests": 4}),
+        (CAP, {"limit_usd": None, "max_requests": 6, "require_session": False, "header": "x"}, {"max_requests": 4}),
     ):
         put(shared, path, **SPECS[path])
         for field, value in looser.items():

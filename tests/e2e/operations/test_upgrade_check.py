@@ -70,7 +70,7 @@ def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_
     node.ctl("apply", "-f", str(tmp_path / "policy.yaml"), "--wait", "all")
     node.create_key("intern")
     node.create_key("bot", "--team", "sales", "--providers", "demo")
-    node.ctl("keys", "deactivate", node.create_key("leaked", "--team", "eng")[0])
+    node.ctl("keys", "update", node.create_key("leaked", "--team", "eng")[0], "--enabled", "false")
     ann = node.create_key("laptop", "--team", "eng", "--owner", "ann@example.com")[1]
     for model in ("gpt-4o-2024-08-06", "ft:gpt-4.1:acme::abc"):
         assert node.chat(ann, model).status == 200

@@ -61,8 +61,6 @@ def test_a_teams_budgets_are_ordinary_budgets(node, tmp_path):
 @pytest.mark.parametrize(
     ("flags", "meant"),
     [
-        (["--user-path", "/slaes"], "/sales"),
-        (["--team", "sale/emea"], "/sales"),
         (["--team", "sales", "--models", "demo/demo-solw"], "demo/demo-slow"),
         (["--team", "sales/apac"], ""),
         (["--team", "sales2"], ""),
@@ -72,6 +70,13 @@ def test_a_near_miss_gets_a_warning(node, flags, meant):
     node.ctl("teams", "set", "sales")
     warning = node.ctl("keys", "create", "--name", "typed", *flags).stderr
     assert warning.partition("did you mean ")[2].rstrip("?\n") == meant, warning
+
+
+@pytest.mark.parametrize("flags", [["--user-path", "/slaes"], ["--team", "sale/emea"]])
+def test_a_near_miss_of_a_team_is_rejected(node, flags):
+    node.ctl("teams", "set", "sales")
+    rejected = node.ctl("keys", "create", "--name", "typed", *flags, check=False)
+    assert rejected.returncode != 0 and "write /sales," in rejected.stderr
 
 
 def test_the_budget_per_person_names_who_is_out_and_spares_subteams(node):

@@ -67,7 +67,7 @@ def test_files_are_applied_compared_changed_and_pruned(shared: Node, tmp_path: P
     # A file that says nothing of credentials keeps them, whatever else it changes.
     text = path.read_text().replace("  credentials:\n  - api_key: env:SECOND_KEY\n", "  timeouts: {total_ms: 90000}\n")
     path.write_text(text)
-    assert "timeouts.total_ms: 0 -> 90000" in ctl(shared, "diff", *file).stdout
+    assert "timeouts.total_ms: - -> 90000" in ctl(shared, "diff", *file).stdout
     assert ctl(shared, "apply", *file).returncode == 0
     assert json.loads(shared.ctl("providers", "get", "second").stdout)["credentials"][0]["redacted_value"]
     # What leaves the file goes with --prune; a key is only disabled.
@@ -269,9 +269,9 @@ def test_every_node_enforces_a_file_and_any_of_them_prunes(trio: Cluster) -> Non
     assert ctl(trio.nodes[2], "sync", "verify").returncode == 0
 
 
-def test_a_model_in_another_case_is_warned_of_even_if_a_provider_has_no_list(node: Node) -> None:
+def test_a_model_in_another_case_is_noticed_even_if_a_provider_has_no_list(node: Node) -> None:
     def denying(entry: str) -> str:
-        return node.ctl("keys", "create", "--name", "k", "--deny-models", entry).stderr
+        return ctl(node, "-o", "json", "keys", "create", "--name", "k", "--deny-models", entry).stderr
 
     until(lambda: denying("absent"), "all providers have listed their models")
     node.ctl("providers", "set", "down", "--type", "openai", "--base-url", f"http://{node.host}:9/v1")
@@ -284,7 +284,10 @@ def test_a_model_in_another_case_is_warned_of_even_if_a_provider_has_no_list(nod
     ]
     said = ctl(node, "apply", "-f", "-", text=json.dumps(documents)).stderr
     assert said.count("case-sensitive") == 4, said
-    for entry in ("DEMO", "demo/DEMO", "Demo/demo", "DEM*", "demo/DEM*", "DEMO/", "Quick", "OWN", "down/Own"):
+    for entry in ("DEMO", "demo/DEMO", "DEM*", "demo/DEM*", "OWN", "down/Own"):
         assert f"case-sensitive; did you mean {entry.lower()}?" in denying(entry)
+        assert denying(entry.lower()) == ""
+    for entry in ("Demo/demo", "DEMO/", "Quick"):
+        assert f"would restrict nothing; write {entry.lower()}," in denying(entry)
         assert denying(entry.lower()) == ""
     assert denying("Unknown,demo/Unknown,*") == ""

@@ -148,12 +148,17 @@ def request_for(node: Node, kind: str, entity: Json) -> tuple[str, str, Json | N
         named = document_of(node, kind, IN_USE[kind] | entity)
         return "POST", "apply", {"documents": [named | {"spec": {name: named["spec"][name] for name in entity}}]}
     spec = document_of(node, kind, IN_USE.get(kind, {}) | entity)["spec"] if kind == "McpServer" else entity
-    return "POST", fields.REST[kind], {name: spec[name] for name in entity}
+    body = {name: spec[name] for name in entity}
+    if kind in IN_USE and (name := fields.name_of(kind, IN_USE[kind])) == fields.name_of(kind, IN_USE[kind] | entity):
+        return "PUT", f"{fields.REST[kind]}/{quote(name, safe='')}", body
+    return "POST", fields.REST[kind], body
 
 
 def restore(node: Node, kind: str) -> None:
     if kind != "AuthKey":
         fields.clear(node, kind)
+    if kind in ("Team", "AuthKey"):
+        admin(node, "PATCH", "auth-keys/a?wait=all", {"enabled": True})
     if kind in IN_USE:
         apply(node, document_of(node, kind, IN_USE[kind]))
 

@@ -94,7 +94,7 @@ def test_a_misspelt_team_is_rejected_on_every_way_in(node: Node) -> None:
     node.ctl("teams", "create", "sales", "--budget", "5")
     key_id, _ = node.create_key("crm", "--team", "sales")
     for path in ("/slaes", "/Sales", "/sale/app"):
-        assert "write /sales" in ctl(node, "keys", "create", "--name", "x", "--team", path[1:], code=2).stderr
+        assert "write /sales" in ctl(node, "keys", "create", "--name", "x", "--team", path[1:], code=1).stderr
         assert "write /sales" in rejection(node, "POST", "auth-keys", {"name": "x", "user_path": path})
         assert "write /sales" in rejection(node, "PATCH", f"auth-keys/{key_id}", {"user_path": path})
         assert "write /sales" in ctl(node, "diff", files=[doc("AuthKey", "x", user_path=path)], code=2).stderr
@@ -148,8 +148,8 @@ def test_a_budget_for_a_key_that_is_not_meant_is_rejected(node: Node) -> None:
 
 def test_a_model_may_be_denied_before_it_exists_but_not_by_a_misspelt_name(node: Node) -> None:
     create = ("keys", "create", "--name", "x", "--deny-models")
-    assert "write demo/demo-slow" in ctl(node, *create, "demo/demo-solw", code=2).stderr
-    assert "write demo," in ctl(node, *create, "dmeo/*", code=2).stderr
+    assert "write demo/demo-slow" in ctl(node, *create, "demo/demo-solw", code=1).stderr
+    assert "write demo," in ctl(node, *create, "dmeo/*", code=1).stderr
     ctl(node, *create, "gpt-9,next-vendor/*")
 
 
@@ -202,7 +202,7 @@ def test_a_team_is_pruned_only_if_its_keys_stop(node: Node) -> None:
     ctl(node, "apply", *owned, files=[doc("Team", "/eng", budget_usd=5), doc("AuthKey", "app", user_path="/eng")])
     node.create_key("by-hand", "--team", "eng")
     for command in ("diff", "apply"):
-        assert "1 working key (by-hand)" in ctl(node, command, *owned, files=[], code=2).stderr
+        assert "1 working key (by-hand)" in ctl(node, command, *owned, files=[], code=1).stderr
     assert admin(node, "GET", "teams/eng")["budget_usd"] == 5 and is_enabled(node, "app")
 
     node.ctl("keys", "update", "by-hand", "--enabled", "false")

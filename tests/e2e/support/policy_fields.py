@@ -159,7 +159,7 @@ def stored(node: Node, kind: str) -> list[Json]:
 def clear(node: Node, kind: str) -> None:
     for entity in stored(node, kind):
         name = entity["id"] if kind in ("AuthKey", "Workflow") else name_of(kind, entity)
-        admin(node, "DELETE", f"{REST[kind]}/{quote(name, safe='')}")
+        admin(node, "DELETE", f"{REST[kind]}/{quote(name, safe='')}" + ("?disable_keys=true" if kind == "Team" else ""))
         for amount, below in TEAM_BUDGETS.items():
             if entity.get(amount):
                 admin(node, "DELETE", "budgets/" + quote(f"path:{name}{below}@month", safe=""))
