@@ -9,26 +9,33 @@
 namespace aurora::server {
 namespace {
 
-// A switch to another cluster does not end the process, because nothing may be there to start it again.
-absl::StatusOr<int> ServeUntilStopped(const config::Config& config, const config::LoadOptions& /*options*/) {
-  while (true) {
-    AURORA_ASSIGN_OR_RETURN(const auto process, Process::Create(config, AURORA_VERSION));
-    if (process->Run() == Process::Ending::kExit) {
-      return 0;
-    }
-    // The control plane may have set the node up again already, with another certificate.
-    if (!config.storage.bucket_url.empty()) {
-      return aurora::process::kSetUpAgain;
-    }
-  }
-}
-
 absl::StatusOr<bool> AwaitBucketSetup(const config::Config& config) {
   const std::vector<waiting_room::Listener> listeners = {{config.server.listen, config.server.tls},
                                                          {config.metrics.dataplane_listen, {}}};
   return waiting_room::Wait(config, listeners, [&config] {
     return !process::AwaitsBucketSetup(config) && config::Exists(config.storage.state_dir + "/aurora.db");
   });
+}
+
+absl::StatusOr<Process::Ending> ServeOnce(const config::Config& config) {
+  AURORA_ASSIGN_OR_RETURN(const auto process, Process::Create(config, AURORA_VERSION));
+  return process->Run();
+}
+
+// A switch to another cluster does not end the process, because nothing may be there to start it again.
+absl::StatusOr<int> ServeUntilStopped(const config::Config& config, const config::LoadOptions& /*options*/) {
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const Process::Ending ending, ServeOnce(config));
+    if (ending == Process::Ending::kExit) {
+      return 0;
+    }
+
+    // A node with a bucket gets another certificate, and its settings cannot be loaded while the files are moved.
+    if (!config.storage.bucket_url.empty()) {
+      AURORA_ASSIGN_OR_RETURN(const bool is_set_up, AwaitBucketSetup(config));
+      return is_set_up ? process::kSetUpAgain : 0;
+    }
+  }
 }
 
 }  // namespace

@@ -79,6 +79,9 @@ int SetUpAndServe(const Description& description, config::Config config, const c
       return Fail(name, Std(loaded.status().message()));
     }
     config = *std::move(loaded);
+    if (process::AwaitsBucketSetup(config)) {
+      return kSetUpAgain;
+    }
   }
 
   log::Start(LogOptions(config, description.component));

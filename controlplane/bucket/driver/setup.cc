@@ -17,6 +17,7 @@
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
+#include "shared/rolepage/switch_file.h"
 #include "shared/waiting_room/waiting_room.h"
 
 namespace aurora::bucket {
@@ -140,11 +141,11 @@ absl::StatusOr<bool> SetUpNode(const config::Config& config) {
   const auto lock = rolepage::LockFile::Acquire(config.storage.state_dir + "/controlplane.lock");
   AURORA_RETURN_IF_ERROR(WithContext("another control plane uses this state directory", lock.status()));
 
-  AURORA_RETURN_IF_ERROR(identity::CompleteSwitch(config.storage.state_dir, identity::kDataPlaneStopsWithin));
-  if (!config::AwaitsBucketSetup(config)) {
-    return true;  // The switch has kept the node's certificate and keys.
+  // These settings still have the former cluster's, so the setup follows once they are loaded again.
+  if (rolepage::SwitchIsPending(config.storage.state_dir)) {
+    AURORA_RETURN_IF_ERROR(identity::CompleteSwitch(config.storage.state_dir, identity::kDataPlaneStopsWithin));
+    return true;
   }
-  AURORA_RETURN_IF_ERROR(enrollment::MakeFolder(site.dir().path));
 
   if (HasStoredPolicy(config)) {
     AURORA_RETURN_IF_ERROR(SetUpUsedNode(site));
