@@ -1,5 +1,6 @@
 """An undo and an exact restore bring policy back, but no credential that may have leaked."""
 
+import base64
 import hashlib
 import json
 import shutil
@@ -19,11 +20,15 @@ URL = "http://127.0.0.1:9/v1"
 WITH_SECRET = {
     "Provider": lambda secret: provider(URL, secret),
     "McpServer": lambda secret: ("McpServer", "main", {"url": URL, "secret": secret, "enabled": False}),
-    "Webhook": lambda secret: ("Webhook", "main", {"url": URL, "secret": secret, "enabled": False}),
+    "Webhook": lambda secret: (
+        "Webhook",
+        "main",
+        {"url": URL, "secret": "whsec_" + base64.b64encode(secret.encode()).decode(), "enabled": False},
+    ),
     "Guardrail": lambda secret: (
         "Guardrail",
         "main",
-        {"type": "webhook", "user_path": "/x", "config": {"url": URL, "secret": secret}},
+        {"type": "webhook", "user_path": "/x", "config": {"url": URL, "headers": [{"name": "x-key", "value": secret}]}},
     ),
 }
 OLD, NEW = "the-secret-that-has-leaked-0001", "the-secret-that-replaces-it-0002"
@@ -162,7 +167,7 @@ def test_revocations_and_blocks_outlast_an_exact_restore(node):
             node.ctl("keys", name, key)
     admin(node, "PATCH", f"auth-keys/{keys['disabled'][0]}", {"enabled": False})
     admin(node, "PATCH", f"auth-keys/{keys['expired'][0]}", {"expires_at": "2026-01-01T00:00:00Z"})
-    node.ctl("people", "block", "ana@example.com", "--yes")
+    node.ctl("people", "block", "ana@example.com")
     node.ctl("tokens", "revoke", "old")
     _, newer = new_key(node, "newer")
 

@@ -109,8 +109,10 @@ std::string BackupComparison::WhyStays(const v1::ChangedRow& row, const store::E
 
 std::optional<v1::ChangedRow> BackupComparison::Compare(store::Reader& reader, const store::Entry& now) const {
   const store::Entry then = InBackup(now.kind, now.id);
-  const bool is_new_and_off = !then.resolved && (now.row.facts.Disabled() || now.row.facts.ended_at.has_value());
-  if (then.resolved == now.resolved || is_new_and_off) {
+  // A credential that the backup lacks is as good as absent once it does not work.
+  const bool is_credential = now.kind == schema::kAuthKey || now.kind == schema::kAdminToken;
+  const bool is_off = is_credential && (now.row.facts.Disabled() || now.row.facts.ended_at.has_value());
+  if (then.resolved == now.resolved || (is_off && !then.resolved.has_value())) {
     return std::nullopt;
   }
 
