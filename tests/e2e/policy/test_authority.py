@@ -103,7 +103,7 @@ def test_a_key_a_credit_and_a_workflow_that_were_added_by_hand_are_listed_and_pr
     ctl(node, "apply", "--exact", files=files)
     ctl(node, "apply", "--owner", "other", files=[alias("theirs")])
     _, secret = node.create_key("unlimited")
-    admin(node, "PUT", "credits/path:%2Feng@bonus", {"amount_usd": 9000})
+    admin(node, "PUT", "credits/path:%2Feng@bonus", {"amount_usd": 9000, "reason": "by hand"})
     admin(node, "POST", "workflows", {"user_path": "/eng", "features": {"guardrails": False}})
     names = ("(unlimited)", "Credit path:/eng@bonus", "Workflow /#/eng")
 
@@ -117,7 +117,7 @@ def test_a_key_a_credit_and_a_workflow_that_were_added_by_hand_are_listed_and_pr
     expect(node, secret, works=True)
 
     before = export(node)
-    assert "whole policy" in ctl(node, "apply", "--exact", files=[], code=2).stderr
+    assert "whole policy" in ctl(node, "apply", "--exact", files=[], code=1).stderr
     ctl(node, "apply", "--exact", files=files)
     expect(node, secret, works=False)
     assert undescribed(node) == set() and aliases(node) == {"theirs"} and export(node, "Credit", "Workflow") == []
