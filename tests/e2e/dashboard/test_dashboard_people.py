@@ -159,7 +159,7 @@ def test_security_blocks_a_person_and_lifts_the_block(browser: Browser, company:
     quiet(browser)
 
 
-def test_an_administrator_creates_a_team_and_a_key_and_is_warned_of_a_typo(browser: Browser, company: Node) -> None:
+def test_an_administrator_creates_a_team_and_a_key_and_corrects_a_typo(browser: Browser, company: Node) -> None:
     task = Task(browser, company)
     task.click("nav >> text=Teams", "text=Add a team…")
     for name, text in {"path": "/sales/emea", "budget_usd": "30", "person_budget_usd": "5"}.items():
@@ -180,11 +180,12 @@ def test_an_administrator_creates_a_team_and_a_key_and_is_warned_of_a_typo(brows
     browser.see("dialog [role=status]:has-text('/slaes is not a known team')")
     look_everywhere(browser, "new-key")
     task.click(SUBMIT)
-    browser.see("dialog .notice:has-text('/sales')")
-    task.click("text=Done")
+    browser.see("dialog >> text=write /sales,")
+    browser.fill("dialog [name=user_path]", "/sales")
+    task.click(SUBMIT, "text=Done")
     browser.see("[data-key=crm] >> text=eli.sales@example.com")
     look(browser, "keys-with-owners")
-    quiet(browser)
+    quiet(browser, "400")
 
 
 def test_a_logged_conversation_of_each_protocol_is_readable(browser: Browser, company: Node) -> None:

@@ -129,6 +129,22 @@ def test_a_concurrent_edit_is_not_overwritten_and_a_delete_names_dependents(
     quiet(browser)
 
 
+def test_a_team_with_a_key_is_deleted_only_if_the_key_stops(
+    browser: Browser, balanced: Balancer, trio: Cluster
+) -> None:
+    node = trio.nodes[0]
+    admin(node, "PUT", "teams/closing?wait=all", {})
+    key = admin(node, "POST", "auth-keys?wait=all", {"name": "last", "user_path": "/closing"})["id"]
+    sign_in(browser, balanced.url, node.token, "policy?kind=teams")
+    act(browser, "tbody tr:has-text('closing')", "Delete…")
+    browser.click("dialog button[type=submit]")
+    browser.see("dialog >> text=has 1 working key (last)")
+    browser.click("dialog >> text=Disable its keys")
+    browser.click("dialog button[type=submit]")
+    until(lambda: not admin(node, "GET", f"auth-keys/{key}")["enabled"], "the key is disabled", 30)
+    quiet(browser, "409")
+
+
 def test_a_workflow_warns_and_a_mistake_is_named(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
     sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=workflows", dark=True, width=390, height=800)
     add(browser)

@@ -92,6 +92,7 @@ def test_each_key_object_and_rule_that_a_new_default_affects_is_named(node, tmp_
         ("guardrails-of-people", "for-ann"),
         ("guarded-identifiers", "for-ann"),
         ("team-restrictions", "bot"),
+        ("team-restrictions", "leaked"),
         ("explicit-zero", "path:/agents"),
         ("disabled-keys", "leaked"),
         ("metrics-of-people", "path:/eng/ann@example.com@month"),
