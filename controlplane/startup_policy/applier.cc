@@ -19,6 +19,7 @@ namespace {
 
 // It stands for the hash of the documents while only some edits of the file are stored, and equals that of no file.
 constexpr const char* kPartlyApplied = "partly-applied";
+constexpr size_t kEarlierVersionsMax = 64;
 
 void DescribeWrites(const v1::ApplyResponse& response, std::vector<std::string>& lines) {
   for (const v1::AppliedDocument& row : response.documents()) {
@@ -133,12 +134,15 @@ absl::StatusOr<std::string> Applier::AgreedVersion() {
   return shared_.has_value() ? VersionOf(shared_->record.fingerprint) : "";
 }
 
-// No node of 0.6.0 runs when the nodes agree, so its history of files is dropped, but for the previous one.
+// The earlier versions decide nothing here. They only show that a smaller file is a rollback, and not truncated.
 absl::Status Applier::ApplyAgreed(const Declared& file) {
   SharedRecord next = shared_.value_or(SharedRecord());
   AURORA_RETURN_IF_ERROR(ApplyEdits(next.record, file, Action::kApplyEdits).status());
   if (next.record.fingerprint.documents != file.fingerprint.documents) {
-    next.superseded = {next.record.fingerprint.documents};
+    next.superseded.push_back(next.record.fingerprint.documents);
+  }
+  if (next.superseded.size() > kEarlierVersionsMax) {
+    next.superseded.erase(next.superseded.begin(), next.superseded.end() - kEarlierVersionsMax);
   }
   next.record = record_;
   return node_.WriteShared(next);

@@ -325,6 +325,9 @@ absl::StatusOr<std::vector<std::string>> Keeper::ReloadPolicy(const Declared& fi
   compared_ = {};
   Compare();
   AddWarning(lines);
+  if (const std::string pending = rollout_ == nullptr ? "" : rollout_->status().text; !pending.empty()) {
+    lines.push_back("warning: " + pending);
+  }
   return lines;
 }
 

@@ -147,6 +147,7 @@ void Rollout::Publish(const Agreement::Verdict& verdict) {
     now.text = "this node's settings file is not applied: " + rejected_credential_;
   } else if (is_fault) {
     now.text = absl::StrCat("all nodes have a settings file that cannot be applied: ", rejection_.message());
+    now.degrades = now.degrades || absl::IsInvalidArgument(rejection_);
   } else if (!verdict.pending.empty()) {
     now.text = "a settings file is applied once all nodes have it, and they have " + verdict.pending;
   }

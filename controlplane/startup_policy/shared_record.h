@@ -15,7 +15,7 @@ namespace aurora::startup_policy {
 
 struct SharedRecord {
   Record record;
-  std::vector<std::string> superseded;  // the previous version; nodes of 0.6.0 keep a longer history here
+  std::vector<std::string> superseded;  // the hashes of earlier versions, the oldest first
   bool has_previous_key = false;        // It must be written again before that key is removed.
 };
 

@@ -104,6 +104,7 @@ void FormerDriver::NoteSilent(roster::FormerMember member) {
   member.removed = true;
   member.since_ms = WallMs();
   core_.Merge(member);
+  Review(deps_.role.ViewWithLeaves());  // The other hubs have just heard of the removal, and dropped their entries.
 }
 
 std::vector<roster::FormerMember> FormerDriver::AbsentNodes() const {

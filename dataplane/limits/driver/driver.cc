@@ -29,7 +29,8 @@ constexpr Duration kAloneWithoutControlAfter = Duration::Seconds(3);
 constexpr Duration kAwaitUnlinked = Duration::Seconds(5);
 constexpr Duration kAwaitLinked = Duration::Seconds(10);
 constexpr Duration kBusyRetry = Duration::Seconds(1);
-constexpr Duration kSettleAtExit = Duration::Millis(500);
+// If the hubs have just gone silent, the costs move to the share, which is saved.
+constexpr Duration kSettleAtExit = remote::kCutOffAfter + Duration::Seconds(1);
 
 }  // namespace
 

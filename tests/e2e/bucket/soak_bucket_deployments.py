@@ -64,7 +64,12 @@ def test_twenty_deployments_end_healthy_without_an_operator(deployment, tmp_path
     assert {task.ctl("status")["cluster"]["state"] for task in tasks} == {"healthy"}
     assert set(statuses) == {200}
 
+    # A leaf that was killed degrades nothing, but counts for a revocation until it is removed.
+    def revoke():
+        return tasks[0].run("keys", "revoke", "last", "--strict")
+
     tasks[0].ctl("keys", "create", "--name", "last")
-    revoked = tasks[0].run("keys", "revoke", "last", "--strict")
-    assert revoked.returncode == 0 and "were removed because they were silent" in revoked.stderr, revoked
+    until(lambda: revoke().returncode == 0, lambda: revoke().stderr, 240)
+    revoked = revoke()
+    assert "were removed because they were silent" in revoked.stderr, revoked
     assert len(json.loads(revoked.stdout)["propagation"]["removed"]["node_ids"]) == 5

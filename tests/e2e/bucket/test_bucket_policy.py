@@ -104,6 +104,16 @@ def test_a_reverted_key_stops_working_also_if_the_old_task_is_killed(deployment,
     until(lambda: reverted.chat(secret) == 401, reverted.status, 90)
 
 
+def test_a_rollback_over_two_deployments_removes_the_keys_that_they_have_added(deployment, tmp_path):
+    secret = "sk_aur_" + "f" * 43
+    added = "    added: {value: env:ADDED}\n" + "".join(f"    k{n}: {{}}\n" for n in range(9))
+    for number, (usd, keys) in enumerate(((100, ""), (100, added), (150, added), (100, ""))):
+        (tmp_path / f"{number}.yaml").write_text(FILE % usd + keys)
+        (task,) = deployment.start_ready(1, "--config", str(tmp_path / f"{number}.yaml"), ADDED=secret, **QUICK_STOP)
+        assert (task.chat(secret) != 401, budgets(task)["path:/search"]) == (bool(keys), usd)
+        terminate(task)
+
+
 def test_a_task_with_a_mistyped_provider_key_stays_unready_and_changes_nothing(deployment, tmp_path):
     def serve(connection):
         while head := connection.read_head():

@@ -2,7 +2,9 @@
 
 import base64
 import json
+import os
 import re
+import signal
 import ssl
 import time
 
@@ -138,8 +140,9 @@ def test_a_hub_restores_the_cluster_for_empty_leaves_that_were_waiting(deploymen
     assert hub.spent_requests() == 1
 
 
-@pytest.mark.parametrize("waits_for_promotion", [False, True])
-def test_leaves_whose_hub_was_killed_lose_no_spending(deployment, waits_for_promotion):
+@pytest.mark.parametrize("course", ["stop at once", "stop after promotion", "hubs go silent"])
+def test_leaves_whose_hubs_were_lost_lose_no_spending(deployment, course):
+    deployment.variables["AURORA_SERVER_DRAIN_GRACE"] = "0s"
     hubs = deployment.start_ready(3)
     key = deployment.set_up(hubs[0])
     leaves = deployment.start(2)
@@ -149,11 +152,16 @@ def test_leaves_whose_hub_was_killed_lose_no_spending(deployment, waits_for_prom
     until(lambda: [leaf.spent_requests() for leaf in leaves] == [2, 2], "the leaves have the totals")
     deployment.await_writes(3)
 
-    kill(*hubs)
+    if course == "hubs go silent":
+        for child in [child for hub in hubs for child in hub.children()]:
+            os.kill(child, signal.SIGSTOP)
+    else:
+        kill(*hubs)
     assert {leaf.chat(key) for leaf in leaves * 10} == {200}
-    if waits_for_promotion:
+    if course == "stop after promotion":
         await_one_writer(leaves)
     terminate(*leaves)
+    kill(*hubs)
 
     (new,) = deployment.start_ready()
     assert new.spent_requests() == 22
