@@ -131,7 +131,7 @@ def test_a_renamed_fallback_stays_one_and_a_removed_row_takes_its_values(page: B
     page.click("text=Change it anyway")  # No provider has these models.
     page.gone("dialog")
     saved = admin(shared, "GET", "aliases/chat")["targets"]
-    expected = [("b", 0, 0, 0), ("renamed", 1, 0, 5), ("d", 2, 0, 0)]
+    expected = [("b", 0, None, None), ("renamed", 1, None, 5), ("d", 2, None, None)]
     assert [(t["model"], t["order"], t["weight"], t["hedge_after_ms"]) for t in saved] == expected
     fields.clear(shared, "Alias")
     quiet(page, "400")
@@ -233,10 +233,14 @@ def test_the_key_form_enforces_its_budget_and_overwrites_no_other(page: Browser,
     quiet(page, "412")
 
 
-def test_an_alias_keeps_its_numbers_and_takes_no_weight_of_zero(page: Browser, shared: Node) -> None:
+def test_an_alias_keeps_its_numbers_and_takes_zero_only_as_a_weight(page: Browser, shared: Node) -> None:
     admin(shared, "PUT", "aliases/chat", {"targets": [{"model": "a", "extra_body": {"seed": 2**53 + 1, "t": 1.0}}]})
     assert_saving_changes_nothing(page, shared, "Alias")
     edit(page, shared, "Alias")
     page.fill(named("targets[0].weight"), "0")
-    page.see(named("targets[0].weight") + ":invalid")
+    page.see(named("targets[0].weight") + ":valid")
+    hedge = named("targets[0].hedge_after_ms")
+    page.evaluate("document.querySelectorAll('dialog details').forEach(each => each.open = true)")
+    page.fill(hedge, "0")
+    page.see(hedge + ":invalid")
     fields.clear(shared, "Alias")
