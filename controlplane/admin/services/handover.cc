@@ -46,7 +46,9 @@ void Handover::Run(int attempts, std::function<void()> done) {
       return;
     }
 
-    if (!hubs.empty()) {
+    if (!deps_.config->storage.bucket_url.empty()) {
+      log::Info("no other node has taken over the latest usage and audit entries; they go to the bucket");
+    } else if (!hubs.empty()) {
       log::Warn("no other node has taken over the latest usage and audit entries; they stay on this disk",
                 {{"node", hubs.front().first}, {"error", hubs.front().second.status()}});
     } else if (leaf) {
