@@ -472,7 +472,10 @@ void PolicyCalls::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v
     return;
   }
   if (state->kind->name == schema::kTeam) {
-    PutTeamWithBudgets(*this, c, r, reply);
+    // The apply of the team checks its fields.
+    const ProposedRow team{
+        .kind = std::string(schema::kTeam), .id = id, .value = "", .means_existing = c.if_none_match.empty()};
+    WriteUnlessWidening(deps_, c, team, reply, [this, c, r, reply] { PutTeamWithBudgets(*this, c, r, reply); });
     return;
   }
   ProposedRow row{std::string(state->kind->name), id, ProposedValueOf(*state->entity)};

@@ -137,6 +137,19 @@ absl::Status DecideEnabled(const store::EditContext& ctx, const KeyOwner& owner,
   return absl::OkStatus();
 }
 
+// An expiry that was already past when the key was last written has stopped the key on purpose, as a disable does. One
+// that has merely run out may be renewed by a file.
+void KeepPastExpiry(const store::EditContext& ctx, const v1::AuthKeySpec& stored, int64_t now_ms, v1::AuthKey& in,
+                    PutState& state) {
+  const bool was_stopped = stored.has_expires_at() && stored.expires_at().seconds() <= stored.updated_at().seconds();
+  const bool would_work = !in.has_expires_at() || in.expires_at().seconds() > now_ms / 1000;
+  if (was_stopped && would_work) {
+    *in.mutable_expires_at() = stored.expires_at();
+    state.warnings.push_back("was stopped by an expiry in the past, and stays so; `aurora-ctl keys update " +
+                             ctx.current.id + " --expires TIME` renews it");
+  }
+}
+
 // The edit of a document. A new key gets no secret, because the answer to an apply is often kept in a log. A key that
 // was ended by hand stays ended, and does not keep the other documents from being applied.
 MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, v1::AuthKey in, const KeyOwner& owner,
@@ -164,6 +177,7 @@ MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, v1::AuthKey in, const 
   if (!resolved->enabled() && (!in.has_enabled() || in.enabled())) {
     AURORA_RETURN_IF_ERROR(DecideEnabled(ctx, owner, in, state));
   }
+  KeepPastExpiry(ctx, resolved->spec(), now_ms, in, state);
   if (DeclaresRetiredSecret(ctx, in, resolved->spec())) {
     state.warnings.emplace_back("value: a rotation has replaced this secret, so it is ignored; supply a new one");
   }

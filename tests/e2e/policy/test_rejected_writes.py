@@ -93,7 +93,7 @@ def test_an_import_leaves_no_key_without_its_budget(node: Node) -> None:
 def test_a_misspelt_team_is_rejected_on_every_way_in(node: Node) -> None:
     node.ctl("teams", "create", "sales", "--budget", "5")
     key_id, _ = node.create_key("crm", "--team", "sales")
-    for path in ("/slaes", "/Sales", "/sale/app"):
+    for path in ("/slaes", "/Sales", "/salez", "/sale/app"):
         assert "write /sales" in ctl(node, "keys", "create", "--name", "x", "--team", path[1:], code=1).stderr
         assert "write /sales" in rejection(node, "POST", "auth-keys", {"name": "x", "user_path": path})
         assert "write /sales" in rejection(node, "PATCH", f"auth-keys/{key_id}", {"user_path": path})
@@ -104,6 +104,36 @@ def test_a_misspelt_team_is_rejected_on_every_way_in(node: Node) -> None:
 
     together = [doc("AuthKey", "y", user_path="/lgeal"), doc("Team", "/legal", budget_usd=1)]
     assert "write /legal" in ctl(node, "apply", files=together, code=2).stderr
+
+
+def test_neither_an_edit_nor_a_short_name_declares_another_team(node: Node) -> None:
+    for team in ("sales", "acme/research"):
+        node.ctl("teams", "create", team)
+    assert "write /sales" in rejection(node, "PUT", "teams/%2Fslaes", {"denied_models": ["demo/demo"]})
+    assert "write /sales" in ctl(node, "teams", "set", "slaes", "--deny-models", "demo/demo", code=2).stderr
+    assert "write /acme/research" in rejection(node, "POST", "auth-keys", {"name": "x", "user_path": "/research"})
+    assert [team["path"] for team in admin(node, "GET", "teams")["teams"]] == ["/acme/research", "/sales"]
+
+
+def test_an_unchanged_export_leaves_a_key_stopped_whose_expiry_was_set_to_the_past(node: Node) -> None:
+    _, secret = node.create_key("leaked")
+    files = export(node)
+    node.ctl("keys", "update", "leaked", "--expires", "2020-01-01")
+    assert "stays so" in ctl(node, "apply", "--exact", files=files).stderr
+    expect(node, secret, works=False)
+
+    node.ctl("keys", "update", "leaked", "--expires", "2099-01-01")
+    ctl(node, "apply", "--exact", files=files)
+    expect(node, secret, works=True)
+
+
+def test_a_pruned_key_keeps_its_budget(node: Node) -> None:
+    files = [doc("Team", "/sales")]
+    key_id, secret = node.create_key("mine", "--budget", "1")
+    ctl(node, "apply", "--exact", files=files)
+    expect(node, secret, works=False)
+    ctl(node, "diff", "--exact", files=files)
+    assert [one["scope"] for one in admin(node, "GET", "budgets")["budgets"]] == [f"key:{key_id}"]
 
 
 def test_a_path_that_is_meant_is_accepted(node: Node) -> None:

@@ -201,14 +201,14 @@ absl::Status ApplySet::PruneUndescribed(const store::Transaction& tx, std::set<E
     described.insert(name);
   }
   AURORA_ASSIGN_OR_RETURN(const std::vector<v1::UndescribedEntity> found,
-                          FindUndescribed(tx.reader, oidc_, {.described = std::move(described), .now_ms = now_ms_}));
+                          FindUndescribed(tx.reader, oidc_, {.described = described, .now_ms = now_ms_}));
 
   for (const v1::UndescribedEntity& entity : found) {
     if (entity.self_service() && request_.keep_self_service()) {
       continue;
     }
     AURORA_ASSIGN_OR_RETURN(std::optional<store::Entry> entry, FindRow(tx.reader, entity.kind(), entity.name()));
-    if (entry.has_value()) {
+    if (entry.has_value() && !LimitsPrunedKey(tx.reader, described, entry->kind, entry->resolved.value_or(""))) {
       v1::ApplySetRow row;
       row.set_kind(entity.kind());
       row.set_id(entity.name());

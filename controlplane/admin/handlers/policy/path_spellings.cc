@@ -112,6 +112,17 @@ bool PathSpellings::IsTeam(const std::string& path) const {
   return rows_.contains({std::string(schema::kTeam), path});
 }
 
+std::vector<std::string> PathSpellings::NestedTeamsNamed(const std::string& path) const {
+  std::vector<std::string> teams;
+  auto at = rows_.lower_bound({std::string(schema::kTeam), ""});
+  for (; at != rows_.end() && at->first.first == schema::kTeam; ++at) {
+    if (const std::string& team = at->first.second; team != path && team.ends_with(path)) {
+      teams.push_back(team);
+    }
+  }
+  return teams;
+}
+
 // Returns the siblings that are one typing error away. Like the argument, they are in lower case.
 std::vector<std::string> PathSpellings::MistypedAs(const std::string& lower) const {
   constexpr int kSiblingsMax = 1000;  // The status checks every key, and a path may have very many below it.

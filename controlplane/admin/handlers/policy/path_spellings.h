@@ -30,6 +30,8 @@ class PathSpellings {
   // A sentence if `path`, or a path above it, is one typing error from a path that is better known; otherwise "".
   std::string NearMiss(std::string_view path, bool of_key) const;
   bool IsTeam(const std::string& path) const;
+  // Returns the teams further down whose last segment is that of this top-level path.
+  std::vector<std::string> NestedTeamsNamed(const std::string& path) const;
   // Whether a limit, team or other rule, or a key, is at or below the path.
   bool HasRules(const std::string& path) const { return UsesOf(path).first > 0; }
   bool HasKeys(const std::string& path) const { return UsesOf(path).second > 0; }

@@ -3,9 +3,13 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/strings/ascii.h"
+
 namespace aurora::admin {
 
 bool IsTypingError(std::string_view typed, std::string_view known) {
+  const bool ends_in_word =
+      known.size() >= 4 && std::ranges::all_of(known.substr(known.size() - 4), absl::ascii_isalpha);
   const size_t longer = std::max(typed.size(), known.size());
   while (!typed.empty() && known.starts_with(typed.front())) {
     typed.remove_prefix(1);
@@ -22,7 +26,11 @@ bool IsTypingError(std::string_view typed, std::string_view known) {
 
   const bool swapped = typed.size() == 2 && known.size() == 2 && typed[0] == known[1] && typed[1] == known[0];
   const bool missing = typed.size() + known.size() == 1;
-  const bool wrong = typed.size() == 1 && known.size() == 1 && same_end > 0;
+  const bool replaced = typed.size() == 1 && known.size() == 1;
+
+  // A series may be numbered by its last letter, as prod-a and prod-b or teama and teamb are.
+  const bool counts_up = replaced && std::max(absl::ascii_tolower(typed[0]), absl::ascii_tolower(known[0])) <= 'd';
+  const bool wrong = replaced && (same_end > 0 || (ends_in_word && !counts_up));
   return (swapped && longer >= 3) || (missing && longer >= 4) || (wrong && longer >= 5);
 }
 

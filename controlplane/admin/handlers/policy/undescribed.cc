@@ -158,6 +158,21 @@ std::string LabelOf(const store::Entry& entry) {
   return is_key && key.spec().name() != entry.id ? key.spec().name() : "";
 }
 
+bool LimitsPrunedKey(store::Reader& reader, const std::set<EntityName>& described, std::string_view kind,
+                     std::string_view value) {
+  constexpr std::string_view kOfKey = "key:";
+  const std::string scope = kind == schema::kCredit ? "" : kinds::ScopeOf(kind, value).value_or("");
+  if (!scope.starts_with(kOfKey)) {
+    return false;
+  }
+
+  const EntityName name(schema::kAuthKey, scope.substr(kOfKey.size()));
+  const absl::StatusOr<store::Entry> entry = GetLive(reader, name.first, name.second);
+  v1::AuthKeyResolved key;
+  const bool exists = entry.ok() && key.ParseFromString(entry->resolved.value_or("")) && !key.has_deactivated_at();
+  return exists && !key.enabled() && !described.contains(name);
+}
+
 absl::StatusOr<std::vector<v1::UndescribedEntity>> FindUndescribed(store::Reader& reader, const config::Oidc& oidc,
                                                                    const UndescribedQuery& query) {
   SelfService teams;
@@ -169,7 +184,10 @@ absl::StatusOr<std::vector<v1::UndescribedEntity>> FindUndescribed(store::Reader
     const auto add = [&](std::string_view id, std::string_view value) {
       const EntityName name(kind, id);
       const bool is_history = kind == schema::kPricing && IsSupersededPrice(query, name);
-      if (!query.described.contains(name) && !is_history) {
+      if (query.described.contains(name) || is_history) {
+        return true;
+      }
+      if (query.with_stopped_keys || !LimitsPrunedKey(reader, query.described, kind, value)) {
         found.push_back(UndescribedOf(name, teams.HasLimit(reader, kind, value)));
       }
       return true;

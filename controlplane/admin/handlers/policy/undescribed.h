@@ -40,6 +40,11 @@ struct UndescribedQuery {
   bool with_stopped_keys = false;  // A disabled or expired key grants nothing, so it is normally left out.
 };
 
+// Returns true if the entity limits a key that is disabled and in no file. It stays, because the key may be enabled
+// again.
+bool LimitsPrunedKey(store::Reader& reader, const std::set<EntityName>& described, std::string_view kind,
+                     std::string_view value);
+
 // Keys come first, and an entity comes before those that it may refer to. That is the order in which to prune them.
 absl::StatusOr<std::vector<v1::UndescribedEntity>> FindUndescribed(store::Reader& reader, const config::Oidc& oidc,
                                                                    const UndescribedQuery& query);

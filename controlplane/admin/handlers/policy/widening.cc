@@ -161,6 +161,10 @@ class WideningFinder {
   }
 
   absl::Status Check(const ProposedRow& row) {
+    if (row.means_existing) {
+      return CheckTeamIsMeant(row.id);
+    }
+
     RestrictedParts parts = RestrictedPartsOf(row.kind, row.value);
     const auto stored = parts.empty() ? std::nullopt : FindRow(reader_, row.kind, row.id).value_or(std::nullopt);
     if (stored.has_value()) {
@@ -180,6 +184,17 @@ class WideningFinder {
   }
 
  private:
+  absl::Status CheckTeamIsMeant(const std::string& path) const {
+    const bool is_known = policy_.paths->HasRules(path) || policy_.paths->HasKeys(path);
+    const std::string meant = is_known ? "" : PathMeantBy(path, /*of_key=*/false);
+    if (meant.empty()) {
+      return absl::OkStatus();
+    }
+    return kinds::Bad("path",
+                      absl::StrCat("there is no team ", path, ", so this would not apply to ", meant, "; write ", meant,
+                                   ", or declare the other with `aurora-ctl teams create ", path, "`"));
+  }
+
   std::string WhyWrong(const Restricted& part) {
     switch (part.names) {
       case Restricted::Names::kPathOfKey:
@@ -224,6 +239,13 @@ class WideningFinder {
         const bool has_counterpart = of_key ? known->HasRules(other) : known->HasKeys(other);
         if ((known->IsTeam(other) || (is_top && has_counterpart)) && MayKnowOf(other)) {
           return other;
+        }
+      }
+
+      // `--team research` may stand for /acme/research.
+      for (const std::string& team : is_top ? known->NestedTeamsNamed(path) : std::vector<std::string>()) {
+        if (MayKnowOf(team)) {
+          return team;
         }
       }
     }
@@ -313,7 +335,7 @@ class WideningFinder {
 }  // namespace
 
 bool MayWiden(const ProposedRow& row) {
-  return !RestrictedPartsOf(row.kind, row.value).empty();
+  return row.means_existing || !RestrictedPartsOf(row.kind, row.value).empty();
 }
 
 std::optional<Widening> FindWidening(KnownPolicy stored, store::Reader& reader, std::span<const ProposedRow> rows,

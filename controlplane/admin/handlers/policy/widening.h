@@ -21,6 +21,7 @@ struct ProposedRow {
   std::string kind;
   std::string id;
   std::string value;
+  bool means_existing = false;  // The write is meant to change the entity, although it would create a missing one.
 };
 
 struct Widening {

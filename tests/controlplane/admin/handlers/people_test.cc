@@ -49,6 +49,9 @@ TEST_CASE("a typing error is no member of a series") {
   CHECK_FALSE(IsTypingError("sales", "sales"));
   CHECK_FALSE(IsTypingError("sales2", "sales"));
   CHECK_FALSE(IsTypingError("team-a", "team-b"));
+  CHECK_FALSE(IsTypingError("teama", "teamb"));
+  CHECK_FALSE(IsTypingError("prod-eu", "prod-es"));
+  CHECK(IsTypingError("salez", "sales"));
   CHECK_FALSE(IsTypingError("hr", "pr"));
 }
 
