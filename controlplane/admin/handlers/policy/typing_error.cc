@@ -29,7 +29,8 @@ bool IsTypingError(std::string_view typed, std::string_view known) {
   const bool replaced = typed.size() == 1 && known.size() == 1;
 
   // A series may be numbered by its last letter, as prod-a and prod-b or teama and teamb are.
-  const bool counts_up = replaced && std::max(absl::ascii_tolower(typed[0]), absl::ascii_tolower(known[0])) <= 'd';
+  constexpr std::string_view kFirstLetters = "abcdABCD";
+  const bool counts_up = replaced && kFirstLetters.contains(typed[0]) && kFirstLetters.contains(known[0]);
   const bool wrong = replaced && (same_end > 0 || (ends_in_word && !counts_up));
   return (swapped && longer >= 3) || (missing && longer >= 4) || (wrong && longer >= 5);
 }
