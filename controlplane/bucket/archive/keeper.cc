@@ -264,7 +264,19 @@ absl::Status Keeper::Write() {
   absl::Status status = writer_->Step(view_, is_empty_);
   claim_.Observe(stored_->head.claim(), node_.Now());
   is_busy_ = is_busy_ || (!is_empty_ && writer_->IsBusy());
+  if (status.ok() && !has_continued_ && HasAllOfRestore()) {
+    has_continued_ = true;
+    node_.ContinueCluster();
+  }
   return status;
+}
+
+// The hubs through which an empty node has joined may be lost before it has caught up with one of them.
+bool Keeper::HasAllOfRestore() const {
+  const auto has_loaded = [this](SeriesKind kind) { return loaders_[static_cast<size_t>(kind)].IsComplete(); };
+  const bool has_waited = node_.Now() - holder_seen_at_ >= kUsualStart;
+  return settings_.is_empty && !is_empty_ && has_waited && has_loaded(SeriesKind::kPolicy) &&
+         has_loaded(SeriesKind::kSpending);
 }
 
 void Keeper::NoteOutcome(const absl::Status& status, Instant began) {

@@ -78,6 +78,7 @@ class Keeper {
   absl::Status Follow();
   absl::Status TakeClaim();
   absl::Status Write();
+  bool HasAllOfRestore() const;
   void NoteOutcome(const absl::Status& status, Instant began);
 
   const std::string& cluster_id() const;
@@ -116,6 +117,7 @@ class Keeper {
   bool accepts_incomplete_ = false;
   bool has_checked_parts_ = false;
   Arrival arrival_ = Arrival::kJoined;
+  bool has_continued_ = false;
   bool is_busy_ = false;
   uint64_t stored_revocations_ = 0;
   Instant failing_since_ = Instant::Never();

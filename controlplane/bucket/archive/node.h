@@ -51,7 +51,7 @@ class Node {
 
   virtual absl::StatusOr<View> Look() = 0;
   virtual void Meet(const v1::BucketHub& hub) = 0;
-  // Makes this fresh node the first member of the bucket's cluster.
+  // Lets this node continue the bucket's cluster with what it has loaded, without waiting for any other member.
   virtual void ContinueCluster() = 0;
   // Removes one of View::absent from the cluster.
   virtual void RemoveSilent(const std::string& node_uid) = 0;

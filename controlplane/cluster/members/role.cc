@@ -238,8 +238,10 @@ bool HubRole::ReviewRole() {
 // In active_passive a hub without a vote is of no use, and fail_closed forbids counting without the other hubs.
 bool HubRole::ShouldRestore(Instant now, bool has_hub) {
   const replication::Replicator* const core = deps_.sync.core();
-  const bool serves = leaf_ && OutlastsHubs() && core != nullptr &&
-                      core->admission() != replication::Admission::kWaiting && deps_.sync.Problem().empty() &&
+  // A leaf that has only just joined has the policy of its bucket.
+  const bool has_policy =
+      core != nullptr && (core->admission() != replication::Admission::kWaiting || HasClaimLapsed(now));
+  const bool serves = leaf_ && OutlastsHubs() && has_policy && deps_.sync.Problem().empty() &&
                       !deps_.self.Exclusive() && deps_.self.config.quota.policy != config::QuotaPolicy::kFailClosed;
   return restore_.ShouldPromote(now, nodes_.front(), nodes_,
                                 {.has_hub = has_hub || !leaf_,

@@ -272,6 +272,10 @@ void ClusterImpl::Meet(const std::string& node_id, const std::string& gossip_add
 }
 
 void ClusterImpl::ContinueCluster() {
+  if (!roster_->cluster_id().empty()) {
+    sync_->ClusterIdChanged(/*founded=*/true);  // It has joined, and now counts as caught up.
+    return;
+  }
   parts_->roster_driver.Step(
       [this](Instant now, int64_t wall, auto& out) { roster_->ContinueAwaitedCluster(now, wall, out); });
 }

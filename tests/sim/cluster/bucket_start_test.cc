@@ -152,6 +152,16 @@ SCENARIO_OF_BUCKET("the nodes that have joined a restore go on if the restoring 
   diskless.AwaitStored(diskless.Remaining(), Seconds(30));
 }
 
+SCENARIO_OF_BUCKET("a node whose hubs are lost just after it has joined continues from the bucket", "[bucket]") {
+  const Machines hubs = FormFromBucket(GENERATE(1U, 3U));  // Beside three hubs, it joins as a leaf.
+  const Machines newcomers = diskless.StartNodes(1);
+  CHECK(world.RunUntil(Seconds(30), [&] { return !newcomers[0]->ClusterId().empty(); }, Duration::Micros(200)));
+  std::ranges::for_each(hubs, &Machine::Destroy);
+
+  diskless.AwaitReady(newcomers, Seconds(45));
+  CHECK(HasFormedPolicy(*newcomers[0]));
+}
+
 SCENARIO_OF_BUCKET("a cluster with seeds fills a bucket that it gets later", "[bucket]") {
   Form(3);
   const std::string cluster_id = node(1).ClusterId();

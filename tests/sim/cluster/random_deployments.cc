@@ -49,7 +49,7 @@ class RandomDeployments {
   Operator admin_;
   DisklessCluster cluster_;
   Rng& rng_;
-  const size_t task_count_ = 1 + rng_.Below(4);
+  const size_t task_count_ = rng_.OneIn(16) ? 4 : 1 + rng_.Below(3);
   SettingsFile wanted_ = {{"budget", "0"}, {"credential", "0"}, {kEditedField, "by-file"}};
   std::vector<SettingsFile> earlier_files_;
   std::vector<std::string> revoked_;
@@ -209,7 +209,7 @@ void RandomDeployments::Settle() {
   const Machines tasks = cluster_.Remaining();
   const auto is_settled = [this](const Machine* task) {
     const bool has_agreed = task->IsLeaf() || task->control_plane()->file()->rollout().status().text.empty();
-    return has_agreed && HasWantedPolicy(*task);
+    return task->IsReady() && has_agreed && HasWantedPolicy(*task);
   };
   if (!world_.RunUntil(Seconds(60), [&] { return std::ranges::all_of(tasks, is_settled); }, Ms(500))) {
     const auto found = std::ranges::find_if_not(tasks, is_settled);
