@@ -123,6 +123,21 @@ absl::StatusOr<std::string> DocumentName(Session& session, const std::string& ki
   return kind == schema::kTeam ? PathOfTeam(typed.name) : typed.name;
 }
 
+// A document declares its team. So the node is asked first whether a `set` that would create one means another.
+absl::Status CheckNewTeam(Session& session, const std::string& path) {
+  v1::PutEntityRequest request;
+  request.set_kind(std::string(schema::kTeam));
+  request.set_name(path);
+  request.set_entity("{}");
+  request.set_dry_run(true);
+
+  // The apply reports any other error.
+  v1::PutEntityResponse response;
+  const grpc::Status status = session.client->Call(request, &response);
+  const bool is_rejected = status.error_code() == grpc::StatusCode::INVALID_ARGUMENT;
+  return is_rejected ? InvalidArgument(status.error_message()) : absl::OkStatus();
+}
+
 int SetEntity(Session& session, const std::string& kind, const Typed& typed) {
   const absl::StatusOr<std::string> name = DocumentName(session, kind, typed);
   if (!name.ok()) {
@@ -146,6 +161,9 @@ int SetEntity(Session& session, const std::string& kind, const Typed& typed) {
     if (!status.ok()) {
       return session.Fail(status);
     }
+  }
+  if (mistake.ok() && kind == schema::kTeam && !exists && !typed.creates) {
+    mistake = CheckNewTeam(session, *name);
   }
   if (mistake.ok()) {
     mistake = Overlay(session, kind, typed, document.spec);

@@ -463,19 +463,29 @@ void PolicyCalls::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v
   state->kind = *kind;
   state->entity = *std::move(entity);
   const std::string id = state->kind->id(*state->entity);
-  if (r.dry_run()) {
+  const auto reply_to_dry_run = [state, id, reply] {
     v1::PutEntityResponse response;
     RedactSecretTexts(state->entity.get());
     response.set_entity(EntityJson(*state->entity));
     response.set_name(id);
     reply(std::move(response));
-    return;
-  }
+  };
+
   if (state->kind->name == schema::kTeam) {
     // The apply of the team checks its fields.
     const ProposedRow team{
         .kind = std::string(schema::kTeam), .id = id, .value = "", .means_existing = c.if_none_match.empty()};
-    WriteUnlessWidening(deps_, c, team, reply, [this, c, r, reply] { PutTeamWithBudgets(*this, c, r, reply); });
+    WriteUnlessWidening(deps_, c, team, reply, [this, c, r, reply, reply_to_dry_run] {
+      if (r.dry_run()) {
+        reply_to_dry_run();
+      } else {
+        PutTeamWithBudgets(*this, c, r, reply);
+      }
+    });
+    return;
+  }
+  if (r.dry_run()) {
+    reply_to_dry_run();
     return;
   }
   ProposedRow row{std::string(state->kind->name), id, ProposedValueOf(*state->entity)};

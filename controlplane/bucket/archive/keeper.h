@@ -118,6 +118,7 @@ class Keeper {
   bool has_checked_parts_ = false;
   Arrival arrival_ = Arrival::kJoined;
   bool has_continued_ = false;
+  bool ends_without_hub_ = false;
   bool is_busy_ = false;
   uint64_t stored_revocations_ = 0;
   Instant failing_since_ = Instant::Never();

@@ -31,7 +31,8 @@ absl::Status Keeper::Finish() {
   AURORA_ASSIGN_OR_RETURN(view_, node_.Look());
 
   // A leaf that has a hub has just handed everything over, and one that has never served has nothing.
-  const bool has_nothing_of_its_own = view_.is_leaf && (view_.has_hub || is_empty_);
+  ends_without_hub_ = ends_without_hub_ || (view_.is_leaf && !(view_.has_hub && node_.ReachesHub()));
+  const bool has_nothing_of_its_own = view_.is_leaf && (!ends_without_hub_ || is_empty_);
   if (view_.cluster_id.empty() || has_nothing_of_its_own || settings_.is_witness) {
     return absl::OkStatus();
   }

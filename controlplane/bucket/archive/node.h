@@ -57,6 +57,8 @@ class Node {
   virtual void RemoveSilent(const std::string& node_uid) = 0;
   // Lets this leaf become a hub. Call it about each second while no hub responds or writes.
   virtual void OnClaimLapsed() = 0;
+  // Calls the hubs, and returns true if any responds. Gossip needs seconds to suspect those that have lost their power.
+  virtual bool ReachesHub() = 0;
   // Returns true if this node has a write that came through the API, or cannot tell.
   virtual bool HasApiWrite() = 0;
   // Moves the node's state aside, and starts it again as an empty node.

@@ -1,5 +1,6 @@
 #include "controlplane/bucket/sources/cluster_node.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "controlplane/cluster/ca_keeper/files.h"
 #include "controlplane/cluster/node_db/cluster_switch.h"
 #include "controlplane/cluster/node_db/unused.h"
+#include "controlplane/peers/calls.h"
 #include "shared/config/stored/cluster_dir.h"
 #include "shared/config/stored/write_file.h"
 #include "shared/log/log.h"
@@ -102,6 +104,19 @@ void ClusterNode::RemoveSilent(const std::string& node_uid) {
 
 void ClusterNode::OnClaimLapsed() {
   OnLoop(&cluster::Cluster::OnClaimLapsed);
+}
+
+// Any small call would do. A hub of 0.6.0 responds that it does not know this one.
+bool ClusterNode::ReachesHub() {
+  const auto ask = [&cluster = deps_.cluster](const auto& reply) {
+    cluster.CallGroup(peers::Group::kHubs, peers::kFileVersion, {}, [reply](const peers::Responses& hubs) {
+      const auto has_responded = [](const auto& hub) {
+        return hub.second.ok() || absl::IsUnimplemented(hub.second.status());
+      };
+      reply(std::ranges::any_of(hubs, has_responded));
+    });
+  };
+  return deps_.waiter.Await<bool>(kLoopRespondsWithin, ask).value_or(false);
 }
 
 bool ClusterNode::HasApiWrite() {

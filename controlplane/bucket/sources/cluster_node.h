@@ -40,6 +40,7 @@ class ClusterNode final : public Node {
   void ContinueCluster() override;
   void RemoveSilent(const std::string& node_uid) override;
   void OnClaimLapsed() override;
+  bool ReachesHub() override;
   bool HasApiWrite() override;
   absl::Status Yield(const std::string& node_uid, const std::string& cluster_id) override;
   void UpdateIdentity(v1::BucketIdentity& identity) override;

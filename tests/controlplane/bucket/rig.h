@@ -119,6 +119,7 @@ class RigHub final : public Node {
   void ContinueCluster() override { cluster_id_ = awaited_; }
   void RemoveSilent(const std::string& /*node_uid*/) override {}
   void OnClaimLapsed() override {}
+  bool ReachesHub() override { return true; }
   bool HasApiWrite() override { return true; }
   absl::Status Yield(const std::string& /*node_uid*/, const std::string& /*cluster_id*/) override {
     return Internal("a hub with a write must not yield");

@@ -1,6 +1,7 @@
 #include "controlplane/admin/handlers/policy/path_spellings.h"
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/admin/handlers/policy/typing_error.h"
@@ -116,7 +117,7 @@ std::vector<std::string> PathSpellings::NestedTeamsNamed(const std::string& path
   std::vector<std::string> teams;
   auto at = rows_.lower_bound({std::string(schema::kTeam), ""});
   for (; at != rows_.end() && at->first.first == schema::kTeam; ++at) {
-    if (const std::string& team = at->first.second; team != path && team.ends_with(path)) {
+    if (const std::string& team = at->first.second; team.rfind('/') > 0 && absl::EndsWithIgnoreCase(team, path)) {
       teams.push_back(team);
     }
   }
