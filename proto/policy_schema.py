@@ -99,7 +99,7 @@ def version_errors(rule: Rule) -> Iterator[str]:
     if ("since" in rule) != ("on_older_node" in rule):
         yield "needs both `since` and `on_older_node`"
     if not re.fullmatch(r"\d\d?\.\d\d?\.\d\d?", rule.get("since", "0.0.0")):
-        yield 'needs a version such as "0.4.0" in `since`'
+        yield 'needs a version such as "0.7.0" in `since`'
 
 
 def field_errors(field: Rule, message: Rule, schema: Schema) -> Iterator[str]:

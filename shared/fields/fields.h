@@ -11,13 +11,8 @@
 
 namespace aurora::fields {
 
-// 0.3.0 is 300, and 1.2.3 is 10203.
+// 0.7.0 is 700, and 1.2.3 is 10203.
 using Version = uint32_t;
-inline constexpr Version kVersionWithoutLeaves = 200;
-// The release between 0.2.0 and 0.3.0 has no number of its own. Options call it "0.2.1".
-inline constexpr Version kVersionWithLeaves = 201;
-inline constexpr Version kVersionWithCapacity = 300;
-inline constexpr Version kVersionWithTotalBudgets = 600;
 inline constexpr Version kVersionWithExplicitZero = 700;
 // The newest version whose fields a member enforces, by its node id.
 using MemberVersions = std::map<std::string, Version>;
@@ -86,7 +81,6 @@ struct FieldRule {
   Zero zero = Zero::kLiteral;
   Version since = 0;
   OnOlderNode on_older_node = OnOlderNode::kAccept;
-  std::string_view older_value = {};
   Loosens loosens = Loosens::kUndecided;
   Planned planned = Planned::kNotEvaluated;
   std::string_view flag = {};

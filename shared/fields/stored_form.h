@@ -1,9 +1,7 @@
-// The bytes under which an entity is stored, so that a node that is rolled back to version 0.3.0 reads them safely.
-// That version would skip a guardrail of a type that it does not know, and enforce a monitor. Those are stored as a
-// substitute that it understands, with the actual guardrail in a field that it ignores. The substitute of a monitor is
-// disabled, and that of a new type rejects the requests which it would have checked.
+// The bytes under which an entity is stored. They may be a substitute that an older node reads safely, followed by an
+// envelope with the actual entity, which that node ignores.
 // Version 0.6.0 would read a Pricing that is only a multiplier as a price of 0, so its substitute never takes effect.
-// All else is stored as it is.
+// All else is stored as it is. Versions 0.4.0 to 0.6.0 have also stored some guardrails as substitutes.
 // Source: docs/internals/rows.md. Thread: stateless.
 #pragma once
 

@@ -55,16 +55,15 @@ bool AreAlike(const FieldDescriptor* source, const FieldDescriptor* target) {
 
 // Requires: the field is set.
 bool MeansWhatOlderNodesDo(const Message& message, const FieldRule& field) {
-  const std::string_view older = field.older_value.empty() ? field.default_value : field.older_value;
   if (field.list || field.nullable) {
     return false;
   }
   if (field.type == Type::kString) {
     // The default of a free text is a description, such as "none".
-    const bool is_value = !field.older_value.empty() || !field.choices.empty();
-    return is_value && message.GetReflection()->GetString(message, DescriptorOf(message, field)) == older;
+    return !field.choices.empty() &&
+           message.GetReflection()->GetString(message, DescriptorOf(message, field)) == field.default_value;
   }
-  return ParseNumber(message, field, older) == NumberOf(message, field);
+  return ParseNumber(message, field, field.default_value) == NumberOf(message, field);
 }
 
 void CollectNewer(const Message& message, const MessageRule& rule, const std::string& path,

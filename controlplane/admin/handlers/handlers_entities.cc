@@ -281,7 +281,7 @@ store::WriteRequest EntityWrite(const Deps& deps, const Caller& caller, const st
   store::WriteRequest request = {std::string(state->kind->name), id,
                                  RequireUpgradedNodes(deps.cluster, std::move(edit)), AuditOf(caller, "put")};
   if (state->kind->name == schema::kGuardrail) {
-    AddPlaceholderKey(deps, static_cast<const v1::GuardrailSpec&>(*state->entity), request);
+    AddPlaceholderKey(static_cast<const v1::GuardrailSpec&>(*state->entity), request);
   }
   return team::BoundWrite(caller, std::move(request));
 }

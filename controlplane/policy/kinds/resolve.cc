@@ -162,7 +162,7 @@ Value ResolveGuardrail(const replication::Row& row) {
     return NewestLive(enforcing)->spec;
   }
   spec.set_enabled(true);
-  return fields::ToStoredForm(spec);
+  return spec.SerializeAsString();
 }
 
 template <class Spec>

@@ -19,14 +19,14 @@ PLAIN = 'label: "Lamps", default: "none", max: 5'
 
 
 def without_rule(schema: Schema) -> list[str]:
-    """Returns the fields after 0.4.0 that do not say what happens beside an older node."""
-    lines = map(str.split, (HERE / "fields_of_0.4.0.txt").read_text().splitlines()[1:])
+    """Returns the fields after 0.6.0 that do not say what happens beside an older node."""
+    lines = map(str.split, (HERE / "fields_of_0.6.0.txt").read_text().splitlines()[1:])
     released = {name: set(map(int, numbers)) for name, *numbers in lines}
     missing = []
     for name, message in schema.items():
         for field in message["fields"]:
             since = tuple(map(int, field.get("since", message.get("since", "0")).split(".")))
-            if "number" in field and field["number"] not in released.get(name, ()) and since <= (0, 4, 0):
+            if "number" in field and field["number"] not in released.get(name, ()) and since <= (0, 6, 0):
                 missing.append(f"{name}.{field['name']}")
     return missing
 
@@ -48,8 +48,8 @@ class Declarations(unittest.TestCase):
         files = with_fields(
             AliasTarget=f"int64 lamps = 900 [(field) = {{{PLAIN}}}];",
             CapacitySpec=f"int64 lamps = 900 [(field) = {{{PLAIN}}}];",
-            RateLimits=f'int64 lamps = 900 [(field) = {{{PLAIN}, since: "0.4.0", on_older_node: ACCEPT}}];',
-            McpPin=f'int64 lamps = 900 [(field) = {{{PLAIN}, since: "0.5.0", on_older_node: ACCEPT}}];',
+            RateLimits=f'int64 lamps = 900 [(field) = {{{PLAIN}, since: "0.6.0", on_older_node: ACCEPT}}];',
+            McpPin=f'int64 lamps = 900 [(field) = {{{PLAIN}, since: "0.7.0", on_older_node: ACCEPT}}];',
         )
         self.assertEqual(without_rule(collect(files)), ["RateLimits.lamps", "AliasTarget.lamps", "CapacitySpec.lamps"])
 
@@ -57,7 +57,7 @@ class Declarations(unittest.TestCase):
         files = with_fields(
             AliasTarget="int64 lamps = 900;",
             AliasSpec=f"int64 lamps = 900 [(field) = {{{PLAIN}}}];",
-            McpPin='string lamp = 900 [(field) = {since: "0.4", when: "lit=true"}];',
+            McpPin='string lamp = 900 [(field) = {since: "0.7", when: "lit=true"}];',
             WebhookConfig="repeated WebhookSpec lamps = 900;",
         )
         with self.assertRaises(SystemExit) as stopped:

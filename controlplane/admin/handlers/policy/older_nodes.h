@@ -11,16 +11,13 @@
 
 namespace aurora::admin {
 
-// In these three, `value` is a row's value in effect.
+// In these two, `value` is a row's value in effect.
 
 // Returns false if no member of any version could cause an IgnoredFieldWarnings.
 bool MayBeIgnored(std::string_view kind, std::string_view value);
-// Returns "queue_ms, pool: ignored by versions before 0.3.0; upgrade n2", once for each such version.
+// Returns "multiplier: ignored by versions before 0.7.0; upgrade n2", once for each such version.
 std::vector<std::string> IgnoredFieldWarnings(const fields::MemberVersions& members, std::string_view kind,
                                               std::string_view value);
-// Returns "is not enforced on n2…" for a row that was written through an older node, or while that node was away.
-std::vector<std::string> UnenforcedWarnings(const fields::MemberVersions& members, std::string_view kind,
-                                            std::string_view value);
 
 // Returns FailedPrecondition if `spec`, which replaces `before`, uses what a member must not ignore.
 absl::Status CheckMembersEnforce(const fields::MemberVersions& members, const store::Entry& before,

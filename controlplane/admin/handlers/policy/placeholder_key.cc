@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <memory>
 
-#include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/policy/kinds/placeholder_key.h"
 #include "shared/base/status.h"
 #include "shared/crypto/random.h"
@@ -17,11 +16,6 @@ namespace {
 bool MakesPlaceholders(const v1::GuardrailSpec& guardrail) {
   return guardrail.has_pii_redact() ? guardrail.pii_redact().restore()
                                     : fields::EffectiveAction(guardrail) == v1::GUARDRAIL_ACTION_REDACT;
-}
-
-bool MembersKnowPlaceholderKey(const Deps& deps) {
-  const auto knows = [](const auto& member) { return member.second > fields::kVersionWithCapacity; };
-  return deps.cluster == nullptr || std::ranges::all_of(deps.cluster->OlderMembers(), knows);
 }
 
 // It writes nothing if there is a key.
@@ -55,16 +49,13 @@ absl::StatusOr<bool> LacksPlaceholderKey(store::Reader& reader) {
 
 }  // namespace
 
-void AddPlaceholderKey(const Deps& deps, const v1::GuardrailSpec& guardrail, store::WriteRequest& request) {
-  if (MakesPlaceholders(guardrail) && MembersKnowPlaceholderKey(deps)) {
+void AddPlaceholderKey(const v1::GuardrailSpec& guardrail, store::WriteRequest& request) {
+  if (MakesPlaceholders(guardrail)) {
     request.then = [](const std::string& /*id*/) { return PlaceholderKeyWrite(); };
   }
 }
 
 void BackfillPlaceholderKey(const Deps& deps) {
-  if (!MembersKnowPlaceholderKey(deps)) {
-    return;
-  }
   const auto lacks = std::make_shared<bool>(false);
   deps.store->Read(
       [lacks](store::Reader& reader) -> absl::Status {

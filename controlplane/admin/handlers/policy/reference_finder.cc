@@ -372,18 +372,13 @@ absl::Status ReferenceFinder::Follow() {
 // Such rows were written through an older node, or while it was away.
 absl::Status ReferenceFinder::CollectUnenforced(std::vector<std::string>& out) {
   for (const schema::KindInfo& info : schema::kKindTable) {
-    if (!schema::IsInFiles(info)) {
+    const bool reported_by_kind = info.references == schema::References::kNames;  // see CollectKind
+    if (!schema::IsInFiles(info) || reported_by_kind) {
       continue;
     }
     AURORA_RETURN_IF_ERROR(ForEachRow(*reader_, info.names.kind, [&](const store::Entry& entry) {
-      const auto add = [&](const std::vector<std::string>& warnings) {
-        for (const std::string& warning : warnings) {
-          out.push_back(absl::StrCat(entry.kind, " ", entry.id, ": ", warning));
-        }
-      };
-      add(UnenforcedWarnings(known_.older_members, entry.kind, *entry.resolved));
-      if (info.references != schema::References::kNames) {  // CollectKind reports those
-        add(IgnoredFieldWarnings(known_.older_members, entry.kind, *entry.resolved));
+      for (const std::string& warning : IgnoredFieldWarnings(known_.older_members, entry.kind, *entry.resolved)) {
+        out.push_back(absl::StrCat(entry.kind, " ", entry.id, ": ", warning));
       }
     }));
   }

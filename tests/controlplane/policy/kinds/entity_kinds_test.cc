@@ -58,10 +58,16 @@ TEST_CASE("of concurrent guardrails enabled wins over disabled, and the rest is 
 
 TEST_CASE("of concurrent guardrails one that enforces wins over a monitor, and a monitor over a disabled one") {
   v1::GuardrailSpec spec = Guard(true);
-  const std::string enforcing = fields::ToStoredForm(spec);
-  CHECK(enforcing == spec.SerializeAsString());
+  const std::string enforcing = spec.SerializeAsString();
   spec.set_action(v1::GUARDRAIL_ACTION_MONITOR);
-  const std::string monitor = fields::ToStoredForm(spec);
+  std::string monitor = fields::ToStoredForm(spec);
+  CHECK(monitor == spec.SerializeAsString());
+  if (GENERATE(false, true)) {  // 0.6.0 has stored a monitor as a disabled substitute.
+    v1::GuardrailEnvelope envelope;
+    envelope.set_actual(monitor);
+    spec.set_enabled(false);
+    monitor = spec.SerializeAsString() + envelope.SerializeAsString();
+  }
   CHECK(InForce(schema::kGuardrail, {Make("a", 9, monitor), Make("b", 5, enforcing)}) == enforcing);
   CHECK(InForce(schema::kGuardrail, {Make("a", 5, monitor), Make("b", 9, Guard(false).SerializeAsString())}) ==
         monitor);
@@ -171,7 +177,7 @@ TEST_CASE("a feature that a workflow mentions switches off no other") {
   CHECK(Validate(spec).ok());
   CHECK(spec.features().guardrails());
   CHECK(spec.features().fallback());
-  CHECK_FALSE(spec.features().has_budget());  // on, in the form that 0.2.0 accepts beside `usage: false`
+  CHECK_FALSE(spec.features().has_budget());  // Absent means on.
 }
 
 TEST_CASE("each guardrail config is checked, and a refusal names the field") {
