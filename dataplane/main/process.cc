@@ -87,8 +87,6 @@ loop::ServerOptions OptionsFrom(const config::Config& config, upstream::Outbound
   }
   options.connections_max =
       std::max<size_t>(1, static_cast<size_t>(config.server.limits.connections_max) / loops);
-  options.high_watermark_bytes = static_cast<size_t>(config.server.slow_client_watermark_bytes);
-  options.low_watermark_bytes = options.high_watermark_bytes / 4;
   options.proxy = std::make_shared<const upstream::OutboundProxy>(std::move(proxy));
   if (config.admin.ForwardOn(config.server.listen)) {
     model::Provider admin;

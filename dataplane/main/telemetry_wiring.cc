@@ -129,9 +129,7 @@ absl::StatusOr<TelemetryWiring> TelemetryWiring::Create(const config::Config& co
                    .tls = config.server.tls.enabled(),
                    .conventions = latest ? telemetry::Conventions::kLatest : telemetry::Conventions::kV141};
   options.sampling = SamplingFrom(settings);
-  options.batches = {.delay = settings.batch_delay,
-                     .queue_max = static_cast<size_t>(settings.queue_max),
-                     .batch_max = static_cast<size_t>(settings.batch_max)};
+  options.batches = {.delay = settings.batch_delay, .queue_max = static_cast<size_t>(settings.queue_max)};
   options.metrics_interval = settings.metrics_interval;
   options.timeout = settings.timeout;
   options.give_up = settings.batch_timeout;

@@ -12,6 +12,7 @@
 #include "shared/config/file/unknown_key.h"
 #include "shared/config/loading.h"
 #include "shared/config/registry.h"
+#include "shared/config/retired.h"
 #include "shared/config/storage_dirs.h"
 #include "shared/config/stored/cluster_dir.h"
 #include "shared/config/user_state.h"
@@ -23,6 +24,20 @@ constexpr const char* kDefaultToml = "/etc/aurora/aurora.toml";
 constexpr const char* kDefaultYaml = "/etc/aurora/aurora.yaml";
 
 using FileMap = std::map<std::string, const FileValue*, std::less<>>;
+
+const RetiredSetting* FindRetired(std::string_view RetiredSetting::* spelling, std::string_view name,
+                                  std::string_view twin_ending) {
+  if (name.ends_with(twin_ending)) {
+    name.remove_suffix(twin_ending.size());
+  }
+  const auto found = std::ranges::find(kRetiredSettings, name, spelling);
+  return found == kRetiredSettings.end() ? nullptr : &*found;
+}
+
+void WarnOfRetired(Loading& loading, const RetiredSetting& retired, const std::string& source) {
+  loading.config.warnings.push_back(std::string(retired.key) + " is no longer a setting and is ignored; " +
+                                    std::string(retired.instead) + " (" + source + ")");
+}
 
 // Splits the file into settings by key and provider tables, and reports unknown keys.
 FileMap SortFile(Loading& loading, const std::vector<FileValue>& file,
@@ -41,6 +56,8 @@ FileMap SortFile(Loading& loading, const std::vector<FileValue>& file,
     });
     if (found) {
       known.emplace(key, &value);
+    } else if (const RetiredSetting* const retired = FindRetired(&RetiredSetting::key, key, "_file")) {
+      WarnOfRetired(loading, *retired, value.raw.source);
     } else if (!IsPolicySection(value) || policy_sections.insert(value.path[0]).second) {
       loading.mistakes.push_back(DescribeUnknownKey(value));
     }
@@ -198,6 +215,11 @@ void WarnAboutVariables(Loading& loading) {
     }
   }
   for (const auto& [name, value] : loading.options.environment) {
+    const RetiredSetting* const retired = FindRetired(&RetiredSetting::variable, name, "_FILE");
+    if (retired != nullptr && !value.empty()) {
+      WarnOfRetired(loading, *retired, "environment " + name);
+      continue;
+    }
     const bool ours = name.starts_with("CLUSTER_") ||
                       (name.starts_with("AURORA_") && !name.starts_with("AURORA_CTL_") &&
                        !name.starts_with("AURORA_SERVICE_") && !name.starts_with("AURORA_PORT"));

@@ -115,7 +115,6 @@ struct Server {
   bool revoke_running_streams = true;
   bool route_headers = true;
   Duration keepalive_interval = Duration::Seconds(15);
-  int64_t slow_client_watermark_bytes = 262144;
   int64_t kept_responses_bytes = 0;
   FetchFiles fetch_files = FetchFiles::kPublic;
   bool reject_unknown_fields = false;

@@ -233,8 +233,6 @@ constexpr Setting kSettings[] = {
      "Cut a running request when its key is revoked or its model denied"},
     {"server.keepalive_interval", Time(100 * kMs, kH), "15s", TIME(server.keepalive_interval),
      "Interval of SSE keep-alive comments while a client receives nothing"},
-    {"server.slow_client_watermark_bytes", Bytes(16384, 1LL << 30), "262144", INT(server.slow_client_watermark_bytes),
-     "Backpressure: unsent bytes at which the provider is paused; it resumes at a quarter of this"},
     {"server.kept_responses_bytes", Bytes(0, 1LL << 40), "0", INT(server.kept_responses_bytes),
      "Memory for translated `/v1/responses` responses, stored on this node for an hour for `previous_response_id`; 0 "
      "disables it"},

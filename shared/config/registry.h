@@ -29,7 +29,7 @@ struct Setting {
   void (*store)(Config& config, Value& value);
   Meaning meaning;
   std::string_view variable = {};  // "" = made from the key
-  std::string_view old_key = {};   // an earlier name that still works, also as a variable; not for secrets
+  std::string_view old_key = {};   // a name that 0.6.0 documents; it works but is not shown; not for secrets
 
   // CLUSTER_BIND_PORT, AURORA_SERVER_LISTEN, AURORA_MASTER_KEY.
   std::string Variable() const;

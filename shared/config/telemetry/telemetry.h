@@ -57,7 +57,6 @@ struct Telemetry {
   Duration batch_delay = Duration::Seconds(5);
   Duration batch_timeout = Duration::Seconds(30);
   int queue_max = 2048;
-  int batch_max = 512;
   std::string conventions;
 
   // Where each signal goes; "" = nowhere.

@@ -60,7 +60,7 @@ def test_texts_are_kept_for_the_workflow_that_says_so_and_for_no_other(node: Nod
 
 
 def test_a_long_text_is_cut_and_read_from_another_node() -> None:
-    cluster = Cluster(names=("n1", "n2"), AURORA_SERVER_AUDIT_BODY_MAX_BYTES="1KiB")
+    cluster = Cluster(names=("n1", "n2"), AURORA_SERVER_PROMPT_LOG_BODY_MAX_BYTES="1KiB")
     try:
         serving, other = cluster.start().nodes
         workflow = {"kind": "Workflow", "name": "/#/kept", "spec": {"features": {"audit": True}}}

@@ -186,26 +186,21 @@ def test_a_slow_client_s_provider_is_paused_at_the_watermark(start):
                 except OSError:
                     pass
     threading.Thread(target=provide, daemon=True).start()
-    taken = {}
     toml = f'[providers.up]\ntype = "openai"\nbase_url = "http://{host}:{server.getsockname()[1]}/v1"\nmodels = ["m"]\n'
-    for watermark in ("16KiB", "128MiB"):
-        node = start(toml, AURORA_SERVER_SLOW_CLIENT_WATERMARK_BYTES=watermark)
-        _, key = node.create_key()
-        sent[0] = 0
-        connection, _ = node.open_stream(key, model="up/m")
-        before = [-1, 0.0]
+    node = start(toml, AURORA_SERVER_SLOW_CLIENT_WATERMARK_BYTES="128MiB")  # This retired setting has no effect.
+    _, key = node.create_key()
+    connection, _ = node.open_stream(key, model="up/m")
+    before = [-1, 0.0]
 
-        def still():
-            if sent[0] != before[0]:
-                before[:] = sent[0], time.monotonic()
-            return time.monotonic() - before[1] > 1
-        if watermark == "128MiB":  # A second without progress may also be a busy machine.
-            until(lambda: sent[0] >= 128 << 20, "the provider reaches the watermark", 60)
-        until(still, "the provider is paused", 30)
-        taken[watermark] = sent[0]
-        connection.close()
+    def still():
+        if sent[0] != before[0]:
+            before[:] = sent[0], time.monotonic()
+        return time.monotonic() - before[1] > 1
+    until(still, "the provider is paused", 30)
+    taken = sent[0]
+    connection.close()
     server.close()
-    assert taken["16KiB"] < 64 << 20 < 128 << 20 <= taken["128MiB"], taken
+    assert taken < 64 << 20
 
 
 def test_the_admin_socket_is_where_it_was_asked_for(start, tmp_path):

@@ -9,6 +9,7 @@
 
 #include "shared/config/exposure.h"
 #include "shared/config/registry.h"
+#include "shared/config/retired.h"
 #include "tests/shared/config/support.h"
 #include "tests/support/test.h"
 
@@ -54,7 +55,6 @@ TEST_CASE("an empty file and environment give the documented defaults") {
   CHECK(c.server.limits.connections_max == 100000);
   CHECK(c.server.revoke_running_streams);
   CHECK(c.server.keepalive_interval == Duration::Seconds(15));
-  CHECK(c.server.slow_client_watermark_bytes == 262144);
   CHECK(c.admin.grpc_listen.ToString() == "127.0.0.1:7948");
   CHECK(c.admin.rest_listen.ToString() == "127.0.0.1:7949");
   CHECK(c.admin.socket == "/run/aurora/admin/control.sock");
@@ -291,6 +291,24 @@ TEST_CASE("proxy variables are taken in either case") {
 
 TEST_CASE("the process's environment is the one it was started with") {
   CHECK(ProcessEnvironment().contains("PATH"));
+}
+
+TEST_CASE("a file or an environment that sets a retired setting loads, with a warning that does not show the value") {
+  for (const RetiredSetting& retired : kRetiredSettings) {
+    const std::string key(retired.key);
+    const std::string variable(retired.variable);
+    CAPTURE(key);
+    CHECK(std::ranges::count(Settings(), retired.key, &Setting::key) == 0);
+
+    for (const auto& config : {LoadWith(key + " = 'its-value'"), LoadText(key + ": its-value", "t.yaml", {}),
+                               LoadWith("", {{variable, "its-value"}})}) {
+      REQUIRE(config.ok());
+      REQUIRE(config->warnings.size() == 1);
+      CHECK(config->warnings[0].starts_with(key + " is no longer a setting and is ignored; "));
+      CHECK_FALSE(config->warnings[0].contains("its-value"));
+    }
+    CHECK(LoadWith("", {{variable, ""}})->warnings.empty());
+  }
 }
 
 TEST_CASE("the earlier name of a setting works in the file and the environment, but not beside the new one") {
