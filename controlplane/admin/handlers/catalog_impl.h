@@ -1,10 +1,12 @@
-// List, get, put and delete for a kind whose value in force is the newest spec. Internal to
-// controlplane/admin/handlers. A Traits class names Spec, View, kKind, Id(view), ToSpec(view) and ToView(spec, view);
-// Spec and View both have created_at and updated_at. Thread and errors: handlers.h. Always: a put of the present value
-// writes nothing.
+// Adapts the typed calls of providers, models, aliases and overrides to the steps that all kinds share. Internal to
+// controlplane/admin/handlers. These calls and their messages exist because leaves and aurora-ctl of 0.6.0 send them,
+// and a hub of 0.6.0 takes no others for these kinds. A Traits class names Spec, View, kKind, Id(view), ToSpec(view)
+// and ToView(spec, view); Spec and View both have created_at and updated_at. Thread and errors: handlers.h. Always: a
+// put of the present value writes nothing.
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/policy/checked_write.h"
@@ -55,19 +57,16 @@ void GetKind(const Deps& deps, const std::string& id, Reply<Response> reply, Vie
 template <class Spec, class Normal = std::identity>
 absl::StatusOr<std::optional<replication::Write>> PutEdit(const store::EditContext& ctx, Spec spec, int64_t now_ms,
                                                           Normal normal = {}) {
-  SetMillis(now_ms, spec.mutable_created_at());
+  std::optional<Spec> old;
   if (ctx.current.resolved) {
-    AURORA_ASSIGN_OR_RETURN(Spec old, DecodeStored<Spec>(*ctx.current.resolved));
-    *spec.mutable_created_at() = old.created_at();
-    *spec.mutable_updated_at() = old.updated_at();
-    Spec same = normal(old);
-    *same.mutable_created_at() = old.created_at();
-    *same.mutable_updated_at() = old.updated_at();
-    if (spec.SerializeAsString() == same.SerializeAsString()) {
-      return std::nullopt;
-    }
+    AURORA_ASSIGN_OR_RETURN(const Spec stored, DecodeStored<Spec>(*ctx.current.resolved));
+    old = normal(stored);
+    CopyTime("created_at", stored, &*old);
+    CopyTime("updated_at", stored, &*old);
   }
-  SetMillis(now_ms, spec.mutable_updated_at());
+  if (!StampIfChanged(old.has_value() ? &*old : nullptr, now_ms, &spec)) {
+    return std::nullopt;
+  }
   replication::Write write;
   write.spec = spec.SerializeAsString();
   return write;
@@ -83,17 +82,23 @@ auto FillPut(View view) {
   };
 }
 
+// The write of a put, and of a document of an apply.
 template <class Traits>
-store::WriteRequest PutWrite(const Deps& deps, const Caller& caller, const std::string& id, typename Traits::Spec spec,
-                             int64_t now_ms) {
-  store::Edit edit = [spec = std::move(spec), now_ms](const store::EditContext& ctx) {
+absl::StatusOr<Plan> PlanView(const Deps& deps, const Caller& caller, const typename Traits::View& view,
+                              int64_t now_ms) {
+  const typename Traits::Spec spec = Traits::ToSpec(view);
+  AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
+  store::Edit edit = [spec, now_ms](const store::EditContext& ctx) {
     return PutEdit(ctx, spec, now_ms, [](const typename Traits::Spec& old) {
       typename Traits::View shown;
       Traits::ToView(old, &shown);
       return Traits::ToSpec(shown);
     });
   };
-  return {std::string(Traits::kKind), id, RequireUpgradedNodes(deps.cluster, std::move(edit)), AuditOf(caller, "put")};
+  const std::string kind(Traits::kKind);
+  const std::string id = Traits::Id(view);
+  return Plan{kind, id, {kind, id, RequireUpgradedNodes(deps.cluster, std::move(edit)), AuditOf(caller, "put")},
+              nullptr, spec.SerializeAsString()};
 }
 
 // Traits::TakeId(name, view) takes over what the document's name says.
@@ -102,11 +107,7 @@ absl::StatusOr<Plan> PlanKind(const DocumentIn& in) {
   typename Traits::View view;
   AURORA_RETURN_IF_ERROR(protojson::FromWrittenText(in.spec, &view, in.caller.explicit_zero).status());
   AURORA_RETURN_IF_ERROR(Traits::TakeId(in.name, &view));
-  typename Traits::Spec spec = Traits::ToSpec(view);
-  AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
-  const std::string id = Traits::Id(view);
-  return Plan{std::string(Traits::kKind), id, PutWrite<Traits>(in.deps, in.caller, id, spec, in.now_ms), nullptr,
-              spec.SerializeAsString()};
+  return PlanView<Traits>(in.deps, in.caller, view, in.now_ms);
 }
 
 template <class Traits>
@@ -119,15 +120,14 @@ absl::StatusOr<std::string> ShowKind(const store::Entry& entry) {
 template <class Traits, class Response, class View>
 void PutKind(const Deps& deps, const Caller& caller, const typename Traits::View& in, const v1::WriteOptions& options,
              Reply<Response> reply, View view) {
-  typename Traits::Spec spec = Traits::ToSpec(in);
-  if (absl::Status status = kinds::Validate(spec); !status.ok()) {
-    reply(status);
+  const absl::StatusOr<Plan> plan = PlanView<Traits>(deps, caller, in, deps.unix_ms());
+  if (!plan.ok()) {
+    reply(plan.status());
     return;
   }
-  const std::string id = Traits::Id(in);
-  WriteUnlessWidening(deps, caller, {std::string(Traits::kKind), id, spec.SerializeAsString()}, reply, [=, &deps] {
-    ReplyToWrite<Response>(deps, caller, PutWrite<Traits>(deps, caller, id, spec, deps.unix_ms()), options,
-                           v1::WAIT_FOR_LOCAL, reply, FillPut<Traits, Response>(view));
+  WriteUnlessWidening(deps, caller, {plan->kind, plan->id, plan->proposed}, reply, [=, &deps] {
+    ReplyToWrite<Response>(deps, caller, plan->write, options, v1::WAIT_FOR_LOCAL, reply,
+                           FillPut<Traits, Response>(view));
   });
 }
 

@@ -33,6 +33,10 @@ void SetTime(const char* field, int64_t unix_ms, google::protobuf::Message* enti
 void CopyTime(const char* field, const google::protobuf::Message& from, google::protobuf::Message* to);
 void ClearField(const char* field, google::protobuf::Message* entity);
 
+// Gives an entity that is put its times: it keeps created_at of `old`, which is null for a new one. Returns false if
+// only the times would differ, in which case nothing is to be written.
+bool StampIfChanged(const google::protobuf::Message* old, int64_t now_ms, google::protobuf::Message* entity);
+
 // The result of a put, kept for its answer and shared with the store's thread.
 struct PutState {
   const kinds::Kind* kind = nullptr;

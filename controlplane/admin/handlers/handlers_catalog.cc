@@ -5,10 +5,22 @@
 namespace aurora::admin {
 namespace {
 
-struct ModelTraits {
-  using Spec = v1::ModelSpec;
-  using View = v1::Model;
-  static constexpr std::string_view kKind = schema::kModel;
+// For kinds whose messages differ in `enabled` alone: a request without it means true, and a row without it false.
+template <class SpecMessage, class ViewMessage, const std::string_view& kName>
+struct EnabledByDefault {
+  using Spec = SpecMessage;
+  using View = ViewMessage;
+  static constexpr std::string_view kKind = kName;
+  static Spec ToSpec(const View& v) {
+    Spec s;
+    fields::CopySettings(kKind, v, &s);
+    s.set_enabled(!v.has_enabled() || v.enabled());
+    return s;
+  }
+  static void ToView(const Spec& s, View* v) { fields::CopySettings(kKind, s, v); }
+};
+
+struct ModelTraits : EnabledByDefault<v1::ModelSpec, v1::Model, schema::kModel> {
   static std::string Id(const View& v) { return v.provider() + "/" + v.id(); }
   static absl::Status TakeId(std::string_view name, View* v) {
     const size_t slash = name.find('/');
@@ -18,13 +30,6 @@ struct ModelTraits {
     AURORA_RETURN_IF_ERROR(kinds::TakeName("provider", name.substr(0, slash), v->mutable_provider()));
     return kinds::TakeName("id", name.substr(slash + 1), v->mutable_id());
   }
-  static Spec ToSpec(const View& v) {
-    Spec s;
-    fields::CopySettings(kKind, v, &s);
-    s.set_enabled(!v.has_enabled() || v.enabled());
-    return s;
-  }
-  static void ToView(const Spec& s, View* v) { fields::CopySettings(kKind, s, v); }
 };
 
 struct AliasTraits {
@@ -47,21 +52,11 @@ struct AliasTraits {
   }
 };
 
-struct OverrideTraits {
-  using Spec = v1::ModelOverrideSpec;
-  using View = v1::ModelOverride;
-  static constexpr std::string_view kKind = schema::kModelOverride;
+struct OverrideTraits : EnabledByDefault<v1::ModelOverrideSpec, v1::ModelOverride, schema::kModelOverride> {
   static std::string Id(const View& v) { return v.selector(); }
   static absl::Status TakeId(std::string_view name, View* v) {
     return kinds::TakeName("selector", name, v->mutable_selector());
   }
-  static Spec ToSpec(const View& v) {
-    Spec s;
-    fields::CopySettings(kKind, v, &s);
-    s.set_enabled(!v.has_enabled() || v.enabled());
-    return s;
-  }
-  static void ToView(const Spec& s, View* v) { fields::CopySettings(kKind, s, v); }
 };
 
 }  // namespace

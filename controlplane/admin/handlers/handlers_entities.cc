@@ -68,15 +68,9 @@ MaybeWrite ReplaceEdit(const store::EditContext& ctx, PutState& state, const cry
     AURORA_RETURN_IF_ERROR(CheckStatesRoles(static_cast<const v1::GuardrailSpec*>(old.get()),
                                             static_cast<const v1::GuardrailSpec&>(*state.entity)));
   }
-  SetTime("created_at", now_ms, state.entity.get());
-  if (old != nullptr) {
-    CopyTime("created_at", *old, state.entity.get());
-    CopyTime("updated_at", *old, state.entity.get());
-    if (old->SerializeAsString() == state.entity->SerializeAsString()) {
-      return std::nullopt;
-    }
+  if (!StampIfChanged(old.get(), now_ms, state.entity.get())) {
+    return std::nullopt;
   }
-  SetTime("updated_at", now_ms, state.entity.get());
   return WriteOf(*state.entity);
 }
 
@@ -371,6 +365,19 @@ void ClearField(const char* field, Message* entity) {
   if (const FieldDescriptor* f = FieldOf(field, *entity); f != nullptr) {
     entity->GetReflection()->ClearField(entity, f);
   }
+}
+
+bool StampIfChanged(const Message* old, int64_t now_ms, Message* entity) {
+  SetTime("created_at", now_ms, entity);
+  if (old != nullptr) {
+    CopyTime("created_at", *old, entity);
+    CopyTime("updated_at", *old, entity);
+    if (old->SerializeAsString() == entity->SerializeAsString()) {
+      return false;
+    }
+  }
+  SetTime("updated_at", now_ms, entity);
+  return true;
 }
 
 absl::StatusOr<Entity> ReadEntity(const Caller& caller, const Kind& kind, std::string_view name, std::string_view json,
