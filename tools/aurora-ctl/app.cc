@@ -87,9 +87,10 @@ class Builder {
     Leaf(providers, "status", "Show the health of providers, and the cause of each problem", ProvidersStatus);
     WithName(Leaf(providers, "test", "Test each of a provider's keys by listing its models",
                   [this](Session& s) { return ProvidersTest(s, f_.id); }));
-    AddWaitFlags(Leaf(providers, "reseal", "Re-encrypt stored credentials with the current encryption key",
-                      [this](Session& s) { return ProvidersReseal(s, f_.write); })->alias("reencrypt"),
-                 f_.write);
+    const Action reencrypt = [this](Session& s) { return ProvidersReseal(s, f_.write); };
+    const char* const help = "Re-encrypt stored credentials with the current encryption key";
+    AddWaitFlags(Leaf(providers, "reencrypt", help, reencrypt), f_.write);
+    AddWaitFlags(Hide(Leaf(providers, "reseal", help, reencrypt)), f_.write);
     CLI::App* models = Entity(schema::kModel)->get_subcommand("list");
     models->description("List the served models with price and health; in JSON, YAML and CSV the stored ones");
     models->callback([this] { action_ = [this](Session& s) { return ModelsList(s, f_.models); }; });
@@ -212,9 +213,10 @@ class Builder {
                     [this](Session& s) { return KeysRotate(s, f_.id, f_.overlap, f_.write); }));
     rotate->add_option("--overlap", f_.overlap, "Keep the old secret valid this long, such as 60s");
     AddWriteFlags(rotate, f_.write);
-    AddWriteFlags(WithId(Leaf(keys, "deactivate", "Revoke a key permanently on all nodes",
-                              [this](Session& s) { return KeysDeactivate(s, f_.id, f_.write); })->alias("revoke")),
-                  f_.write);
+    const Action revoke = [this](Session& s) { return KeysDeactivate(s, f_.id, f_.write); };
+    const char* const help = "Revoke a key permanently on all nodes";
+    AddWriteFlags(WithId(Leaf(keys, "revoke", help, revoke)), f_.write);
+    AddWriteFlags(WithId(Hide(Leaf(keys, "deactivate", help, revoke))), f_.write);
     AddWriteFlags(WithId(Leaf(keys, "delete", "Delete a key",
                               [this](Session& s) { return KeysDelete(s, f_.id, f_.write); })),
                   f_.write);
@@ -351,9 +353,9 @@ class Builder {
   }
 
   void Explaining() {
-    CLI::App* explain = Leaf(&app_, "explain", "Explain how a request would be, or was, handled",
+    CLI::App* explain = Leaf(&app_, "explain", "Explain how a request would be handled",
                              [this](Session& s) { return Explain(s, f_.explained); });
-    explain->add_option("REQUEST_ID", f_.explained.request_id, "Id of a past request");
+    Hide(explain->add_option("REQUEST_ID", f_.explained.request_id));  // This is `requests get`.
     explain->add_option("-f,--file", f_.explained.file, "JSON body of a new request; - for stdin");
     explain->add_option("--as", f_.explained.key, "Id or name of the sending key");
     explain->add_option("--person", f_.explained.person, "Person for whom the key sends it");

@@ -18,4 +18,16 @@ inline constexpr const char* kFooter =
 // Call this after all commands have been added.
 void ArrangeHelp(CLI::App& app);
 
+// Each command is taught under one name. A second name that the manual of 0.6.0 teaches is a hidden command or
+// argument: it works, but the help, the reference, the completion and the suggestions leave it out.
+template <class CommandOrOption>
+CommandOrOption* Hide(CommandOrOption* part) {
+  return part->group("");
+}
+
+template <class CommandOrOption>
+bool IsShown(const CommandOrOption* part) {
+  return !part->get_group().empty();
+}
+
 }  // namespace aurora::ctl

@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "shared/config/value.h"
+#include "tools/aurora-ctl/help.h"
 
 namespace aurora::ctl {
 namespace {
@@ -28,9 +29,8 @@ std::string FullName(const CLI::App* app) {
 
 std::vector<std::string> SubcommandNames(const CLI::App* app) {
   std::vector<std::string> names;
-  for (const CLI::App* command : app->get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* command : app->get_subcommands(IsShown<CLI::App>)) {
     names.push_back(command->get_name());
-    names.insert(names.end(), command->get_aliases().begin(), command->get_aliases().end());
   }
   return names;
 }

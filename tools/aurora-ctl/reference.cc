@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/field_flags.h"
+#include "tools/aurora-ctl/help.h"
 
 namespace aurora::ctl {
 namespace {
@@ -40,7 +41,7 @@ and the default of each field. A flag has the name of its field, unless another 
 )";
 
 std::vector<const CLI::App*> SubcommandsOf(const CLI::App& app) {
-  return app.get_subcommands([](const CLI::App* /*command*/) { return true; });
+  return app.get_subcommands(IsShown<CLI::App>);
 }
 
 // The allowed values of a choice or range, which CLI11 puts after the type: "TEXT:{local,all}".
@@ -67,7 +68,7 @@ using Options = std::vector<const CLI::Option*>;
 Options OptionsOf(const CLI::App& command) {
   return command.get_options([&command](const CLI::Option* option) {
     const bool in_heading = option->get_positional() && option->get_description().empty();
-    return option != command.get_help_ptr() && (!in_heading || !AllowedValues(*option).empty());
+    return IsShown(option) && option != command.get_help_ptr() && (!in_heading || !AllowedValues(*option).empty());
   });
 }
 
@@ -154,10 +155,6 @@ std::string TakeFieldFlags(std::string_view kind, Options& options) {
 // Returns the command's description with links to the sets of flags that it has, and removes those from `options`.
 std::string TakeSummary(const CLI::App& command, std::vector<FlagSet>& sets, Options& options) {
   std::string out = command.get_description() + ".";
-  for (const std::string& alias : command.get_aliases()) {
-    out += " Alias: `" + alias + "`.";
-  }
-
   std::vector<std::string> links;
   for (FlagSet& set : sets) {
     if (TakeFlagSet(set, options)) {
@@ -173,7 +170,7 @@ std::string TakeSummary(const CLI::App& command, std::vector<FlagSet>& sets, Opt
 std::string CommandSection(const CLI::App& command, const std::string& heading, std::vector<FlagSet>& sets) {
   std::string out = "\n" + heading;
   for (const CLI::Option* option : command.get_options()) {
-    if (option->get_positional()) {
+    if (option->get_positional() && IsShown(option)) {
       out += option->get_required() ? " " + option->get_name(true) : " [" + option->get_name(true) + "]";
     }
   }

@@ -91,6 +91,22 @@ TEST_CASE("deactivate is partial while a member is unreachable, unless only this
   CHECK(f.Ctl({"keys", "deactivate", "lonely", "--wait", "local"}) == 0);
 }
 
+TEST_CASE("the second name of a command works, but is neither completed nor in the reference") {
+  Fixture f;
+  CHECK(f.Ctl({"keys", "revoke", "fine"}) == 0);
+  CHECK(f.Ctl({"keys", "deactivate", "fine"}) == 0);
+
+  REQUIRE(f.Ctl({"completion", "bash"}) == 0);
+  CHECK(f.out.str().contains(" reencrypt"));
+  CHECK_FALSE(f.out.str().contains("reseal"));
+
+  REQUIRE(f.Ctl({"reference"}) == 0);
+  CHECK(f.out.str().contains("### keys revoke ID\n"));
+  for (const char* const hidden : {"keys deactivate", "providers reseal", "### usage log", "explain [REQUEST_ID]"}) {
+    CHECK_FALSE(f.out.str().contains(hidden));
+  }
+}
+
 TEST_CASE("deactivate is partial while a node that is gone may still serve") {
   Fixture f;
   CHECK(f.Ctl({"keys", "deactivate", "forsaken"}) == 8);

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_join.h"
 #include "tools/aurora-ctl/flags.h"
+#include "tools/aurora-ctl/help.h"
 #include "tools/aurora-ctl/traffic/monthly.h"
 
 namespace aurora::ctl {
@@ -94,7 +95,7 @@ void AddReports(CLI::App& usage, CLI::App& requests, ListFlags& list, std::funct
   }
 
   const auto log = [f](Session& s) { return RequestsList(s, f->traffic, f->limit); };
-  for (CLI::App* const command : {leaf(usage, "log", "List requests, newest first", log),
+  for (CLI::App* const command : {Hide(leaf(usage, "log", "List requests, newest first", log)),
                                   leaf(requests, "list", "List requests, newest first", log)}) {
     AddTrafficFlags(command, f->traffic);
     AddFindingFlags(command, f->traffic);
