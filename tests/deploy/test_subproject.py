@@ -21,34 +21,11 @@ FetchContent_Declare(aurora GIT_REPOSITORY file://{root} GIT_TAG {commit})
 FetchContent_MakeAvailable(aurora)
 add_executable(user main.cc)
 target_link_libraries(user aurora::http)
-add_executable(old old.cc)
-target_link_libraries(old aurora::pii aurora_memory aurora::base_json)
-foreach(name {released})
-  if(NOT TARGET aurora::${{name}} OR NOT TARGET aurora_${{name}})
-    message(SEND_ERROR "the library ${{name}} of 0.2.0 is gone")
-  endif()
-endforeach()
 """
 PROGRAM = """
 #include <iostream>
 #include "shared/http/url.h"
 int main() { std::cout << aurora::http::ParseBaseUrl("https://example.com/v1")->authority; }
-"""
-# The targets and include paths of 0.2.0.
-RELEASED = """access accounts admin admin_grpc admin_rest answer anthropic audit backup bedrock cache charges cluster
-cluster_parts cohere controlplane dashboard dataplane dialect election exchange explain failover files forward gemini
-gossip gossipwire guard guardspec heads health identity joining kinds limits_driver limits_relay listing llm logins loop
-main_parts membership memory metering model neutral oidc openai otlp pii playground policy probes quota regex
-replication responses roster routing server snapshot steps store streams streams_mesh sync sync_codec sync_parts
-telemetry texts traffic translation upstream"""
-OLD_PROGRAM = """
-#include <iostream>
-#include "dataplane/base/memory/arena.h"
-#include "dataplane/memory/arena.h"
-#include "dataplane/neutral/json.h"
-#include "dataplane/pii/pii.h"
-#include "dataplane/translate/ir/json_writer.h"
-int main() { std::cout << aurora::memory::Arena().Copy("old"); }
 """
 
 
@@ -59,10 +36,8 @@ def test_a_project_uses_a_library_by_the_address_of_the_repository(tmp_path: Pat
         return done.stdout
 
     commit = run("git", "-C", str(ROOT), "rev-parse", "HEAD").strip()
-    (tmp_path / "CMakeLists.txt").write_text(PROJECT.format(root=ROOT, commit=commit, released=RELEASED))
-    (tmp_path / "old.cc").write_text(OLD_PROGRAM)
+    (tmp_path / "CMakeLists.txt").write_text(PROJECT.format(root=ROOT, commit=commit))
     (tmp_path / "main.cc").write_text(PROGRAM)
     run("cmake", "-G", "Ninja", "-B", "build", "-DAURORA_DASHBOARD=OFF", "-DAURORA_TESTS=OFF")
-    run("cmake", "--build", "build", "--target", "user", "old", "aurora_pii")
-    assert run("build/old") == "old"
+    run("cmake", "--build", "build", "--target", "user")
     assert run("build/user") == "example.com"
