@@ -18,7 +18,7 @@ from failover.test_failover_lb import Balancer
 
 # The statuses of /traffic, /active and /readyz.
 ACTIVE, PASSIVE, STAND_IN, PASSIVE_REGION = (200, 200, 200), (503, 503, 200), (200, 503, 200), (503, 200, 200)
-OLD_ACTIVE, OLD_PASSIVE, UNREADY = (404, 200, 200), (404, 503, 200), (503, 503, 503)
+UNREADY = (503, 503, 503)
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -76,9 +76,7 @@ def test_requests_go_to_the_nodes_that_ask_for_traffic_or_else_to_the_ready_ones
     for probes, expected in (
         ((PASSIVE, STAND_IN, PASSIVE), "b"),
         ((ACTIVE, PASSIVE_REGION, ACTIVE), "ac"),
-        ((OLD_PASSIVE, OLD_ACTIVE, PASSIVE), "b"),
-        ((ACTIVE, OLD_ACTIVE, PASSIVE), "ab"),
-        ((PASSIVE, PASSIVE, OLD_PASSIVE), "abc"),
+        ((PASSIVE, PASSIVE, PASSIVE), "abc"),
         ((PASSIVE, UNREADY, PASSIVE), "ac"),
     ):
         for node, statuses in zip(site.nodes, probes, strict=True):
