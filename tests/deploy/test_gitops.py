@@ -173,11 +173,11 @@ def test_only_a_host_outside_the_cluster_opens_its_port_to_other_addresses() -> 
     assert addresses("https://llm.example/v1", providerPorts=[3128]) == []
 
 
-def test_hooks_never_run_an_image_that_lacks_their_commands() -> None:
+def test_hooks_run_the_image_of_the_gateway_unless_they_have_their_own() -> None:
     def image(values: Doc) -> str:
         return spec_of(job(values, "secrets"))["containers"][0]["image"]
 
-    assert image({"image": {"tag": "0.3.0-corp1"}}) == image({})
+    assert image({"image": {"tag": "0.6.0-corp1"}}).endswith(":0.6.0-corp1")
     assert image({"hooks": {"image": "own:1"}}) == "own:1"
 
 

@@ -223,8 +223,9 @@ def test_a_service_monitor_relabels() -> None:
         assert endpoint["metricRelabelings"][0]["action"] == "drop"
 
 
-# What the chart of 0.1.0 has no value for: `helm upgrade --reuse-values` from it brings none.
-SINCE_0_1_0: dict[str, tuple[str, ...]] = {
+# The values that the first chart lacked. Helm stores the values of an installation, and `helm upgrade --reuse-values`
+# hands them on without new defaults, so an installation of the previous release may still lack all of these.
+ADDED_VALUES: dict[str, tuple[str, ...]] = {
     "": (
         "backup",
         "bucket",
@@ -276,20 +277,20 @@ def added(old: Doc, new: Doc, where: str = "") -> set[tuple[str, str]]:
     return found
 
 
-def test_every_value_since_the_release_before_is_listed() -> None:
+def test_every_value_that_an_installation_may_lack_is_listed() -> None:
     show = ["git", "show", "1ac5c3b:deploy/k8s/aurora/values.yaml"]
     released = subprocess.run(show, cwd=ROOT, capture_output=True, text=True)
     if released.returncode != 0:
         pytest.skip("NO HISTORY: this clone has no commit 1ac5c3b")
     new = added(yaml.safe_load(released.stdout), yaml.safe_load(Path(CHART, "values.yaml").read_text()))
-    assert new == {(where, name) for where, names in SINCE_0_1_0.items() for name in names}
+    assert new == {(where, name) for where, names in ADDED_VALUES.items() for name in names}
 
 
 @pytest.mark.parametrize("values", ["secrets", "edge", "monitoring", "off"])
-def test_values_of_the_release_before_are_enough(values: str, tmp_path: Path) -> None:
+def test_the_stored_values_of_any_installation_are_enough(values: str, tmp_path: Path) -> None:
     shutil.copytree(CHART, tmp_path / "aurora")
     held = yaml.safe_load((tmp_path / "aurora/values.yaml").read_text())
-    for where, names in SINCE_0_1_0.items():
+    for where, names in ADDED_VALUES.items():
         group = held
         for part in filter(None, where.split(".")):
             group = group[part]

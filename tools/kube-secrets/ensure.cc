@@ -129,7 +129,7 @@ absl::Status EnsureKeys(const SecretsApi& api, const WantedSecrets& wanted, std:
       fields["data"][key] = crypto::Base64Encode(NewKey(key));
     }
   }
-  // Charts before 0.4.0 rendered the Secret, so a tool may still overwrite or prune it.
+  // Early installations store their keys in a Secret that the chart has rendered. A tool may overwrite or prune it.
   const bool rendered = Member(Member(seen, "metadata"), "labels").contains("helm.sh/chart");
   if (rendered || !backup.is_null() || !given.empty()) {
     Json copies;

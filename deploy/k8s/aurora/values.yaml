@@ -213,7 +213,7 @@ hooks:
   check: auto
   # A Job that cannot start, for example with a wrong image, fails after this time.
   timeoutSeconds: 180
-  # The image in which the Jobs run aurora-ctl. Set it if `image` pins a version before 0.4.0 by its digest.
+  # The image in which the Jobs run aurora-ctl. Empty: the same as `image`.
   image: ""
   # Empty: requests of 50m and 32Mi, and a limit of 256Mi.
   resources: {}

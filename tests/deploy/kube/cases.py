@@ -124,35 +124,6 @@ def newer(r: Release) -> None:
         shutil.rmtree(chart.parent)
 
 
-# An upgrade merges the ports of a Service by their numbers, so of two with one number it changes one. The other is told
-# by a name, which is right as well.
-NAMED = "ports[gossip-udp].targetPort"
-
-
-@case("oldest: the chart of 0.1.0 is upgraded to this one and back")
-def released(r: Release) -> None:
-    r.install(chart=r.released("0.1.0"))
-    before = r.secret(), r.secret("-tls")
-    r.upgrade("--reuse-values")
-    r.as_rendered(but=(NAMED,))
-    r.services_lead_to_every_pod()
-    must((r.secret(), r.secret("-tls")) == before, "the upgrade changed generated secrets")
-    r.helm("rollback", r.name, 1, "--wait")
-    r.settled()
-
-
-@case("oldest: a single node of 0.1.0 becomes a cluster")
-def released_alone(r: Release) -> None:
-    r.install("--set", ONE_NODE, chart=r.released("0.1.0"))
-    r.upgrade("--reuse-values")
-    r.upgrade("--set", "replicaCount=1")
-    r.upgrade()
-    r.services_lead_to_every_pod()
-    # Here the upgrade adds two ports of one number, and one is lost. Both only tell what is open: nodes find each other
-    # by the addresses of the headless Service.
-    r.as_rendered(but=("[control-plane].ports: 6 rendered, 5 held", "headless.spec.ports: 5 rendered, 4 held"))
-
-
 @case("chart: a variable that the chart sets as well is replaced, changed and given back")
 def override(r: Release) -> None:
     def level(value: str) -> tuple[str, str]:

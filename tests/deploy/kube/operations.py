@@ -288,9 +288,7 @@ def by_helm(r: Release, provider: Provider, version: str) -> None:
     must(version in r.ctl("version"), "the rollback has kept the new image")
 
 
-in_both_modes("upgrade: from 0.6.0 by Helm and back, under load")(functools.partial(by_helm, version="0.5.0"))
-in_both_modes("older: from 0.4.0 by Helm and back, under load")(functools.partial(by_helm, version="0.4.0"))
-in_both_modes("older: from 0.3.0 by Helm and back, under load")(functools.partial(by_helm, version="0.3.0"))
+in_both_modes("upgrade: from 0.6.0 by Helm and back, under load")(functools.partial(by_helm, version="0.6.0"))
 
 
 @in_both_modes("upgrade: from 0.6.0 by template and apply and back, under load")
@@ -304,25 +302,6 @@ def last_by_apply(r: Release, provider: Provider) -> None:
         r.apply(chart=old, prune=True)
     must(r.generated() == secrets, "a secret has changed")
     must("0.6.0" in r.ctl("version"), "the rollback has kept the new image")
-
-
-@in_both_modes("older: from 0.3.0 by template and apply and back, under load")
-def by_apply(r: Release, provider: Provider) -> None:
-    old = r.apply(chart=r.released("0.3.0"))
-    store_provider(r, provider)
-    secrets = r.generated()
-    with load(r, r.new_key(), STORED):
-        applied = "kubectl.kubernetes.io/last-applied-configuration"
-        r.kubectl("annotate", "secret", f"{r.full}-secrets", f"{r.full}-tls", f"{applied}-")
-        r.apply(prune=True)
-        must(r.generated() == secrets, "the upgrade has changed a secret")
-        r.kubectl("delete", "secret", f"{r.full}-secrets")
-        r.apply()
-        must(r.generated() == secrets, "the keys were not restored from their copy")
-        r.kubectl("apply", "-f", "-", text=yaml.safe_dump_all(d for d in old if d["kind"] != "Secret"))
-        r.settled()
-    must(r.generated() == secrets, "the rollback has changed a secret")
-    must("0.3.0" in r.ctl("version"), "the rollback has kept the new image")
 
 
 @case("operations: keys from values outlast a rejected upgrade, a rollback, a rotation and an uninstall")
@@ -371,8 +350,7 @@ def pinned(r: Release, version: str) -> None:
     serves(r, r.new_key())
 
 
-CASES["upgrade: values that pin the image of 0.6.0 still work"] = functools.partial(pinned, version="0.5.0")
-CASES["older: values that pin the image of 0.3.0 still work"] = functools.partial(pinned, version="0.3.0")
+CASES["upgrade: values that pin the image of 0.6.0 still work"] = functools.partial(pinned, version="0.6.0")
 
 
 @case("chart: clustering comes later, then more nodes with TLS, and keys stay valid")

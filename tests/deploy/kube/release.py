@@ -23,7 +23,7 @@ ROOT = Path(__file__).resolve().parents[3]
 CHART = ROOT / "deploy/k8s/aurora"
 VERSION = yaml.safe_load((CHART / "Chart.yaml").read_text())["version"]
 # A case that has a version in its name gets that image.
-COMMITS = {"0.1.0": "1ac5c3b", "0.3.0": "5feee35", "0.4.0": "60ff689", "0.6.0": "a36c384a"}
+COMMITS = {"0.6.0": "a36c384a"}
 SHELL_IMAGE = "localhost/bash:1"
 APP_KEY = "9f2c41d87ab3605e1c7d94f0b8a2e653"
 KEY = base64.b64encode(b"k" * 32).decode()
@@ -163,8 +163,8 @@ class Release:
             done.returncode and re.search("(pre|post)-(install|upgrade)", done.stderr), f"no hook failed: {done.stderr}"
         )
 
-    def apply(self, *args: object, chart: Path = CHART, prune: bool = False) -> list[Doc]:
-        """Syncs by `helm template | kubectl apply`, and returns the rendered objects."""
+    def apply(self, *args: object, chart: Path = CHART, prune: bool = False) -> None:
+        """Syncs by `helm template | kubectl apply`."""
         text = self.helm("template", self.name, chart, "--skip-tests", "--kube-version=1.34.0", *args, "-f", "-")
         own = f"--selector=app.kubernetes.io/instance={self.name}"
         self.kubectl("delete", "jobs", own)
@@ -172,7 +172,6 @@ class Release:
         if chart == CHART:
             self.kubectl("wait", "jobs", own, "--for=condition=Complete", "--timeout=180s")
         self.settled()
-        return [doc for doc in yaml.safe_load_all(text) if doc]
 
     def remove(self) -> None:
         self.kubectl("delete", "statefulsets,deployments,jobs,pods", "--all", "--grace-period=1", "--wait=false")
@@ -270,14 +269,13 @@ class Release:
     def manifest(self) -> list[Doc]:
         return [doc for doc in yaml.safe_load_all(self.helm("get", "manifest", self.name)) if doc]
 
-    def as_rendered(self, but: tuple[str, ...] = ()) -> None:
-        """The API server holds what helm rendered, and in lists nothing else. `but`: differences that do no harm."""
+    def as_rendered(self) -> None:
+        """The API server holds what helm rendered, and in lists nothing else."""
         lost: list[str] = []
         for doc in self.manifest():
             name = doc["metadata"]["name"]
             held = self.api.get(doc["kind"], self.namespace, name)
             differ(doc, held or {}, f"{doc['kind']} {name}", lost)
-        lost = [what for what in lost if not any(harmless in what for harmless in but)]
         if lost:
             raise Failure("; ".join(lost[:5]))
 

@@ -138,7 +138,7 @@ httpGet: {path: {{ index . 1 }}, port: {{ index . 2 }}}
       {{- $signIn := merge (dict) .Values.auth.signIn (dict "existingSecretKey" "client-secret") }}
       {{- include "aurora.secretFile" (dict "root" . "from" $signIn "file" "sign-in-client-secret") | nindent 6 }}
       {{- end }}
-      {{- $oidc := .Values.auth.oidc | default dict }}{{/* values of 0.1.0 have none */}}
+      {{- $oidc := .Values.auth.oidc | default dict }}{{/* `--reuse-values` may bring none */}}
       {{- if and $oidc.issuer $oidc.existingSecret }}
       {{- include "aurora.secretFile" (dict "root" . "from" $oidc "file" "oidc-client-secret") | nindent 6 }}
       {{- end }}

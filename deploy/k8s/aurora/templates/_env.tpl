@@ -49,7 +49,7 @@
 {{- with .Values.cluster.primaryRegion }}
 - {name: CLUSTER_PRIMARY_REGION, value: {{ quote . }}}
 {{- end }}
-{{- /* YAML reads a bare `off` as false, and the values of 0.4.0 have no such key. */}}
+{{- /* YAML reads a bare `off` as false, and `--reuse-values` may bring no such key. */}}
 {{- $forwarding := .Values.cluster.providerForwarding }}
 - {name: CLUSTER_PROVIDER_FORWARDING, value: {{ ternary "off" (default "auto" $forwarding) (kindIs "bool" $forwarding) | quote }}}
 - {name: CLUSTER_PEER_LISTEN, value: {{ include "aurora.listen" (dict "root" . "port" .Values.cluster.ports.peer) | quote }}}
@@ -131,7 +131,7 @@
 {{- if and (.Values.auth.signIn).issuer (.Values.auth.signIn).existingSecret }}
 - {name: AURORA_SERVER_OAUTH_CLIENT_SECRET_FILE, value: /etc/aurora/secrets/sign-in-client-secret}
 {{- end }}
-{{- with .Values.auth.oidc }}{{/* the values of 0.1.0 have none, so its defaults are here too */}}
+{{- with .Values.auth.oidc }}{{/* `--reuse-values` may bring none, so its defaults are here too */}}
 {{- if .issuer }}
 - {name: AURORA_ADMIN_OIDC_ISSUER, value: {{ .issuer | quote }}}
 - {name: AURORA_ADMIN_OIDC_CLIENT_ID, value: {{ .clientId | quote }}}

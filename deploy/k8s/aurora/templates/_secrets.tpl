@@ -30,7 +30,8 @@
     items: [{key: {{ $source.key | quote }}, path: {{ .file }}}]
 {{- end -}}
 
-{{/* The data of a Secret that Helm installed with a chart before 0.4.0; otherwise nothing. Call with (list $ SUFFIX). */}}
+{{/* The data of a Secret that Helm itself has installed; otherwise nothing. In early installations it holds the
+     encryption key, so this reads stored data and must stay. Call with (list $ SUFFIX). */}}
 {{- define "aurora.inheritedSecret" -}}
 {{- $root := first . -}}
 {{- $live := lookup "v1" "Secret" $root.Release.Namespace (print (include "aurora.fullname" $root) (last .)) -}}

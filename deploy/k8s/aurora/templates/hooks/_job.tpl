@@ -24,12 +24,10 @@ app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
 {{- (.Values.hooks).resources | default $default | toYaml -}}
 {{- end -}}
 
-{{/* The common fields of a container that runs aurora-ctl. Images before 0.4.0 lack the commands of the hooks. */}}
+{{/* The common fields of a container that runs aurora-ctl. */}}
 {{- define "aurora.hook.ctl" -}}
-{{- $image := .Values.image -}}
-{{- if regexMatch "^v?0\\.[123]\\.[0-9]+" $image.tag }}{{ $image = omit $image "tag" "digest" }}{{ end -}}
-image: {{ (.Values.hooks).image | default (include "aurora.image" (dict "Values" (dict "image" $image) "Chart" .Chart)) | quote }}
-imagePullPolicy: {{ $image.pullPolicy }}
+image: {{ (.Values.hooks).image | default (include "aurora.image" .) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
 command: [/usr/local/bin/aurora-ctl]
 terminationMessagePolicy: FallbackToLogsOnError
 resources:
