@@ -53,10 +53,10 @@ constexpr std::string_view NameOfTag(std::string_view tag) {
   return tag.substr(0, end == std::string_view::npos ? 0 : end);
 }
 
-constexpr bool IsValidTag(std::string_view tag) {
+inline bool IsValidTag(std::string_view tag) {
   const auto is_forbidden = [](unsigned char c) { return c < ' ' || c == 0x7f || c == ','; };
   return !tag.empty() && tag.size() <= kTagBytesMax && tag.front() != ' ' && tag.back() != ' ' && tag != kExcessTag &&
-         Utf8PrefixSize(tag) == tag.size() && std::none_of(tag.begin(), tag.end(), is_forbidden);
+         IsUtf8(tag) && std::none_of(tag.begin(), tag.end(), is_forbidden);
 }
 
 }  // namespace aurora

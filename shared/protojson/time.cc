@@ -1,4 +1,5 @@
 #include <array>
+#include <chrono>
 #include <cstdio>
 
 #include "shared/base/civil.h"
@@ -33,12 +34,6 @@ bool Take(std::string_view& text, std::string_view any_of) {
   }
   text.remove_prefix(1);
   return true;
-}
-
-int DaysIn(int64_t year, int month) {
-  constexpr std::array<int, 13> kDays = {0, 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-  const bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-  return month == 2 && leap ? 29 : kDays[static_cast<size_t>(month)];
 }
 
 // ".5" -> 500000000; stops at the first other character.
@@ -115,7 +110,7 @@ absl::StatusOr<Time> ParseTime(std::string_view text) {
   }
   int64_t offset = 0;
   good = good && TakeOffset(text, &offset) && text.empty();
-  if (!good || year < 1 || month < 1 || month > 12 || day < 1 || day > DaysIn(year, month) ||
+  if (!good || year < 1 || !(std::chrono::year(year) / month / day).ok() ||
       hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 59) {
     return bad;
   }

@@ -13,14 +13,14 @@ void MakeStringsValid(google::protobuf::Message& message, const google::protobuf
   std::string scratch;
   if (!field->is_repeated()) {
     const std::string& text = reflection.GetStringReference(message, field, &scratch);
-    if (Utf8PrefixSize(text) < text.size()) {
+    if (!IsUtf8(text)) {
       reflection.SetString(&message, field, ValidUtf8(text));
     }
     return;
   }
   for (int i = 0; i < reflection.FieldSize(message, field); ++i) {
     const std::string& text = reflection.GetRepeatedStringReference(message, field, i, &scratch);
-    if (Utf8PrefixSize(text) < text.size()) {
+    if (!IsUtf8(text)) {
       reflection.SetRepeatedString(&message, field, i, ValidUtf8(text));
     }
   }

@@ -70,7 +70,7 @@ absl::Status ReadParameter(const Call& call, const std::string& name, const std:
     return absl::OkStatus();
   }
   if (field->type() == Field::TYPE_STRING) {
-    if (Utf8PrefixSize(value) < value.size()) {
+    if (!IsUtf8(value)) {
       return InvalidArgument(name + ": is not UTF-8");
     }
     reflection.SetString(message, field, value);

@@ -9,6 +9,7 @@
 #include "dataplane/base/scan/scan.h"
 #include "shared/base/json_string.h"
 #include "shared/base/short_text.h"
+#include "shared/base/utf8.h"
 
 namespace aurora::dialect {
 namespace {
@@ -21,27 +22,6 @@ namespace {
   uint32_t value = 0;
   std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
   return value;
-}
-
-// Writes a code point as UTF-8 and returns the end.
-char* PutUtf8(char* to, uint32_t code) {
-  const auto put = [&to](uint32_t byte) { *to++ = static_cast<char>(byte); };
-  if (code < 0x80) {
-    put(code);
-  } else if (code < 0x800) {
-    put(0xc0 | (code >> 6));
-    put(0x80 | (code & 0x3f));
-  } else if (code < 0x10000) {
-    put(0xe0 | (code >> 12));
-    put(0x80 | ((code >> 6) & 0x3f));
-    put(0x80 | (code & 0x3f));
-  } else {
-    put(0xf0 | (code >> 18));
-    put(0x80 | ((code >> 12) & 0x3f));
-    put(0x80 | ((code >> 6) & 0x3f));
-    put(0x80 | (code & 0x3f));
-  }
-  return to;
 }
 
 // The second half of the surrogate pair that begins with `code`, if `rest` begins with its escape; otherwise 0.

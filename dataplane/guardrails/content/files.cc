@@ -124,7 +124,7 @@ bool IsMediaType(std::string_view type) {
 }
 
 bool IsUtf8Text(std::string_view bytes) {
-  return !IsDocument(bytes, false) && bytes.find('\0') == std::string_view::npos && ValidUtf8(bytes) == bytes;
+  return !IsDocument(bytes, false) && bytes.find('\0') == std::string_view::npos && IsUtf8(bytes);
 }
 
 FileKind KindOfFile(std::string_view type, std::string_view bytes) {
@@ -133,7 +133,7 @@ FileKind KindOfFile(std::string_view type, std::string_view bytes) {
       (type.find("pdf") != std::string_view::npos && bytes.find("%PDF-") != std::string_view::npos)) {
     return FileKind::kUnreadable;
   }
-  if (std::ranges::none_of(bytes, IsBinaryByte) && (!media || (!bytes.empty() && ValidUtf8(bytes) == bytes))) {
+  if (std::ranges::none_of(bytes, IsBinaryByte) && (!media || (!bytes.empty() && IsUtf8(bytes)))) {
     return FileKind::kText;
   }
   if (media) {
@@ -192,7 +192,7 @@ bool AppendFromBase64(std::string& out, std::string_view content) {
 bool MayDecodeToText(std::string_view content) {
   constexpr size_t kTextBytesMin = 8;  // less is often a text by chance
   std::string bytes;
-  const auto is_text = [&bytes] { return bytes.size() >= kTextBytesMin && ValidUtf8(bytes) == bytes; };
+  const auto is_text = [&bytes] { return bytes.size() >= kTextBytesMin && IsUtf8(bytes); };
   uint32_t bits = 0;
   int count = 0;
   int padding = 0;

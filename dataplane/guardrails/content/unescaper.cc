@@ -1,12 +1,14 @@
 #include "dataplane/guardrails/content/unescaper.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cstring>
 #include <numeric>
 #include <utility>
 
 #include "shared/base/json_string.h"
+#include "shared/base/utf8.h"
 
 namespace aurora::guard {
 namespace {
@@ -19,17 +21,6 @@ constexpr std::string_view kReplacementCharacter = "\xEF\xBF\xBD";
 
 bool IsAmong(std::string_view characters, char c) {
   return characters.find(c) != std::string_view::npos;
-}
-
-// The code point as UTF-8.
-std::string Utf8Of(uint32_t code) {
-  constexpr std::array<uint32_t, 4> kLeads = {0, 0xC0, 0xE0, 0xF0};
-  const size_t following = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  std::string out(1, static_cast<char>(kLeads[following] | (code >> (6 * following))));
-  for (size_t i = following; i-- > 0;) {
-    out += static_cast<char>(0x80 | ((code >> (6 * i)) & 0x3F));
-  }
-  return out;
 }
 
 }  // namespace
@@ -225,7 +216,8 @@ void Unescaper::FeedCode(size_t level, uint32_t code, uint32_t width) {
     own.half_width = width;
     return;
   }
-  const std::string bytes = Utf8Of(code);
+  std::array<char, 4> room{};
+  const std::string_view bytes(room.data(), PutUtf8(room.data(), code));
   for (size_t i = 0; i < bytes.size(); ++i) {
     Feed(level + 1, bytes[i], i + 1 == bytes.size() ? width : 0);
   }

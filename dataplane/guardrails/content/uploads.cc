@@ -188,7 +188,7 @@ void FindPlainFileTexts(std::string_view body, Texts& out) {
   const FileKind kind = IsUtf8Text(body) ? FileKind::kText : KindOfFile("", body);
   if (kind == FileKind::kUnreadable) {
     out.binaries.push_back(body);
-  } else if (kind == FileKind::kText || (kind == FileKind::kMedia && ValidUtf8(body) == body)) {
+  } else if (kind == FileKind::kText || (kind == FileKind::kMedia && IsUtf8(body))) {
     out.list.push_back({.content = body, .plain = true});
   }
 }

@@ -32,12 +32,10 @@ TeamSpend::Series& TeamSpend::Find(std::string_view team, std::string_view provi
     return *(last_ = found->second);
   }
   // A name may have been cut inside a character, and one such label would fail the whole scrape.
-  if (team != kOtherLabel && !teams_.contains(team) &&
-      (teams_.size() >= kTeamsMax || Utf8PrefixSize(team) < team.size())) {
+  if (team != kOtherLabel && !teams_.contains(team) && (teams_.size() >= kTeamsMax || !IsUtf8(team))) {
     return Find(kOtherLabel, provider, model);
   }
-  if ((provider != kOtherLabel || model != kOtherLabel) &&
-      (series_.size() >= kSeriesMax || Utf8PrefixSize(model) < model.size())) {
+  if ((provider != kOtherLabel || model != kOtherLabel) && (series_.size() >= kSeriesMax || !IsUtf8(model))) {
     return Find(team, kOtherLabel, kOtherLabel);
   }
   teams_.emplace(team);

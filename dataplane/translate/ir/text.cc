@@ -4,13 +4,12 @@
 #include <optional>
 #include <string>
 
-#include <simdjson.h>
-
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/names.h"
+#include "shared/base/utf8.h"
 #include "shared/crypto/encoding.h"
 #include "shared/http/url.h"
 
@@ -78,7 +77,7 @@ std::string_view MediaTypeOf(std::string_view base64, std::string_view claimed) 
 
 std::string_view TextIn(std::string_view base64, memory::Arena& arena) {
   const std::optional<std::string> text = crypto::Base64Decode(Unescape(base64, arena));
-  if (!text || !simdjson::validate_utf8(*text)) {
+  if (!text || !IsUtf8(*text)) {
     return "";
   }
   std::string escaped;

@@ -38,23 +38,6 @@ uint32_t CopyMasked(std::string_view from, uint32_t mask, char* to) {
   return mask;
 }
 
-// Nearly all of a message is ASCII.
-bool IsUtf8(std::string_view text) {
-  constexpr size_t kStep = 4 * sizeof(Block);
-  while (text.size() >= kStep + 4) {
-    std::array<Block, 4> blocks;
-    std::memcpy(blocks.data(), text.data(), kStep);
-    const Block all = blocks[0] | blocks[1] | blocks[2] | blocks[3];
-    const bool ascii = ((all[0] | all[1] | all[2] | all[3]) & 0x80808080U) == 0;
-    const size_t valid = ascii ? kStep : Utf8PrefixSize(text.substr(0, kStep + 4));
-    if (valid < kStep) {
-      return false;
-    }
-    text.remove_prefix(valid);
-  }
-  return Utf8PrefixSize(text) == text.size();
-}
-
 bool MayBeSent(uint16_t code) {
   return (code >= 1000 && code <= 1003) || (code >= 1007 && code <= 1014) || (code >= 3000 && code <= 4999);
 }

@@ -73,7 +73,7 @@ absl::StatusOr<FileText> ReadText(const std::string& path) {
   if (!text.ok()) {
     return Unavailable(path + ": " + std::string(text.status().message()));
   }
-  if (Utf8PrefixSize(*text) < text->size() || text->find('\0') != std::string::npos) {
+  if (!IsUtf8(*text) || text->find('\0') != std::string::npos) {
     return Unavailable(path + ": save this file as UTF-8");
   }
   return FileText(*std::move(text));

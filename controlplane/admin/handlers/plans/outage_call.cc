@@ -164,7 +164,7 @@ class OutageCall : public std::enable_shared_from_this<OutageCall> {
         logged = std::accumulate(group.requests().begin(), group.requests().end(), logged);
         const auto index = static_cast<int>(group.user_path());
         if (const std::string& path = index >= 0 && index < part.names_size() ? part.names(index) : "";
-            !replay_.teams().contains(path) && ValidUtf8(path) == path) {
+            !replay_.teams().contains(path) && IsUtf8(path)) {
           (*replay_.mutable_teams())[path] = std::string(directory.TeamOf(path));
         }
       }

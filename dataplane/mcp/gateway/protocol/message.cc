@@ -1,7 +1,6 @@
 #include "dataplane/mcp/gateway/protocol/message.h"
 
 #include <algorithm>
-#include <cstring>
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/errors.h"
@@ -18,21 +17,6 @@ constexpr size_t kMembersMax = 64;
 // The members by which this node decides.
 constexpr std::array<std::string_view, 10> kDecidingNames = {"id",   "method", "params", "result", "error",
                                                              "name", "uri",    "tools",  "_meta",  "arguments"};
-
-// Most of a large message is base64, so ASCII is skipped a word at a time.
-bool IsUtf8Text(std::string_view text) {
-  constexpr uint64_t kHighBits = 0x8080808080808080;
-  for (uint64_t word = 0; text.size() >= sizeof word;) {
-    std::memcpy(&word, text.data(), sizeof word);
-    const bool begins_with_ascii = static_cast<unsigned char>(text.front()) < 0x80;
-    const size_t size = (word & kHighBits) == 0 ? sizeof word : begins_with_ascii ? 1 : Utf8SequenceLength(text);
-    if (size == 0) {
-      return false;
-    }
-    text.remove_prefix(size);
-  }
-  return Utf8PrefixSize(text) == text.size();
-}
 
 bool IsPlainName(std::string_view name) {
   const auto misspells = [name](std::string_view known) {
@@ -78,7 +62,7 @@ Message::Problem Message::Parse(std::string_view text) {
   id_ = "null";
   method_.clear();
   name_.clear();
-  if (!tree_.Parse(IsUtf8Text(text) ? text : "")) {  // so that no tree outlives its text
+  if (!tree_.Parse(IsUtf8(text) ? text : "")) {  // so that no tree outlives its text
     return {ErrorCode::kParse, "The message is not valid JSON in UTF-8."};
   }
   const Json all = root();

@@ -51,8 +51,7 @@ admission::Rejected ClientSecrets::Issue(std::string& response) {
   constexpr int64_t kSecondsDefault = 600;
   constexpr int64_t kSecondsMax = 7200;
   dialect::JsonTree tree;
-  const bool parsed =
-      Utf8PrefixSize(body_) == body_.size() && tree.Parse(body_.empty() ? "{}" : std::string_view(body_));
+  const bool parsed = IsUtf8(body_) && tree.Parse(body_.empty() ? "{}" : std::string_view(body_));
   const dialect::Json session = tree.root()["session"];
   if (!parsed || !tree.root().is_object() || (session && !session.is_object())) {
     return admission::ClientError(400, "invalid_json", "The body and its session must be JSON objects.");
