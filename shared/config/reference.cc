@@ -36,7 +36,7 @@ shows the settings of a running node.
   `server.listen` and `cluster.peer_listen` may be a name. On an IPv6-only host, `:port` and each default of `0.0.0.0`
   mean `::`. So they do if `cluster.advertise_addr` is an IPv6 address and `cluster.bind_addr` is unset.
 - *Choices* and *booleans* are case-insensitive; `true`, `yes`, `on` and `1` are true. Whitespace around a
-  choice, number, address or secret is ignored. Files may be UTF-8 or UTF-16.
+  choice, number, address or secret is ignored. Files may be UTF-8, or UTF-16 with a byte order mark.
 - *Paths* are used as given. Certificates are PEM; set `.cert` and `.key` together.
 
 **Kubernetes.** The Helm chart maps its [values](../../deploy/k8s/aurora/values.yaml) to these variables in

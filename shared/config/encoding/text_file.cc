@@ -1,8 +1,11 @@
 #include "shared/config/encoding/text_file.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
+#include <locale>
 
 #include "shared/base/status.h"
 #include "shared/base/utf8.h"
@@ -12,37 +15,25 @@
 namespace aurora::config {
 namespace {
 
-void Append(uint32_t point, std::string& out) {
-  if (point < 0x80) {
-    out += static_cast<char>(point);
-    return;
-  }
-  const int more = point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
-  constexpr uint8_t kFirst[] = {0, 0xc0, 0xe0, 0xf0};
-  out += static_cast<char>(kFirst[more] | point >> (6 * more));
-  for (int i = more - 1; i >= 0; --i) {
-    out += static_cast<char>(0x80 | (point >> (6 * i) & 0x3f));
-  }
-}
-
+// iconv would load its converter for UTF-16 from a file, which a static program cannot rely on.
 absl::StatusOr<std::string> FromUtf16(std::string_view bytes, bool big_endian) {
-  const auto unit = [&](size_t at) {
-    const auto first = static_cast<uint8_t>(bytes[at]);
-    const auto second = static_cast<uint8_t>(bytes[at + 1]);
-    return static_cast<uint32_t>(big_endian ? first << 8 | second : second << 8 | first);
-  };
-  std::string out;
-  for (size_t at = 0; at < bytes.size(); at += 2) {
-    const bool pair = at + 1 < bytes.size() && (unit(at) & 0xfc00) == 0xd800;
-    if (bytes.size() - at < (pair ? 4U : 2U) || (unit(at) & 0xfc00) == 0xdc00 ||
-        (pair && (unit(at + 2) & 0xfc00) != 0xdc00)) {
-      return InvalidArgument("the text begins as UTF-16 but is invalid at byte " + std::to_string(at) +
-                             "; save the file as UTF-8");
-    }
-    Append(pair ? 0x10000 + ((unit(at) & 0x3ff) << 10) + (unit(at + 2) & 0x3ff) : unit(at), out);
-    at += pair ? 2 : 0;
+  std::u16string units(bytes.size() / 2, u'\0');
+  std::memcpy(units.data(), bytes.data(), 2 * units.size());
+  if (big_endian != (std::endian::native == std::endian::big)) {
+    std::ranges::transform(units, units.begin(), std::byteswap<char16_t>);
   }
-  return out;
+
+  const auto& converter = std::use_facet<std::codecvt<char16_t, char8_t, std::mbstate_t>>(std::locale::classic());
+  std::u8string out(3 * units.size(), u8'\0');
+  std::mbstate_t state{};
+  const char16_t* read = units.data();
+  char8_t* written = out.data();
+  converter.out(state, read, read + units.size(), read, written, written + out.size(), written);
+  if (const auto valid_bytes = 2 * static_cast<size_t>(read - units.data()); valid_bytes < bytes.size()) {
+    return InvalidArgument("the text begins as UTF-16 but is invalid at byte " + std::to_string(valid_bytes) +
+                           "; save the file as UTF-8");
+  }
+  return std::string(out.data(), written);
 }
 
 // Some characters mean something to a parser, such as its end, and none of them belongs into a text.
@@ -72,11 +63,6 @@ absl::StatusOr<std::string> ToUtf8(std::string_view bytes) {
   }
   if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) {
     AURORA_ASSIGN_OR_RETURN(const std::string text, FromUtf16(bytes.substr(2), bytes[0] == '\xfe'));
-    return Checked(text);
-  }
-  // Without a mark, the zero beside the first letter tells it.
-  if (bytes.size() > 1 && (bytes[0] == '\0') != (bytes[1] == '\0')) {
-    AURORA_ASSIGN_OR_RETURN(const std::string text, FromUtf16(bytes, bytes[0] == '\0'));
     return Checked(text);
   }
   return Checked(bytes);

@@ -1,4 +1,4 @@
-// The text of a file as people save it. Editors and shells on Windows write UTF-16, a byte order mark, or both.
+// The text of a file as people save it. Its encoding is what its byte order mark says, or else UTF-8.
 // Other encodings, such as Windows-1252, are refused: a guess could change a name.
 // Thread: stateless. Errors: InvalidArgument says where the text is neither UTF-8 nor UTF-16.
 #pragma once

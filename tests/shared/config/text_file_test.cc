@@ -26,7 +26,7 @@ TEST_CASE("a text is the same in every encoding that editors write") {
   CHECK(*ToUtf8("\xef\xbb\xbf" + text) == text);
   for (const bool big_endian : {false, true}) {
     CHECK(*ToUtf8(Utf16(u"\uFEFF" + wide, big_endian)) == text);
-    CHECK(*ToUtf8(Utf16(wide, big_endian)) == text);
+    CHECK_FALSE(ToUtf8(Utf16(wide, big_endian)).ok());  // Without a byte order mark, it is read as UTF-8.
   }
   CHECK(ToUtf8("")->empty());
 }
