@@ -1,6 +1,7 @@
 #include "shared/http/decoder.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cstring>
 
 #include "shared/http/encoder.h"
@@ -17,14 +18,6 @@ constexpr uint8_t kBlankLinesMax = 4;
 constexpr size_t kBlankLine = SIZE_MAX;
 // 15 hexadecimal digits: below 2^60, so no sum can overflow.
 constexpr uint8_t kChunkDigitsMax = 15;
-
-int HexDigit(unsigned char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  const int lower = c | 0x20;
-  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
 
 bool IsText(unsigned char c) {
   return (c >= 0x20 && c != 0x7f) || c == '\t';
@@ -307,12 +300,13 @@ Decoder::Event Decoder::NextChunked(std::string_view& in) {
 
 // chunk-size [ ";" extension ] CRLF
 bool Decoder::ChunkSizeByte(unsigned char c) {
-  if (const int digit = HexDigit(c); digit >= 0) {
+  const char byte = static_cast<char>(c);
+  if (uint8_t digit = 0; std::from_chars(&byte, &byte + 1, digit, 16).ec == std::errc()) {
     if (++chunk_digits_ > kChunkDigitsMax) {
       Fail(400, "bad_chunk", "The chunk size is too large.");
       return false;
     }
-    remaining_ = remaining_ * 16 + static_cast<uint64_t>(digit);
+    remaining_ = remaining_ * 16 + digit;
     return true;
   }
   if (chunk_digits_ == 0 || (c != '\r' && c != ';')) {

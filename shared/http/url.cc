@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <optional>
 #include <string>
 
 #include "shared/http/message.h"
@@ -19,12 +20,13 @@ constexpr bool IsV6Byte(char c) {
          c == '.';
 }
 
-int HexValue(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
+// The byte that "%XX" at the front stands for, or nullopt if the '%' lacks its two digits.
+std::optional<char> EscapedByte(std::string_view text) {
+  uint8_t byte = 0;
+  if (text.size() < 3 || std::from_chars(text.data() + 1, text.data() + 3, byte, 16).ptr != text.data() + 3) {
+    return std::nullopt;
   }
-  const char lower = static_cast<char>(c | 0x20);
-  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
+  return static_cast<char>(byte);
 }
 
 absl::StatusOr<uint16_t> ParsePort(std::string_view text) {
@@ -150,12 +152,11 @@ bool IsSafePath(std::string_view path) {
     char c = path[i];
     bool encoded = false;
     if (c == '%') {
-      const int high = i + 1 < path.size() ? HexValue(path[i + 1]) : -1;
-      const int low = i + 2 < path.size() ? HexValue(path[i + 2]) : -1;
-      if (high < 0 || low < 0) {
+      const std::optional<char> escaped = EscapedByte(path.substr(i));
+      if (!escaped.has_value()) {
         return false;
       }
-      c = static_cast<char>(high * 16 + low);
+      c = *escaped;
       encoded = true;
       i += 2;
     }
@@ -183,12 +184,10 @@ bool PercentDecode(std::string_view text, std::string& out) {
   for (size_t i = 0; i < text.size(); ++i) {
     char c = text[i];
     if (c == '%') {
-      const int high = i + 2 < text.size() ? HexValue(text[i + 1]) : -1;
-      const int low = high >= 0 ? HexValue(text[i + 2]) : -1;
-      if (low < 0 || high * 16 + low == 0) {
+      c = EscapedByte(text.substr(i)).value_or('\0');
+      if (c == '\0') {
         return false;
       }
-      c = static_cast<char>(high * 16 + low);
       i += 2;
     }
     out.push_back(c);

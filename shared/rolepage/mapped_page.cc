@@ -1,6 +1,7 @@
 #include "shared/rolepage/mapped_page.h"
 
 #include <cerrno>
+#include <charconv>
 #include <cstring>
 
 #include <fcntl.h>
@@ -26,13 +27,6 @@ struct flock ByteLock(int64_t byte) {
   lock.l_start = byte;
   lock.l_len = 1;
   return lock;  // l_pid must be 0 for OFD locks
-}
-
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
 // Extends the file to one page if it is shorter, takes the lock and maps the page. The caller keeps `fd`.
@@ -77,8 +71,9 @@ absl::StatusOr<BootId> ReadBootId() {
   BootId id{};
   size_t digits = 0;
   for (ssize_t i = 0; i < n; ++i) {
-    if (const int digit = HexDigit(text[static_cast<size_t>(i)]); digit >= 0 && digits < 32) {
-      id[digits / 16] = (id[digits / 16] << 4) | static_cast<uint64_t>(digit);
+    const char* const at = text.data() + i;
+    if (uint8_t digit = 0; std::from_chars(at, at + 1, digit, 16).ec == std::errc() && digits < 32) {
+      id[digits / 16] = (id[digits / 16] << 4) | digit;
       ++digits;
     }
   }

@@ -4,18 +4,13 @@
 
 #include "shared/base/lower_case.h"
 #include "shared/base/utf8.h"
+#include "shared/crypto/encoding.h"
 #include "shared/crypto/sha256.h"
 
 namespace aurora::signin {
 namespace {
 
 constexpr size_t kHashBytes = kHashMarkSize / 2;
-
-void AppendHexByte(unsigned char byte, std::string& out) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  out += kDigits[byte >> 4];
-  out += kDigits[byte & 0xF];
-}
 
 }  // namespace
 
@@ -27,9 +22,7 @@ std::string ShortenSegment(std::string segment, size_t bytes_max) {
   const crypto::Digest hash = crypto::Sha256Of(segment);
   segment.resize(Utf8PrefixSize(std::string_view(segment).substr(0, bytes_max - kHashMarkSize)));
   segment += '~';
-  for (size_t i = 0; i < kHashBytes; ++i) {
-    AppendHexByte(hash[i], segment);
-  }
+  segment += crypto::HexLower({reinterpret_cast<const char*>(hash.data()), kHashBytes});
   return segment;
 }
 
@@ -44,7 +37,7 @@ std::string PersonSegment(std::string_view name) {
     const auto byte = static_cast<unsigned char>(name[0]);
     const size_t length = Utf8SequenceLength(name);
     if (length == 0 || dots || byte < ' ' || kReserved.find(name[0]) != std::string_view::npos) {
-      AppendHexByte(byte, segment += '%');
+      segment.append("%").append(crypto::HexLower(name.substr(0, 1)));
     } else {
       AppendLowerCase(name.substr(0, length), segment);
     }

@@ -7,18 +7,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "controlplane/admin/handlers/policy/precondition.h"
+#include "shared/http/url.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin::rest {
 namespace {
-
-int HexValue(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  const char lower = absl::ascii_tolower(static_cast<unsigned char>(c));
-  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
 
 // The field that an error is about: "rate_limits.tokens_per_day: must be …" -> the part before the colon, if it looks
 // like a field.
@@ -80,27 +73,19 @@ bool Matches(std::string_view pattern, std::string_view path, std::string_view* 
 }
 
 absl::StatusOr<std::string> PercentDecode(std::string_view text, bool plus_is_space) {
-  std::string out;
-  out.reserve(text.size());
-  for (size_t i = 0; i < text.size(); ++i) {
-    char c = text[i];
-    if (c == '+' && plus_is_space) {
-      c = ' ';
-    } else if (c == '%') {
-      const int high = i + 2 < text.size() ? HexValue(text[i + 1]) : -1;
-      const int low = high >= 0 ? HexValue(text[i + 2]) : -1;
-      if (low < 0) {
-        return InvalidArgument("'%' must be followed by two hex digits");
-      }
-      c = static_cast<char>(high * 16 + low);
-      i += 2;
-    }
-    if (c == '\0') {
-      return InvalidArgument("a NUL byte is not allowed");
-    }
-    out.push_back(c);
+  if (text.contains('\0') || text.contains("%00")) {
+    return InvalidArgument("a NUL byte is not allowed");
   }
-  return out;
+
+  std::string encoded(text);
+  if (plus_is_space) {
+    std::ranges::replace(encoded, '+', ' ');
+  }
+  std::string decoded;
+  if (!http::PercentDecode(encoded, decoded)) {
+    return InvalidArgument("'%' must be followed by two hex digits");
+  }
+  return decoded;
 }
 
 absl::StatusOr<std::map<std::string, std::string>> ParseQuery(std::string_view query,

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "dataplane/base/json/json_writer.h"
 #include "shared/base/utf8.h"
 #include "shared/http/message.h"
@@ -11,6 +12,7 @@
 namespace aurora::guard {
 namespace {
 
+// The decoders here read what the most lenient decoder of a provider would read, which a library would reject.
 constexpr std::string_view kBase64Digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 constexpr uint8_t kNoDigit = 64;
 constexpr uint8_t kFiller = 65;
@@ -227,18 +229,7 @@ bool IsAmbiguousBase64(std::string_view content) {
 }
 
 std::string ToBase64(std::string_view bytes) {
-  std::string out;
-  for (size_t at = 0; at < bytes.size(); at += 3) {
-    const size_t size = std::min<size_t>(3, bytes.size() - at);
-    uint32_t bits = 0;
-    for (size_t i = 0; i < 3; ++i) {
-      bits = bits << 8 | (i < size ? static_cast<uint8_t>(bytes[at + i]) : 0u);
-    }
-    for (size_t i = 0; i < 4; ++i) {
-      out += i <= size ? kBase64Digits[bits >> (18 - 6 * i) & 63] : '=';
-    }
-  }
-  return out;
+  return absl::Base64Escape({bytes.data(), bytes.size()});
 }
 
 bool MayBeBase64Url(std::string_view content) {

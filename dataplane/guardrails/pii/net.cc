@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "absl/strings/ascii.h"
 #include "dataplane/guardrails/pii/pii.h"
 
 namespace aurora::pii {
@@ -137,10 +138,6 @@ Span MatchDomain(const Sight& s, size_t domain) {
   return remote == Match::kNo ? Span{Match::kYes, domain + size} : remote == Match::kOpen ? Span{Match::kOpen} : Span{};
 }
 
-int HexValue(char c) {
-  return IsDigit(c) ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 // Size of "192.0.2.1" at the front of the text; 0: there is none.
 size_t DottedSize(std::string_view text) {
   size_t at = 0;
@@ -176,7 +173,7 @@ bool IsIpv6(std::string_view text) {
       break;
     }
     const size_t begin = at;
-    while (at < text.size() && HexValue(text[at]) >= 0) {
+    while (at < text.size() && absl::ascii_isxdigit(static_cast<unsigned char>(text[at]))) {
       digit = digit || IsDigit(text[at]);
       ++at;
     }
@@ -274,7 +271,7 @@ Span MatchIpAddress(const Sight& s) {
   size_t at = s.begin;
   bool colon = false;
   while (at < s.text.size() && at - s.begin <= kLongest + 1 &&
-         (HexValue(s.text[at]) >= 0 || s.text[at] == ':' || s.text[at] == '.')) {
+         (absl::ascii_isxdigit(static_cast<unsigned char>(s.text[at])) || s.text[at] == ':' || s.text[at] == '.')) {
     colon = colon || s.text[at] == ':';
     ++at;
   }
@@ -294,10 +291,9 @@ Span MatchIpAddress(const Sight& s) {
   }
   run = WithoutEnding(run, s.At(at));
   // "ip:2001:db8::1" has a label, but a fingerprint such as "ab:12:..." is one longer value.
-  const bool continues =
-      before == ':' &&
-      (s.begin < 2 || s.text[s.begin - 2] == ':' ||
-       (HexValue(s.text[s.begin - 2]) >= 0 && run.find("::") == std::string_view::npos && run.find(':') <= 2));
+  const bool continues = before == ':' && (s.begin < 2 || s.text[s.begin - 2] == ':' ||
+                                           (absl::ascii_isxdigit(static_cast<unsigned char>(s.text[s.begin - 2])) &&
+                                            run.find("::") == std::string_view::npos && run.find(':') <= 2));
   return colon && !continues && IsIpv6(run) && !IsCommonIpv6(run) ? Span{Match::kYes, s.begin + run.size()} : Span{};
 }
 

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <span>
+
+#include "absl/strings/ascii.h"
 
 namespace aurora::telemetry {
 namespace {
@@ -13,12 +16,9 @@ constexpr size_t kMembersMax = 32;
 // Reads lower-case hexadecimal digits. The specification allows no others.
 std::optional<uint64_t> Hex(std::string_view digits) {
   uint64_t value = 0;
-  for (const char c : digits) {
-    const int digit = c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-    if (digit < 0) {
-      return std::nullopt;
-    }
-    value = value << 4 | static_cast<uint64_t>(digit);
+  const char* const end = digits.data() + digits.size();
+  if (std::from_chars(digits.data(), end, value, 16).ptr != end || std::ranges::any_of(digits, absl::ascii_isupper)) {
+    return std::nullopt;
   }
   return value;
 }

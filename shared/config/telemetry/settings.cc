@@ -7,6 +7,7 @@
 
 #include "shared/base/status.h"
 #include "shared/config/convert.h"
+#include "shared/http/url.h"
 #include "shared/tls/context.h"
 
 namespace aurora::config {
@@ -146,31 +147,6 @@ std::optional<double> Ratio(std::string_view text) {
   return value <= 1 ? std::optional(value) : std::nullopt;
 }
 
-int HexDigit(char c) {
-  return c >= '0' && c <= '9'   ? c - '0'
-         : c >= 'a' && c <= 'f' ? c - 'a' + 10
-         : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                : -1;
-}
-
-bool Decode(std::string_view text, std::string& out) {
-  out.clear();
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += text[i];
-      continue;
-    }
-    const int high = i + 2 < text.size() ? HexDigit(text[i + 1]) : -1;
-    const int low = i + 2 < text.size() ? HexDigit(text[i + 2]) : -1;
-    if (high < 0 || low < 0) {
-      return false;
-    }
-    out += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return true;
-}
-
 // Header names are tokens, and a decoded value must not end its line.
 bool AreHeaders(const std::optional<Pairs>& pairs) {
   return pairs.has_value() && std::all_of(pairs->begin(), pairs->end(), [](const auto& pair) {
@@ -304,7 +280,7 @@ std::optional<Pairs> ParsePairs(std::string_view text) {
   for (const std::string& part : SplitList(text)) {
     const size_t equals = part.find('=');
     std::string value;
-    if (equals == std::string::npos || !Decode(Trim(std::string_view(part).substr(equals + 1)), value)) {
+    if (equals == std::string::npos || !http::PercentDecode(Trim(std::string_view(part).substr(equals + 1)), value)) {
       return std::nullopt;
     }
     const std::string_view key = Trim(std::string_view(part).substr(0, equals));
