@@ -6,7 +6,6 @@ import base64
 import http.client
 import json
 import re
-from pathlib import Path
 
 import pytest
 from support.billed_cluster import ProviderlessNode, admin, new_key
@@ -15,8 +14,14 @@ from support.upstream import Upstream
 SECRET = "project x is secret"
 FILE = base64.b64encode(SECRET.encode()).decode()
 URL = f"data:text/plain;base64,{FILE}"
-TABLES = (Path(__file__).parents[3] / "tests/dataplane/guardrails/old_walk/member_names.h").read_text()
-NAMES = [*re.findall(r'"(\w+)"', TABLES[TABLES.index("kOpaque[]") :]), "cache_control", "logprobs", "s3Location"]
+# Members whose string may be a token or a file instead of a text, or that change how their object is read.
+NAMES = [
+    *("authorization", "authorization_token", "b64_json", "embedding", "encrypted_content", "encrypted_index"),
+    *("fileUri", "file_uri", "obfuscation", "partial_image_b64", "redactedContent", "server_url"),
+    *("signature", "thoughtSignature", "thought_signature"),
+    *("audio", "bytes", "data", "file_data", "file_url", "image_url", "result", "sdkBlob", "url"),
+    *("cache_control", "logprobs", "s3Location"),
+]
 DECOYS = [
     *(("type", kind) for kind in ("redacted", "base64", "text", "tool_use", "shell_call", "input_audio")),
     *((name, "image/png") for name in ("media_type", "mimeType", "mime_type")),

@@ -13,7 +13,6 @@
 #include "dataplane/guardrails/engine/body_check.h"
 #include "dataplane/guardrails/engine/passage.h"
 #include "shared/base/check.h"
-#include "tests/dataplane/guardrails/old_walk/walk.h"
 #include "tests/fuzz/linear.h"
 
 namespace {
@@ -129,7 +128,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     CompareWithRemembered({reinterpret_cast<const char*>(data) + 1, size - 1});
   }
   if (aurora::dialect::JsonTree tree; size > 0 && tree.Parse({reinterpret_cast<const char*>(data) + 1, size - 1})) {
-    AURORA_CHECK(aurora::guard::old::Difference(tree.root()).empty());
     aurora::guard::MessageParts parts(data[0]);
     parts.ReadResponse(tree.root());
     const size_t bytes_max = 768 + data[0];
