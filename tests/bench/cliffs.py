@@ -47,7 +47,7 @@ RELAYED = "relayed"
 MCP_VERSION = "2026-07-28"
 MCP_BYTES = 700_000  # A message may have at most 8 MiB.
 CLAUDE = "messages-gap/claude-sonnet-4-5"
-MEDIA_MODELS = ["imagen-4.0-generate-001", "gemini-2.5-flash-preview-tts", "gemini-2.5-flash"]
+MEDIA_MODELS = ["gemini-2.5-flash-image", "gemini-2.5-flash-preview-tts", "gemini-2.5-flash"]
 EVERYTHING = "/agents/sensitive/everything"
 STRICT_KEY = ["--person-from-body", "true", "--deny-models", "gap/*"]
 # The user path of each key, and its other options.
@@ -137,12 +137,11 @@ def long_response(operation: str, scale: int) -> bytes:
     text = ("".join(workload.pieces()[:600]) * scale)[: 1_800_000 * scale]
     choice = {"index": 0, "message": {"role": "assistant", "content": text}, "finish_reason": "stop"}
     usage = {"prompt_tokens": 1, "completion_tokens": 1, "total_tokens": 2}
-    audio = {"inlineData": {"mimeType": "audio/L16;rate=24000", "data": media(scale)}}
+    audio = {"inlineData": {"mimeType": "audio/L16;rate=24000", "data": media(scale)}}  # also read as an image
     image = {"type": "image", "mimeType": "image/png", "data": media(scale)[: MCP_BYTES * scale]}
     result = {"resultType": "complete", "content": [image]}
     documents = {
         "completions": {"id": "c", "object": "chat.completion", "model": "m", "choices": [choice], "usage": usage},
-        "predict": {"predictions": [{"bytesBase64Encoded": media(scale), "mimeType": "image/png"}]},
         "generateContent": {"candidates": [{"content": {"parts": [audio]}, "finishReason": "STOP"}]},
         "rawPredict": {"pages": [{"index": 0, "markdown": text}], "usage_info": {"pages_processed": 1}},
         "mcp": {"jsonrpc": "2.0", "id": 1, "result": result},
@@ -284,7 +283,7 @@ FEATURES = {
     "translated-response": with_long_response("plain", "/v1/messages"),
     "everything-response": with_long_response("everything", "/v1/messages"),
     "image": with_long_response(
-        "plain", "/v1/images/generations", functools.partial(order, "google/imagen-4.0-generate-001", "prompt")
+        "plain", "/v1/images/generations", functools.partial(order, "google/gemini-2.5-flash-image", "prompt")
     ),
     "speech": with_long_response(
         "plain",

@@ -45,9 +45,6 @@ std::string_view GoogleMethodsOf(const model::Provider& provider, std::string_vi
   if (writes("embedding")) {
     return R"(["embedContent","batchEmbedContents"])";
   }
-  if (at_google && is_named("imagen")) {
-    return R"(["predict"])";
-  }
   if (at_google && (writes("video") || name.starts_with("veo-"))) {
     return R"(["predictLongRunning"])";
   }

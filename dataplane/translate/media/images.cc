@@ -1,4 +1,4 @@
-// OpenAI's /v1/images/generations and /edits for Gemini, Imagen, Nova Canvas, Titan and Stability's models.
+// OpenAI's /v1/images/generations and /edits for Gemini's and Stability's models.
 // Source: the types of google-genai 3.12; the model parameters in the user guide of Amazon Bedrock.
 #include <algorithm>
 #include <charconv>
@@ -13,19 +13,10 @@ namespace {
 struct ImageSize {
   int width = 0;  // 0: the model decides
   int height = 0;
-
-  bool operator==(const ImageSize&) const = default;
 };
 
-constexpr ImageSize kImagenRatios[] = {{1, 1}, {3, 4}, {4, 3}, {9, 16}, {16, 9}};
 constexpr ImageSize kGeminiRatios[] = {{1, 1}, {2, 3}, {3, 2}, {3, 4}, {4, 3}, {9, 16}, {16, 9}, {21, 9}};
 constexpr ImageSize kStabilityRatios[] = {{1, 1}, {2, 3}, {3, 2}, {4, 5}, {5, 4}, {9, 16}, {16, 9}, {9, 21}, {21, 9}};
-
-constexpr ImageSize kTitanSizes[] = {{1024, 1024}, {768, 768},  {512, 512},  {768, 1152}, {384, 576},
-                                     {1152, 768},  {576, 384},  {768, 1280}, {384, 640},  {1280, 768},
-                                     {640, 384},   {896, 1152}, {448, 576},  {1152, 896}, {576, 448},
-                                     {768, 1408},  {384, 704},  {1408, 768}, {704, 384},  {640, 1408},
-                                     {320, 704},   {1408, 640}, {704, 320},  {1152, 640}, {1173, 640}};
 
 ImageSize ImageSizeOf(const Request& request) {
   const Json value = request.body["size"];
@@ -57,31 +48,6 @@ std::string NearestRatio(const Request& request, std::span<const ImageSize> rati
   };
   const ImageSize nearest = *std::ranges::min_element(ratios, {}, distance);
   return std::to_string(nearest.width) + ":" + std::to_string(nearest.height);
-}
-
-// The shape matters more than the number of pixels.
-ImageSize NearestTitanSize(ImageSize size) {
-  return *std::ranges::min_element(kTitanSizes, {}, [size](ImageSize other) {
-    const double wider = std::log(1.0 * other.width / size.width);
-    const double higher = std::log(1.0 * other.height / size.height);
-    return std::abs(wider + higher) + 4 * std::abs(wider - higher);
-  });
-}
-
-// Each side is a multiple of 16 from 320 to 4096, and at most four times the other. The area is at most 2048 x 2048.
-ImageSize NearestCanvasSize(ImageSize size) {
-  constexpr int kStep = 16;
-  constexpr int kRatioMax = 4;
-  constexpr double kSideMin = 320;
-  constexpr double kSquareMax = 2048;
-  const double asked_short = std::min(size.width, size.height);
-  const double ratio = std::min<double>(std::max(size.width, size.height) / asked_short, kRatioMax);
-  const double exact_short = std::clamp(asked_short, kSideMin, kSquareMax / std::sqrt(ratio));
-
-  const auto round_down = [](double side) { return static_cast<int>(side + 0.001) / kStep * kStep; };
-  const int short_side = round_down(exact_short);
-  const int long_side = std::min(round_down(exact_short * ratio), kRatioMax * short_side);
-  return size.width < size.height ? ImageSize{short_side, long_side} : ImageSize{long_side, short_side};
 }
 
 // Returns the prompt.
@@ -164,53 +130,6 @@ void WriteGeminiImage(const Request& request, Call& call) {
   writer.EndObject().EndObject();
 }
 
-void WriteImagen(const Request& request, Call& call) {
-  call.path = ModelPath(request, ":predict");
-  JsonWriter writer(call.body);
-  writer.Object().Array("instances").Object().Text("prompt", PlanImages(request, call)).EndObject().EndArray();
-
-  // Imagen's own default is four images.
-  writer.Object("parameters").Number("sampleCount", std::max<int64_t>(CountOf(request, "n"), 1));
-  if (const std::string ratio = NearestRatio(request, kImagenRatios); !ratio.empty()) {
-    writer.Text("aspectRatio", ratio);
-  }
-  if (const std::string_view format = request.body["output_format"].text(); format == "jpeg") {
-    writer.Object("outputOptions").Text("mimeType", "image/jpeg").EndObject();
-  } else if (!format.empty() && format != "png") {
-    request.losses.Drop("output_format");
-  }
-  writer.Bool("includeRaiReason", true).EndObject().EndObject();
-}
-
-void WriteAmazonImage(const Request& request, Call& call) {
-  call.path = ModelPath(request, "/invoke");
-  JsonWriter writer(call.body);
-  if (const std::vector<File> images = ImagesToEdit(request); images.empty()) {
-    writer.Object().Text("taskType", "TEXT_IMAGE").Object("textToImageParams");
-  } else {
-    writer.Object().Text("taskType", "IMAGE_VARIATION").Object("imageVariationParams").Array("images");
-    for (const File& image : images) {
-      writer.Text(image.base64);
-    }
-    writer.EndArray();
-  }
-  writer.Text("text", PlanImages(request, call)).EndObject();
-
-  writer.Object("imageGenerationConfig").Number("numberOfImages", std::max<int64_t>(CountOf(request, "n"), 1));
-  if (const ImageSize asked = ImageSizeOf(request); asked.width > 0) {
-    const bool is_titan = request.model.find("titan") != std::string_view::npos;
-    const ImageSize size = is_titan ? NearestTitanSize(asked) : NearestCanvasSize(asked);
-    if (size != asked) {
-      request.losses.Drop("size");
-    }
-    writer.Number("width", size.width).Number("height", size.height);
-  }
-  if (HasWord("hd high", request.body["quality"].text())) {
-    writer.Text("quality", "premium");
-  }
-  writer.EndObject().EndObject();
-}
-
 void WriteStabilityImage(const Request& request, Call& call) {
   RejectSeveralImages(request);
   call.path = ModelPath(request, "/invoke");
@@ -254,30 +173,14 @@ void ReadGeminiImages(const Response& response, Result& result) {
   writer.EndObject().EndObject();
 }
 
-void ReadImagen(const Response& response, Result& result) {
-  std::vector<std::string_view> images;
-  // Imagen responds with an empty object if it has filtered the prompt.
-  std::string_view reason = response.document.is_object() ? "The safety filter has removed all images." : "";
-  for (const Json prediction : response.document["predictions"]) {
-    if (const std::string_view image = prediction["bytesBase64Encoded"].text(); !image.empty()) {
-      images.push_back(image);
-    } else if (prediction["raiFilteredReason"]) {
-      reason = prediction["raiFilteredReason"].text();
-    }
-  }
-  WriteImageList(images, reason, response.plan, result);
-  result.body += '}';
-}
-
-void ReadBedrockImages(const Response& response, Result& result) {
+void ReadStabilityImages(const Response& response, Result& result) {
   std::vector<std::string_view> images;
   for (const Json image : response.document["images"]) {
     if (!image.text().empty()) {
       images.push_back(image.text());
     }
   }
-  const Json error = response.document["error"];
-  WriteImageList(images, (error ? error : *response.document["finish_reasons"].begin()).text(), response.plan, result);
+  WriteImageList(images, (*response.document["finish_reasons"].begin()).text(), response.plan, result);
   result.body += '}';
 }
 

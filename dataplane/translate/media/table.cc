@@ -7,7 +7,6 @@ namespace aurora::media {
 namespace {
 
 constexpr std::string_view kGoogleTypes = "gemini vertex";
-constexpr std::string_view kAmazonImageModels = "nova-canvas titan-image";
 constexpr std::string_view kImageFields = "prompt n size response_format stream";
 constexpr std::string_view kEditFields = "prompt n size response_format stream image image[] images mask";
 constexpr std::string_view kSpeechFields = "input voice response_format speed stream_format";
@@ -16,18 +15,12 @@ constexpr std::string_view kRerankFields = "query documents top_n return_documen
 
 // The first row that matches applies.
 constexpr Row kMediaRows[] = {
-    {"/images/generations", kGoogleTypes, "imagen", "predict", "images",
-     "prompt n size response_format stream output_format", WriteImagen, ReadImagen},
     {"/images/generations", kGoogleTypes, "-image banana", "generateContent", "tokens", kImageFields, WriteGeminiImage,
      ReadGeminiImages},
-    {"/images/generations", "bedrock", kAmazonImageModels, "InvokeModel", "images",
-     "prompt n size response_format stream quality", WriteAmazonImage, ReadBedrockImages},
     {"/images/generations", "bedrock", "stability.sd3 stable-image-core stable-image-ultra", "InvokeModel", "images",
-     "prompt n size response_format stream output_format", WriteStabilityImage, ReadBedrockImages},
+     "prompt n size response_format stream output_format", WriteStabilityImage, ReadStabilityImages},
     {"/images/edits", kGoogleTypes, "-image banana", "generateContent", "tokens", kEditFields, WriteGeminiImage,
      ReadGeminiImages},
-    {"/images/edits", "bedrock", kAmazonImageModels, "InvokeModel", "images", kEditFields, WriteAmazonImage,
-     ReadBedrockImages},
     {"/audio/speech", kGoogleTypes, "tts", "generateContent", "tokens",
      "input voice response_format speed stream_format instructions", WriteGeminiSpeech, ReadGeminiSpeech},
     {"/audio/speech", "bedrock", "polly-", "Amazon Polly", "characters", kSpeechFields, WritePolly, ReadPolly,

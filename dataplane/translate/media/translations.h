@@ -13,12 +13,9 @@ using dialect::JsonWriter;
 
 // images.cc
 void WriteGeminiImage(const Request& request, Call& call);
-void WriteImagen(const Request& request, Call& call);
-void WriteAmazonImage(const Request& request, Call& call);
 void WriteStabilityImage(const Request& request, Call& call);
 void ReadGeminiImages(const Response& response, Result& result);
-void ReadImagen(const Response& response, Result& result);
-void ReadBedrockImages(const Response& response, Result& result);
+void ReadStabilityImages(const Response& response, Result& result);
 
 // speech.cc
 void WriteGeminiSpeech(const Request& request, Call& call);

@@ -97,9 +97,8 @@ def test_an_alias_promises_nothing_that_an_unknown_target_may_lack(clouds):
 
 def test_googles_list_has_only_the_methods_that_an_alias_serves(clouds):
     expected = {
-        "vertex/imagen-4.0-generate-001": ["predict"],
         "bedrock/cohere.rerank-v3-5:0": [],
-        "bedrock/amazon.nova-canvas-v1:0": [],
+        "bedrock/stability.sd3-5-large-v1:0": [],
         "gemini/veo-3.1-generate-001": ["predictLongRunning"],
         "gemini/gemini-2.5-flash-image": ["generateContent", "countTokens"],
         "ollama/my-llama": ["generateContent", "countTokens"],
@@ -422,9 +421,6 @@ def test_a_guardrail_leaves_the_video_in_an_operation_intact(clouds):
 IMAGE_MODELS = [
     ("gemini/gemini-2.5-flash-image", 1, (10 * 0.3 + 1000 * 30) / 1e6),
     ("vertex/gemini-2.5-flash-image", 1, (10 * 0.3 + 1000 * 30) / 1e6),
-    ("gemini/imagen-4.0-generate-001", 2, 2 * 0.04),
-    ("vertex/imagen-4.0-generate-001", 1, 0.04),
-    ("bedrock/amazon.nova-canvas-v1:0", 3, 3 * 0.06),
     ("bedrock/stability.sd3-5-large-v1:0", 1, 0.08),
 ]
 
@@ -438,34 +434,31 @@ def test_the_clouds_generate_images(clouds, model, count, usd):
     assert [base64.b64decode(one.b64_json) for one in images.data] == [PNG] * count
     assert "style" in raw.headers["x-aurora-dropped"]
     assert [bill[1] for bill in clouds.bills(1)] == [pytest.approx(usd)]
-    assert clouds.bills(1)[0][2] == ("imagen" in model)  # The catalog has no price for it, so it gets an estimate.
+    assert not clouds.bills(1)[0][2]  # The catalog has its price, so the cost is no estimate.
 
 
-def test_imagen_is_billed_by_a_stored_price(clouds):
-    admin(clouds.node, "PUT", "model-pricing/imagen-4.0-fast-generate-001?wait=all", {"per_image": 0.02})
-    clouds.client().images.generate(model="vertex/imagen-4.0-fast-generate-001", prompt="a cat", n=2)
-    clouds.check_bill(2 * 0.02)
+def test_images_are_billed_by_a_stored_price(clouds):
+    admin(clouds.node, "PUT", "model-pricing/stability.sd3-next?wait=all", {"per_image": 0.02})
+    clouds.client().images.generate(model="bedrock/stability.sd3-next", prompt="a cat")
+    clouds.check_bill(0.02)
 
 
 @pytest.mark.parametrize(
-    ("model", "sizes"),
+    "model",
     (
-        ("titan-image-generator-v2:0", {"256x256": "512x512", "1536x1024": "1152x768", "1024x1792": "768x1408"}),
-        (
-            "nova-canvas-v1:0",
-            {"256x256": "320x320", "1000x500": "992x496", "4096x4096": "2048x2048", "9x1": "1280x320"},
-        ),
+        "gemini/imagen-4.0-generate-001",
+        "vertex/imagen-4.0-generate-001",
+        "bedrock/amazon.nova-canvas-v1:0",
+        "bedrock/amazon.titan-image-generator-v2:0",
     ),
 )
-def test_amazons_models_get_the_nearest_size(clouds, model, sizes):
-    for asked, nearest in (sizes | {"1024x1024": "1024x1024"}).items():
-        raw = clouds.client().images.with_raw_response.generate(model=f"bedrock/amazon.{model}", prompt="a", size=asked)
-        assert "{width}x{height}".format(**clouds.calls[-1].json()["imageGenerationConfig"]) == nearest
-        assert raw.headers.get("x-aurora-dropped") == (None if asked == nearest else "size")
+def test_an_image_model_that_was_shut_down_is_rejected_with_those_that_are_served(clouds, model):
+    with pytest.raises(openai.BadRequestError, match="with models named"):
+        clouds.client().images.generate(model=model, prompt="a cat")
 
 
-@pytest.mark.parametrize("model", ("gemini/gemini-2.5-flash-image", "bedrock/amazon.nova-canvas-v1:0"))
-def test_the_clouds_edit_images(clouds, model):
+def test_gemini_edits_images(clouds):
+    model = "gemini/gemini-2.5-flash-image"
     edited = clouds.client().images.edit(model=model, image=[PNG, PNG], prompt="a hat", response_format="url")
     assert edited.data[0].url == "data:image/png;base64," + base64.b64encode(PNG).decode()
     assert clouds.calls[-1].body.count(base64.b64encode(PNG)) == 2
@@ -477,15 +470,15 @@ def test_what_a_model_cannot_draw_is_rejected_with_the_reason(clouds):
         ({"n": 2}, "'n' must be 1, not 2"),
         ({"size": "big"}, "WIDTHxHEIGHT"),
         ({"prompt": "forbidden"}, "IMAGE_SAFETY"),
-        ({"model": "bedrock/amazon.nova-pro-v1:0"}, "nova-canvas"),
+        ({"model": "bedrock/amazon.nova-pro-v1:0"}, "stable-image-core"),
     ):
         with pytest.raises(openai.BadRequestError, match=words):
             images.generate(**{"model": model, "prompt": "a cat"} | more)
     with pytest.raises(openai.BadRequestError, match="no mask"):
         images.edit(model=model, image=PNG, mask=PNG, prompt="a hat")
 
-    clouds.alias("art", model, "bedrock/amazon.nova-canvas-v1:0")
-    assert len(images.generate(model="art", prompt="a cat", n=2).data) == 2
+    clouds.alias("art", "bedrock/amazon.nova-canvas-v1:0", model)
+    assert len(images.generate(model="art", prompt="a cat").data) == 1
 
 
 def test_predict_is_relayed_to_imagen_on_vertex(clouds):

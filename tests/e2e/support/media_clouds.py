@@ -38,12 +38,6 @@ SAMPLES, MP3 = bytes(range(256)) * 8, b"ID3 a sound"
 VIDEO = b"\0\0\0\x18ftypmp42" + base64.b64decode("AAA/4111111111111111/AAA")  # Its base64 has the number of a card.
 SAID = "Hello there."
 TOKENS = {"promptTokenCount": 10, "candidatesTokenCount": 1000, "totalTokenCount": 1010}
-TITAN_SIZES = {"1152x640", "1173x640"} | {
-    "x".join(sides)
-    for size in "1024x1024 768x768 512x512 768x1152 384x576 768x1280 384x640 896x1152 448x576".split()
-    + "768x1408 384x704 640x1408 320x704".split()
-    for sides in (size.split("x"), size.split("x")[::-1])
-}
 POLLY_VOICES = {
     "standard": "Amy Brian Emma Ivy Joanna Joey Kendra Kimberly Matthew Salli",
     "neural": "Amy Brian Danielle Emma Gregory Ivy Joanna Joey Kendra Kimberly Matthew Ruth Salli Stephen",
@@ -103,13 +97,6 @@ def rank_at_google(call: Call) -> Json:
     response = {"records": [body["records"][index] | ({"score": score} if score else {}) for index, score in ranked]}
     check_discovered(method["response"], response)
     return response
-
-
-def check_image_size(path: str, width: int, height: int) -> None:
-    short, long = sorted((width, height))
-    fits_canvas = short >= 320 and long <= min(4096, 4 * short) and short * long <= 2048**2
-    fits_canvas = fits_canvas and short % 16 == long % 16 == 0
-    require(f"{width}x{height}" in TITAN_SIZES if "titan" in path else fits_canvas, "Invalid image size")
 
 
 def form_of(call: Call) -> dict[str, bytes]:
@@ -330,15 +317,10 @@ class MediaClouds(JsonServer):  # type: ignore[misc]
             require("cohere" not in path or body.get("api_version") == 2, "required key [api_version] not found")
             ranked = scores_of(body["query"], body["documents"], body["top_n"])
             return {"results": [{"index": index, "relevance_score": score} for index, score in ranked]}
-        if "stability" in path:
-            only(body, "prompt aspect_ratio output_format")
-            return {"seeds": [1], "finish_reasons": [None], "images": [encoded(PNG)]}
 
-        parameters = {"TEXT_IMAGE": "textToImageParams", "IMAGE_VARIATION": "imageVariationParams"}[body["taskType"]]
-        only(body, f"taskType {parameters} imageGenerationConfig")
-        only(config := body["imageGenerationConfig"], "numberOfImages width height quality")
-        check_image_size(path, config.get("width", 1024), config.get("height", 1024))
-        return {"images": [encoded(PNG)] * body["imageGenerationConfig"]["numberOfImages"]}
+        require("stability" in path, "The provided model identifier is invalid.")
+        only(body, "prompt aspect_ratio output_format")
+        return {"seeds": [1], "finish_reasons": [None], "images": [encoded(PNG)]}
 
     def google(self, call: Call, path: str, vendor: str) -> Json | list[Json] | bytes:
         if path.endswith("default_ranking_config:rank"):
