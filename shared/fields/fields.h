@@ -48,6 +48,7 @@ enum class Loosens : uint8_t {
   kIfNarrower,
   kIfLater,
   kIfAnyPart,
+  kNoEffect,
 };
 enum class Planned : uint8_t { kNotEvaluated, kExact, kEstimated };
 

@@ -9,8 +9,11 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "controlplane/changes/alarm/explanation.h"
+#include "shared/base/status.h"
 #include "shared/base/user_path.h"
+#include "shared/fields/fields.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::changes {
@@ -20,7 +23,6 @@ using nlohmann::json;
 
 // The estimates of requests differ by more than this anyway, so a smaller rise does not decide whether they fit.
 constexpr double kHarmfulPriceFactor = 2;
-constexpr int kDefaultRetries = 2;
 
 // Null if there is no such member.
 const json& MemberOf(const json& object, std::string_view name) {
@@ -51,9 +53,13 @@ bool HasAllOf(const json& list, const json& items) {
   return std::all_of(items.begin(), items.end(), [&list](const json& item) { return ListContains(list, item); });
 }
 
-// An absent number stands for a default, which may be higher or lower.
-bool IsRaised(const json& before, const json& after) {
-  return before.is_number() && after.is_number() && before > 0 && after >= before;
+// An absent number stands for its default. One that is no number, such as "no limit", may be higher or lower.
+bool IsRaised(const fields::FieldRule& field, const json& before, const json& after) {
+  double level = before.is_number() ? before.get<double>() : 0;
+  if (IsUnset(before) && !absl::SimpleAtod(Absl(field.default_value), &level)) {
+    return false;
+  }
+  return level > 0 && after.is_number() && after >= level;
 }
 
 // Whether `is_harmless(name, before, after)` holds for each member that differs.
@@ -70,43 +76,53 @@ bool AllDifferencesAre(const json& before, const json& after, Test is_harmless) 
   return holds_for(before) && holds_for(after);
 }
 
-// For the members of an entity, and those of a guardrail's config.
-bool OnlyLoosens(std::string_view field, const json& before, const json& after) {
-  if (IsOneOf(field, {"name", "description", "display_name", "metadata", "message"})) {
-    return true;
+bool MemberOnlyLoosens(const fields::MessageRule* message, std::string_view name, const json& before,
+                       const json& after);
+
+// Whether the field's option `loosens` shows that the new value fails no request that the old one has served.
+bool OnlyLoosens(const fields::FieldRule& field, const json& before, const json& after) {
+  using enum fields::Loosens;
+  switch (field.loosens) {
+    case kNoEffect:
+      return true;
+    case kIfWider:  // Without a list, all are allowed.
+      return after.is_null() || (!before.empty() && HasAllOf(after, before));
+    case kIfAdded:
+      return HasAllOf(after, before);
+    case kIfNarrower:
+      return HasAllOf(before, after);
+    case kIfHigher:
+    case kIfHigherOrZero:
+      return IsRaised(field, before, after);
+    case kNever:
+    case kIfChanged:
+    case kIfLower:
+    case kIfLater:
+      return false;
+    case kUndecided:
+    case kIfAnyPart:
+      break;
   }
-  if (IsOneOf(field, {"allowed_models", "allowed_providers", "user_paths"})) {  // without a list, all are allowed
-    return after.is_null() || (!before.empty() && HasAllOf(after, before));
-  }
-  if (IsOneOf(field, {"tools", "grants", "allow", "context_window_fallbacks", "content_policy_fallbacks"})) {
-    return HasAllOf(after, before);
-  }
-  if (IsOneOf(field, {"denied_models", "patterns"})) {
-    return HasAllOf(before, after);
-  }
-  if (field == "action" || field == "on_error") {
-    return after == "monitor" || after == "allow";
-  }
-  const bool is_maximum =
-      field.ends_with("_per_minute") || IsOneOf(field, {"concurrent_requests", "utilization", "queue_ms", "timeout_ms",
-                                                        "max_characters", "max_messages", "context_window"});
-  return is_maximum && IsRaised(before, after);
+
+  const auto part_only_loosens = [&field](const std::string& name, const json& was, const json& is) {
+    return MemberOnlyLoosens(field.message, name, was, is);
+  };
+  const bool has_parts = field.type == fields::Type::kMessage && !field.list;
+  return has_parts && AllDifferencesAre(before, after, part_only_loosens);
 }
 
-bool IsHarmlessEdit(const std::string& field, const json& before, const json& after) {
-  if (field == "config") {
-    return AllDifferencesAre(before, after, OnlyLoosens);
-  }
-  if (field == "resilience") {
-    return AllDifferencesAre(before, after, [](const std::string& name, const json& was, const json& is) {
-      return name == "max_retries" && IsRaised(IsUnset(was) ? json(kDefaultRetries) : was, is);
-    });
-  }
-  if (field == "timeouts") {
-    return AllDifferencesAre(before, after,
-                             [](const auto&, const json& was, const json& is) { return IsRaised(was, is); });
-  }
-  return OnlyLoosens(field, before, after);
+// The fields of a oneof share one member, such as a guardrail's `config`. A message without a declaration is null.
+bool MemberOnlyLoosens(const fields::MessageRule* message, std::string_view name, const json& before,
+                       const json& after) {
+  return message != nullptr && std::ranges::any_of(message->fields, [&](const fields::FieldRule& field) {
+           return field.member() == name && OnlyLoosens(field, before, after);
+         });
+}
+
+bool IsHarmlessEdit(std::string_view kind, const std::string& field, const json& before, const json& after) {
+  // With these values a guardrail lets the request pass, whatever it did before.
+  const bool lets_pass = (field == "action" && after == "monitor") || (field == "on_error" && after == "allow");
+  return lets_pass || MemberOnlyLoosens(fields::FindKind(kind), field, before, after);
 }
 
 void AddModelsOfProvider(const v1::ChangedRow& row, const json& before, const json& after, v1::RowRisks& risks) {
@@ -136,7 +152,8 @@ struct AliasTargets {
 // A request fails only after all targets have, unless one rejects it. So a new fallback cannot fail any.
 void AddTargetsOfAlias(const AliasTargets& before, const AliasTargets& after, v1::RowRisks& risks) {
   const auto only_balances = [](const std::string& field, const json& was, const json& is) {
-    return field == "order" || field == "weight" || OnlyLoosens(field, was, is);
+    return field == "order" || field == "weight" ||
+           MemberOnlyLoosens(fields::FindMessage("AliasTarget"), field, was, is);
   };
   double last_kept = 0;
   for (const auto& [model, was] : before.by_model) {
@@ -197,7 +214,7 @@ void AddEditedFields(const v1::ChangedRow& row, const RowValues& values, v1::Row
       AddTargetsOfAlias(AliasTargets(before), AliasTargets(after), risks);
     } else if (field == "rules" && row.kind() == schema::kAlias) {
       AddRulesOfAlias(before, after, risks);
-    } else if (!IsHarmlessEdit(field, before, after) && !(field == "strategy" && has_one_target)) {
+    } else if (!IsHarmlessEdit(row.kind(), field, before, after) && !(field == "strategy" && has_one_target)) {
       risks.add_fields(field);
     }
   }

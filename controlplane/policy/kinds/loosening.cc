@@ -76,6 +76,7 @@ bool IsLooser(const Message& before, const Message& after, const FieldDescriptor
   switch (rule == nullptr ? fields::Loosens::kIfChanged : rule->loosens) {
     case fields::Loosens::kUndecided:  // the node sets the field
     case fields::Loosens::kNever:
+    case fields::Loosens::kNoEffect:
       return false;
     case fields::Loosens::kIfHigher:
       return level(after) > level(before);
