@@ -19,8 +19,9 @@ read all settings once, at startup. The file is YAML: `--config FILE`, `AURORA_C
 `/etc/aurora/aurora.yaml`. The key `server.listen` is `listen` below `server:`. The file can also
 [hold policy](one-file.md).
 
-A file whose name ends in `.toml` is read as TOML, with the same keys and a table `[[policy]]` for each document of
-policy. If `/etc/aurora/aurora.toml` exists, it is read instead of `/etc/aurora/aurora.yaml`.
+TOML files are still read, with the same keys and a table `[[policy]]` for each document of policy. Any syntax error in
+one stops the start. A file whose name ends in `.toml` must be TOML. If `/etc/aurora/aurora.toml` exists, it is read
+instead of `/etc/aurora/aurora.yaml`.
 
 An unknown key, an invalid value or a contradiction stops the start with exit code 2. The message names the key, the
 value, what is allowed and the source. A misspelt variable causes a warning, and so does a setting that this release
@@ -66,7 +67,7 @@ a base URL is enough. A key without a required base URL is ignored with a warnin
 
 constexpr std::string_view kSdks = R"(
 The variables of the vendors' SDKs also work, for values that are not set otherwise. A general-purpose variable applies
-only if the configuration names the provider, for example with `[providers.bedrock]` or `BEDROCK_REGION`:
+only if the configuration names the provider, for example with the entry `bedrock` or `BEDROCK_REGION`:
 
 | variable | provider | key | general-purpose |
 |---|---|---|---|

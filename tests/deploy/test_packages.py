@@ -108,8 +108,8 @@ def test_the_debian_package_has_units_and_keeps_settings_and_secrets_apart(packa
     units = "usr/lib/systemd/system"
     assert {f"{units}/aurora.service", f"{units}/aurora-dataplane.service", "usr/bin/aurora-ctl"} < set(names)
     assert not [name for name in names if name.endswith(".key")]
-    listed = subprocess.run(["dpkg-deb", "-I", package, "conffiles"], capture_output=True, text=True, check=True)
-    assert listed.stdout == "/etc/aurora/aurora.toml\n"
+    assert "usr/share/aurora/aurora.yaml" in names
+    assert not [name for name in names if name.startswith("etc/")], "an upgrade would touch the settings"
 
 
 def test_the_image_has_the_program_and_certificates_and_runs_as_nobody(packages: Path) -> None:

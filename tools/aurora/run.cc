@@ -177,8 +177,7 @@ int Run(int argc, char** argv) {
   app.add_flag("--demo", wishes.demo, "add a model and an MCP server that need no account; both are called demo");
   app.add_option("--listen", wishes.listen, "HOST:PORT or a port for clients (default 127.0.0.1:8080)");
   app.add_option("--state-dir", wishes.state_dir, "databases and keys (default ~/.local/state/aurora)");
-  app.add_option("--config", wishes.config,
-                 "YAML or TOML file with settings and policy (default AURORA_CONFIG, else none)");
+  app.add_option("--config", wishes.config, "YAML file with settings and policy (default AURORA_CONFIG, else none)");
   app.footer(kFooter);
   AddClusterFlags(app, wishes.cluster);
   app.failure_message(ctl::NotUnderstood);

@@ -57,7 +57,7 @@ absl::StatusOr<config::Environment> Told(const Wishes& wishes, config::Environme
   if (!wishes.config.empty()) {
     environment["AURORA_CONFIG"] = Absolute(wishes.config);
   } else if (environment["AURORA_CONFIG"].empty()) {
-    environment["AURORA_CONFIG"] = "/dev/null";  // /etc/aurora/aurora.toml belongs to the system's gateway
+    environment["AURORA_CONFIG"] = "/dev/null";  // /etc/aurora/aurora.yaml belongs to the system's gateway
   }
   if (!wishes.listen.empty()) {
     AURORA_ASSIGN_OR_RETURN(environment["AURORA_SERVER_LISTEN"], Listen(wishes.listen));

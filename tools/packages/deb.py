@@ -26,7 +26,7 @@ def contents(release: Release, debian: Path) -> list[Entry]:
         *units,
         own(f"{UNITS}/aurora-.service.d/common.conf", "common.conf"),  # for every unit whose name begins so
         own("usr/lib/sysusers.d/aurora.conf", "sysusers.conf"),
-        own("etc/aurora/aurora.toml", "aurora.toml"),
+        own("usr/share/aurora/aurora.yaml", "aurora.yaml"),  # postinst copies it to /etc/aurora
         *release.documents(f"usr/share/doc/{NAME}"),
         Entry(f"usr/share/doc/{NAME}/copyright", release.licence),
     ]
@@ -61,7 +61,6 @@ def make(release: Release, debian: Path) -> dict[str, bytes]:
     entries = contents(release, debian)
     entries += [
         Entry("DEBIAN/control", control(release, entries)),
-        Entry("DEBIAN/conffiles", b"/etc/aurora/aurora.toml\n"),
         *(Entry(f"DEBIAN/{script}", (debian / script).read_bytes(), 0o755) for script in SCRIPTS),
     ]
     name = f"{NAME}_{release.version}_{ARCHITECTURES[release.architecture]}.deb"

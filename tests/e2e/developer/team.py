@@ -7,7 +7,7 @@ from contextlib import ExitStack, contextmanager
 from types import SimpleNamespace
 
 from support.cluster import Cluster
-from support.manual import ROOT, blocks
+from support.manual import ROOT, as_toml, blocks
 from support.node import Node
 from support.openid import Provider
 from support.round_robin import RoundRobin
@@ -24,7 +24,7 @@ def running_team(folder, providers="", make_balancer=RoundRobin, **env):
         idp.callback = f"{balancer.url}/oauth/callback"
         stack.callback(idp.start("RS256").stop)
         (folder / "secret").write_text("e2e-client-secret")
-        (settings,) = blocks(PAGE, "toml")
+        (settings,) = map(as_toml, blocks(PAGE, "yaml"))
         for example, own in {
             "https://ai.example.com": balancer.url,
             "https://id.example.com": idp.issuer,

@@ -121,7 +121,7 @@ def test_the_llama_cpp_examples_run(terminal):
     page = ROOT / "docs/guides/local-models.md"
     server, client = blocks(page, "bash")[:2]
     (terminal.home / "smol.gguf").symlink_to(model_file())
-    (terminal.home / "aurora.toml").write_text(blocks(page, "toml")[0])
+    (terminal.home / "aurora.yaml").write_text(blocks(page, "yaml")[0])
     terminal.add_to_path(llama_server())
     terminal.start(server, "curl -sf http://127.0.0.1:8081/health")
     gateway, request = client.split("\n", 1)

@@ -165,7 +165,10 @@ def test_the_examples_are_valid(tmp_path: Path) -> None:
     assert aurora(tmp_path, "ctl", "config", "validate", "-f", "f", **KEYS).stderr == ""
     (tmp_path / "openai.key").write_text("sk-1")
     page = ROOT / "docs/reference/one-file.md"
-    for text in (*blocks(page, "yaml"), *blocks(page, "toml"), *blocks(ROOT / "README.md", "yaml")):
+    toml = '[[policy]]\nkind = "Provider"\nname = "openai"\n'
+    toml += 'spec = { type = "openai", credentials = [{ api_key = "file:openai.key" }] }\n'
+    local = blocks(ROOT / "docs/guides/local-models.md", "yaml")[0]
+    for text in (*blocks(page, "yaml"), toml, local, *blocks(ROOT / "README.md", "yaml")):
         (tmp_path / "f").write_text(text)
         checked = aurora(tmp_path, "ctl", "config", "validate", "-f", "f", **KEYS)
         assert checked.returncode == 0, checked.stderr

@@ -7,21 +7,23 @@ import re
 import subprocess
 from typing import Any
 
-from support.manual import ROOT, blocks
+from support.manual import ROOT, as_toml, blocks
 from support.node import BIN
 from support.sign_in import Visitor
 
 PAGE = ROOT / "docs/reference/identity-providers.md"
 
 
-def block(provider: str, language: str) -> str:
+def block(provider: str, language: str, has_settings: bool = False) -> str:
     section = PAGE.read_text().split(f"\n## {provider}\n")[1].split("\n## ")[0]
-    [text] = re.findall(rf"```{language}\n(.*?)```", section, re.S)
+    found = re.findall(rf"```{language}\n(.*?)```", section, re.S)
+    [text] = [text for text in found if text.startswith("server.jwt:") == has_settings]
     return str(text)
 
 
 def settings(provider: str, folder: str) -> str:
-    return blocks(PAGE, "toml")[0] + block(provider, "toml").replace("/etc/aurora", folder)
+    own = block(provider, "yaml", has_settings=True).replace("/etc/aurora", folder)
+    return as_toml(blocks(PAGE, "yaml")[0] + own)
 
 
 def in_browser(visitor: Visitor, command: list[str], env: dict[str, str]) -> tuple[int, str]:
