@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "controlplane/cluster/roster/roster.h"
+#include "controlplane/cluster/roster/versions.h"
 
 namespace aurora::roster {
 namespace {
@@ -28,7 +29,8 @@ Admission Roster::OnHello(Instant now, int64_t wall_ms, const PeerHello& hello, 
     } else if (!hello.cluster_id.empty()) {
       NoteInitialised(now, answer.reason, answer.message);
     }
-    if (answer.reason == Refuse::kFull) {
+    const bool is_old_newcomer = hello.cluster_id.empty() && IsTooOld(hello.node.version);
+    if (answer.reason == Refuse::kFull || is_old_newcomer) {
       NoteStranger(hello.node);
     }
     complaints_.Report(now, answer.reason, hello.node.node_id, hello.node.uid, "rejected: " + answer.message, out);
@@ -90,6 +92,9 @@ Admission Roster::Judge(Instant now, int64_t wall_ms, const PeerHello& hello) co
   }
   if (!hello.dialled_node_id.empty() && hello.dialled_node_id != self_.node_id) {
     return {Refuse::kWrongNode, "this is node " + self_.node_id, ""};
+  }
+  if (IsTooOld(node.version)) {
+    return {Refuse::kProtocolVersion, WhyTooOld(node.node_id + " (" + node.version.substr(0, kTextMax) + ")"), ""};
   }
   if (node.protocol_max < self_.protocol_min || node.protocol_min > self_.protocol_max) {
     return {Refuse::kProtocolVersion,

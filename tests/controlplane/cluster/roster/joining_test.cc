@@ -1,6 +1,7 @@
 // Who is let in without a proof, and how a fresh node becomes a member of the cluster that its bucket names.
 #include <algorithm>
 
+#include "controlplane/cluster/roster/versions.h"
 #include "tests/controlplane/cluster/roster/roster_rig.h"
 #include "tests/support/test.h"
 
@@ -52,6 +53,41 @@ void ContinueAwaited(Rig& rig, RigNode& node) {
 }
 
 }  // namespace
+
+TEST_CASE("only a release before the previous one is too old") {
+  for (const std::string_view version : {"0.1.0", "0.2.0+f879983", "0.5.0", "0.5.99"}) {
+    CHECK(IsTooOld(version));
+  }
+  for (const std::string_view version : {"0.6.0", "0.6.1", "0.7.0-rc1", "0.10.0", "1.0", "", "0", "0.", "main"}) {
+    CHECK_FALSE(IsTooOld(version));
+  }
+}
+
+TEST_CASE("a hub or a leaf that is too old is rejected with the steps of the upgrade, even if it is a member") {
+  Rig rig;
+  Member(rig, 0);
+  PeerHello hello = {.node = Rig::Info("b"), .cluster_id = "c1", .dialled_node_id = GENERATE("", "a"), .unproven = ""};
+  hello.node.leaf_timeout = Duration::Seconds(GENERATE(0, 30));
+  hello.node.version = "0.5.0";
+  const Admission answer = Ask(rig, hello);
+  CHECK(answer.reason == Refuse::kProtocolVersion);
+  CHECK_THAT(answer.message, Catch::StartsWith("b (0.5.0) is older than 0.6.0") &&
+                                 Catch::EndsWith("stop all nodes, upgrade them, and start them"));
+
+  hello.node.version = "0.6.0";
+  CHECK(Ask(rig, hello).ok());
+}
+
+TEST_CASE("a new node that is too old is not counted") {
+  Rig rig;
+  Member(rig, 0);
+  const int before = rig.View("a").node_count;
+  rig.Gossip("a", "x", GossipState::kAlive);
+  PeerHello hello = Unproven(rig, "x", "");
+  hello.node.version = "0.5.0";
+  CHECK(Ask(rig, hello).reason == Refuse::kProtocolVersion);
+  CHECK(rig.View("a").node_count == before);
+}
 
 TEST_CASE("a stranger without a proof is refused, told once, and neither counted nor dialled") {
   Rig rig;
