@@ -68,7 +68,7 @@ struct Introduction {
   bool proven = false;        // the peer holds a secret that this node holds too
   std::string token_id;       // the join token by which it proved that; empty: another secret
   std::string claimed_token;  // the join token that it says it has
-  crypto::Secret session;     // empty: the peer runs version 0.1, which knows no exchange
+  crypto::Secret session;     // empty: the peer has sent no challenge
   bool guessable = false;     // the secret that it has proved is easy to guess
 };
 

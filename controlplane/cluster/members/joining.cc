@@ -156,10 +156,6 @@ std::string JoinAuth::WhyUnproven(const v1::Hello& hello, const joining::Introdu
     return "the join token " + shown.substr(0, kTokenIdChars) + " of " + peer + " " +
            TokenTrouble(tokens_.Find(shown), self, WallMs()) + ": use one that " + create + " prints on a member";
   }
-  if (introduction.session.empty()) {
-    return peer + " runs version " + hello.version() + ", which cannot authenticate to the cluster of " + self +
-           ": upgrade it, or set cluster.admit_unproven on " + self + " until it has joined";
-  }
   if (!own_token_.empty() && deps_.roster.cluster_id().empty()) {
     return "the join token " + own_token_ + " of " + self + " is not known to " + peer + ": use one that " + create +
            " prints on a member";
@@ -181,7 +177,7 @@ void JoinAuth::OnJoined(const streams::PeerState& peer) {
   }
 }
 
-// Version 0.1 has no session key and knows no tokens.
+// A peer that has sent no challenge has no session key.
 void JoinAuth::SendToken(const streams::PeerState& peer, const joining::Token& token) {
   const crypto::Secret& session = peer.introduction.session;
   if (session.empty() || !peer.up) {
@@ -268,7 +264,7 @@ void JoinAuth::KeepMembersKey(int uptime_s) {
     return;
   }
   for (const streams::PeerState* peer : deps_.links.Peers()) {
-    if (peer->up && !IsLeafPeer(*peer) && !peer->introduction.session.empty() && peer->node_id < deps_.self.node_id) {
+    if (peer->up && !IsLeafPeer(*peer) && peer->node_id < deps_.self.node_id) {
       return;
     }
   }
@@ -355,14 +351,8 @@ std::vector<std::string> JoinAuth::JoinWarnings() const {
     if (!peer->up || peer->introduction.proven) {
       continue;
     }
-
-    if (!peer->introduction.session.empty()) {
-      warnings.push_back(peer->node_id + " shares no secret with " + deps_.self.node_id + ": set the same " +
-                         std::string(kSecretSettings) + " on both");
-    } else {
-      warnings.push_back(peer->node_id + " has not authenticated to this cluster (it runs version " +
-                         peer->hello->version() + "): upgrade it; it is rejected after seven days offline");
-    }
+    warnings.push_back(peer->node_id + " shares no secret with " + deps_.self.node_id + ": set the same " +
+                       std::string(kSecretSettings) + " on both");
   }
   return warnings;
 }

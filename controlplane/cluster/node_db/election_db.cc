@@ -302,7 +302,6 @@ absl::StatusOr<ElectionState> ElectionDb::Load() {
   AURORA_RETURN_IF_ERROR(LoadProposal(state.founding));
   AURORA_RETURN_IF_ERROR(LoadElection(state.election));
   AURORA_RETURN_IF_ERROR(LoadRoster(state.roster));
-  AURORA_RETURN_IF_ERROR(LoadProofs(state.roster));
   AURORA_RETURN_IF_ERROR(LoadKeys(state));
   bool reseal = false;
   AURORA_ASSIGN_OR_RETURN(state.join_tokens, LoadTokens(&reseal));

@@ -99,7 +99,6 @@ class ElectionDb {
   absl::StatusOr<bool> HasKeysToSeal();
   absl::Status SealClearKeys();
   absl::Status WriteProofs(const roster::RosterRecord& record);
-  absl::Status LoadProofs(roster::RosterRecord& out);
   absl::Status InsertToken(const joining::Token& token);
   absl::StatusOr<std::vector<joining::Token>> LoadTokens(bool* reseal);
   absl::Status LoadUses(joining::Token& token);

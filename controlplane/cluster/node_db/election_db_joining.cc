@@ -1,5 +1,4 @@
 // ElectionDb, joining: which members have proved that they belong here, and the join tokens.
-#include <map>
 #include <string>
 #include <utility>
 
@@ -17,30 +16,13 @@ std::string TokenContext(std::string_view id) {
 
 }  // namespace
 
+// Only 0.6.0 reads these rows. After a rollback it would admit a member that has no row without a proof.
 absl::Status ElectionDb::WriteProofs(const roster::RosterRecord& record) {
   AURORA_RETURN_IF_ERROR(db_.Execute("DELETE FROM peer_proof"));
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
-                          db_.Prepare("INSERT OR REPLACE INTO peer_proof (node_uid, unproven_ms) VALUES (?1, ?2)"));
+                          db_.Prepare("INSERT OR REPLACE INTO peer_proof (node_uid, unproven_ms) VALUES (?1, 0)"));
   for (const roster::KnownPeer& known : record.peers) {
-    AURORA_RETURN_IF_ERROR(s.BindText(1, known.node.uid).Bind(2, known.unproven_ms).Run());
-  }
-  return absl::OkStatus();
-}
-
-// A member without a row was stored by version 0.1, which asked for no proof.
-absl::Status ElectionDb::LoadProofs(roster::RosterRecord& out) {
-  std::map<std::string, int64_t, std::less<>> unproven;
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("SELECT node_uid, unproven_ms FROM peer_proof"));
-  while (true) {
-    AURORA_ASSIGN_OR_RETURN(const bool row, s.Step());
-    if (!row) {
-      break;
-    }
-    unproven[std::string(s.Text(0))] = s.Int64(1);
-  }
-  for (roster::KnownPeer& known : out.peers) {
-    const auto at = unproven.find(known.node.uid);
-    known.unproven_ms = at == unproven.end() ? known.last_seen_ms : at->second;
+    AURORA_RETURN_IF_ERROR(s.BindText(1, known.node.uid).Run());
   }
   return absl::OkStatus();
 }

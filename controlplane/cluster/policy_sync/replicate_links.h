@@ -46,7 +46,7 @@ struct ReplicatePeer {
   std::string address;  // the peer's sync address, "host:port"; needed only if we dial
   uint64_t epoch = 0;   // from the peer's Control Hello; must equal the last epoch of its ReplicateHello.history
   bool dial = false;    // this node dialled the Control stream (PeerState.outbound)
-  crypto::Secret session = {};  // of the Control stream; the Hello here must prove it. Empty: version 0.1 has none
+  crypto::Secret session = {};  // of the Control stream; the Hello here must prove it. Empty: that has none
   bool leaf = false;
 };
 

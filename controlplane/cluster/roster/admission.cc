@@ -17,7 +17,7 @@ std::string Quoted(std::string_view text) { return text.empty() ? "none" : "\"" 
 }  // namespace
 
 Admission Roster::OnHello(Instant now, int64_t wall_ms, const PeerHello& hello, Outbox& out) {
-  Admission answer = Judge(now, wall_ms, hello);
+  Admission answer = Judge(now, hello);
   if (answer.ok()) {
     answer.warning = Warnings(wall_ms, hello);
   } else {
@@ -36,14 +36,6 @@ Admission Roster::OnHello(Instant now, int64_t wall_ms, const PeerHello& hello, 
     complaints_.Report(now, answer.reason, hello.node.node_id, hello.node.uid, "rejected: " + answer.message, out);
   }
   return answer;
-}
-
-// A member that has no way to prove itself: it runs version 0.1, or shares no secret with this node. While the member
-// is connected with a proof, nobody else takes its place without one.
-bool Roster::MayStay(int64_t wall_ms, const NodeInfo& node) const {
-  const auto at = peers_.find(node.node_id);
-  return at != peers_.end() && at->second.known && at->second.node.uid == node.uid &&
-         !(at->second.linked && at->second.proven) && wall_ms - at->second.unproven_ms <= kUnprovenKeptMs;
 }
 
 // No node stores all members: hubs do not store leaves, nor leaves hubs, and a hub may have joined while this one was
@@ -85,7 +77,7 @@ void Roster::NoteRejectedByStranger(const std::string& node_id) {
   }
 }
 
-Admission Roster::Judge(Instant now, int64_t wall_ms, const PeerHello& hello) const {
+Admission Roster::Judge(Instant now, const PeerHello& hello) const {
   const NodeInfo& node = hello.node;
   if (node.uid.empty() || node.node_id.empty() || node.node_id.size() > kTextMax) {
     return {Refuse::kBadFrame, "Hello without a node uid or node id", ""};
@@ -124,7 +116,7 @@ Admission Roster::Judge(Instant now, int64_t wall_ms, const PeerHello& hello) co
   if (!hello.closed.empty() && !IsPresentMember(hello)) {
     return {Refuse::kUnproven, hello.closed, ""};
   }
-  if (!hello.proven && !hello.unproven.empty() && !MayStay(wall_ms, node)) {
+  if (!hello.proven && !hello.unproven.empty()) {
     return {Refuse::kUnproven, hello.unproven, ""};
   }
   return JudgeIdentity(now, node);

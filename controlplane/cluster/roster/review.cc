@@ -61,7 +61,7 @@ std::string Short(const RosterRecord& record) {
     }
     out += p.node.allows_stand_in ? "S" : "";
     out += std::to_string(p.last_seen_ms / kHourMs) + (p.left ? "L" : "") + std::to_string(p.former_uids.size()) +
-           '\x1f' + std::to_string(p.unproven_ms / kHourMs) + '\n';
+           '\n';
   }
   for (const RemovedNode& r : record.removed) {
     out += r.uid + '\x1f' + std::to_string(r.at_ms) + '\n';
@@ -177,8 +177,7 @@ RosterRecord Roster::Record() const {
   RosterRecord record;
   for (const auto& [id, peer] : peers_) {
     if (peer.known && !cluster_id().empty() && peer.cluster_id == cluster_id() && !self_.leaf() && !peer.node.leaf()) {
-      record.peers.push_back(
-          {peer.node, peer.last_seen_ms, peer.status == Status::kLeft, peer.former_uids, peer.unproven_ms});
+      record.peers.push_back({peer.node, peer.last_seen_ms, peer.status == Status::kLeft, peer.former_uids});
     }
   }
   record.removed = removed_;
@@ -191,9 +190,6 @@ void Roster::Review(Instant now, int64_t wall_ms, Outbox& out) {
     Peer& peer = at->second;
     if (peer.linked || peer.gossip == GossipState::kAlive) {
       peer.last_seen_ms = wall_ms;
-    }
-    if (peer.linked && !peer.proven) {
-      peer.unproven_ms = wall_ms;
     }
     ReviewStatus(now, peer, out);
     ReviewSettings(peer, out);

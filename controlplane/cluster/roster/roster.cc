@@ -45,7 +45,6 @@ Roster::Roster(Instant now, int64_t wall_ms, RosterConfig config, NodeInfo self,
     peer.ended = known.left ? Status::kLeft : Status::kAlive;
     peer.last_seen_ms = std::min(known.last_seen_ms, wall_ms);
     peer.former_uids = std::move(known.former_uids);
-    peer.unproven_ms = std::min(known.unproven_ms, wall_ms);
   }
   removed_ = std::move(roster.removed);
   stored_ = Short(Record());
@@ -126,7 +125,7 @@ void Roster::DropRenamed(Instant now, const NodeInfo& node, Outbox& out) {
 }
 
 void Roster::OnLinkUp(Instant now, int64_t wall_ms, const PeerHello& hello, Outbox& out) {
-  if (const Admission again = Judge(now, wall_ms, hello); !again.ok()) {
+  if (const Admission again = Judge(now, hello); !again.ok()) {
     out.closes.push_back({hello.node.uid, again.reason, again.message});  // the peer is no longer accepted
     return;
   }
@@ -148,8 +147,6 @@ void Roster::OnLinkUp(Instant now, int64_t wall_ms, const PeerHello& hello, Outb
   peer->refused = false;
   peer->redial = false;
   peer->refusal.clear();
-  peer->proven = hello.proven;
-  peer->unproven_ms = hello.proven ? peer->unproven_ms : wall_ms;
   peer->heard = true;
   if (!peer->linked) {
     peer->linked = true;

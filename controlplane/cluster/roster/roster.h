@@ -145,10 +145,8 @@ class Roster {
     int64_t last_heartbeat_ms = 0;
     int64_t last_seen_ms = 0;
     int64_t skew_ms = 0;
-    bool proven = false;   // by its latest Hello
     bool refused = false;  // it could not prove that it belongs here, or found no room; it is no member until then
     bool redial = false;   // it rejected this node, perhaps for a token that has not arrived here yet
-    int64_t unproven_ms = 0;
     std::string refusal;   // why the peer refuses this fresh node for want of a proof or of room
     GossipState gossip = GossipState::kUnknown;
     Instant gossip_since;
@@ -168,8 +166,7 @@ class Roster {
   using Peers = std::map<std::string, Peer, std::less<>>;  // by node id
 
   // admission.cc
-  Admission Judge(Instant now, int64_t wall_ms, const PeerHello& hello) const;
-  bool MayStay(int64_t wall_ms, const NodeInfo& node) const;
+  Admission Judge(Instant now, const PeerHello& hello) const;
   bool IsPresentMember(const PeerHello& hello) const;
   void NoteStranger(const NodeInfo& node);
   void NoteRejectedByStranger(const std::string& node_id);

@@ -22,9 +22,6 @@ inline constexpr size_t kKeysMax = 16;       // gossip key fingerprints of one n
 inline constexpr size_t kRemovedMax = 64;    // removals that are remembered
 inline constexpr int64_t kRemovedKeptMs = 24LL * 3600 * 1000;
 inline constexpr size_t kFormerMax = 4;      // earlier uids remembered for one node
-// A member that was connected without a proof may come back without one for this long. So a rolling upgrade from
-// version 0.1 and the way back need no setting.
-inline constexpr int64_t kUnprovenKeptMs = 7LL * 24 * 3600 * 1000;
 
 // Why a peer is refused. The numbers are those of Bye.Reason in the protocol.
 enum class Refuse : uint8_t {
@@ -141,7 +138,6 @@ struct KnownPeer {
   int64_t last_seen_ms = 0;
   bool left = false;
   std::vector<std::string> former_uids;
-  int64_t unproven_ms = 0;  // when it was last connected without a proof; 0: never
 };
 
 struct RosterRecord {

@@ -148,9 +148,17 @@ def test_a_member_of_a_cluster_that_was_open_stays_when_it_is_closed(members: Ma
     until(lambda: healthy([first, second]), "two nodes without a secret", 60)
     first.stop()
     first.extra["AURORA_MASTER_KEY"] = "the-first-master-key-0f1e2d3c4b5a6978"
+    first.extra["CLUSTER_ADMIT_UNPROVEN"] = "true"
     first.start()
     until(lambda: healthy([first, second]), "n2 stays", 60)
     until(lambda: members_key(second), "and gets the members' key", 60)
+    first.stop()
+    first.extra["CLUSTER_ADMIT_UNPROVEN"] = "false"
+    first.start()
+    second.stop()
+    second.extra["CLUSTER_ADMIT_UNPROVEN"] = "false"
+    second.start()
+    until(lambda: healthy([first, second]), "the members know each other by that key", 60)
     late = members("late", [second.host], **NO_KEY).start()
     refused(second, late, "shares no secret with")
     assert os.path.exists(f"{late.dir}/state/election.db")

@@ -84,15 +84,17 @@ TEST_CASE_METHOD(Joining, "a cluster without a secret can get one node by node",
                                     !Contains("shares no secret"));
   CHECK(MembersKeys(node(1)).empty());
 
-  // Its members stay when one of them gets a secret, and the members' key then closes the other one too.
+  // The node that gets a secret first admits the other one by its setting, and the members' key then closes that too.
   node(1).Set("AURORA_MASTER_KEY", "the-first-master-key-0f1e2d3c4b5a6978");
-  for (Machine* const machine : {&node(2), &node(1)}) {
-    machine->Set("CLUSTER_ADMIT_UNPROVEN", "");
-    Restart(*machine);
-  }
+  node(2).Set("CLUSTER_ADMIT_UNPROVEN", "");
+  Restart(node(2));
+  Restart(node(1));
   AwaitWarning(node(1), Seconds(10), "n2 shares no secret with n1");
   world.Within(Seconds(15), "n2 has the members' key", [&] { return !MembersKeys(node(2)).empty(); });
   CHECK(admin.AllHealthy());
+  node(1).Set("CLUSTER_ADMIT_UNPROVEN", "");
+  Restart(node(1));
+  AwaitHealthy();
   ExpectRejected(StartStranger("late", {{"CLUSTER_SEED_NODES", "n2:7946"}}), "shares no secret with");
   CHECK_THAT(Warnings(node(2)), !Contains("admits no new nodes"));
 }

@@ -520,20 +520,17 @@ TEST_CASE("join tokens come back whole, sealed, and stay readable when the encry
   CHECK(Reload(dir, kKey).join_tokens.empty());
 }
 
-TEST_CASE("a member that version 0.1 stored counts as connected without a proof when it was last seen") {
+TEST_CASE("each stored member has the row by which 0.6.0 demands its proof, also in a file that lacked the table") {
   const TempDir dir;
+  REQUIRE(schema::OpenElection(dir.Path("election.db"))->Execute("DROP TABLE peer_proof").ok());
   roster::KnownPeer peer;
   peer.node.uid = "u2";
   peer.node.node_id = "n2";
-  peer.last_seen_ms = 99;
   REQUIRE(OpenDb(dir)->SetRoster({{peer}, {}}).ok());
-  CHECK(Reload(dir).roster.peers.at(0).unproven_ms == 0);
-  {
-    auto db = schema::OpenElection(dir.Path("election.db"));
-    REQUIRE(db.ok());
-    REQUIRE(db->Execute("DROP TABLE peer_proof").ok());
-  }
-  CHECK(Reload(dir).roster.peers.at(0).unproven_ms == 99);
+
+  auto db = schema::OpenElection(dir.Path("election.db"));
+  REQUIRE(db.ok());
+  CHECK(db->QueryInt64("SELECT count(*) FROM peer_proof WHERE node_uid = 'u2' AND unproven_ms = 0").value() == 1);
 }
 
 }  // namespace aurora::identity::testing

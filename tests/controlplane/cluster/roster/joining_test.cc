@@ -8,8 +8,6 @@
 namespace aurora::roster {
 namespace {
 
-constexpr int64_t kDay = 24LL * 3600 * 1000;
-
 PeerHello Unproven(const Rig& rig, const std::string& id, const std::string& cluster = "c1") {
   PeerHello hello;
   hello.node = Rig::Info(id);
@@ -21,12 +19,11 @@ PeerHello Unproven(const Rig& rig, const std::string& id, const std::string& clu
 }
 
 // Node a of cluster c1, with b in its stored membership.
-RigNode& Member(Rig& rig, int64_t unproven_ms) {
+RigNode& Member(Rig& rig) {
   RigNode& a = rig.Add("a", 0, "c1");
   KnownPeer b;
   b.node = Rig::Info("b");
   b.last_seen_ms = rig.wall_ms;
-  b.unproven_ms = unproven_ms;
   a.roster.peers.push_back(b);
   rig.Start("a");
   return a;
@@ -65,7 +62,7 @@ TEST_CASE("only a release before the previous one is too old") {
 
 TEST_CASE("a hub or a leaf that is too old is rejected with the steps of the upgrade, even if it is a member") {
   Rig rig;
-  Member(rig, 0);
+  Member(rig);
   PeerHello hello = {.node = Rig::Info("b"), .cluster_id = "c1", .dialled_node_id = GENERATE("", "a"), .unproven = ""};
   hello.node.leaf_timeout = Duration::Seconds(GENERATE(0, 30));
   hello.node.version = "0.5.0";
@@ -80,7 +77,7 @@ TEST_CASE("a hub or a leaf that is too old is rejected with the steps of the upg
 
 TEST_CASE("a new node that is too old is not counted") {
   Rig rig;
-  Member(rig, 0);
+  Member(rig);
   const int before = rig.View("a").node_count;
   rig.Gossip("a", "x", GossipState::kAlive);
   PeerHello hello = Unproven(rig, "x", "");
@@ -91,7 +88,7 @@ TEST_CASE("a new node that is too old is not counted") {
 
 TEST_CASE("a stranger without a proof is refused, told once, and neither counted nor dialled") {
   Rig rig;
-  RigNode& a = Member(rig, 0);
+  RigNode& a = Member(rig);
   rig.Gossip("a", "x", GossipState::kAlive);
   const int before = rig.View("a").node_count;
   for (int i = 0; i < 3; ++i) {
@@ -109,7 +106,7 @@ TEST_CASE("a stranger without a proof is refused, told once, and neither counted
 
 TEST_CASE("a node that is rejected before gossip reports it is not counted either") {
   Rig rig;
-  RigNode& a = Member(rig, 0);
+  RigNode& a = Member(rig);
   const int before = rig.View("a").node_count;
   CHECK(Ask(rig, Unproven(rig, "x", "")).reason == Refuse::kUnproven);
   rig.Gossip("a", "x", GossipState::kAlive);
@@ -121,7 +118,7 @@ TEST_CASE("a node that is rejected before gossip reports it is not counted eithe
 
 TEST_CASE("a node without a cluster that rejects a member is not counted, but is still dialled") {
   Rig rig;
-  RigNode& a = Member(rig, 0);
+  RigNode& a = Member(rig);
   const int before = rig.View("a").node_count;
   const auto dialled = [&a] {
     return std::ranges::any_of(a.core->Targets(), [](const DialTarget& target) { return target.node_id == "x"; });
@@ -138,57 +135,30 @@ TEST_CASE("a node without a cluster that rejects a member is not counted, but is
 
 TEST_CASE("without secrets in the cluster nobody has to prove anything") {
   Rig rig;
-  Member(rig, 0);
+  Member(rig);
   PeerHello hello = Unproven(rig, "x", "");
   hello.unproven.clear();
   CHECK(Ask(rig, hello).ok());
 }
 
-TEST_CASE("a member that was connected without a proof may come back without one for a week") {
-  const int64_t days = GENERATE(0, 6, 8);
+TEST_CASE("a member cannot be replaced by a node that only knows its ids, even if it was connected without a proof") {
   Rig rig;
-  Member(rig, rig.wall_ms - days * kDay);
-  CHECK(Ask(rig, Unproven(rig, "b")).ok() == (days < 7));
-}
-
-TEST_CASE("a member that has always proved itself cannot be replaced by a node that only knows its ids") {
-  Rig rig;
-  Member(rig, 0);
+  RigNode& a = Member(rig);
+  if (GENERATE(false, true)) {
+    PeerHello admitted = Unproven(rig, "b");
+    admitted.unproven.clear();
+    a.core->OnLinkUp(rig.now, rig.wall_ms, admitted, a.out);
+    a.core->OnLinkClosed(rig.now, rig.wall_ms, admitted.node.uid, false, a.out);
+  }
   CHECK(Ask(rig, Unproven(rig, "b")).reason == Refuse::kUnproven);
-}
-
-TEST_CASE("nobody takes the place of a member that is connected with a proof, not even in the week") {
-  Rig rig;
-  RigNode& a = Member(rig, rig.wall_ms);
-  PeerHello proven = Unproven(rig, "b");
-  proven.proven = true;
-  REQUIRE(Ask(rig, proven).ok());
-  a.core->OnLinkUp(rig.now, rig.wall_ms, proven, a.out);
-  PeerHello thief = Unproven(rig, "b");
-  thief.node.epoch = 99;
-  CHECK(Ask(rig, thief).reason == Refuse::kUnproven);
-  a.core->OnLinkClosed(rig.now, rig.wall_ms, proven.node.uid, false, a.out);
-  CHECK(Ask(rig, thief).ok());  // b went back to version 0.1
 }
 
 TEST_CASE("another uid under a member's id is a stranger") {
   Rig rig;
-  Member(rig, rig.wall_ms);
+  Member(rig);
   PeerHello other = Unproven(rig, "b");
   other.node.uid = "uid-other";
   CHECK(Ask(rig, other).reason == Refuse::kUnproven);
-}
-
-TEST_CASE("the roster stores when a member was last connected without a proof") {
-  Rig rig;
-  RigNode& a = Member(rig, 0);
-  PeerHello hello = Unproven(rig, "b");
-  hello.unproven.clear();
-  REQUIRE(Ask(rig, hello).ok());
-  a.core->OnLinkUp(rig.now, rig.wall_ms, hello, a.out);
-  rig.Run(Duration::Seconds(2 * 3600));
-  REQUIRE(a.roster.peers.size() == 1);
-  CHECK(rig.wall_ms - a.roster.peers[0].unproven_ms <= 3'600'000);
 }
 
 TEST_CASE("a fresh node that a cluster refuses waits and says why, and founds none of its own") {
@@ -273,7 +243,7 @@ TEST_CASE("a node that continues the awaited cluster stores its id as the only f
 
 TEST_CASE("a node that has joined a member of the awaited cluster does not continue it as well") {
   Rig rig;
-  Member(rig, 0);
+  Member(rig);
   RigNode& x = StartAwaiting(rig, "x", "c1");
   rig.LinkAll();
   ContinueAwaited(rig, x);
@@ -285,7 +255,7 @@ TEST_CASE("a node that has joined a member of the awaited cluster does not conti
 
 TEST_CASE("a node that has continued a cluster merges with a member that was only cut off") {
   Rig rig;
-  Member(rig, 0);
+  Member(rig);
   ContinueAwaited(rig, StartAwaiting(rig, "x", "c1"));
   const auto [of_a, of_x] = rig.Link("a", "x");
   CHECK(of_a.ok());

@@ -52,12 +52,12 @@ TEST_CASE("nodes with different secrets, or with one secret between them, prove 
   CHECK(b.PeerOf(a).introduction.claimed_token == "0102abff");
 }
 
-TEST_CASE("a dialler of version 0.1 is judged without a proof, at once") {
+TEST_CASE("a dialler without a challenge is judged without a proof, at once") {
   uv::Loop loop;
   Node a(loop, "a", With(Holding("shared")));
-  const RawPeer old(a.address(), [](RawPeer::Stream& stream) {
+  const RawPeer plain(a.address(), [](RawPeer::Stream& stream) {
     v1::ControlRequest request;
-    *request.mutable_frame()->mutable_hello() = HelloOf("old");
+    *request.mutable_frame()->mutable_hello() = HelloOf("plain");
     stream.Write(request);
   });
   REQUIRE(RunUntil(loop, [&] { return !a.introductions.empty(); }));
