@@ -26,7 +26,7 @@ std::vector<std::string> CapacityWarnings(std::span<const Node> nodes, const std
   std::map<uint32_t, HubLoad> regions;
   HubLoad all;
   for (const Node& node : nodes) {
-    const bool takes_leaves = !node.leaf && node.member && !node.witness && !node.legacy;
+    const bool takes_leaves = !node.leaf && node.member && !node.witness;
     for (HubLoad* load : {&regions[node.region], &all}) {
       load->hubs += takes_leaves ? 1 : 0;
       load->leaves += node.leaf ? 1 : 0;

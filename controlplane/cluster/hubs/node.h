@@ -25,16 +25,13 @@ struct Node {
   uint32_t zone = 0;
   int64_t started_ms = 0;  // Unix time
   bool leaf = false;
-  bool member = false;         // it has joined the cluster
-  bool fixed = false;          // it keeps its role: by its settings, or because it votes
-  bool witness = false;        // it has no data plane
-  bool stopping = false;       // it is shutting down
-  bool legacy = false;         // its version knows no leaves
-  bool older = false;          // as a hub, its version assumes that a leaf stops serving after its timeout
-  bool serves_stale = false;   // by its settings it keeps serving as a leaf without a hub
-  bool plans_by_size = false;  // its version divides the hubs among the regions by their size
-  bool suspect = false;        // it has missed a probe
-  bool empty = false;          // it started without a cluster and has no policy yet; known only of this node
+  bool member = false;        // it has joined the cluster
+  bool fixed = false;         // it keeps its role: by its settings, or because it votes
+  bool witness = false;       // it has no data plane
+  bool stopping = false;      // it is shutting down
+  bool serves_stale = false;  // by its settings it keeps serving as a leaf without a hub
+  bool suspect = false;       // it has missed a probe
+  bool empty = false;         // it started without a cluster and has no policy yet; known only of this node
 };
 
 // The same on every node and in every version: FNV-1a with the finalizer of MurmurHash3.

@@ -31,13 +31,9 @@ struct Census {
   size_t witnesses = 0;  // those among `hubs`
   size_t eligible = 0;   // hubs, and leaves that may become hubs
   bool bootstrapped = false;
-  bool legacy = false;
-  // Every eligible node knows the plan by size. The hubs alone would not do, because a leaf of 0.5.0 promotes itself by
-  // its own plan. That would end the plan by size, which would start again once that node has stepped down.
-  bool by_size = true;
 
   bool Counts(const Node& node) const { return !node.stopping && (node.member || !members_only); }
-  bool DividesAmongMany() const { return by_size && regions.size() > kFewRegions; }
+  bool DividesAmongMany() const { return regions.size() > kFewRegions; }
 };
 
 bool IsSenior(const Node* a, const Node* b) {
@@ -69,10 +65,8 @@ Census TakeCensus(std::span<const Node> nodes, bool members_only) {
     }
     census.hubs += node.leaf ? 0U : 1U;
     census.bootstrapped = census.bootstrapped || node.member;
-    census.legacy = census.legacy || node.legacy;
     if (IsEligible(node)) {
       ++census.eligible;
-      census.by_size = census.by_size && node.plans_by_size;
     }
     if (!node.witness) {
       AddToRegion(node, census.regions[node.region]);
@@ -90,17 +84,14 @@ void SetWanted(Census& census) {
   for (const auto& [hash, region] : census.regions) {
     counts.push_back(region.count);
   }
-  const std::vector<size_t> shares = census.by_size ? SharesBySize(counts, census.witnesses) : EqualShares(counts);
+  const std::vector<size_t> shares = SharesBySize(counts, census.witnesses);
 
   auto share = shares.begin();
   for (auto& [hash, region] : census.regions) {
     std::sort(region.hubs.begin(), region.hubs.end(), IsSenior);
     region.wanted = *share++;
-    region.tolerated = ToleratedHubs(region.count.nodes);
     // A newcomer that stayed a hub within the margin would step down as soon as the region loses a node.
-    if (census.by_size) {
-      region.tolerated = std::min(region.tolerated, std::max(region.wanted, region.count.held));
-    }
+    region.tolerated = std::min(ToleratedHubs(region.count.nodes), std::max(region.wanted, region.count.held));
   }
 }
 
@@ -195,10 +186,10 @@ void DemoteNewcomers(const Region& region, size_t enough, Plan& plan) {
   }
 }
 
-// The plan by size can take several hubs from one region, whose leaves would lose both of theirs.
+// The plan can take several hubs from one region, whose leaves would lose both of theirs.
 bool IsPaced(const Census& census) {
   const auto is_large = [](const auto& each) { return each.second.count.nodes > kHubsPerRegion * kNodesPerNeededHub; };
-  return census.DividesAmongMany() || (census.by_size && std::ranges::any_of(census.regions, is_large));
+  return census.DividesAmongMany() || std::ranges::any_of(census.regions, is_large);
 }
 
 // Takes the hubs beyond kHubsMax from the regions that exceed their share. Returns true if a member steps down.
@@ -222,8 +213,8 @@ void Demote(Census& census, size_t enough, Plan& plan) {
     FindSpare(region, plan);
   }
   bool member_steps_down = DemoteExcess(census, plan);
-  // Bootstrap may need all hubs, and no leaf attaches beside an older version.
-  if (!census.bootstrapped || census.legacy) {
+  // Bootstrap may need all hubs.
+  if (!census.bootstrapped) {
     return;
   }
   if (census.eligible <= kHubsMax) {

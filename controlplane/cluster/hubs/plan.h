@@ -20,8 +20,8 @@ struct Plan {
   std::set<std::string, std::less<>> demote;
 };
 
-// Each region gets kHubsPerRegion hubs and one more for each kNodesPerFurtherHub nodes, or its share of kHubsMax. The
-// shares (shares.h) are by size once every node that is a hub or may become one has `plans_by_size`.
+// Each region gets kHubsPerRegion hubs and one more for each kNodesPerFurtherHub nodes, or its share of kHubsMax
+// (shares.h).
 // Further hubs stay while the mesh has room for all nodes that may be hubs; otherwise they step down one at a time.
 // A newcomer becomes a leaf if its region has `enough` hubs, one of them in its zone.
 // With `members_only`, nodes that have not joined are ignored: a stranger must not change the role of a member.

@@ -37,7 +37,7 @@ bool IsSteady(const Node& hub) {
 
 // A hub that has not joined learns the cluster from a leaf that has.
 bool MayAttach(const Node& leaf, const Node& node) {
-  const bool takes_leaves = !node.leaf && !node.witness && !node.legacy;
+  const bool takes_leaves = !node.leaf && !node.witness;
   return takes_leaves && node.uid != leaf.uid && (node.member || leaf.member);
 }
 

@@ -12,7 +12,6 @@ void Update(const Node& node, RecentNode& recent) {
   recent.node_id = node.node_id;
   recent.gossip_addr = node.gossip_addr;
   recent.leaf = node.leaf;
-  recent.older = node.older && (!node.leaf || !node.fixed);
   recent.serves_stale = node.leaf ? node.serves_stale : !node.witness;
   recent.left = false;
 }
@@ -56,10 +55,8 @@ void RecentNodes::OnLeft(std::string_view node_id, std::string_view uid) {
   }
 }
 
-// An older hub that has shut down counts too, because it may start again where this leaf cannot see it.
-bool RecentNodes::HubsTrackLostLeaves() const {
-  return std::ranges::any_of(entries_, [](const auto& each) { return !each.second.node.leaf; }) &&
-         std::ranges::none_of(entries_, [](const auto& each) { return each.second.node.older; });
+bool RecentNodes::KnowsHub() const {
+  return std::ranges::any_of(entries_, [](const auto& each) { return !each.second.node.leaf; });
 }
 
 bool RecentNodes::SeesMostLeaves() const {

@@ -26,7 +26,6 @@ struct RecentNode {
   std::string node_id;
   std::string gossip_addr = {};
   bool leaf = false;
-  bool older = false;  // it is, or may become, a hub that relies on the timeout of leaves
   bool serves_stale = false;
   bool left = false;
   bool operator==(const RecentNode&) const = default;
@@ -40,8 +39,8 @@ class RecentNodes {
   void Observe(Instant now, std::span<const Node> nodes, bool has_hub);
   void OnLeft(std::string_view node_id, std::string_view uid);
 
-  // True if there was a hub, and wait=all on every hub names a leaf that serves without one.
-  bool HubsTrackLostLeaves() const;
+  // True if there was a hub, whose wait=all names a leaf that serves without one.
+  bool KnowsHub() const;
   bool SeesMostLeaves() const;
   // The nodes that are out of sight and may be serving.
   std::vector<LostNode> Lost() const;

@@ -25,9 +25,7 @@ bool Role::ShouldChange(Instant now, const Node& self, std::span<const Node> nod
     // At bootstrap the hubs are there, but gossip may not report yet that they have joined.
     at_once = wanted && plan.urgent.contains(self.uid) && MakePlan(nodes, false).urgent.contains(self.uid);
   } else {
-    // An older member would go on waiting for a hub that has stepped down.
-    const bool mixed = self.member && any([](const Node& node) { return node.member && node.legacy; });
-    wanted = plan.demote.contains(self.uid) && !mixed;
+    wanted = plan.demote.contains(self.uid);
     at_once = !self.member;  // no node depends on it yet
   }
   due_ = wanted ? std::min(due_, at_once ? now : now + kRoleDelay) : Instant::Never();

@@ -37,7 +37,7 @@ size_t SizeWithAdvantage(size_t nodes) {
 
 // `share` is the number of hubs that the region has been given so far. Returns nothing if it has no use for another.
 std::optional<Bid> NextBid(const RegionCount& region, size_t share, bool has_few_regions) {
-  // Among few regions a place stays reserved for a region that cannot fill it, as under EqualShares.
+  // Among few regions a place stays reserved for a region that cannot fill it.
   const bool can_fill = share < region.eligible;
   if (!can_fill && !has_few_regions) {
     return std::nullopt;
@@ -79,23 +79,6 @@ std::optional<size_t> BestBidder(std::span<const RegionCount> regions, std::span
 
 size_t ToleratedHubs(size_t nodes) {
   return kHubsPerRegion + (nodes + kShrinkMargin) / kNodesPerFurtherHub;
-}
-
-// Hands out the places in rounds, so that small regions get theirs before large ones get more. With more than kHubsMax
-// regions every share is 0.
-std::vector<size_t> EqualShares(std::span<const RegionCount> regions) {
-  const size_t base = std::min(kHubsPerRegion, kHubsMax / std::max<size_t>(regions.size(), 1));
-  size_t free = base < kHubsPerRegion ? 0 : kHubsMax - base * regions.size();
-  std::vector<size_t> shares(regions.size(), base);
-  for (size_t round = 1; round <= kHubsMax; ++round) {
-    for (size_t i = 0; i < regions.size(); ++i) {
-      if (free > 0 && regions[i].nodes >= round * kNodesPerFurtherHub) {
-        ++shares[i];
-        --free;
-      }
-    }
-  }
-  return shares;
 }
 
 std::vector<size_t> SharesBySize(std::span<const RegionCount> regions, size_t witnesses) {

@@ -27,12 +27,7 @@ struct RegionCount {
 // The most hubs that a region keeps while no other region needs their places.
 size_t ToleratedHubs(size_t nodes);
 
-// Both functions return a share for each region. All nodes must list the regions in the same order, which breaks ties.
-//
-// The rule of 0.5.0, which must not change while that version can be a member.
-std::vector<size_t> EqualShares(std::span<const RegionCount> regions);
-// For up to kFewRegions regions this equals EqualShares, unless a region would lack hubs for its leaves, or holds a hub
-// for which it is only a little too small.
+// Returns a share for each region. All nodes must list the regions in the same order, which breaks ties.
 std::vector<size_t> SharesBySize(std::span<const RegionCount> regions, size_t witnesses);
 
 }  // namespace aurora::hubs

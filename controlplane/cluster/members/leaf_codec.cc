@@ -95,7 +95,6 @@ void PutRecent(const hubs::RecentNode& node, v1::RecentNode* out) {
   out->set_node_id(node.node_id);
   out->set_gossip_addr(node.gossip_addr);
   out->set_leaf(node.leaf);
-  out->set_older(node.older);
   out->set_serves_stale(node.serves_stale);
   out->set_left(node.left);
 }
@@ -132,8 +131,8 @@ StoredRole ReadRole(const std::string& path, const Clocks& clocks) {
   }
   StoredRole role{stored.leaf(), LeavesOf(stored.leaves()), LostOf(stored.lost(), clocks)};
   for (const v1::RecentNode& node : stored.recent()) {
-    role.recent.push_back({node.node_uid(), node.node_id(), node.gossip_addr(), node.leaf(), node.older(),
-                           node.serves_stale(), node.left()});
+    role.recent.push_back(
+        {node.node_uid(), node.node_id(), node.gossip_addr(), node.leaf(), node.serves_stale(), node.left()});
   }
   return role;
 }

@@ -68,7 +68,6 @@ void LimitsLink::AddRetiringHubs(std::vector<limits::Member>& hubs) const {
 
 limits::Census LimitsLink::TakeCensus() const {
   limits::Census census;
-  census.older_hub = deps_.role.BesideOlderHub();
   // With few survivors to confirm it, a suspicion lasts half a minute.
   const bool counts_suspects = !deps_.role.leaf() || !HubsForLimits().empty();
   const std::shared_ptr<const gossip::MemberList> seen = deps_.gossip.Members();

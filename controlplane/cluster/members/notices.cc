@@ -15,14 +15,8 @@ using gossipwire::Notice;
 
 // Leaves, names and exchanges of gossip state have their turn only in every fifth review.
 constexpr int64_t kReviewsPerSlowRound = 5;
-// A leaf does not know the versions of its hubs, so it sends them nothing while it is merely starting.
+// A leaf that is merely starting has no hub either, so it waits before it sends notices.
 constexpr int kLeafWaitsReviews = 4;
-
-// These versions would report a notice as gossip with a wrong key.
-bool RejectsNotices(std::string_view version) {
-  constexpr std::array<std::string_view, 5> kOlder = {"0.1.", "0.2.", "0.3.", "0.4.", "0.5."};
-  return std::ranges::any_of(kOlder, [version](std::string_view older) { return version.starts_with(older); });
-}
 
 }  // namespace
 
@@ -55,16 +49,14 @@ void Notices::Review(const roster::ClusterView& view) {
 Notices::AbsentNodes Notices::AbsentForHub(const roster::ClusterView& view) const {
   AbsentNodes absent;
   for (const auto& [node_id, member] : deps_.former.entries()) {
-    if (!RejectsNotices(member.version)) {
-      absent[node_id] = {member.gossip_addr, member.leaf};
-    }
+    absent[node_id] = {member.gossip_addr, member.leaf};
   }
 
   // A machine may be created again before gossip has declared it dead.
   for (const roster::NodeView& node : view.nodes) {
     const streams::PeerState* const link = deps_.links.Find(node.uid);
     const bool is_connected = link != nullptr && link->up && node.status == roster::Status::kAlive;
-    if (node.accepted && !node.self && !is_connected && !RejectsNotices(node.version)) {
+    if (node.accepted && !node.self && !is_connected) {
       absent[node.node_id] = {node.gossip_addr};
     }
   }

@@ -60,7 +60,6 @@ void LimitsRelay::Set(const std::vector<Member>& members, Phase phase) {
   all->set_stepping_down(phase == Phase::kSteppingDown);
   all->set_live_nodes(census_.live_nodes);
   all->set_live_leaves(census_.live_leaves);
-  all->set_older_hub(census_.older_hub);
   uid_of_.clear();
   leaves_.clear();
   for (const Member& member : members) {

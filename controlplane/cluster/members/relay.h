@@ -29,7 +29,6 @@ struct Member {
 struct Census {
   uint32_t live_nodes = 1;   // with a data plane, this node included
   uint32_t live_leaves = 0;  // among the others
-  bool older_hub = false;    // a hub expects a leaf without a hub to stop serving
 };
 
 // Of this node.

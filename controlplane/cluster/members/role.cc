@@ -7,6 +7,7 @@
 #include "controlplane/cluster/hubs/plan.h"
 #include "controlplane/cluster/members/peers.h"
 #include "controlplane/cluster/node_db/election_thread.h"
+#include "controlplane/cluster/roster/versions.h"
 #include "controlplane/gossip/wire/address.h"
 
 namespace aurora::cluster {
@@ -18,6 +19,11 @@ constexpr Duration kStepDown = Duration::Seconds(1);
 constexpr Duration kStopsAreKnown = Duration::Seconds(2);
 // The bucket is read every second, which may take a while.
 constexpr Duration kLapseCountsFor = Duration::Seconds(5);
+
+// Returns 0 for a node that announces none.
+fields::Version ReleaseOf(const membership::NodeMeta& meta) {
+  return meta.placement.has_value() ? meta.placement->policy_version : 0;
+}
 
 hubs::Node NodeOf(const membership::NodeMeta& meta, const std::string& node_id, std::string sync_addr) {
   const membership::Placement placement = meta.placement.value_or(membership::Placement{.fixed = true});
@@ -32,19 +38,7 @@ hubs::Node NodeOf(const membership::NodeMeta& meta, const std::string& node_id, 
           .fixed = placement.fixed,
           .witness = placement.witness,
           .stopping = placement.stopping,
-          .legacy = !meta.placement.has_value(),
-          .older = !placement.tracks_lost,
-          .serves_stale = placement.serves_stale,
-          .plans_by_size = placement.plans_by_size};
-}
-
-// Versions up to 0.3.0 announce none, and are recognized by what else they lack.
-fields::Version PolicyVersionOf(const membership::NodeMeta& meta) {
-  if (!meta.placement.has_value()) {
-    return fields::kVersionWithoutLeaves;
-  }
-  return meta.placement->tracks_lost ? std::max(meta.placement->policy_version, fields::kVersionWithCapacity)
-                                     : fields::kVersionWithLeaves;
+          .serves_stale = placement.serves_stale};
 }
 
 std::string RolePath(const Self& self) {
@@ -57,8 +51,6 @@ membership::Placement FixedPlacement(const Self& self, bool leaf) {
   placement.leaf = leaf;
   placement.witness = self.IsWitness();
   placement.fixed = placement.witness || self.settings.hub != config::HubChoice::kAuto;
-  placement.tracks_lost = true;
-  placement.plans_by_size = true;
   placement.policy_version = fields::NewestVersion();
   placement.serves_stale = self.leaf_serves_stale;
   placement.region = static_cast<uint32_t>(hubs::Hash(self.settings.region));
@@ -165,16 +157,27 @@ void HubRole::PublishMeta() {
 
 void HubRole::ReadNodes(const gossip::MemberList& members) {
   nodes_.assign(1, hubs::Node());  // this node; ReviewRole fills it in
+  too_old_hub_.clear();
   fields::MemberVersions older;
   for (const gossip::Member& member : members) {
     const std::optional<membership::NodeMeta> meta = membership::ParseMeta(member.meta);
     const bool live = member.state == gossipwire::NodeState::kAlive || member.state == gossipwire::NodeState::kSuspect;
     if (live && meta.has_value() && !member.self && !member.guest) {
-      nodes_.push_back(NodeOf(*meta, member.name, gossipwire::FormatAddress({member.address.ip, meta->sync_port})));
+      hubs::Node node = NodeOf(*meta, member.name, gossipwire::FormatAddress({member.address.ip, meta->sync_port}));
+
+      // Its streams are rejected, so no node may step down for it or attach to it.
+      if (roster::IsTooOld(ReleaseOf(*meta))) {
+        if (node.member && !node.leaf && !node.witness) {
+          too_old_hub_ = member.name;
+        }
+        continue;
+      }
+
+      nodes_.push_back(std::move(node));
       nodes_.back().gossip_addr = gossipwire::FormatAddress(member.address);
       nodes_.back().suspect = member.state == gossipwire::NodeState::kSuspect;
-      if (nodes_.back().member && !nodes_.back().witness && PolicyVersionOf(*meta) < fields::NewestVersion()) {
-        older[member.name] = PolicyVersionOf(*meta);
+      if (nodes_.back().member && !nodes_.back().witness && ReleaseOf(*meta) < fields::NewestVersion()) {
+        older[member.name] = ReleaseOf(*meta);
       }
     } else if (member.state == gossipwire::NodeState::kLeft && meta.has_value()) {
       recent_.OnLeft(member.name, meta->uid);
@@ -182,22 +185,11 @@ void HubRole::ReadNodes(const gossip::MemberList& members) {
   }
   const std::lock_guard lock(older_mutex_);
   older_members_ = std::move(older);
-  members_without_capacity_.clear();
-  for (const hubs::Node& node : nodes_) {
-    if (node.member && node.older && !node.witness) {  // 0.3.0 is also the first version that is not `older`
-      members_without_capacity_.push_back(node.node_id);
-    }
-  }
 }
 
 fields::MemberVersions HubRole::OlderMembers() const {
   const std::lock_guard lock(older_mutex_);
   return older_members_;
-}
-
-std::vector<std::string> HubRole::MembersWithoutCapacity() const {
-  const std::lock_guard lock(older_mutex_);
-  return members_without_capacity_;
 }
 
 // True: the role has changed, and the roster has to be told the members of gossip again.
@@ -244,7 +236,7 @@ bool HubRole::ShouldRestore(Instant now, bool has_hub) {
   const bool serves = leaf_ && OutlastsHubs() && has_policy && deps_.sync.Problem().empty() &&
                       !deps_.self.Exclusive() && deps_.self.config.quota.policy != config::QuotaPolicy::kFailClosed;
   return restore_.ShouldPromote(now, nodes_.front(), nodes_,
-                                {.has_hub = has_hub || !leaf_,
+                                {.has_hub = has_hub || !leaf_ || !too_old_hub_.empty(),
                                  .serves = serves,
                                  .sees_most_leaves = recent_.SeesMostLeaves(),
                                  .ordered = deps_.self.settings.hub == config::HubChoice::kAlways,
@@ -314,20 +306,12 @@ std::vector<const streams::PeerState*> HubRole::CaughtUpHubs() const {
   return found;
 }
 
-// An older member would count a leaf as a member that never responds.
-const hubs::Node* HubRole::LegacyMember() const {
-  const auto found = std::find_if(nodes_.begin(), nodes_.end(), [](const auto& n) { return n.member && n.legacy; });
-  return found == nodes_.end() || !hubs_.empty() ? nullptr : &*found;
-}
-
 bool HubRole::MayAttachTo(const std::string& uid) const {
-  return LegacyMember() == nullptr && std::any_of(nodes_.begin(), nodes_.end(), [&](const hubs::Node& node) {
-           return node.uid == uid && !node.legacy && !node.witness;
-         });
+  return std::ranges::any_of(nodes_, [&](const hubs::Node& node) { return node.uid == uid && !node.witness; });
 }
 
 void HubRole::ReviewUplinks() {
-  if (!leaf_ || leaving_ || LegacyMember() != nullptr) {
+  if (!leaf_ || leaving_) {
     return;
   }
   std::set<std::string, std::less<>> working;
@@ -410,8 +394,8 @@ bool HubRole::AwaitsStoppingLeaves() {
 }
 
 std::string HubRole::LeafProblem() const {
-  if (const hubs::Node* legacy = LegacyMember(); legacy != nullptr) {
-    return "this node is a leaf, and " + legacy->node_id + " runs a version without leaves: upgrade it first";
+  if (!too_old_hub_.empty()) {
+    return roster::WhyTooOld("the hub " + too_old_hub_);
   }
   std::string problem = "this leaf is not connected to a hub that has caught up";
   if (deps_.sync.core() == nullptr || deps_.sync.core()->admission() == replication::Admission::kWaiting) {

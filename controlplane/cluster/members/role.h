@@ -70,9 +70,7 @@ class HubRole {
   // For the status; empty: no node is lost.
   std::string LostWarning() const;
   // True if this node, as a leaf, keeps serving without a hub.
-  bool OutlastsHubs() const { return deps_.self.leaf_serves_stale && !BesideOlderHub(); }
-  // True while a hub may assume that a leaf stops after its timeout. Losing sight of that hub does not end it.
-  bool BesideOlderHub() const { return !recent_.HubsTrackLostLeaves(); }
+  bool OutlastsHubs() const { return deps_.self.leaf_serves_stale && recent_.KnowsHub(); }
   bool SearchesSeeds() const;
   void StoreRole();
   size_t EnoughHubs() const;
@@ -80,7 +78,6 @@ class HubRole {
   void ReadNodes(const gossip::MemberList& members);
   // See ClusterApi::OlderMembers.
   fields::MemberVersions OlderMembers() const;
-  std::vector<std::string> MembersWithoutCapacity() const;  // on any thread too
   bool ReviewRole();
   std::vector<const streams::PeerState*> CaughtUpHubs() const;
   bool MayAttachTo(const std::string& uid) const;
@@ -125,7 +122,6 @@ class HubRole {
   bool HasClaimLapsed(Instant now) const;
   membership::Placement Placement() const;
   void ChangeRole();
-  const hubs::Node* LegacyMember() const;
 
   const Deps deps_;
   std::atomic<bool> leaf_{false};  // written on the loop
@@ -138,9 +134,9 @@ class HubRole {
   StoredRole stored_role_;
   std::string meta_;                                            // as last given to gossip
   std::vector<hubs::Node> nodes_ = std::vector<hubs::Node>(1);  // the live nodes by gossip, this one first
+  std::string too_old_hub_;  // the id of a live hub of a cluster that is left out of nodes_ for its version
   mutable std::mutex older_mutex_;
-  fields::MemberVersions older_members_;               // of nodes_; guarded by older_mutex_
-  std::vector<std::string> members_without_capacity_;  // the same
+  fields::MemberVersions older_members_;  // of nodes_; guarded by older_mutex_
   hubs::Role role_{EnoughHubs()};
   hubs::RecentNodes recent_;
   hubs::Restore restore_{uv::Loop::Now(), deps_.self.config.quota.keep_lost};

@@ -65,7 +65,6 @@ class ClusterImpl final : public Cluster {
   }
   bool IsLeaf() const override { return parts_->role.leaf(); }
   fields::MemberVersions OlderMembers() const override { return parts_->role.OlderMembers(); }
-  std::vector<std::string> MembersWithoutCapacity() const override { return parts_->role.MembersWithoutCapacity(); }
   void CallHub(const std::string& call, admin::Reply<std::string> reply) override;
   void SetAnswerer(admin::PeerAnswerer answerer) override { parts_->questions.AnswerWith(std::move(answerer)); }
   void Remove(const std::string& actor, const std::string& node_id,

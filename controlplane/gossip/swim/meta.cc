@@ -22,6 +22,8 @@ bool TakeText(std::string_view& in, std::string& out) {
 
 constexpr size_t kPlacementBytes = 15;
 constexpr size_t kPolicyVersionBytes = 3;
+// Version 0.6.0 reads these as `tracks_lost` and `plans_by_size`, and takes a node without them for an old one.
+constexpr unsigned kFlagsForPreviousRelease = 16U | 64U;
 
 void PutNumber(std::string& out, uint64_t v, size_t bytes) {
   while (bytes-- > 0) {
@@ -39,7 +41,7 @@ uint64_t GetNumber(std::string_view in) {
 
 void PutPlacement(std::string& out, const Placement& p) {
   const unsigned role = (p.leaf ? 1U : 0U) | (p.fixed ? 2U : 0U) | (p.witness ? 4U : 0U) | (p.stopping ? 8U : 0U);
-  PutNumber(out, role | (p.tracks_lost ? 16U : 0U) | (p.serves_stale ? 32U : 0U) | (p.plans_by_size ? 64U : 0U), 1);
+  PutNumber(out, role | (p.serves_stale ? 32U : 0U) | kFlagsForPreviousRelease, 1);
   PutNumber(out, p.region, 4);
   PutNumber(out, p.zone, 4);
   PutNumber(out, static_cast<uint64_t>(p.started_ms), 6);
@@ -55,9 +57,7 @@ Placement GetPlacement(std::string_view in) {
           .fixed = (flags & 2) != 0,
           .witness = (flags & 4) != 0,
           .stopping = (flags & 8) != 0,
-          .tracks_lost = (flags & 16) != 0,
           .serves_stale = (flags & 32) != 0,
-          .plans_by_size = (flags & 64) != 0,
           .region = static_cast<uint32_t>(GetNumber(in.substr(1, 4))),
           .zone = static_cast<uint32_t>(GetNumber(in.substr(5, 4))),
           .started_ms = static_cast<int64_t>(GetNumber(in.substr(9, 6))),

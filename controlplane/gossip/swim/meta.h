@@ -1,9 +1,9 @@
 // NodeMeta: what an Aurora node says about itself in the 128 bytes of meta that gossip spreads.
 //
 // Layout: A7 'u' 'r' version(1), sync port u16 BE, data version u16 BE, then uid and cluster_id as length u8 + bytes.
-// Since version 0.3 a Placement follows: flags u8, region u32, zone u32, started_ms u48, all BE. Since 0.4 it ends with
-// policy_version u24. Bytes after those belong to later versions and are skipped. A peer whose meta does not parse is a
-// guest: it speaks the protocol but is no Aurora node. Pure values.
+// A Placement follows: flags u8, region u32, zone u32, started_ms u48, policy_version u24, all BE. Bytes after those
+// belong to later versions and are skipped. A meta that ends earlier is that of a node which is too old to be a member.
+// A peer whose meta does not parse is a guest: it speaks the protocol but is no Aurora node. Pure values.
 #pragma once
 
 #include <cstdint>
@@ -22,13 +22,11 @@ struct Placement {
   bool fixed = false;
   bool witness = false;
   bool stopping = false;
-  bool tracks_lost = false;  // as a hub it names leaves that serve without a hub; false in earlier versions
   bool serves_stale = false;
-  bool plans_by_size = false;  // false up to 0.5.0, which ignores this flag
   uint32_t region = 0;
   uint32_t zone = 0;
   int64_t started_ms = 0;
-  uint32_t policy_version = 0;  // fields::NewestVersion of the node; 0 up to 0.3.0
+  uint32_t policy_version = 0;  // fields::NewestVersion of the node; 0: it announces none
   bool operator==(const Placement&) const = default;
 };
 

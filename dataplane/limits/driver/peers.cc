@@ -43,7 +43,7 @@ void Driver::OnMember(const v1::LimitsMember& member, const quota::Moment& now, 
 
 void Driver::OnMembers(const v1::LimitsMembers& members) {
   census_at_ = uv::Loop::Now();
-  hub_link_.SetCensus({.live_nodes = members.live_nodes(), .older_hub = members.older_hub()});
+  hub_link_.SetCensus({.live_nodes = members.live_nodes()});
   if (members.leaf()) {
     OnHubs(members);
     return;

@@ -59,10 +59,7 @@ void Share::SetCensus(const Census& census) {
     fewer_until_ = now_.at < fewer_until_ ? fewer_until_ : now_.at + kMinute;
   }
   census_ = census;
-  census_.live_nodes = std::max<int64_t>(census.live_nodes, 1);  // an older control plane reports 0
-  if (census.older_hub) {
-    Disable();
-  }
+  census_.live_nodes = std::max<int64_t>(census.live_nodes, 1);  // it is a divisor
 }
 
 void Share::SetCutOff(bool cut_off) {
@@ -267,9 +264,7 @@ void Share::OnExhausted(const Part& part, int64_t left) {
 
 void Share::OnTotals(Instant as_of) {
   std::erase_if(exhausted_, [&](const auto& each) { return each.second.at + quota::kSpread < as_of; });
-  if (!census_.older_hub) {
-    SetNodes(std::max<int64_t>(census_.live_nodes, 2));  // this leaf and its hub, whatever gossip says
-  }
+  SetNodes(std::max<int64_t>(census_.live_nodes, 2));  // this leaf and its hub, whatever gossip says
 }
 
 void Share::Disable() {

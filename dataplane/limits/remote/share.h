@@ -23,7 +23,6 @@ namespace aurora::remote {
 // What the control plane knows from gossip. Without a control plane a leaf sees only itself.
 struct Census {
   int64_t live_nodes = 1;  // this one included
-  bool older_hub = false;  // a hub expects a leaf without a hub to stop serving
 };
 
 // What a restart must not forget.

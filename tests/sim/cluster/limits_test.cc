@@ -66,7 +66,6 @@ TEST_CASE_METHOD(SharedLimits, "a hub shares its limits with the other hubs, and
   Form({{}, {}, {}, {{"CLUSTER_ROLE", "witness"}}, kLeaf});
   CHECK(Members(node(1)) == "n2:LINKED n3:LINKED");
   CHECK_FALSE((Told(node(1)).joining() || Told(node(1)).leaf() || Told(node(1)).stepping_down()));
-  CHECK_FALSE(Told(node(1)).older_hub());
   CHECK(Told(node(1)).live_nodes() == 4);
   CHECK(Told(node(1)).live_leaves() == 1);
 

@@ -152,7 +152,6 @@ class Outage {
     machine.node.node_id = rng_.Below(2) == 0 ? machine.node.uid : "n" + std::to_string(i);
     machine.node.leaf = machine.node.fixed = never;
     machine.node.serves_stale = true;
-    machine.node.plans_by_size = true;
     Restart(i);
   }
   // Nothing is promised for empty nodes that no survivor can reach.
@@ -244,7 +243,7 @@ class Outage {
     Bootstrap(machine, nodes);
     const bool has_hub = HasHub(machine);
     machine.recent.Observe(Now(), nodes, has_hub);
-    const bool outlasts_hubs = machine.recent.HubsTrackLostLeaves();
+    const bool outlasts_hubs = machine.recent.KnowsHub();
     REQUIRE((outlasts_hubs || !machine.has_served));
     machine.has_served = outlasts_hubs;
     const bool searches = self.leaf ? SearchesSeeds(self, nodes) : self.member;

@@ -23,7 +23,6 @@ void AddNodes(std::vector<Node>& nodes, int count, bool leaf, uint32_t region = 
     node.started_ms = static_cast<int64_t>(nodes.size());
     node.leaf = leaf;
     node.member = true;
-    node.plans_by_size = true;
   }
 }
 
@@ -103,11 +102,8 @@ TEST_CASE("a newcomer does not become a further hub of a region that is too smal
   CHECK(MakePlan(nodes, false).demote == Uids{"n3"});
 }
 
-TEST_CASE("sixteen hubs stay before bootstrap and beside an older version") {
+TEST_CASE("sixteen hubs stay before bootstrap") {
   std::vector<Node> nodes = HubsAndLeaves(16, 4);
-  nodes[0].legacy = true;
-  CHECK(MakePlan(nodes, false).demote.empty());
-  nodes[0].legacy = false;
   for (Node& node : nodes) {
     node.member = false;
   }
@@ -156,14 +152,6 @@ TEST_CASE("a leaf is not promoted on the strength of a stream to a hub that goss
   CHECK(Role().ShouldChange(kStart, nodes[1], nodes, true));
   nodes[0].suspect = true;
   CHECK(!Role().ShouldChange(kStart, nodes[1], nodes, true));
-}
-
-TEST_CASE("no member steps down while an older version is a member") {
-  std::vector<Node> nodes = HubsAndLeaves(17, 0);
-  nodes[0].legacy = nodes[0].fixed = true;
-  Role role;
-  CHECK(!role.ShouldChange(kStart, nodes[16], nodes, false));
-  CHECK(!role.ShouldChange(kStart + kRoleDelay * 2, nodes[16], nodes, false));
 }
 
 TEST_CASE("leaves spread over the hubs of their region, the first one from their zone") {

@@ -27,7 +27,6 @@ inline std::vector<Node> MakeRegions(const Sizes& sizes, const Sizes& hubs) {
       node.started_ms = static_cast<int64_t>(nodes.size());
       node.leaf = i >= hubs[region];
       node.member = true;
-      node.plans_by_size = true;
     }
   }
   return nodes;

@@ -83,25 +83,13 @@ TEST_CASE("a leaf whose streams outlive a partition still knows that it is in th
   CHECK(restarted.Lost().size() == 3);
 }
 
-TEST_CASE("an older hub counts until it is upgraded, or has been gone for a minute beside a working hub") {
-  std::vector<Node> all = SixNodes();
+TEST_CASE("a leaf knows a hub from the time it has seen one, also while it has none") {
+  const std::vector<Node> all = SixNodes();
   RecentNodes recent;
-  CHECK(!recent.HubsTrackLostLeaves());
-  all[0].older = true;
+  CHECK(!recent.KnowsHub());
   recent.Observe(kBegin, all, true);
-  recent.OnLeft("n0", "n0");
   recent.Observe(kBegin + kKeepLost, std::span(all).last(3), false);
-  CHECK(!recent.HubsTrackLostLeaves());
-  RecentNodes replaced = recent;
-  replaced.Observe(kBegin + kKeepLost, std::span(all).last(5), true);
-  CHECK(replaced.HubsTrackLostLeaves());
-  all[0].older = false;
-  all[5].older = true;
-  recent.Observe(kBegin + kKeepLost, all, true);
-  CHECK(!recent.HubsTrackLostLeaves());  // that leaf may be promoted
-  all[5].fixed = true;
-  recent.Observe(kBegin + kKeepLost, all, true);
-  CHECK(recent.HubsTrackLostLeaves());
+  CHECK(recent.KnowsHub());
 }
 
 }  // namespace aurora::hubs

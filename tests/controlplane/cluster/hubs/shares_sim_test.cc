@@ -1,15 +1,14 @@
-// The roles of large clusters of many regions and mixed versions, in steps of a second. Each member sees the cluster as
+// The roles of large clusters of many regions, in steps of a second. Each member sees the cluster as
 // it was one to three seconds ago. Every leaf counts as attached; rank_test.cc covers the uplinks.
-#include <array>
 #include <deque>
 #include <numeric>
 #include <utility>
 
+#include "controlplane/cluster/hubs/plan.h"
 #include "controlplane/cluster/hubs/role.h"
 #include "controlplane/cluster/hubs/shares.h"
 #include "shared/base/rng.h"
 #include "tests/controlplane/cluster/hubs/regions.h"
-#include "tests/controlplane/cluster/hubs/released_plan.h"
 #include "tests/support/test.h"
 
 namespace aurora::hubs {
@@ -19,8 +18,8 @@ class RoleWorld {
  public:
   explicit RoleWorld(uint64_t seed) : rng_(seed) {}
 
-  // The nodes arrive in batches, either region after region or mixed. `older_percent` of them run 0.5.0.
-  void Grow(const Sizes& sizes, uint64_t older_percent = 0) {
+  // The nodes arrive in batches, either region after region or mixed.
+  void Grow(const Sizes& sizes) {
     std::vector<uint32_t> order(sizes.size());
     std::iota(order.begin(), order.end(), 0);
     Shuffle(order);
@@ -33,21 +32,20 @@ class RoleWorld {
     }
 
     for (const uint32_t region : arrivals) {
-      Join(region, /*plans_by_size=*/rng_.Below(100) >= older_percent);
+      Join(region);
       if (rng_.Below(20) == 0) {
         Run(1 + rng_.Below(4));
       }
     }
   }
 
-  void Join(uint32_t region, bool plans_by_size) {
+  void Join(uint32_t region) {
     Node& node = nodes_.emplace_back();
     node.uid = node.node_id = "n" + std::to_string(++joined_);
     node.region = region;
     node.zone = static_cast<uint32_t>(rng_.Below(3));
     node.started_ms = second_ * 1000;
     node.member = joined_ <= 3;  // they have bootstrapped the cluster
-    node.plans_by_size = plans_by_size;
     processes_.push_back({.lag = rng_.Below(kLagMax)});
   }
 
@@ -58,21 +56,6 @@ class RoleWorld {
         nodes_.erase(nodes_.begin() + static_cast<ptrdiff_t>(i));
         processes_.erase(processes_.begin() + static_cast<ptrdiff_t>(i));
         return;
-      }
-    }
-  }
-
-  // Restarts the nodes with the other version, a few at a time. Each keeps its role.
-  void Roll(bool plans_by_size) {
-    std::vector<uint32_t> order(nodes_.size());
-    std::iota(order.begin(), order.end(), 0);
-    Shuffle(order);
-    for (const uint32_t i : order) {
-      nodes_[i].plans_by_size = plans_by_size;
-      nodes_[i].started_ms = second_ * 1000;
-      processes_[i] = {.lag = processes_[i].lag};
-      if (rng_.Below(30) == 0) {
-        Run(1 + rng_.Below(6));
       }
     }
   }
@@ -100,7 +83,7 @@ class RoleWorld {
     }
   }
 
-  // Runs until no role changes any more. Neither version may then have a change left to make.
+  // Runs until no role changes any more. The plan must then have no change left to make.
   void Settle() {
     const int64_t deadline = second_ + 400;
     size_t before = 0;
@@ -110,8 +93,7 @@ class RoleWorld {
       Run(kQuietSeconds);
     } while (changes_ != before);
 
-    const bool has_older = std::ranges::any_of(nodes_, [](const Node& node) { return !node.plans_by_size; });
-    const Plan plan = has_older ? released::MakePlan(nodes_, true) : hubs::MakePlan(nodes_, true);
+    const Plan plan = MakePlan(nodes_, true);
     REQUIRE(plan.promote.empty());
     REQUIRE(plan.demote.empty());
     const Sizes hubs = HubsByRegion(nodes_);
@@ -120,8 +102,6 @@ class RoleWorld {
 
   const std::vector<Node>& nodes() const { return nodes_; }
   size_t changes() const { return changes_; }
-  // The seconds at which members stepped down since the last call.
-  std::vector<int64_t> TakeStepDowns() { return std::exchange(step_downs_, {}); }
 
   static constexpr size_t kDelaySeconds = 10;
 
@@ -134,11 +114,10 @@ class RoleWorld {
     bool is_lost = false;
     int64_t changed_at = 0;
     Role role{kHubsPerRegion};
-    released::Role released_role{kHubsPerRegion};
   };
   struct View {
     std::vector<Node> nodes;
-    std::set<std::string, std::less<>> named;  // by the plan of either version
+    std::set<std::string, std::less<>> named;  // by the plan
   };
 
   void Shuffle(std::vector<uint32_t>& values) {
@@ -155,10 +134,9 @@ class RoleWorld {
         view.nodes.push_back(nodes_[i]);
       }
     }
-    for (const Plan& plan : {hubs::MakePlan(view.nodes, true), released::MakePlan(view.nodes, true)}) {
-      view.named.insert(plan.promote.begin(), plan.promote.end());
-      view.named.insert(plan.demote.begin(), plan.demote.end());
-    }
+    const Plan plan = MakePlan(view.nodes, true);
+    view.named.insert(plan.promote.begin(), plan.promote.end());
+    view.named.insert(plan.demote.begin(), plan.demote.end());
     history_.resize(std::min(history_.size(), kLagMax));
   }
 
@@ -171,7 +149,6 @@ class RoleWorld {
         self.member && second_ - process.changed_at > int64_t{kLagMax} && !view.named.contains(self.uid);
     if (is_idle || process.is_lost) {
       process.role = Role(kHubsPerRegion);
-      process.released_role = released::Role(kHubsPerRegion);
       return;
     }
 
@@ -180,18 +157,13 @@ class RoleWorld {
     own = is_listed ? own : view.nodes.insert(own, self);
     const Node as_gossiped = std::exchange(*own, self);
     const Instant now = Instant::FromMicros(second_ * 1'000'000);
-    const bool changes = self.plans_by_size
-                             ? process.role.ShouldChange(now, self, view.nodes, /*has_hub=*/true)
-                             : process.released_role.ShouldChange(now, self, view.nodes, /*has_hub=*/true);
+    const bool changes = process.role.ShouldChange(now, self, view.nodes, /*has_hub=*/true);
     *own = as_gossiped;
     view.nodes.resize(view.nodes.size() - (is_listed ? 0 : 1));
 
     if (changes && self.member) {
       ++changes_;
       process.changed_at = second_;
-      if (!self.leaf) {
-        step_downs_.push_back(second_);
-      }
     }
     self.leaf = self.leaf != changes;
     self.member = true;
@@ -201,7 +173,6 @@ class RoleWorld {
   std::vector<Node> nodes_;
   std::vector<Process> processes_;  // at the same positions
   std::deque<View> history_;
-  std::vector<int64_t> step_downs_;
   int64_t second_ = 1000;
   size_t joined_ = 0;
   size_t changes_ = 0;  // of the roles of members
@@ -260,7 +231,7 @@ TEST_CASE("regions of any size get the hubs that they need, and keep them while 
       before = round == 2 ? world.changes() : before;
       for (uint32_t i = 0; i < 3 * sizes.size(); ++i) {
         if (const uint32_t region = i / 3; region % 2 == round % 2) {
-          world.Join(region, /*plans_by_size=*/true);
+          world.Join(region);
         }
       }
       world.Settle();
@@ -300,51 +271,6 @@ TEST_CASE("a failed hub is replaced in its own region, and no other role changes
     world.Settle();
     CHECK(HubsByRegion(world.nodes()) == kHubsOfTenRegions);
     CHECK(world.changes() == before + 1);
-  }
-}
-
-TEST_CASE("after an upgrade small regions give up their hubs one at a time, and a rollback changes no role") {
-  size_t step_downs = 0;
-  for (uint64_t seed = 0; seed < 5; ++seed) {
-    CAPTURE(seed);
-    RoleWorld world(seed);
-    world.Grow(kTenRegions, /*older_percent=*/100);
-    world.Settle();
-    world.TakeStepDowns();
-
-    world.Roll(/*plans_by_size=*/true);
-    world.Settle();
-    CHECK(HubsByRegion(world.nodes()) == kHubsOfTenRegions);
-    const std::vector<int64_t> seconds = world.TakeStepDowns();
-    for (size_t i = 1; i < seconds.size(); ++i) {
-      CHECK(seconds[i] - seconds[i - 1] >= int64_t{RoleWorld::kDelaySeconds});
-    }
-    step_downs += seconds.size();
-
-    const size_t before = world.changes();
-    world.Roll(/*plans_by_size=*/false);
-    world.Settle();
-    CHECK(world.changes() == before);
-  }
-  CHECK(step_downs > 5);
-}
-
-TEST_CASE("a cluster settles in every mix with 0.5.0, after an upgrade, beside one older leaf, and after a rollback") {
-  for (uint64_t seed = 0; seed < kHistories; ++seed) {
-    const Sizes sizes = UnequalSizes(100 + seed);
-    CAPTURE(seed, sizes);
-    RoleWorld world(seed);
-    world.Grow(sizes, std::array<uint64_t, 4>{1, 10, 50, 95}[seed % 4]);
-    world.Settle();
-
-    world.Roll(/*plans_by_size=*/true);
-    world.Settle();
-    CheckEnoughHubs(sizes, HubsByRegion(world.nodes()));
-
-    world.Join(/*region=*/0, /*plans_by_size=*/false);
-    world.Settle();
-    world.Roll(/*plans_by_size=*/false);
-    world.Settle();
   }
 }
 

@@ -1,10 +1,9 @@
-// How the hubs are divided among regions, and when the division by size starts.
+// How the hubs are divided among regions.
 #include "controlplane/cluster/hubs/shares.h"
 
 #include "controlplane/cluster/hubs/plan.h"
 #include "shared/base/rng.h"
 #include "tests/controlplane/cluster/hubs/regions.h"
-#include "tests/controlplane/cluster/hubs/released_plan.h"
 #include "tests/support/test.h"
 
 namespace aurora::hubs {
@@ -66,21 +65,8 @@ TEST_CASE("of more than sixteen regions the largest have a hub") {
   CHECK(SharesOf(sizes) == expected);
 }
 
-TEST_CASE("up to five regions keep the shares of 0.5.0 unless those leave a region short of hubs") {
-  Rng rng(1);
-  size_t corrected = 0;
-  for (int i = 0; i < 2000; ++i) {
-    const Sizes sizes = RandomSizes(rng, 1 + rng.Below(kFewRegions), 900);
-    const Sizes equal = EqualShares(CountsOf(sizes));
-    bool is_short = false;
-    for (size_t region = 0; region < sizes.size(); ++region) {
-      is_short = is_short || sizes[region] > equal[region] * kNodesPerNeededHub;
-    }
-    CAPTURE(sizes);
-    REQUIRE((is_short || SharesOf(sizes) == equal));
-    corrected += SharesOf(sizes) == equal ? 0U : 1U;
-  }
-  CHECK(corrected > 0);
+TEST_CASE("one of five regions gives up its third hub only to a region that is short of hubs") {
+  CHECK(SharesOf({20, 20, 20, 10, 20}) == Sizes{3, 3, 3, 3, 3});
   CHECK(SharesOf({70, 20, 20, 10, 600}) == Sizes{3, 3, 3, 2, 5});
 }
 
@@ -137,47 +123,6 @@ TEST_CASE("from any roles the plan is reached without a node changing twice, and
     const Sizes hubs = HubsByRegion(nodes);
     const auto lacks_hub = [&hubs](const Node& node) { return !node.fixed && hubs[node.region] == 0; };
     REQUIRE((regions > kHubsMax || std::ranges::none_of(nodes, lacks_hub)));
-  }
-}
-
-TEST_CASE("the plan by size waits for every node that is a hub or may become one") {
-  std::vector<Node> nodes = MakeRegions(kTenRegions, Sizes(10, 1));
-  Node& older = nodes[GENERATE(0U, 999U)];  // a hub and a leaf
-  older.plans_by_size = false;
-  CHECK(MakePlan(nodes, true).promote.empty());
-
-  SECTION("but not for a leaf under cluster.hub = never") {
-    older.leaf = older.fixed = true;
-  }
-  SECTION("but not for a node that shuts down") {
-    older.stopping = true;
-  }
-  SECTION("but not for a stranger") {
-    older.member = false;
-  }
-  CHECK(MakePlan(nodes, true).promote.size() >= 6);
-}
-
-TEST_CASE("beside a node of 0.5.0 that may be a hub, the plan is exactly that of 0.5.0") {
-  Rng rng(2);
-  for (int i = 0; i < 1000; ++i) {
-    const size_t regions = 1 + rng.Below(18);
-    std::vector<Node> nodes = MakeRegions(RandomSizes(rng, regions, 1 + rng.Below(200)), RandomSizes(rng, regions, 6));
-    for (Node& node : nodes) {
-      node.leaf = node.leaf || rng.Below(5) == 0;
-      node.member = rng.Below(10) != 0;
-      node.witness = !node.leaf && rng.Below(20) == 0;
-      node.fixed = node.witness || rng.Below(10) == 0;
-      node.stopping = rng.Below(20) == 0;
-    }
-    Node& older = nodes[rng.Below(nodes.size())];
-    older.plans_by_size = older.fixed = older.stopping = older.witness = false;
-    older.member = true;
-
-    const bool members_only = rng.Below(2) == 0;
-    const size_t enough = rng.Below(2) == 0 ? kHubsPerRegion : kHubsMax;
-    CAPTURE(i);
-    REQUIRE(AreEqual(hubs::MakePlan(nodes, members_only, enough), released::MakePlan(nodes, members_only, enough)));
   }
 }
 

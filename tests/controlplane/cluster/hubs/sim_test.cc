@@ -28,7 +28,6 @@ class World {
       process.node.zone = static_cast<uint32_t>(rng_.Below(3));
       process.node.started_ms = seconds_ * 1000 + static_cast<int64_t>(rng_.Below(1000));
       process.node.member = joined_ <= 3;  // they have bootstrapped the cluster
-      process.node.plans_by_size = true;
       process.role = Role(enough_);
       process.lag = rng_.Below(kLagMax);
     }

@@ -304,9 +304,9 @@ TEST_CASE("meta survives its encoding, and anything else is no meta of ours", "[
   CHECK(!ParseMeta("consul"));
 }
 
-TEST_CASE("a placement follows the meta of version 0.2, and fits beside the longest texts", "[membership]") {
+TEST_CASE("a placement follows the texts of a meta, and fits beside the longest texts", "[membership]") {
   NodeMeta meta{std::string(kMaxMetaText, 'u'), std::string(kMaxMetaText, 'c'), 7947, 1};
-  const std::string older = EncodeMeta(meta);
+  const std::string texts = EncodeMeta(meta);
   meta.placement = {.leaf = true, .stopping = true, .region = 0xfedcba98, .zone = 2, .started_ms = 1'800'000'000'123};
   const std::string without_version = EncodeMeta(meta);
   CHECK(ParseMeta(without_version) == meta);
@@ -314,19 +314,15 @@ TEST_CASE("a placement follows the meta of version 0.2, and fits beside the long
   CHECK(EncodeMeta(meta).starts_with(without_version));
   const std::string bytes = EncodeMeta(meta);
   CHECK(bytes.size() <= kMaxMeta);
-  CHECK(bytes.starts_with(older));
+  CHECK(bytes.starts_with(texts));
   CHECK(ParseMeta(bytes + "later versions") == meta);
 }
 
-TEST_CASE("the plan by size is announced by one flag that 0.5.0 does not read", "[membership]") {
-  NodeMeta meta{.uid = "u", .cluster_id = "prod", .placement = Placement{.leaf = true}};
-  std::string expected = EncodeMeta(meta);
-  CHECK(ParseMeta(expected) == meta);
-
-  meta.placement->plans_by_size = true;
-  expected[expected.size() - 15] = 0x41;  // 0.5.0 reads the lower six bits
-  CHECK(EncodeMeta(meta) == expected);
-  CHECK(ParseMeta(expected) == meta);
+TEST_CASE("a placement always has the flags without which 0.6.0 takes a node for an old one", "[membership]") {
+  const NodeMeta meta{.uid = "u", .cluster_id = "prod", .placement = Placement{.leaf = true}};
+  const std::string bytes = EncodeMeta(meta);
+  CHECK(bytes[bytes.size() - 15] == 0x51);
+  CHECK(ParseMeta(bytes) == meta);
 }
 
 TEST_CASE("a message's size by arithmetic is its size on the wire", "[membership]") {

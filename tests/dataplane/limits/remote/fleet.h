@@ -162,7 +162,6 @@ class Fleet {
   // Lets the time pass without any step.
   void Skip(Duration time) { ms_ += time.millis(); }
 
-  bool older_hubs = false;  // they ignore totals
   int64_t unanswered_claims = 0;
 
  private:
@@ -226,7 +225,6 @@ class Fleet {
     if (!next.has_value() || each.link == Link::kSilent) {
       return;
     }
-    next->second.totals = older_hubs ? std::nullopt : std::move(next->second.totals);
     const Batch response = hubs_.at(next->first)->server.Receive(now(), kFirstLeaf + i, next->second);
     if (each.link == Link::kUp) {
       each.client.Receive(now().at, next->first, response);

@@ -27,7 +27,6 @@ class Maintenance {
     size_t hubs = 3;
     quota::Limit budget = {quota::Id(1, quota::Window::kMonth), 1'000'000'000};
     int64_t start_s = quota::Cluster::kUnix + 600;
-    bool older_hubs = false;  // They ignore what 0.5.0 does not know.
   };
 
   Maintenance(const Setup& setup, uint64_t seed) : setup_(setup), rng_(seed), hubs_(setup.hubs) {
@@ -226,15 +225,10 @@ class Maintenance {
   void Serve(size_t hub, size_t leaf, Batch batch) {
     CallHub(hub, [&](FleetHub& run, quota::Outbox& out) {
       Batch response{.kind = Batch::Kind::kNotReady, .number = batch.number};
-      if (setup_.older_hubs) {
-        batch.stamp = {};
-        batch.receipts.clear();
-      }
       if (!hubs_[hub].stopping) {
         response = run.server.Receive(now(), Fleet::kFirstLeaf + leaf, batch);
         run.keeper.Step(now(), out);
       }
-      response.stamp = setup_.older_hubs ? Stamp() : response.stamp;
 
       Send(IdOf(hub), Fleet::kFirstLeaf + leaf, [this, hub, leaf, response] {
         leaves_[leaf].run->totals.Advance(now());

@@ -138,11 +138,5 @@ TEST_CASE("faults around midnight leave no budget below the bill") {
   }
 }
 
-TEST_CASE("with hubs of 0.5.0, which write no receipts, the estimates that a paused hub held stay counted") {
-  Maintenance cluster({.older_hubs = true}, 1);
-  Disturb(cluster, 3, PauseHub);
-  CHECK(Settle(cluster) > cluster.Bill() / 5);
-}
-
 }  // namespace
 }  // namespace aurora::remote

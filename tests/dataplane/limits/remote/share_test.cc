@@ -239,21 +239,10 @@ TEST_CASE("the share judges a request under a limit that the hub does not have")
   CHECK(six.Counted(newer.id) == 2);
 }
 
-TEST_CASE("a leaf has no share under fail_closed, without totals, or beside an older hub") {
+TEST_CASE("a leaf that has never had totals has no share") {
   Six six(GENERATE(quota::Policy::kFairShare, quota::Policy::kFailClosed));
-  SECTION("it has never had totals") {
-    six.SetLink(0, Link::kClosed);
-    six.StartLeaf(0, {});
-  }
-  SECTION("its hub is older") {
-    six.older_hubs = true;
-    six.Run(2000);
-    CHECK(six.Spend(0, {kDaily, 1}));
-  }
-  SECTION("another hub is older") {
-    six.leaf(0).share.SetCensus({.live_nodes = 6, .older_hub = true});
-    six.Run(2000);
-  }
+  six.SetLink(0, Link::kClosed);
+  six.StartLeaf(0, {});
   six.SetLink(0, Link::kClosed);
   six.StartLeaf(0, six.leaf(0).Save());
   CHECK(!six.leaf(0).client.serves());
