@@ -66,7 +66,6 @@ struct Cluster {
   std::string advertise_addr;  // "" = derived from the other addresses
   std::string label;
   std::vector<crypto::Secret> gossip_keys;  // raw bytes (16, 24 or 32); the first key is the primary one
-  crypto::Secret join_token;                // for the first contact with a cluster; empty: none
   bool admit_unproven = false;              // let nodes in that prove no shared secret
   ClusterRole role = ClusterRole::kMember;
   HubChoice hub = HubChoice::kAuto;

@@ -30,7 +30,7 @@ std::string OpenAdminListener(const Config& config) {
 
 bool HasJoinSecret(const Config& config) {
   const bool has_shared_key = !config.admin.master_key.empty() || !config.storage.encryption_key.empty();
-  return has_shared_key || !config.cluster.gossip_keys.empty() || !config.cluster.join_token.empty();
+  return has_shared_key || !config.cluster.gossip_keys.empty();
 }
 
 bool HasState(const Storage& storage) {

@@ -130,9 +130,6 @@ constexpr Setting kSettings[] = {
      "",
      StoreGossipKeys,
      "Gossip encryption keys, each base64 of 16, 24 or 32 bytes; the first encrypts and all decrypt; unset: plaintext"},
-    {"cluster.join_token", Hidden(), "", STORE(cluster.join_token, crypto::Secret::Take(v.text)),
-     "Token from `aurora-ctl cluster token create`, for a node without a shared secret; needed only until it has "
-     "joined"},
     {"cluster.admit_unproven", Bool(), "false", BOOL(cluster.admit_unproven),
      "Admits nodes that do not prove a shared secret, also if this node has none or a guessable one"},
     {"cluster.role", Enum("member|witness"), "member", INT(cluster.role),

@@ -16,6 +16,9 @@ struct RetiredSetting {
 };
 
 inline constexpr auto kRetiredSettings = std::to_array<RetiredSetting>({
+    {.key = "cluster.join_token",
+     .variable = "CLUSTER_JOIN_TOKEN",
+     .instead = "a new node joins with an invitation from `aurora-ctl cluster invite`, or with a shared secret"},
     {.key = "server.slow_client_watermark_bytes",
      .variable = "AURORA_SERVER_SLOW_CLIENT_WATERMARK_BYTES",
      .instead = "a provider is paused at 256 KiB of unsent bytes"},

@@ -67,10 +67,9 @@ crypto::Secret SecretFile::value() const {
 
 void AddSecretFiles(Loading& loading) {
   for (const auto& [key, raw] : loading.raws) {
-    // A pipe can be read only once, and a join token is needed only once.
+    // A pipe can be read only once.
     struct stat file{};
-    if (!raw.path.empty() && ::stat(raw.path.c_str(), &file) == 0 && S_ISREG(file.st_mode) &&
-        key != "cluster.join_token") {
+    if (!raw.path.empty() && ::stat(raw.path.c_str(), &file) == 0 && S_ISREG(file.st_mode)) {
       loading.config.secret_files[key] =
           std::make_shared<SecretFile>(raw.path, raw.text, ReloadCheckOf(loading.config, key));
     }

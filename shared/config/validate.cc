@@ -12,7 +12,6 @@
 #include "shared/config/openid/sign_in_settings.h"
 #include "shared/config/telemetry/settings.h"
 #include "shared/crypto/encoding.h"
-#include "shared/crypto/join_token.h"
 #include "shared/http/base_path.h"
 #include "shared/tls/context.h"
 
@@ -325,10 +324,6 @@ void CheckCluster(Loading& loading) {
     }
   }
   CheckGossipKeys(loading);
-  if (!cluster.join_token.empty() && !crypto::ParseJoinToken(cluster.join_token.Reveal()).has_value()) {
-    loading.RefuseSecret("cluster.join_token",
-                         "is not allowed, want what aurora-ctl cluster token create prints (aurora-join-...)");
-  }
   const std::string& url = cluster.advertise_url;
   if (!url.empty() && !url.starts_with("http://") && !url.starts_with("https://")) {
     loading.Refuse("cluster.advertise_url", url, "is not allowed, want an http:// or https:// URL");

@@ -1,5 +1,5 @@
 aurora_module(crypto
-  SOURCES aes_gcm.cc agreement.cc certificate.cc encoding.cc join_token.cc md5.cc public_key.cc random.cc rsa.cc seal.cc secret.cc
+  SOURCES aes_gcm.cc agreement.cc certificate.cc encoding.cc md5.cc public_key.cc random.cc rsa.cc seal.cc secret.cc
        sha1.cc sha256.cc strength.cc
   DEPS aurora::base
   PRIVATE_DEPS OpenSSL::Crypto)

@@ -7,7 +7,7 @@
 //    peer, removed_node      members as last known; nodes that operators removed
 //    gossip_key(position, ...)  changes to the keyring made at run time; encrypted if there is a key for it
 //    peer_proof              written only for a rollback to 0.6.0
-//    join_token, join_token_use  join tokens and the members' key; the keys are encrypted if there is a key for it
+//    join_token, join_token_use  the members' keys, encrypted if there is a key for it; up to 0.6.0 also join tokens
 // The file is never restored from a backup, because an old copy would break promises. Errors: as in aurora_db.h.
 #pragma once
 

@@ -6,7 +6,7 @@ aurora_module(ctl PCH messages
        logins.cc mistakes.cc names.cc output.cc price.cc session.cc set.cc sources.cc times.cc access/admin_tokens.cc
        access/login.cc commands/apply.cc commands/audit.cc commands/backup.cc commands/cluster.cc commands/entities.cc
        commands/catalog.cc commands/changes.cc traffic/commands.cc plans/review.cc plans/text.cc plans/rehearse.cc
-       traffic/explain.cc commands/export.cc commands/failover.cc commands/import.cc commands/join_tokens.cc commands/invitations.cc
+       traffic/explain.cc commands/export.cc commands/failover.cc commands/import.cc commands/members_key.cc commands/invitations.cc
        commands/keys.cc commands/limits.cc commands/local.cc commands/prices.cc commands/shared.cc commands/status.cc
        traffic/budget_bills.cc traffic/monthly.cc traffic/report.cc traffic/usage.cc
           traffic/findings.cc traffic/log_pages.cc commands/dependents.cc commands/workflow_test.cc commands/backup_transfer.cc reference.cc

@@ -11,6 +11,7 @@
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/commands/catalog.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/commands/invitations.h"
 #include "tools/aurora-ctl/commands/objects.h"
 #include "tools/aurora-ctl/commands/people.h"
 #include "tools/aurora-ctl/completion.h"
@@ -125,7 +126,7 @@ class Builder {
                                       {"backup", "list"}, {"sync", "conflicts"}, {"usage", "limits"}}) {
       AddListFlags(app_.get_subcommand(group)->get_subcommand(name), f_.list);
     }
-    AddListFlags(app_.get_subcommand("cluster")->get_subcommand("token")->get_subcommand("list"), f_.list);
+    AddListFlags(app_.get_subcommand("cluster")->get_subcommand("members-key")->get_subcommand("list"), f_.list);
   }
 
  private:
@@ -322,7 +323,9 @@ class Builder {
                 [this](Session& s) { return KeyringUse(s, f_.id); }));
     WithId(Leaf(keyring, "remove", "Remove the key that has this fingerprint",
                 [this](Session& s) { return KeyringRemove(s, f_.id); }));
-    AddJoinTokens(*Group("cluster", "Control which nodes may join"), action_);
+    CLI::App& cluster = *Group("cluster", "Control which nodes may join");
+    AddInvitations(cluster, action_);
+    AddMembersKey(cluster, action_);
   }
 
   void Backups() {

@@ -98,7 +98,7 @@ class ChangeCalls {
   Repricer& repricer_;
 };
 
-// Members, gossip keys, join tokens, failover and replication.
+// Members, gossip keys, the members' key, failover and replication.
 class ClusterCalls {
  public:
   explicit ClusterCalls(const Deps& deps) : deps_(deps) {}
@@ -110,9 +110,8 @@ class ClusterCalls {
   void Handle(const Caller& c, const v1::InstallGossipKeyRequest& r, Reply<v1::InstallGossipKeyResponse> reply);
   void Handle(const Caller& c, const v1::UseGossipKeyRequest& r, Reply<v1::UseGossipKeyResponse> reply);
   void Handle(const Caller& c, const v1::RemoveGossipKeyRequest& r, Reply<v1::RemoveGossipKeyResponse> reply);
-  void Handle(const Caller& c, const v1::CreateJoinTokenRequest& r, Reply<v1::CreateJoinTokenResponse> reply);
-  void Handle(const Caller& c, const v1::ListJoinTokensRequest& r, Reply<v1::ListJoinTokensResponse> reply);
-  void Handle(const Caller& c, const v1::RevokeJoinTokenRequest& r, Reply<v1::RevokeJoinTokenResponse> reply);
+  void Handle(const Caller& c, const v1::ListMembersKeysRequest& r, Reply<v1::ListMembersKeysResponse> reply);
+  void Handle(const Caller& c, const v1::RevokeMembersKeyRequest& r, Reply<v1::RevokeMembersKeyResponse> reply);
   void Handle(const Caller& c, const v1::CreateInvitationRequest& r, Reply<v1::CreateInvitationResponse> reply);
   void Handle(const Caller& c, const v1::ListInvitationsRequest& r, Reply<v1::ListInvitationsResponse> reply);
   void Handle(const Caller& c, const v1::RevokeInvitationRequest& r, Reply<v1::RevokeInvitationResponse> reply);

@@ -58,11 +58,9 @@ class ClusterApi : public peers::Peers {
                       Reply<v1::UseGossipKeyResponse> reply) = 0;
   virtual void RemoveKey(const std::string& actor, const std::string& fingerprint,
                          Reply<v1::RemoveGossipKeyResponse> reply) = 0;
-  virtual void CreateToken(const std::string& actor, const v1::CreateJoinTokenRequest& request,
-                           Reply<v1::CreateJoinTokenResponse> reply) = 0;
-  virtual void Tokens(Reply<v1::ListJoinTokensResponse> reply) = 0;
-  virtual void RevokeToken(const std::string& actor, const std::string& id,
-                           Reply<v1::RevokeJoinTokenResponse> reply) = 0;
+  virtual void MembersKeys(Reply<v1::ListMembersKeysResponse> reply) = 0;
+  virtual void RevokeMembersKey(const std::string& actor, const std::string& id,
+                           Reply<v1::RevokeMembersKeyResponse> reply) = 0;
   virtual void FailoverStatus(Reply<v1::GetFailoverStatusResponse> reply) = 0;
   // The reply comes when another node is active or the request's timeout has passed.
   virtual void Transfer(const std::string& actor, const v1::TransferLeadershipRequest& request,

@@ -63,23 +63,15 @@ void ClusterCalls::Handle(const Caller& c, const v1::RemoveGossipKeyRequest& r,
               [&](ClusterApi& cluster, auto to) { cluster.RemoveKey(c.actor, r.fingerprint(), std::move(to)); });
 }
 
-void ClusterCalls::Handle(const Caller& c, const v1::CreateJoinTokenRequest& r,
-                          Reply<v1::CreateJoinTokenResponse> reply) {
-  reply = Audited(deps_, c, {"create", "JoinToken", "", ""}, std::move(reply),
-                  [](const v1::CreateJoinTokenResponse& answer) { return answer.token().id(); });
-  WithCluster(deps_.cluster, std::move(reply),
-              [&](ClusterApi& cluster, auto to) { cluster.CreateToken(c.actor, r, std::move(to)); });
+void ClusterCalls::Handle(const Caller&, const v1::ListMembersKeysRequest&, Reply<v1::ListMembersKeysResponse> reply) {
+  WithCluster(deps_.cluster, std::move(reply), [](ClusterApi& cluster, auto to) { cluster.MembersKeys(std::move(to)); });
 }
 
-void ClusterCalls::Handle(const Caller&, const v1::ListJoinTokensRequest&, Reply<v1::ListJoinTokensResponse> reply) {
-  WithCluster(deps_.cluster, std::move(reply), [](ClusterApi& cluster, auto to) { cluster.Tokens(std::move(to)); });
-}
-
-void ClusterCalls::Handle(const Caller& c, const v1::RevokeJoinTokenRequest& r,
-                          Reply<v1::RevokeJoinTokenResponse> reply) {
-  reply = Audited(deps_, c, {"revoke", "JoinToken", r.id(), ""}, std::move(reply));
+void ClusterCalls::Handle(const Caller& c, const v1::RevokeMembersKeyRequest& r,
+                          Reply<v1::RevokeMembersKeyResponse> reply) {
+  reply = Audited(deps_, c, {"revoke", "MembersKey", r.id(), ""}, std::move(reply));
   WithCluster(deps_.cluster, std::move(reply),
-              [&](ClusterApi& cluster, auto to) { cluster.RevokeToken(c.actor, r.id(), std::move(to)); });
+              [&](ClusterApi& cluster, auto to) { cluster.RevokeMembersKey(c.actor, r.id(), std::move(to)); });
 }
 
 void ClusterCalls::Handle(const Caller& c, const v1::CreateInvitationRequest& r,

@@ -7,8 +7,8 @@
   X(DeleteAuthKey) X(ListProviders) X(GetProvider) X(PutProvider) X(DeleteProvider) X(ListModels) X(GetModel) \
   X(PutModel) X(DeleteModel) X(ListAliases) X(GetAlias) X(PutAlias) X(DeleteAlias) X(ListModelOverrides) \
   X(GetModelOverride) X(PutModelOverride) X(DeleteModelOverride) X(GetClusterStatus) X(GetNodeStatus) X(ListNodes) \
-  X(RemoveNode) X(ListGossipKeys) X(InstallGossipKey) X(UseGossipKey) X(RemoveGossipKey) X(CreateJoinToken) \
-  X(ListJoinTokens) X(RevokeJoinToken) X(GetProviderStatus) X(TestProvider) X(ListExchanges) X(GetEffectiveConfig) \
+  X(RemoveNode) X(ListGossipKeys) X(InstallGossipKey) X(UseGossipKey) X(RemoveGossipKey) X(ListMembersKeys) \
+  X(RevokeMembersKey) X(GetProviderStatus) X(TestProvider) X(ListExchanges) X(GetEffectiveConfig) \
   X(GetUsageSummary) X(ListUsage) X(RepriceUsage) X(GetCatalogModel) X(Explain) X(ListLimits) X(ListEvents) \
   X(ListAudit) X(GetAudit) X(VerifyAudit) X(ListEntities) X(GetEntity) X(PutEntity) X(DeactivateEntity) \
   X(DeleteEntity) X(ListGuardrailTypes) X(Apply) X(GetSyncStatus) X(ListSyncConflicts) X(CreateBackup) \

@@ -40,8 +40,7 @@ absl::StatusOr<v1::InvitationToken> ParseInvitation(std::string_view text) {
   std::string compact(text);
   std::erase_if(compact, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
   if (!compact.starts_with(kPrefix)) {
-    const std::string what = compact.starts_with("aurora-join-") ? "a join token" : "not an invitation";
-    return InvalidArgument("is " + what + ", want the aurora-invite-... that `aurora-ctl cluster invite` prints");
+    return InvalidArgument("is not an invitation, want the aurora-invite-... that `aurora-ctl cluster invite` prints");
   }
 
   const std::string bytes = crypto::Base64UrlDecode(compact.substr(kPrefix.size())).value_or("");

@@ -19,7 +19,6 @@ namespace aurora::joining {
 struct JoinKey {
   std::string name;  // as an operator knows it: "AURORA_MASTER_KEY"
   crypto::Secret key;
-  std::string token_id;  // set for a join token
   // Accepted as a proof, but not shown to a peer that has proved nothing: it is easy to guess, and there are others.
   bool shy = false;
   bool guessable = false;
@@ -65,11 +64,9 @@ std::string SecondProof(const crypto::Secret& session, std::string_view by_uid, 
 
 // What one end knows about the other after the exchange.
 struct Introduction {
-  bool proven = false;        // the peer holds a secret that this node holds too
-  std::string token_id;       // the join token by which it proved that; empty: another secret
-  std::string claimed_token;  // the join token that it says it has
-  crypto::Secret session;     // empty: the peer has sent no challenge
-  bool guessable = false;     // the secret that it has proved is easy to guess
+  bool proven = false;     // the peer holds a secret that this node holds too
+  crypto::Secret session;  // empty: the peer has sent no challenge
+  bool guessable = false;  // the secret that it has proved is easy to guess
 };
 
 }  // namespace aurora::joining

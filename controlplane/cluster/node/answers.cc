@@ -24,9 +24,9 @@ void ClusterImpl::VerifySync(bool repair, Duration timeout, admin::Reply<v1::Ver
 // Writes run in order, so this one ends after those of the change. It repeats them to learn whether they succeed.
 void ClusterImpl::AfterStored(std::function<void(const absl::Status&)> done) {
   const auto write = [ring = parts_->keys.RingWrite(),
-                      tokens = parts_->join_auth.TokensWrite()](identity::ElectionDb& db) {
+                      members_keys = parts_->join_auth.MembersKeysWrite()](identity::ElectionDb& db) {
     AURORA_RETURN_IF_ERROR(ring(db));
-    return tokens(db);
+    return members_keys(db);
   };
   deps_.election->Submit(write, [mailbox = deps_.mailbox, done = std::move(done)](absl::Status status) {
     if (!status.ok()) {
@@ -96,17 +96,12 @@ void ClusterImpl::RemoveKey(const std::string& actor, const std::string& fingerp
   ChangeOnLoop(reply, [this, actor, fingerprint] { return parts_->keys.Discard(actor, fingerprint); });
 }
 
-void ClusterImpl::CreateToken(const std::string& actor, const v1::CreateJoinTokenRequest& request,
-                              admin::Reply<v1::CreateJoinTokenResponse> reply) {
-  ChangeOnLoop(reply, [this, actor, request] { return parts_->join_auth.Create(actor, request); });
+void ClusterImpl::MembersKeys(admin::Reply<v1::ListMembersKeysResponse> reply) {
+  OnLoop(reply, [this] { return parts_->join_auth.ListMembersKeys(); });
 }
 
-void ClusterImpl::Tokens(admin::Reply<v1::ListJoinTokensResponse> reply) {
-  OnLoop(reply, [this] { return parts_->join_auth.ListTokens(); });
-}
-
-void ClusterImpl::RevokeToken(const std::string& actor, const std::string& id,
-                              admin::Reply<v1::RevokeJoinTokenResponse> reply) {
+void ClusterImpl::RevokeMembersKey(const std::string& actor, const std::string& id,
+                              admin::Reply<v1::RevokeMembersKeyResponse> reply) {
   ChangeOnLoop(reply, [this, actor, id] { return parts_->join_auth.Revoke(actor, id); });
 }
 

@@ -77,11 +77,9 @@ class ClusterImpl final : public Cluster {
               admin::Reply<v1::UseGossipKeyResponse> reply) override;
   void RemoveKey(const std::string& actor, const std::string& fingerprint,
                  admin::Reply<v1::RemoveGossipKeyResponse> reply) override;
-  void CreateToken(const std::string& actor, const v1::CreateJoinTokenRequest& request,
-                   admin::Reply<v1::CreateJoinTokenResponse> reply) override;
-  void Tokens(admin::Reply<v1::ListJoinTokensResponse> reply) override;
-  void RevokeToken(const std::string& actor, const std::string& id,
-                   admin::Reply<v1::RevokeJoinTokenResponse> reply) override;
+  void MembersKeys(admin::Reply<v1::ListMembersKeysResponse> reply) override;
+  void RevokeMembersKey(const std::string& actor, const std::string& id,
+                   admin::Reply<v1::RevokeMembersKeyResponse> reply) override;
   void FailoverStatus(admin::Reply<v1::GetFailoverStatusResponse> reply) override;
   void Transfer(const std::string& actor, const v1::TransferLeadershipRequest& request,
                 admin::Reply<v1::TransferLeadershipResponse> reply) override;

@@ -113,7 +113,7 @@ Parts::Parts(ClusterImpl& node, StoredRole stored_role, std::optional<identity::
                  .links = *node.links_,
                  .role = role,
                  .sync_port = node.server_->port()},
-                std::move(node.deps_.stored.join_tokens)),
+                std::move(node.deps_.stored.members_keys)),
       questions({.self = node.self_,
                  .loop = *node.deps_.loop,
                  .links = *node.links_,

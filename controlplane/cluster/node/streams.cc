@@ -78,8 +78,8 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
       parts_->former.OnList(frame.former_members());
     } else if (frame.has_gossip_key_change()) {
       parts_->keys.OnKeyChange(peer, frame.gossip_key_change());
-    } else if (frame.has_join_token()) {
-      parts_->join_auth.OnToken(peer, frame.join_token());
+    } else if (frame.has_members_key()) {
+      parts_->join_auth.OnMembersKey(peer, frame.members_key());
     } else if (frame.has_election() && !parts_->role.leaf() && !IsLeafPeer(peer)) {
       failover_->OnFrame(peer.uid, frame.election());
     } else if (frame.has_stand_in_offer()) {

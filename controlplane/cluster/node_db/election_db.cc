@@ -304,9 +304,9 @@ absl::StatusOr<ElectionState> ElectionDb::Load() {
   AURORA_RETURN_IF_ERROR(LoadRoster(state.roster));
   AURORA_RETURN_IF_ERROR(LoadKeys(state));
   bool reseal = false;
-  AURORA_ASSIGN_OR_RETURN(state.join_tokens, LoadTokens(&reseal));
+  AURORA_ASSIGN_OR_RETURN(state.members_keys, LoadMembersKeys(&reseal));
   if (reseal) {
-    AURORA_RETURN_IF_ERROR(SetJoinTokens(state.join_tokens));
+    AURORA_RETURN_IF_ERROR(SetMembersKeys(state.members_keys));
   }
   return state;
 }

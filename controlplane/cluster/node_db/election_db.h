@@ -18,7 +18,7 @@
 
 #include "absl/status/statusor.h"
 #include "controlplane/cluster/election/types.h"
-#include "controlplane/cluster/join_auth/tokens.h"
+#include "controlplane/cluster/join_auth/members_keys.h"
 #include "controlplane/cluster/roster/types.h"
 #include "shared/crypto/seal.h"
 #include "shared/schema/aurora_db.h"
@@ -44,7 +44,7 @@ struct ElectionState {
   std::vector<GossipKeyRecord> gossip_keys;
   // Fingerprints of gossip keys encrypted with a key that this process does not have. They stay in the file.
   std::vector<std::string> sealed_keys;
-  std::vector<joining::Token> join_tokens;  // without those whose key this process cannot decrypt
+  std::vector<joining::MembersKey> members_keys;  // without those that this process cannot decrypt
 };
 
 class ElectionDb {
@@ -76,8 +76,8 @@ class ElectionDb {
   // Absent: never set.
   absl::StatusOr<std::optional<schema::Position>> FeedMark();
   absl::Status SetGossipKeys(const std::vector<GossipKeyRecord>& keys);
-  // Replaces all join tokens.
-  absl::Status SetJoinTokens(const std::vector<joining::Token>& tokens);
+  // Replaces all members' keys.
+  absl::Status SetMembersKeys(const std::vector<joining::MembersKey>& keys);
 
   const std::string& path() const { return options_.path; }
 
@@ -99,9 +99,8 @@ class ElectionDb {
   absl::StatusOr<bool> HasKeysToSeal();
   absl::Status SealClearKeys();
   absl::Status WriteProofs(const roster::RosterRecord& record);
-  absl::Status InsertToken(const joining::Token& token);
-  absl::StatusOr<std::vector<joining::Token>> LoadTokens(bool* reseal);
-  absl::Status LoadUses(joining::Token& token);
+  absl::Status InsertMembersKey(const joining::MembersKey& key);
+  absl::StatusOr<std::vector<joining::MembersKey>> LoadMembersKeys(bool* reseal);
 
   const Options options_;
   sqlite::Database db_;

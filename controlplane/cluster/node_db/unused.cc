@@ -165,14 +165,13 @@ absl::StatusOr<bool> FindsPolicyOfApi(const std::string& path) {
 }
 
 // The members' key is the only token that a node creates by itself, and the only one that does not expire.
-absl::StatusOr<bool> FindsTokenOrGossipKey(const std::string& path) {
+absl::StatusOr<bool> FindsGossipKey(const std::string& path) {
   if (IsAbsent(path)) {
     return false;
   }
 
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenBeside(path, "", schema::kElectionVersion));
-  AURORA_ASSIGN_OR_RETURN(const int64_t found, db.QueryInt64("SELECT EXISTS (SELECT 1 FROM gossip_key) OR "
-                                                             "EXISTS (SELECT 1 FROM join_token WHERE expires_ms > 0)"));
+  AURORA_ASSIGN_OR_RETURN(const int64_t found, db.QueryInt64("SELECT EXISTS (SELECT 1 FROM gossip_key)"));
   return found != 0;
 }
 
@@ -222,7 +221,7 @@ void RemoveUnusedMark(const std::string& state_dir) {
 
 absl::StatusOr<bool> FindsApiWrite(const std::string& state_dir) {
   AURORA_ASSIGN_OR_RETURN(const bool has_policy, FindsPolicyOfApi(state_dir + "/aurora.db"));
-  AURORA_ASSIGN_OR_RETURN(const bool has_secret, FindsTokenOrGossipKey(state_dir + "/election.db"));
+  AURORA_ASSIGN_OR_RETURN(const bool has_secret, FindsGossipKey(state_dir + "/election.db"));
   return has_policy || has_secret;
 }
 
@@ -242,7 +241,7 @@ absl::StatusOr<bool> UseSearch::FindsUse() {
   }
 
   AURORA_ASSIGN_OR_RETURN(const bool has_policy, FindsPolicy(state_dir_ + "/aurora.db"));
-  AURORA_ASSIGN_OR_RETURN(const bool has_secret, FindsTokenOrGossipKey(state_dir_ + "/election.db"));
+  AURORA_ASSIGN_OR_RETURN(const bool has_secret, FindsGossipKey(state_dir_ + "/election.db"));
   if (has_policy || has_secret) {
     return true;
   }

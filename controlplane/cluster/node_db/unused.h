@@ -24,7 +24,7 @@ void RemoveUnusedMark(const std::string& state_dir);
 absl::StatusOr<bool> FindsApiWrite(const std::string& state_dir);
 
 // Searches the databases for a write or a served request. Later calls read only what has changed.
-// A write is a policy row, even a deleted one or one of `aurora run --demo`, a join token, a gossip key installed at
+// A write is a policy row, even a deleted one or one of `aurora run --demo`, a gossip key installed at
 // run time, or a switch of regions. These do not count: the unedited policy of a settings file below 256 rows, the keys
 // that nodes generate, the unedited first key of `aurora run`, events and audit entries.
 // A logged request counts if it succeeded or was sent to a provider.

@@ -146,7 +146,7 @@ class Roster {
     int64_t last_seen_ms = 0;
     int64_t skew_ms = 0;
     bool refused = false;  // it could not prove that it belongs here, or found no room; it is no member until then
-    bool redial = false;   // it rejected this node, perhaps for a token that has not arrived here yet
+    bool redial = false;   // it rejected this node, and no longer dials it
     std::string refusal;   // why the peer refuses this fresh node for want of a proof or of room
     GossipState gossip = GossipState::kUnknown;
     Instant gossip_since;

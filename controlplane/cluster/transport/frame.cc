@@ -18,7 +18,6 @@ constexpr size_t kSealedMax = 256;
 constexpr size_t kAnswerMax = 4096;
 constexpr size_t kProofBytes = 32;
 constexpr int kProofsMax = 128;
-constexpr int kUsesMax = 16;
 
 bool Uid(const std::string& text) {
   return text.size() == kUidSize && std::all_of(text.begin(), text.end(), [](char c) {
@@ -51,19 +50,12 @@ std::string CheckHello(const v1::Hello& hello) {
 std::string CheckProof(const v1::Proof& proof) {
   const bool good = std::all_of(proof.macs().begin(), proof.macs().end(),
                                 [](const std::string& mac) { return mac.size() == kProofBytes; });
-  return good && proof.macs_size() <= kProofsMax && proof.join_token_id().size() <= kIdMax
-             ? ""
-             : "Proof with a field out of bounds";
+  return good && proof.macs_size() <= kProofsMax ? "" : "Proof with a field out of bounds";
 }
 
-std::string CheckJoinToken(const v1::JoinToken& token) {
-  const bool good = std::all_of(token.uses().begin(), token.uses().end(), [](const v1::JoinTokenUse& use) {
-    return Uid(use.node_uid()) && use.node_id().size() <= kIdMax;
-  });
-  return good && token.uses_size() <= kUsesMax && token.uses_max() <= kUsesMax && !token.id().empty() &&
-                 token.id().size() <= kIdMax && token.sealed_key().size() <= kSealedMax
-             ? ""
-             : "JoinToken with a field out of bounds";
+std::string CheckMembersKey(const v1::MembersKey& key) {
+  const bool good = !key.id().empty() && key.id().size() <= kIdMax && key.sealed_key().size() <= kSealedMax;
+  return good ? "" : "MembersKey with a field out of bounds";
 }
 
 std::string CheckHello(const v1::ReplicateHello& hello) {
@@ -133,8 +125,8 @@ std::string CheckFrame(const v1::ControlFrame& frame, bool first) {
       return frame.challenge().challenge().size() == kProofBytes ? "" : "Challenge.challenge is not 32 bytes long";
     case v1::ControlFrame::kProof:
       return first ? "the first frame is not a Hello" : CheckProof(frame.proof());
-    case v1::ControlFrame::kJoinToken:
-      return first ? "the first frame is not a Hello" : CheckJoinToken(frame.join_token());
+    case v1::ControlFrame::kMembersKey:
+      return first ? "the first frame is not a Hello" : CheckMembersKey(frame.members_key());
     case v1::ControlFrame::kHeartbeat:
       return first ? "the first frame is not a Hello" : CheckHeartbeat(frame.heartbeat());
     case v1::ControlFrame::kGossipKeyChange:

@@ -65,7 +65,6 @@ void Links::OnChallenge(Entry& entry, const v1::Challenge& challenge) {
       proof.add_macs(meeting.exchange.Proof(key, joining::Side::kDialler, options_.mesh.uid, entry.target));
     }
   }
-  proof.set_join_token_id(meeting.secrets.token_id);
   SendFrame(entry, std::move(frame));
 }
 
@@ -78,7 +77,6 @@ void Links::OnProof(Entry& entry, const v1::Proof& proof) {
   Meeting& meeting = at->second;
   meeting.shared = meeting.exchange.Find(meeting.secrets.keys, {proof.macs().begin(), proof.macs().end()},
                                          joining::Side::kDialler, entry.hello->node_uid(), options_.mesh.node_id);
-  meeting.claimed_token = proof.join_token_id();
   Decide(entry);
 }
 
@@ -100,10 +98,8 @@ joining::Introduction Links::IntroductionOf(const Entry& entry) const {
   const Meeting& meeting = at->second;
   if (meeting.shared != nullptr) {
     out.proven = true;
-    out.token_id = meeting.shared->token_id;
     out.guessable = meeting.shared->guessable;
   }
-  out.claimed_token = meeting.claimed_token;
   out.session = meeting.exchange.session();
   return out;
 }

@@ -79,7 +79,6 @@ struct DialFailure {
 // What this node can prove, and accepts as a proof.
 struct JoinSecrets {
   std::vector<joining::JoinKey> keys;
-  std::string token_id;  // of this node's own join token; empty: it has none
 };
 
 struct LinksCallbacks {
@@ -149,7 +148,6 @@ class Links final : public LinkDriver<ControlFrames> {
     const JoinSecrets secrets;
     bool waits = false;  // for the dialler's Proof
     const joining::JoinKey* shared = nullptr;
-    std::string claimed_token;
   };
 
   // introduction.cc

@@ -67,9 +67,8 @@ constexpr std::array kCalls = {
     CallRule{"InstallGossipKey", kAccess},
     CallRule{"UseGossipKey", kAccess},
     CallRule{"RemoveGossipKey", kAccess},
-    CallRule{"CreateJoinToken", kAccess},  // whoever has one can be a node, and a node writes policy
-    CallRule{"ListJoinTokens", kRead},
-    CallRule{"RevokeJoinToken", kAccess},
+    CallRule{"ListMembersKeys", kRead},
+    CallRule{"RevokeMembersKey", kAccess},
     CallRule{"CreateInvitation", kAccess},  // Its holder receives the master key and the encryption key.
     CallRule{"ListInvitations", kRead},
     CallRule{"RevokeInvitation", kAccess},

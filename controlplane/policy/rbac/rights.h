@@ -25,7 +25,7 @@ enum class Right : uint8_t {
   kRead,     // policy, cluster, usage, events and the audit log
   kOperate,  // nodes, failover, voters, backups
   kWrite,    // policy
-  kAccess,   // admin tokens, join tokens and gossip keys
+  kAccess,   // admin tokens, invitations, the members' key and gossip keys
   kOwn,      // what lies at or below the caller's user path
   kDeploy,   // the calls that a pipeline needs for policy files
 };

@@ -10,7 +10,7 @@
 namespace aurora::policy {
 namespace {
 
-// API keys, admin tokens, sign-in tokens and Realtime secrets, join tokens.
+// API keys, admin tokens, sign-in tokens and Realtime secrets, and join tokens, which nodes of 0.6.0 accept.
 constexpr std::array<std::string_view, 4> kOwnMarks = {"sk_aur_", "sk_adm_", "aurora_", "aurora-join-"};
 
 // The signature does not matter, because a match only withholds the token.

@@ -104,10 +104,9 @@ def test_a_bad_invitation_is_rejected_with_its_cause() -> None:
         assert "is not the node that issued" in m3.rejected(m1.invite(f"--address {m2.address}")["command"])
 
         good = m1.invite()
-        join_token = m1.ctl("cluster token create")["token"]
         other_key = base64.b64encode(bytes(range(32))).decode()
         assert "needs an invitation" in m3.rejected("aurora run --join")
-        assert "is a join token" in m3.rejected(f"AURORA_INVITATION={join_token} aurora run --join")
+        assert "is not an invitation" in m3.rejected("AURORA_INVITATION=aurora-join-00c0ffee aurora run --join")
         assert "incomplete" in m3.rejected(f"AURORA_INVITATION={good['token'][:-9]} aurora run --join")
         assert "id m1 is running" in m3.rejected(f"CLUSTER_NODE_ID=m1 {good['command']}")
         assert "is not the cluster's" in m3.rejected(f"AURORA_ENCRYPTION_KEY={other_key} {good['command']}")

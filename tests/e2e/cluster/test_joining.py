@@ -44,23 +44,11 @@ def refused(member: Member, stranger: Member, *parts: str) -> None:
     assert seen.get(stranger.id, "guest") == "guest", seen
 
 
-def token_of(member: Member, *args: str) -> dict:
-    made = member.ctl("cluster", "token", "create", *args)
-    assert made.returncode == 0, made.stderr
-    return json.loads(made.stdout)
-
-
-def state_of(member: Member, token_id: str) -> str:
-    listed = json.loads(member.ctl("cluster", "token", "list").stdout)["tokens"]
-    assert all("token" not in row for row in listed), "a token is shown once"
-    return next((row["state"] for row in listed if row["id"] == token_id), "")
-
-
 def members_key(member: Member) -> str:
     """The id of the key by which members know each other; "" until it is made."""
-    answer = member.ctl("cluster", "token", "list")
-    rows = json.loads(answer.stdout)["tokens"] if answer.returncode == 0 else []
-    return next((row["id"] for row in rows if row["state"] == "members"), "")
+    answer = member.ctl("cluster", "members-key", "list")
+    rows = json.loads(answer.stdout)["keys"] if answer.returncode == 0 else []
+    return next((row["id"] for row in rows if row["state"] == "valid"), "")
 
 
 @pytest.fixture(scope="module")
@@ -84,7 +72,7 @@ def test_without_any_secret_nodes_form_a_cluster_and_are_told_that_it_is_open(me
 
 def test_a_strangers_node_joins_nothing_and_its_keys_are_unknown(home: Member, members: Make) -> None:
     stranger = members("stranger", [home.host], **NO_KEY).start()
-    refused(home, stranger, "shares no secret with", "AURORA_MASTER_KEY", "aurora-ctl cluster token create")
+    refused(home, stranger, "shares no secret with", "AURORA_MASTER_KEY")
     made = stranger.ctl("keys", "create", "--name", "planted")
     assert made.returncode == 0, made.stderr
     assert "planted" not in home.ctl("keys", "list").stdout
@@ -96,36 +84,13 @@ def test_another_master_key_is_a_strangers(home: Member, members: Make) -> None:
     refused(home, other, "shares no secret with")
 
 
-def test_a_token_lets_one_node_in_that_needs_it_no_more_afterwards(home: Member, members: Make) -> None:
-    cluster_id = home.get("status")["cluster_id"]
-    token = token_of(home)
-    guest = members("guest", [home.host], **NO_KEY, CLUSTER_JOIN_TOKEN=token["token"]).start()
-    until(lambda: joined(guest, cluster_id), "joins with the token", 60)
-    until(lambda: state_of(home, token["id"]) == "used", "the token is used up")
-    assert token["token"] not in home.log() + guest.log()
-    second = members("second", [home.host], **NO_KEY, CLUSTER_JOIN_TOKEN=token["token"]).start()
-    refused(home, second, f"the join token {token['id']} of second", "was already used by guest")
-    second.stop()
-    until(lambda: members_key(home) and members_key(home) == members_key(guest), "the members have a key", 60)
+def test_a_join_token_is_ignored_with_a_warning(home: Member, members: Make) -> None:
+    token = "aurora-join-00c0ffee-" + "A" * 43
+    guest = members("guest", [home.host], CLUSTER_JOIN_TOKEN=token).start()
+    until(lambda: joined(guest, home.get("status")["cluster_id"]), "joins with the master key", 60)
+    assert "cluster.join_token is no longer a setting" in guest.log()
+    assert token not in guest.log()
     guest.stop()
-    del guest.extra["CLUSTER_JOIN_TOKEN"]
-    guest.start()
-    until(lambda: home.status_of("guest") == "alive", "comes back without the token", 60)
-    guest.stop()
-
-
-@pytest.mark.long
-def test_wrong_expired_and_revoked_tokens_are_refused_by_name(home: Member, members: Make) -> None:
-    expired, revoked = token_of(home, "--valid", "1s"), token_of(home)
-    assert home.ctl("cluster", "token", "revoke", revoked["id"]).returncode == 0
-    until(lambda: state_of(home, expired["id"]) == "expired", "the token expires")
-    wrong = "aurora-join-00c0ffee-" + "A" * 43
-    cases = ((expired["token"], "has expired"), (revoked["token"], "was revoked"), (wrong, "is not known to home"))
-    strangers = [members(f"late{k}", [home.host], **NO_KEY, CLUSTER_JOIN_TOKEN=case[0]) for k, case in enumerate(cases)]
-    for stranger in strangers:
-        stranger.start()
-    for stranger, (token, why) in zip(strangers, cases, strict=True):
-        refused(home, stranger, f"the join token {token.split('-')[2]} of {stranger.id}", why)
 
 
 @pytest.mark.long

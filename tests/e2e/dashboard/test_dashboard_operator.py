@@ -96,20 +96,11 @@ def test_the_nodes_are_compared(browser: Browser, balanced: Balancer, trio: Clus
     quiet(browser)
 
 
-def test_a_join_token_and_a_gossip_key_live_and_end(browser: Browser, entry: Balancer, sealed: Cluster) -> None:
+def test_a_gossip_key_lives_and_ends(browser: Browser, entry: Balancer, sealed: Cluster) -> None:
     provider = {"type": "openai", "base_url": "http://127.0.0.1:1/v1", "credentials": [{"api_key": "sk-sealed"}]}
     assert sealed.rest(sealed.nodes[0], "PUT", "providers/sealed?wait=all", provider).status == 201
     sign_in(browser, entry.url, sealed.nodes[0].token, "joining")
-    browser.click("text=Create a token…")
-    browser.click("dialog button.primary")
-    browser.see("[data-testid=join]")
-    browser.click("text=Done")
-    browser.click("li[data-token]:has-text('Usable') >> text=Revoke…")
-    confirm(browser, "revoke")
-    browser.see("text=No node can join with it now")
-    browser.click("text=Close >> nth=-1")
-    browser.see("li[data-token]:has-text('Revoked')")
-
+    browser.see("[data-gossip-key]")
     old = browser.evaluate("document.querySelector('[data-gossip-key]').dataset.gossipKey")
     browser.click("text=Install a key…")
     look(browser, "gossip-key")

@@ -92,20 +92,6 @@ def test_accessible(browser: Browser, balanced: Balancer, trio: Cluster, width: 
     quiet(browser)
 
 
-def test_a_new_join_token_is_known_to_other_nodes(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
-    sign_in(browser, balanced.url, trio.nodes[0].token, "joining")
-    browser.click("text=Create a token…")
-    browser.click("dialog button.primary")
-    lines = dict(line.split("=", 1) for line in browser.text("[data-testid=join]").splitlines())
-
-    def states() -> list[str]:
-        listed = trio.rest(trio.nodes[1], "GET", "cluster/join-tokens").json()["tokens"]
-        return [t["state"] for t in listed if t["id"] in lines["CLUSTER_JOIN_TOKEN"]]
-
-    assert until(states, "n2 knows the token") == ["usable"]
-    quiet(browser)
-
-
 def test_a_node_that_does_not_answer_is_named(browser: Browser, own: Cluster) -> None:
     def failed_for_both() -> bool:
         lists = [own.rest(node, "GET", "cluster/nodes").json()["nodes"] for node in own.nodes[:2]]

@@ -43,16 +43,16 @@ def test_a_bad_disk_under_election_db_costs_nobody_the_lead(shimmed, what):
     assert shimmed.status(active)["term"] == term, "no churn"
 
 
-def test_a_join_token_is_acknowledged_only_once_it_is_stored(shimmed):
+def test_the_revocation_of_the_members_key_is_acknowledged_only_once_it_is_stored(shimmed):
     node = shimmed.nodes[0]
     shimmed.disk("good")
-    token = json.loads(node.ctl("cluster", "token", "create").stdout)["id"]
+    keys = until(lambda: json.loads(node.ctl("cluster", "members-key", "list").stdout)["keys"], "members have a key", 60)
+    revoke = ("cluster", "members-key", "revoke", keys[0]["id"])
     shimmed.disk("full")
-    for words in (("create",), ("revoke", token)):
-        done = node.ctl("cluster", "token", *words, check=False)
-        assert done.returncode != 0 and "could not store it" in done.stderr, done.stdout + done.stderr
+    done = node.ctl(*revoke, check=False)
+    assert done.returncode != 0 and "could not store it" in done.stderr, done.stdout + done.stderr
     shimmed.disk("good")
-    assert node.ctl("cluster", "token", "revoke", token).returncode == 0
+    assert node.ctl(*revoke).returncode == 0
 
 
 def test_with_a_full_disk_everywhere_nobody_follows_until_there_is_room(shimmed):

@@ -189,7 +189,9 @@ def test_the_examples_for_a_cluster_run(tmp_path: Path) -> None:
         gone = cluster.add("n4")
         gone.kill("dataplane")
         gone.kill("controlplane", signal.SIGTERM)
-        environment["TOKEN_ID"] = json.loads(first.ctl("cluster", "token", "create").stdout)["id"]
+        listing = ("cluster", "members-key", "list")
+        keys = until(lambda: json.loads(first.ctl(*listing).stdout)["keys"], "the members have a key", 60)
+        environment["MEMBERS_KEY_ID"] = keys[0]["id"]
         for script in scripts.values():
             check(script)
         cluster_id = cluster.status(first)["cluster_id"]

@@ -54,7 +54,8 @@ def test_a_change_says_who_from_where_and_what(trio: Cluster) -> None:
 
 def test_what_changes_the_cluster_is_noted_and_so_are_wrong_tokens(trio: Cluster) -> None:
     node = trio.nodes[0]
-    made = json.loads(ctl(node, "cluster", "token", "create").stdout)
+    keys = until(lambda: json.loads(ctl(node, "cluster", "members-key", "list").stdout)["keys"], "a members' key", 60)
+    ctl(node, "cluster", "members-key", "revoke", keys[0]["id"])
     for _ in range(3):
         refused = request(node.rest, "GET", "/admin/api/v1/auth-keys", None, {"authorization": "Bearer wrong"})
         assert refused.status == 401
@@ -62,7 +63,7 @@ def test_what_changes_the_cluster_is_noted_and_so_are_wrong_tokens(trio: Cluster
     def noted() -> bool:
         entries = json.loads(ctl(node, "audit", "list").stdout)["entries"]
         seen = {(entry["action"], entry["kind"], entry["id"]) for entry in entries}
-        return ("create", "JoinToken", made["id"]) in seen and ("refuse", "SignIn", "127.0.0.1") in seen
+        return ("revoke", "MembersKey", keys[0]["id"]) in seen and ("refuse", "SignIn", "127.0.0.1") in seen
 
     until(noted, "both are in the audit log")
 

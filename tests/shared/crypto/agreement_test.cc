@@ -1,7 +1,6 @@
 #include "shared/crypto/agreement.h"
 
 #include "shared/crypto/encoding.h"
-#include "shared/crypto/join_token.h"
 #include "shared/crypto/strength.h"
 #include "tests/support/test.h"
 
@@ -27,22 +26,6 @@ TEST_CASE("a public key that gives no secret is refused") {
   CHECK_FALSE(Agree(alice, "").has_value());
   CHECK_FALSE(Agree(alice, std::string(31, 'b')).has_value());
   CHECK_FALSE(Agree(alice, std::string(32, '\0')).has_value());
-}
-
-TEST_CASE("a join token is read back as it was printed, and nothing else is one") {
-  const JoinTokenText token = NewJoinToken(Secret("\x01\x02\xab\xff" + std::string(32, 's')));
-  CHECK(token.id == "0102abff");
-  const std::string text(FormatJoinToken(token).Reveal());
-  CHECK(text.starts_with("aurora-join-0102abff-"));
-  const auto read = ParseJoinToken(text);
-  REQUIRE(read.has_value());
-  CHECK(read->id == token.id);
-  CHECK(read->secret.Reveal() == token.secret.Reveal());
-  for (const std::string& wrong :
-       {std::string(), text.substr(1), text + "x", text.substr(0, text.size() - 4), std::string("aurora-join-"),
-        std::string("aurora-join-0102abff"), std::string("aurora-join-0102abzz-") + text.substr(21)}) {
-    CHECK_FALSE(ParseJoinToken(wrong).has_value());
-  }
 }
 
 TEST_CASE("short, monotonous and common secrets are weak, random ones are not") {

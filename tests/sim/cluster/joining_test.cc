@@ -1,4 +1,4 @@
-// Who may join, by secrets and join tokens: docs/internals/founding.md.
+// Who may join, and by which secret: docs/internals/founding.md.
 #include "tests/sim/cluster/advice.h"
 #include "tests/sim/cluster/scenario.h"
 
@@ -30,19 +30,13 @@ class Joining : public Scenario {
     world.Within(Seconds(15), machine.name() + " serves the key", [&] { return machine.Accepts("first-key"); });
   }
 
-  v1::JoinTokenInfo Listed(const Machine& at, const std::string& id) {
-    const v1::ListJoinTokensResponse list = admin.Tokens(at);
-    const auto found = std::ranges::find(list.tokens(), id, &v1::JoinTokenInfo::id);
-    return found == list.tokens().end() ? v1::JoinTokenInfo() : *found;
-  }
-
   // Returns the ids of the keys by which members know each other.
   std::vector<std::string> MembersKeys(const Machine& at) {
     std::vector<std::string> ids;
-    const v1::ListJoinTokensResponse list = admin.Tokens(at);
-    for (const v1::JoinTokenInfo& token : list.tokens()) {
-      if (token.state() == "members") {
-        ids.push_back(token.id());
+    const v1::ListMembersKeysResponse list = admin.MembersKeys(at);
+    for (const v1::MembersKeyInfo& key : list.keys()) {
+      if (key.state() == "valid") {
+        ids.push_back(key.id());
       }
     }
     return ids;
@@ -70,8 +64,9 @@ TEST_CASE_METHOD(Joining, "a cluster without a good secret keeps its members, an
 
   const std::string why = master_key.empty() ? "it has no secret" : "its master key is easy to guess";
   const Settings own = {{"AURORA_ENCRYPTION_KEY", has_own_secret ? kOtherSecret : ""}};
-  ExpectRejected(StartStranger("late", own), "admits no new nodes, because " + why);
-  CHECK_THAT(MessageOf(admin.CreateToken(node(1)).status()), Contains(why) && Contains("openssl rand -hex 32"));
+  const Machine& late = StartStranger("late", own);
+  ExpectRejected(late, "admits no new nodes, because " + why);
+  CHECK_THAT(Reasons(late), Contains("openssl rand -hex 32"));
   CHECK(Warnings(node(1)).contains(why) == master_key.empty());
 }
 
@@ -115,7 +110,8 @@ TEST_CASE_METHOD(Joining, "each kind of secret admits the nodes that share it, a
 }
 
 TEST_CASE_METHOD(Joining, "the previous encryption key admits a node", "[joining]") {
-  Form(1);
+  const std::string master_key = "the-first-master-key-0f1e2d3c4b5a6978";
+  Form({Settings{{"AURORA_MASTER_KEY", master_key}}});
   AwaitMember(StartStranger("next", {{"AURORA_ENCRYPTION_KEY", kOtherSecret},
                                      {"AURORA_ENCRYPTION_KEY_PREVIOUS", std::string(43, 'A') + "="}}));
 
@@ -128,9 +124,8 @@ TEST_CASE_METHOD(Joining, "the previous encryption key admits a node", "[joining
   CHECK(with_other_keys(node(1)) == std::vector<std::string>{"next"});
   CHECK(with_other_keys(world["next"]).empty());
 
-  // A token admits a node with any key, but that node cannot read the stored credentials.
-  const v1::JoinTokenInfo token = admin.CreateToken(node(1)).value();
-  StartStranger("odd", {{"AURORA_ENCRYPTION_KEY", std::string(42, 'C') + "A="}, {"CLUSTER_JOIN_TOKEN", token.token()}});
+  // The master key admits a node with any encryption key, but that node cannot read the stored credentials.
+  StartStranger("odd", {{"AURORA_ENCRYPTION_KEY", std::string(42, 'C') + "A="}, {"AURORA_MASTER_KEY", master_key}});
   AwaitReason(node(1), Seconds(15), "AURORA_ENCRYPTION_KEY differs on odd");
 }
 
@@ -140,39 +135,24 @@ TEST_CASE_METHOD(Joining, "admit_unproven admits a stranger, and warns of both",
   CHECK_THAT(Warnings(node(1)), Contains("cluster.admit_unproven is set") && Contains("stranger shares no secret"));
 }
 
-TEST_CASE_METHOD(Joining, "a token admits one node, which does not need it afterwards", "[joining]") {
-  Form(2);
-  const v1::JoinTokenInfo token = admin.CreateToken(node(2)).value();
-  CHECK(token.expires_at().seconds() - token.created_at().seconds() == 24 * 3600);
-  CHECK(token.uses_max() == 1);
-  world.Within(Seconds(1), "n1 knows the token", [&] { return !Listed(node(1), token.id()).id().empty(); });
-  CHECK(Listed(node(1), token.id()).token() == "");
-
-  Machine& guest = StartStranger("guest", {{"CLUSTER_JOIN_TOKEN", token.token()}});
-  AwaitMember(guest);
-  CHECK(HasEvent("node guest joins with join token " + token.id()));
-  CHECK_THAT(Warnings(guest), !Contains("any host") && !Contains("shares no secret"));
-  REQUIRE(Listed(node(2), token.id()).nodes_size() == 1);
-  CHECK(Listed(node(2), token.id()).state() == "used");
-
-  Machine& second = StartStranger("second", {{"CLUSTER_JOIN_TOKEN", token.token()}});
-  ExpectRejected(second, "the join token " + token.id() + " of second was already used by guest");
-  second.PowerOff();
-
-  world.Within(Seconds(15), "the guest has the members' key", [&] { return !MembersKeys(guest).empty(); });
-  guest.Set("CLUSTER_JOIN_TOKEN", "");
-  Restart(guest);
-  AwaitListed(node(1), guest, "alive", Seconds(10));
-  AwaitMember(guest);
-}
-
-TEST_CASE_METHOD(Joining, "a token reaches the leaves of other hubs", "[joining]") {
+TEST_CASE_METHOD(Joining, "a new members' key reaches the leaves of other hubs, and is stored", "[joining]") {
   Form({{}, {}, {}, kLeaf});
-  world.RunFor(Seconds(5));  // The leaf lets go of the hub that it found first.
+  world.RunFor(Seconds(12));  // The leaf lets go of the hub that it found first, and the members create their key.
+  std::vector<std::string> next;
   for (size_t hub = 1; hub <= 3; ++hub) {
-    const std::string id = admin.CreateToken(node(hub)).value().id();
-    world.Within(Seconds(1), "the leaf knows the token", [&] { return Listed(node(4), id).id() == id; });
+    REQUIRE(MessageOf(admin.RevokeMembersKey(node(hub), MembersKeys(node(hub)).at(0))) == "OK");
+    next = MembersKeys(node(hub));
+    world.Within(Seconds(1), "the leaf has the next key", [&] { return MembersKeys(node(4)) == next; });
+    world.RunFor(Seconds(1));
   }
+  CHECK_FALSE(admin.RevokeMembersKey(node(1), "00c0ffee").ok());
+
+  // This hub has only heard of the last revocation.
+  for (size_t other = 4; other >= 2; --other) {
+    node(other).PowerOff();
+  }
+  Restart(node(1));
+  world.Within(Seconds(5), "n1 has loaded the key", [&] { return MembersKeys(node(1)) == next; });
 }
 
 TEST_CASE_METHOD(Joining, "the hub with the lowest id creates the members' key", "[joining]") {
@@ -182,46 +162,6 @@ TEST_CASE_METHOD(Joining, "the hub with the lowest id creates the members' key",
   world.Add("n1").Start();
   world.Throughout(Seconds(8), "n2 waits for n1", [&] { return MembersKeys(node(2)).empty(); });
   world.Within(Seconds(3), "n2 has the key", [&] { return MembersKeys(node(2)).size() == 1; });
-}
-
-TEST_CASE_METHOD(Joining, "a node that shares a secret does not use up its token", "[joining]") {
-  Form(1);
-  const v1::JoinTokenInfo token = admin.CreateToken(node(1)).value();
-  Join("n2", {{"CLUSTER_JOIN_TOKEN", token.token()}});
-  CHECK(Listed(node(1), token.id()).nodes_size() == 0);
-}
-
-TEST_CASE_METHOD(Joining, "wrong, expired and revoked tokens are rejected by name", "[joining]") {
-  Form(2);
-  const v1::JoinTokenInfo expired = admin.CreateToken(node(2), /*uses=*/1, /*valid_seconds=*/1).value();
-  const v1::JoinTokenInfo revoked = admin.CreateToken(node(2)).value();
-  REQUIRE(MessageOf(admin.RevokeToken(node(2), revoked.id())) == "OK");
-  CHECK_FALSE(admin.RevokeToken(node(2), "00c0ffee").ok());
-
-  // The seed has only heard of the tokens, and must have stored them.
-  world.RunFor(Seconds(2));
-  ShutDown(node(2));
-  Restart(node(1));
-  Machine& late = StartStranger("late", {{"CLUSTER_JOIN_TOKEN", expired.token()}});
-  Machine& banned = StartStranger("banned", {{"CLUSTER_JOIN_TOKEN", revoked.token()}});
-  Machine& wrong = StartStranger("wrong", {{"CLUSTER_JOIN_TOKEN", "aurora-join-00c0ffee-" + std::string(43, 'A')}});
-  ExpectRejected(late, expired.id() + " of late has expired");
-  ExpectRejected(banned, revoked.id() + " of banned was revoked");
-  ExpectRejected(wrong, "00c0ffee of wrong is not known to ");
-}
-
-TEST_CASE_METHOD(Joining, "a token has bounds, and needs a cluster", "[joining]") {
-  Form(1);
-  constexpr int64_t kMonth = int64_t{30} * 24 * 3600;
-  CHECK(admin.CreateToken(node(1), /*uses=*/2, kMonth).value().uses_max() == 2);
-  CHECK_THAT(MessageOf(admin.CreateToken(node(1), /*uses=*/1, kMonth + 1).status()), Contains("valid_seconds: is"));
-  CHECK_THAT(MessageOf(admin.CreateToken(node(1), /*uses=*/1, -1).status()), Contains("valid_seconds: is"));
-  CHECK_THAT(MessageOf(admin.CreateToken(node(1), /*uses=*/-1).status()), Contains("uses: is"));
-  CHECK_THAT(MessageOf(admin.CreateToken(node(1), /*uses=*/1'000'000).status()), Contains("uses: is"));
-
-  Machine& stranger = StartStranger("stranger");
-  world.RunFor(Seconds(1));
-  CHECK_THAT(MessageOf(admin.CreateToken(stranger).status()), Contains("has not joined a cluster yet"));
 }
 
 TEST_CASE_METHOD(Joining, "members have one key of their own, so that their secret can change", "[joining]") {
@@ -234,7 +174,7 @@ TEST_CASE_METHOD(Joining, "members have one key of their own, so that their secr
   CHECK(MembersKeys(leaf) == first);
 
   // A revocation replaces the key at once.
-  REQUIRE(MessageOf(admin.RevokeToken(node(2), first[0])) == "OK");
+  REQUIRE(MessageOf(admin.RevokeMembersKey(node(2), first[0])) == "OK");
   const std::vector<std::string> next = MembersKeys(node(2));
   CHECK((next.size() == 1 && next != first));
   world.Within(Seconds(1), "the leaf has the next key", [&] { return MembersKeys(leaf) == next; });

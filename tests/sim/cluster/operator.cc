@@ -228,23 +228,14 @@ absl::Status Operator::UnsafeRecover(const Machine& at) {
   return Call<v1::UnsafeRecoverResponse>(at, "voters unsafe-recover", send).status();
 }
 
-absl::StatusOr<v1::JoinTokenInfo> Operator::CreateToken(const Machine& at, int32_t uses, int64_t valid_seconds) {
-  v1::CreateJoinTokenRequest request;
-  request.set_uses(uses);
-  request.set_valid_seconds(valid_seconds);
-  const auto send = [&request](Cluster& cluster, auto reply) { cluster.CreateToken(kActor, request, reply); };
-  AURORA_ASSIGN_OR_RETURN(const auto response, Call<v1::CreateJoinTokenResponse>(at, "cluster token create", send));
-  return response.token();
+absl::Status Operator::RevokeMembersKey(const Machine& at, const std::string& id) {
+  const auto send = [&id](Cluster& cluster, auto reply) { cluster.RevokeMembersKey(kActor, id, reply); };
+  return Call<v1::RevokeMembersKeyResponse>(at, "cluster members-key revoke " + id, send).status();
 }
 
-absl::Status Operator::RevokeToken(const Machine& at, const std::string& id) {
-  const auto send = [&id](Cluster& cluster, auto reply) { cluster.RevokeToken(kActor, id, reply); };
-  return Call<v1::RevokeJoinTokenResponse>(at, "cluster token revoke " + id, send).status();
-}
-
-v1::ListJoinTokensResponse Operator::Tokens(const Machine& at) {
-  using Response = v1::ListJoinTokensResponse;
-  return Call<Response>(at, "", std::mem_fn(&Cluster::Tokens)).value_or(Response());
+v1::ListMembersKeysResponse Operator::MembersKeys(const Machine& at) {
+  using Response = v1::ListMembersKeysResponse;
+  return Call<Response>(at, "", std::mem_fn(&Cluster::MembersKeys)).value_or(Response());
 }
 
 absl::StatusOr<v1::GossipKeyInfo> Operator::InstallGossipKey(const Machine& at, const std::string& key_base64) {

@@ -42,10 +42,9 @@ class Operator {
   absl::Status Contact(const Machine& at, const std::string& address);
   absl::Status UnsafeRecover(const Machine& at);
 
-  // These are the commands `cluster token` and `keyring`. The lists are empty on an error.
-  absl::StatusOr<v1::JoinTokenInfo> CreateToken(const Machine& at, int32_t uses = 0, int64_t valid_seconds = 0);
-  absl::Status RevokeToken(const Machine& at, const std::string& id);
-  v1::ListJoinTokensResponse Tokens(const Machine& at);
+  // These are the commands `cluster members-key` and `keyring`. The lists are empty on an error.
+  absl::Status RevokeMembersKey(const Machine& at, const std::string& id);
+  v1::ListMembersKeysResponse MembersKeys(const Machine& at);
   absl::StatusOr<v1::GossipKeyInfo> InstallGossipKey(const Machine& at, const std::string& key_base64);
   absl::Status UseGossipKey(const Machine& at, const std::string& fingerprint);
   absl::Status RemoveGossipKey(const Machine& at, const std::string& fingerprint);

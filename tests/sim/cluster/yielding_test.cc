@@ -66,12 +66,7 @@ TEST_CASE_METHOD(TwoClusters, "an empty seed that started first yields to the cl
 TEST_CASE_METHOD(TwoClusters, "a second cluster that was used stays, and the printed repair works", "[yielding]") {
   Form(2);
   BootstrapAgain({&node(1)});
-  SECTION("it has a key") {
-    REQUIRE(admin.CreateKey(node(1), "precious").ok());
-  }
-  SECTION("it has a join token") {
-    REQUIRE(admin.CreateToken(node(1)).ok());
-  }
+  REQUIRE(admin.CreateKey(node(1), "precious").ok());
   node(2).Start();
 
   AwaitReason(node(1), Seconds(20), "may have been used, so it does not yield");
@@ -142,7 +137,7 @@ TEST_CASE_METHOD(TwoClusters, "a cluster is used if one of its members says so",
   Machine& other = world.Add("other");
   BootstrapAgain({&node(1), &other});
 
-  // A node lacks the mark after a start of version 0.4.0, which may have served requests.
+  // A node that lacks the mark may have served requests.
   ShutDown(other);
   REQUIRE(std::filesystem::remove(other.config().storage.state_dir + "/unused"));
   other.Start();

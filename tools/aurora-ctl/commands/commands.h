@@ -137,8 +137,8 @@ int KeyringList(Session& session);
 int KeyringInstall(Session& session, const std::string& path);
 int KeyringUse(Session& session, const std::string& fingerprint);
 int KeyringRemove(Session& session, const std::string& fingerprint);
-// Adds `token create|list|revoke` to `cluster`. A parsed command puts its work into `action`.
-void AddJoinTokens(CLI::App& cluster, std::function<int(Session&)>& action);
+// Adds `members-key list|revoke` to `cluster`. A parsed command puts its work into `action`.
+void AddMembersKey(CLI::App& cluster, std::function<int(Session&)>& action);
 
 // --- who may administer (docs/reference/admin-access.md) ---
 // Signs in at the OpenID provider of the node and keeps the result for this address.

@@ -481,7 +481,8 @@ constexpr auto kChangedDefaults = std::to_array<ChangedDefault>({
      "Set AURORA_MASTER_KEY on every node to the output of `openssl rand -hex 32`.",
      [](const Survey& survey) { return FindNodesWithWarning(survey, "admin.master_key is easy to guess"); }},
     {"no-cluster-secret", "A cluster without a secret or a certificate admits no new nodes.",
-     "Set AURORA_MASTER_KEY on every node to the output of `openssl rand -hex 32`.",
+     "Set AURORA_MASTER_KEY on every node to the output of `openssl rand -hex 32`. After the upgrade, that needs "
+     "cluster.admit_unproven until every node has it.",
      [](const Survey& survey) { return FindNodesWithWarning(survey, "any host that reaches port"); }},
     {"unreachable-nodes", "A revocation exits with 8 while a member that may still serve lacks it.",
      "Repair the node and check again. If it will not return, remove it with `aurora-ctl nodes remove`.",

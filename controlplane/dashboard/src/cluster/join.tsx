@@ -84,22 +84,6 @@ function Instructions({ invited, onClose }: { invited: Invited; onClose: () => v
   );
 }
 
-export function TokenDialog({ onClose }: { onClose: () => void }) {
-  const create = useMutation<Answer<{ token: { token: string } }>, ApiError>({ mutationFn: () => post("cluster/join-tokens"), gcTime: 0 });
-  return (
-    <Dialog title="Create a join token" onClose={onClose} sticky={create.isSuccess}>
-      <p>One node can join with it within a day. It is shown only once, and carries no keys or settings: "Add a node" lists those.</p>
-      {create.isSuccess && <Command text={`CLUSTER_JOIN_TOKEN=${create.data.data.token.token}`} label="the variable" id="join" />}
-      {create.error !== null && <Trouble error={create.error} />}
-      <div className="dialog-actions">
-        <button type="button" className="primary" disabled={create.isPending} onClick={create.isSuccess ? onClose : () => create.mutate()}>
-          {create.isSuccess ? "Done" : "Create"}
-        </button>
-      </div>
-    </Dialog>
-  );
-}
-
 export function JoinDialog({ onClose }: { onClose: () => void }) {
   const [address, setAddress] = useState("");
   const invite = useMutation<Answer<Invited>, ApiError>({ mutationFn: () => post<Invited>("cluster/invitations", { address: address.trim() }), gcTime: 0 });

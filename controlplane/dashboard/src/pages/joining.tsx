@@ -7,20 +7,11 @@ import { kOnce, useClusterNodes, usePolicy } from "../api/hooks";
 import { ConfirmDialog } from "../cluster/confirm";
 import { GossipKeyDialog } from "../cluster/gossipkey";
 import { Invitations } from "../cluster/invitations";
-import { JoinDialog, TokenDialog } from "../cluster/join";
+import { JoinDialog } from "../cluster/join";
 import { ClusterTabs } from "../cluster/tabs";
 import { ActionButton } from "../components/action";
-import { Badge, Empty, Skeleton, Time, Trouble, type Tone } from "../components/basics";
+import { Badge, Empty, Skeleton, Trouble } from "../components/basics";
 import { PageHead } from "../components/shell";
-
-interface JoinToken {
-  id: string;
-  state: string;
-  created_at: string | null;
-  expires_at: string | null;
-  uses_max: number;
-  nodes: string[];
-}
 
 interface GossipKey {
   fingerprint: string;
@@ -29,56 +20,10 @@ interface GossipKey {
   missing_on: string[];
 }
 
-type Opened = { action: "join" | "token" | "key" } | { action: "revoke" | "use" | "remove"; id: string } | null;
-
-const kTones: Record<string, Tone> = { usable: "ok", members: "info" };
-const kStates: Record<string, string> = { usable: "Usable", used: "Used up", expired: "Expired", revoked: "Revoked", members: "Membership key" };
+type Opened = { action: "join" | "key" } | { action: "use" | "remove"; id: string } | null;
 
 function useList<T>(path: string) {
   return useQuery<Answer<T>, ApiError>({ queryKey: ["cluster", path], queryFn: ({ signal }) => get(path, signal) });
-}
-
-function Tokens({ open }: { open: (opened: Opened) => void }) {
-  const list = useList<{ tokens: JoinToken[] }>("cluster/join-tokens");
-  if (list.data === undefined) return list.error === null ? <Skeleton label="Loading join tokens" rows={3} /> : <Trouble error={list.error} retry={() => void list.refetch()} />;
-  const { tokens } = list.data.data;
-  if (tokens.length === 0) {
-    return (
-      <Empty title="No join token">
-        <p>A new node joins with an invitation, a token, or the secrets that the others have.</p>
-      </Empty>
-    );
-  }
-  return (
-    <ul className="cards">
-      {tokens.map((token) => (
-        <li key={token.id} data-token={token.id}>
-          <div className="card-top">
-            <span className="names">
-              <strong className="mono">{token.id}</strong>
-              <Badge tone={kTones[token.state] ?? "idle"}>{kStates[token.state] ?? token.state}</Badge>
-            </span>
-            {token.state === "usable" && (
-              <ActionButton needs="access" className="small" onClick={() => open({ action: "revoke", id: token.id })} aria-label={`Revoke ${token.id}`}>
-                Revoke…
-              </ActionButton>
-            )}
-          </div>
-          <div className="card-facts">
-            <span>
-              Created <Time at={token.created_at} />
-            </span>
-            {token.expires_at !== null && (
-              <span>
-                Expires <Time at={token.expires_at} />
-              </span>
-            )}
-            <span>{token.nodes.length === 0 ? "Not used yet" : `Joined with it: ${token.nodes.join(", ")}`}</span>
-          </div>
-        </li>
-      ))}
-    </ul>
-  );
 }
 
 function GossipKeys({ open }: { open: (opened: Opened) => void }) {
@@ -187,15 +132,6 @@ export default function Joining() {
         </div>
       ) : (
         <>
-          <div className="section-head">
-            <h2>Join tokens</h2>
-            <ActionButton needs="access" onClick={() => setOpened({ action: "token" })}>
-              Create a token…
-            </ActionButton>
-          </div>
-          <div className="card">
-            <Tokens open={setOpened} />
-          </div>
           <Invitations />
           <div className="section-head below">
             <h2>Gossip keys</h2>
@@ -211,13 +147,7 @@ export default function Joining() {
       <div className="section-head below" />
       <Reseal />
       {opened?.action === "join" && <JoinDialog onClose={close} />}
-      {opened?.action === "token" && <TokenDialog onClose={close} />}
       {opened?.action === "key" && <GossipKeyDialog onClose={close} />}
-      {opened?.action === "revoke" && (
-        <ConfirmDialog<unknown> title={`Revoke ${id}`} word="revoke" action="Revoke" method="DELETE" path={`cluster/join-tokens/${id}`} done={() => "No node can join with it now."} onClose={close}>
-          <p>Nodes that have joined with it stay.</p>
-        </ConfirmDialog>
-      )}
       {opened?.action === "use" && (
         <ConfirmDialog<unknown> title={`Use ${id}`} word={id} action="Use" path={`${key}/use`} body={{}} done={() => "Gossip is now encrypted with it."} danger={false} onClose={close}>
           <p>The previous key is accepted until you remove it.</p>

@@ -15,7 +15,7 @@ struct Pair {
 };
 
 JoinKey Key(const std::string& secret) {
-  return {secret, DeriveKey("test", crypto::Secret(secret)), ""};
+  return {secret, DeriveKey("test", crypto::Secret(secret))};
 }
 
 TEST_CASE("both ends agree on a key, and a shared secret is found among others") {

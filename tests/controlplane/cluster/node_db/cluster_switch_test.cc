@@ -87,13 +87,11 @@ TEST_CASE("a request that succeeded or reached a provider cancels the switch") {
   }
 }
 
-TEST_CASE("a join token cancels the switch, and the members' key does not") {
-  for (const std::string expires : {"0", "5"}) {
-    const SwitchingDisk disk;
-    const std::string insert = "INSERT INTO join_token VALUES ('id', x'', 0, 1, " + expires + ", 0, 0)";
-    REQUIRE(schema::OpenElection(disk.dir.Path("election.db"))->Execute(insert).ok());
-    CHECK(disk.Complete() == (expires == "0"));
-  }
+TEST_CASE("the members' key does not cancel the switch") {
+  const SwitchingDisk disk;
+  const std::string insert = "INSERT INTO join_token VALUES ('id', x'', 0, 1, 0, 0, 0)";
+  REQUIRE(schema::OpenElection(disk.dir.Path("election.db"))->Execute(insert).ok());
+  CHECK(disk.Complete());
 }
 
 TEST_CASE("a data plane that keeps running cancels the switch") {

@@ -489,35 +489,36 @@ TEST_CASE("an aurora.db that cannot be read decides nothing") {
   CHECK(identity->cluster_id == "c1");
 }
 
-joining::Token SomeToken(const std::string& id) {
-  joining::Token token;
-  token.id = id;
-  token.key = crypto::Secret("a key that nobody else may read!");
-  token.created_ms = 5;
-  token.expires_ms = 7;
-  token.uses_max = 2;
-  token.revoked = true;
-  token.uses = {{"u1", "n1", 5}, {"u2", "n2", 6}};
-  return token;
-}
-
-TEST_CASE("join tokens come back whole, sealed, and stay readable when the encryption key changes") {
+TEST_CASE("a members' key comes back whole, sealed, and stays readable when the encryption key changes") {
   const TempDir dir;
   const crypto::Secret next(std::string(32, 'n'));
-  REQUIRE(OpenDb(dir)->SetJoinTokens({SomeToken("a")}).ok());  // in clear text until there is a key
+  const joining::MembersKey stored{
+      .id = "a", .key = crypto::Secret("a key that nobody else may read!"), .created_ms = 5, .revoked = true};
+  REQUIRE(OpenDb(dir)->SetMembersKeys({stored}).ok());  // in clear text until there is a key
   for (const crypto::SealKeys& keys :
        {crypto::SealKeys(kKey), crypto::SealKeys(next, kKey), crypto::SealKeys(next)}) {
     auto db = ElectionDb::Open({dir.Path("election.db"), keys, ""});
     REQUIRE(db.ok());
     const auto state = (*db)->Load();
     REQUIRE(state.ok());
-    REQUIRE(state->join_tokens.size() == 1);
-    const joining::Token& token = state->join_tokens[0];
-    CHECK(token.key.Reveal() == SomeToken("a").key.Reveal());
-    CHECK(token.uses == SomeToken("a").uses);
-    CHECK((token.id == "a" && token.created_ms == 5 && token.expires_ms == 7 && token.uses_max == 2 && token.revoked));
+    REQUIRE(state->members_keys.size() == 1);
+    const joining::MembersKey& loaded = state->members_keys[0];
+    CHECK(loaded.key.Reveal() == stored.key.Reveal());
+    CHECK((loaded.id == "a" && loaded.created_ms == 5 && loaded.revoked));
   }
-  CHECK(Reload(dir, kKey).join_tokens.empty());
+  CHECK(Reload(dir, kKey).members_keys.empty());
+}
+
+TEST_CASE("a file with a join token opens, and the token does not become a members' key") {
+  const TempDir dir;
+  const std::string rows =
+      "INSERT INTO join_token VALUES ('key', x'01', 0, 1, 0, 0, 0), ('token', x'02', 0, 1, 9, 1, 0);"
+      "INSERT INTO join_token_use VALUES ('token', 'u2', 'n2', 5)";
+  REQUIRE(schema::OpenElection(dir.Path("election.db"))->Execute(rows).ok());
+
+  const ElectionState state = Reload(dir);
+  REQUIRE(state.members_keys.size() == 1);
+  CHECK(state.members_keys[0].id == "key");
 }
 
 TEST_CASE("each stored member has the row by which 0.6.0 demands its proof, also in a file that lacked the table") {

@@ -124,7 +124,7 @@ TEST_CASE("a node without a cluster that rejects a member is not counted, but is
     return std::ranges::any_of(a.core->Targets(), [](const DialTarget& target) { return target.node_id == "x"; });
   };
   rig.Gossip("a", "x", GossipState::kAlive);
-  a.core->OnRefused(rig.now, {Refuse::kUnproven, "x", "uid-x", "x:7947", "unknown token"}, a.out);
+  a.core->OnRefused(rig.now, {Refuse::kUnproven, "x", "uid-x", "x:7947", "no shared secret"}, a.out);
   CHECK(rig.View("a").node_count == before);
   rig.Gossip("a", "x", GossipState::kAlive);
   CHECK(rig.View("a").node_count == before);

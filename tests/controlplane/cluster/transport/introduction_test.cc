@@ -11,10 +11,9 @@ using testing::Node;
 using testing::RawPeer;
 using testing::RunUntil;
 
-JoinSecrets Holding(const std::string& secret, const std::string& token_id = "") {
+JoinSecrets Holding(const std::string& secret) {
   JoinSecrets secrets;
-  secrets.keys.push_back({secret, joining::DeriveKey("test", crypto::Secret(secret)), token_id});
-  secrets.token_id = token_id;
+  secrets.keys.push_back({secret, joining::DeriveKey("test", crypto::Secret(secret))});
   return secrets;
 }
 
@@ -26,16 +25,14 @@ Node::Options With(JoinSecrets secrets) {
 
 TEST_CASE("nodes that share a secret prove it to each other and agree on a key") {
   uv::Loop loop;
-  Node a(loop, "a", With(Holding("shared", "0102abff")));
-  Node b(loop, "b", With(Holding("shared", "0102abff")));
+  Node a(loop, "a", With(Holding("shared")));
+  Node b(loop, "b", With(Holding("shared")));
   a.links->SetTargets({b.AsTarget()});
   REQUIRE(RunUntil(loop, [&] { return LinkedBothWays(a, b); }));
   const joining::Introduction& from_a = b.PeerOf(a).introduction;
   const joining::Introduction& from_b = a.PeerOf(b).introduction;
   CHECK(from_a.proven);
   CHECK(from_b.proven);
-  CHECK(from_a.token_id == "0102abff");
-  CHECK(from_a.claimed_token == "0102abff");
   CHECK(from_a.session.size() == 32);
   CHECK(from_a.session.Reveal() == from_b.session.Reveal());
 }
@@ -43,13 +40,12 @@ TEST_CASE("nodes that share a secret prove it to each other and agree on a key")
 TEST_CASE("nodes with different secrets, or with one secret between them, prove nothing") {
   const std::string other = GENERATE("", "other");
   uv::Loop loop;
-  Node a(loop, "a", With(Holding("one", "0102abff")));
+  Node a(loop, "a", With(Holding("one")));
   Node b(loop, "b", other.empty() ? Node::Options() : With(Holding(other)));
   a.links->SetTargets({b.AsTarget()});
   REQUIRE(RunUntil(loop, [&] { return LinkedBothWays(a, b); }));  // the admission of this test lets everybody in
   CHECK_FALSE(b.PeerOf(a).introduction.proven);
   CHECK_FALSE(a.PeerOf(b).introduction.proven);
-  CHECK(b.PeerOf(a).introduction.claimed_token == "0102abff");
 }
 
 TEST_CASE("a dialler without a challenge is judged without a proof, at once") {
