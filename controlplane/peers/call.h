@@ -43,7 +43,7 @@ struct Call {
   using Response = ResponseType;
 
   // Returns the same call for a caller that has a deadline of its own.
-  constexpr Call Within(Duration other) const { return {name, other, since}; }
+  constexpr Call Within(Duration other) const { return {name, other}; }
 
   // Passes on the error of a node that has not responded.
   absl::StatusOr<Response> Decode(const absl::StatusOr<std::string>& bytes) const {
@@ -59,7 +59,6 @@ struct Call {
 
   const char* name;  // It identifies the call on the wire, and never changes.
   Duration timeout;
-  const char* since;  // Nodes of an earlier release respond with Unimplemented.
 };
 
 }  // namespace aurora::peers

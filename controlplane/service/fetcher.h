@@ -20,7 +20,7 @@ class Fetcher {
 
   template <class Row>
   Fetcher(const service::Deps& deps, service::Executor& worker, const Row& call)
-      : deps_(deps), worker_(worker), call_{call.name, call.timeout, call.since} {}
+      : deps_(deps), worker_(worker), call_{call.name, call.timeout} {}
   virtual ~Fetcher() = default;
 
   // Asks the other hubs and this hub's leaves. Returns at once; does nothing while an earlier call is at work.

@@ -332,7 +332,7 @@ void Process::Tick() {
   capacity_->ResolvePools();
   ops_.SetDiscovering(policy_->discovering() || jwt_->AwaitsSigningKeys(uv::Loop::Now() - started_));
   limits::Driver& driver = limits_->driver();
-  // A hub of 0.2.0 responds to no leaf until the policy has a limit, and until then no request needs a hub.
+  // While the policy has no limit, no request needs a hub, so a leaf becomes ready without one.
   const auto needs_no_hub = [&] {
     const auto snapshot = snapshots_.Latest();
     return driver.hub() != nullptr && snapshot != nullptr && !snapshot->counts;

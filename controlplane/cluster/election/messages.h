@@ -17,7 +17,7 @@ struct Renew {
   Instant sent_at;           // by the leader's clock; the ack returns it unchanged
   bool active = false;
   std::vector<Uid> order;    // the voters that could take over, best first; they suspect the leader in this order
-  bool vote_needed = false;  // false: the receiver may shut down; a leader of version 0.2 never sets it
+  bool vote_needed = false;  // false: the receiver may shut down
 };
 
 // The promise begins when this is sent. Nodes without a vote send it too, which shows that they could become voters.

@@ -49,7 +49,7 @@ void Directory::OnSeen(Instant now, const Leaf& leaf, bool stopping) {
     entry = {leaf, {}, State::kDetached, now};
   }
   entry.seen = now;
-  // The list of an older hub lacks this flag.
+  // Gossip may show this flag before a hub's list does, as after a restart with other settings.
   entry.leaf.serves_stale = entry.leaf.serves_stale || (leaf.serves_stale && leaf.uid == entry.leaf.uid);
 }
 

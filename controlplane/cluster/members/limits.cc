@@ -106,8 +106,7 @@ void LimitsLink::TellLimits() {
       std::ranges::count_if(*seen, &gossip::Member::silent) * 2 > std::ssize(deps_.role.nodes());
   std::vector<limits::Member> members;
   for (const roster::NodeView& node : deps_.roster.View(uv::Loop::Now()).nodes) {
-    if (node.self || !node.accepted || node.role == "witness" || node.status == roster::Status::kLeft ||
-        uncounted_.contains(node.uid)) {
+    if (node.self || !node.accepted || node.role == "witness" || node.status == roster::Status::kLeft) {
       continue;
     }
     limits::Member member{.uid = node.uid};
@@ -129,14 +128,6 @@ void LimitsLink::TellLimits() {
                               : deps_.role.change_decided()     ? limits::Phase::kSteppingDown
                                                                 : limits::Phase::kHub;
   relay_->SetMembers(members, leaves, phase);
-}
-
-void LimitsLink::SetCounted(const std::string& uid, bool counted) {
-  if (counted) {
-    uncounted_.erase(uid);
-  } else {
-    uncounted_.insert(uid);
-  }
 }
 
 void LimitsLink::OnFrame(const std::string& uid, const std::string& frame) {

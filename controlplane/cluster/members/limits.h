@@ -38,7 +38,6 @@ class LimitsLink {
 
   absl::Status OpenLimits();
   void TellLimits();
-  void SetCounted(const std::string& uid, bool counted);
   void OnFrame(const std::string& uid, const std::string& frame);
   void OnClaims(const std::string& uid, const std::string& frame);
   void Close() { relay_.reset(); }
@@ -50,7 +49,6 @@ class LimitsLink {
 
   const Deps deps_;
   std::unique_ptr<limits::LimitsRelay> relay_;  // null: not open
-  std::set<std::string> uncounted_;  // uids of peers whose version does not count limits together with others
 };
 
 }  // namespace aurora::cluster

@@ -94,7 +94,7 @@ void Heartbeat::AddFindings(v1::Heartbeat& heartbeat) const {
   }
   heartbeat.mutable_findings()->Add(deps_.causes.findings().begin(), deps_.causes.findings().end());
 
-  // Nodes of 0.4.0 relay and show these warnings too, whatever they are about.
+  // Peers relay and show the texts of this field, whatever they are about.
   if (std::string warning = deps_.warning(); !warning.empty()) {
     heartbeat.add_provider_warnings(std::move(warning));
   }

@@ -16,7 +16,7 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
   callbacks.hello = [this](v1::Hello& hello) {
     ToProto(roster_->self(), roster_->cluster_id(), &hello);
     hello.set_peer_addr(PeerAddr());
-    hello.set_counts_limits(true);
+    hello.set_counts_limits(true);  // for 0.6.0
     hello.set_cluster_unused(parts_->yielding.unused());
     if (const std::optional<election::Term> term = failover_->durable_term()) {
       hello.set_election_term(*term);
@@ -46,7 +46,6 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     parts_->roster_driver.Step([&](Instant now, int64_t wall, auto& out) { roster_->OnLinkUp(now, wall, hello, out); });
     parts_->role.TellAttached();
     parts_->causes.OnLinkUp(hello.node);
-    parts_->limits.SetCounted(uid, peer.hello->counts_limits());
     parts_->limits.TellLimits();
     parts_->keys.SendRing(uid);
     parts_->former.OnLinkUp(uid);

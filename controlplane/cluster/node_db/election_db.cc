@@ -64,7 +64,7 @@ std::vector<std::string> Split(std::string_view text) {
   return out;
 }
 
-// Version 0.4.0 rewrites the peers but not kAllowStandIn, so an entry must not outlast the rollback of its peer.
+// The stored form of an entry of kAllowStandIn, which holds only for that version of its peer.
 std::string UidAndVersion(const roster::NodeInfo& node) { return node.uid + "@" + node.version; }
 
 }  // namespace

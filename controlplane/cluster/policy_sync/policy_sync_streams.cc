@@ -33,7 +33,7 @@ void PolicySync::Send(const std::string& uid, v1::ReplicateFrame frame) {
 sync::ReplicateCallbacks PolicySync::Hooks() {
   sync::ReplicateCallbacks hooks;
   hooks.hello = [this](v1::ReplicateHello& hello) {
-    hello.set_answers_questions(true);
+    hello.set_answers_questions(true);  // for 0.6.0
     if (core_ != nullptr) {
       sync::EncodeHello(core_->MakeHello(), hello);
     } else {
@@ -47,7 +47,6 @@ sync::ReplicateCallbacks PolicySync::Hooks() {
       return;
     }
     hello->leaf = leaves_.contains(uid);
-    questions_.OnUp(uid, proto.answers_questions());
     absences_.OnBack(std::string(uid));
     if (holder_ != nullptr) {
       holder_->OnStreamUp(std::string(uid));

@@ -36,12 +36,9 @@ void PeerQuestions::Send(const std::vector<SyncVerify::Other>& peers, std::strin
   routed_asked_ += asked.routed ? 1U : 0U;
   const bool full = asked.routed ? routed_asked_ > kRoutedMax : asked_.size() - routed_asked_ > kAskedMax;
   for (const SyncVerify::Other& other : peers) {
-    const bool answers = answering_.contains(other.uid);
-    if (!other.up || !answers || full) {
-      asked.answers.emplace_back(other.node_id,
-                                 !other.up  ? Unavailable("it is not connected")
-                                 : !answers ? Unavailable("its version does not support queries from other nodes")
-                                            : ResourceExhausted("too many queries are pending"));
+    if (!other.up || full) {
+      asked.answers.emplace_back(other.node_id, other.up ? ResourceExhausted("too many queries are pending")
+                                                         : Unavailable("it is not connected"));
       continue;
     }
     asked.waiting.emplace(other.uid, other.node_id);
@@ -60,16 +57,7 @@ void PeerQuestions::Send(const std::vector<SyncVerify::Other>& peers, std::strin
   FinishIfComplete(id);
 }
 
-void PeerQuestions::OnUp(std::string_view uid, bool answers) {
-  if (answers) {
-    answering_.emplace(uid);
-  } else {
-    answering_.erase(std::string(uid));
-  }
-}
-
 void PeerQuestions::OnDown(std::string_view uid) {
-  answering_.erase(std::string(uid));
   // Runs later, because a stream may end inside the call that sends on it.
   deps_.later([this, peer = std::string(uid)] {
     std::vector<uint64_t> ids;

@@ -58,8 +58,6 @@ class PeerQuestions {
            Done done);
   // Sends a RoutedQuestion to a peer, which need not be a member.
   void AskRouted(const SyncVerify::Other& peer, const std::string& request, Duration timeout, Respond done);
-  // A stream is up. `answers`: the peer's version knows questions.
-  void OnUp(std::string_view uid, bool answers);
   void OnDown(std::string_view uid);
   // True: the frame was a PeerQuestion or PeerAnswer and was handled. It may be moved from.
   bool OnFrame(std::string_view uid, v1::ReplicateFrame& frame);
@@ -88,7 +86,6 @@ class PeerQuestions {
   std::map<uint64_t, Asked> asked_;
   size_t routed_asked_ = 0;  // of asked_
   size_t routed_served_ = 0;
-  std::set<std::string, std::less<>> answering_;        // uids of peers that know questions
   std::map<std::string, size_t, std::less<>> serving_;  // by uid: questions of that peer that are being answered
 };
 

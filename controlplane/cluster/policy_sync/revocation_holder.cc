@@ -102,7 +102,6 @@ void RevocationHolder::OnStreamUp(const std::string& uid) {
   }
 
   Peer& peer = peers_[uid];
-  peer.responds = false;
   peer.passed_on = 0;
 }
 
@@ -129,7 +128,6 @@ void RevocationHolder::OnFrame(const std::string& uid, const std::string& encode
 
   const v1::RevocationsFrame::Response& response = frame.response();
   Peer& hub = peers_[uid];
-  hub.responds = true;
   hub.healthy_at = response.healthy() ? std::optional(uv::Loop::Now()) : std::nullopt;
   if (all_held && response.has_read_to()) {
     OnRead(uid, {response.read_to().epoch(), response.read_to().seq()});
@@ -180,7 +178,7 @@ void RevocationHolder::Tick() {
   stall_.SetUnenforced(now, overflowed_ || undelivered);
   if (stall_.IsBehind(now)) {
     Poll(now, peers);
-    FindHealthyHub(now, peers);
+    FindHealthyHub(peers);
   } else if (!holds && !starting && writes_.empty()) {
     tick_.Stop();
   }
@@ -298,13 +296,11 @@ void RevocationHolder::Poll(Instant now, Peers peers) {
   }
 }
 
-void RevocationHolder::FindHealthyHub(Instant now, Peers peers) {
+void RevocationHolder::FindHealthyHub(Peers peers) {
   for (const PeerStatus& peer : peers) {
     Peer& known = peers_[peer.member.uid];
     if (peer.leaf || peer.lag_entries == 0) {
       known.healthy_at.reset();
-    } else if (!known.responds && peer.serving && peer.caught_up) {
-      known.healthy_at = now;  // a hub of 0.4.0 never stops for a slow disk
     }
   }
 

@@ -63,7 +63,6 @@ class RevocationHolder {
   // It outlasts the peer's stream, because a hanging store cannot look up the cursor for the next one.
   struct Peer {
     replication::FeedEpoch read;
-    bool responds = false;  // a hub of 0.4.0 ignores polls
     std::optional<Instant> healthy_at;
     uint64_t passed_on = 0;  // the serial number up to which this leaf has the held rows
   };
@@ -77,7 +76,7 @@ class RevocationHolder {
   void CallDataPlane();
   void PassOn(Peers peers);
   void Poll(Instant now, Peers peers);
-  void FindHealthyHub(Instant now, Peers peers);
+  void FindHealthyHub(Peers peers);
   void RespondToPoll(const std::string& uid, replication::FeedEpoch after);
   bool IsHealthy() const;
 

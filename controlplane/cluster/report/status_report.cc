@@ -110,8 +110,7 @@ std::vector<std::string> StatusReport::RegionWarnings() const {
 
   std::vector<std::string> warnings = regions::Warnings(deps_.regions.core());
   if (const std::string silent = deps_.regions.SilentPeer(); has_primary && !silent.empty()) {
-    warnings.push_back(silent +
-                       " does not follow cluster.primary_region: it is unreachable, or runs a version before 0.5.0");
+    warnings.push_back(silent + " does not follow cluster.primary_region: it is unreachable");
   }
   return warnings;
 }

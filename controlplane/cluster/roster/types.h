@@ -104,7 +104,7 @@ struct PeerHeartbeat {
   std::string data_plane = "down"; // up | down | draining
   bool drained = false;            // the node does not lead until an operator allows it again or it restarts
   bool cordoned = false;           // the node takes traffic only while no other node serves
-  bool unready = false;            // its /readyz returns 503; versions up to 0.4.0 do not report it
+  bool unready = false;            // its /readyz returns 503
   uint64_t load = 0;
   int64_t lag_ms = 0;
   std::string cluster_id;

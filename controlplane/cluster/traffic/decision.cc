@@ -15,7 +15,7 @@ using readiness::CordonScope;
 
 // ---- The data plane and its region
 
-// A data plane without a report, such as an older one, is assumed to reach its providers.
+// A data plane without a report is assumed to reach its providers.
 regions::Local ReachedProviders(const DataPlaneFacts& data_plane) {
   if (!data_plane.providers.has_value()) {
     return {.has_provider = true};
@@ -241,8 +241,8 @@ Rotation DecideRotation(const Facts& facts, std::span<const Member> members, std
   if (!possible.ok() || cordon.shown) {
     rotation.cordon_result = possible;
   } else if (cordon.since_announced >= kCordonShowsWithin) {
-    rotation.cordon_result = FailedPrecondition("the data plane of " + std::string(facts.self.node_id) +
-                                                " ignores the cordon: it hangs, or runs a version before 0.5.0");
+    rotation.cordon_result =
+        FailedPrecondition("the data plane of " + std::string(facts.self.node_id) + " ignores the cordon: it hangs");
   }
   return rotation;
 }

@@ -130,10 +130,7 @@ void ReachLink::OnResult(const channel::Result& result) {
 
   sent_.clear();
   Announce({});
-  const bool older_version = absl::IsInternal(result.status());
-  if (!older_version) {
-    timer_.Start(kReachReconnectDelay);
-  }
+  timer_.Start(kReachReconnectDelay);
 }
 
 void ReachLink::Announce(v1::ReachState state) {

@@ -1,7 +1,7 @@
 // ReachLink: carries the reports of which providers each node reaches between the heartbeats and this node's data
 // plane, shows their findings in the status, and hands the lease over when the data plane names a successor.
 // Source: docs/internals/reach.md. Thread: the control loop's.
-// Errors: a data plane that is down, frozen or older has no report, so no peer sends it requests.
+// Errors: a data plane that is down or frozen has no report, so no peer sends it requests.
 #pragma once
 
 #include <cstdint>

@@ -45,10 +45,7 @@ void Rotation::PassOn(const peers::Call<Request, Response>& call, const Request&
 
   auto done = [reply, name = "node " + node->node_id](const absl::StatusOr<std::string>& bytes) {
     Response response;
-    if (absl::IsUnimplemented(bytes.status())) {
-      reply(FailedPrecondition(name + " runs a version before 0.5.0, which has no cordons: upgrade it, or stop it " +
-                               "with SIGTERM to move its traffic"));
-    } else if (!bytes.ok()) {
+    if (!bytes.ok()) {
       reply(absl::IsUnavailable(bytes.status()) ? WithContext(name, bytes.status()) : bytes.status());
     } else if (!response.ParseFromString(*bytes)) {
       reply(Internal("the response of " + name + " is malformed"));

@@ -22,7 +22,7 @@ bool ClocksAgree(int64_t one, int64_t other) {
 }  // namespace
 
 void SharedClock::Hear(quota::NodeId hub, const Reading& reading, Instant at) {
-  // Version 0.4.0 sends no time.
+  // A clock that is not set has no vote.
   if (!IsDate(reading.wall_s)) {
     return;
   }

@@ -14,7 +14,7 @@ namespace aurora::quota {
 inline constexpr NodeId kBase = kFolded + 2;       // usage that no node has counted for the budget
 inline constexpr NodeId kReduction = kFolded + 4;  // what repricing has taken off
 inline constexpr NodeId kExempt = kFolded + 6;     // usage to which budgets did not apply; it is not spent
-inline constexpr NodeId kRefunded = kFolded + 8;   // what leaves have refunded; 0.5.0 and older do not subtract it
+inline constexpr NodeId kRefunded = kFolded + 8;   // what leaves have refunded
 
 inline constexpr uint64_t kAdjustmentVersion = uint64_t{1} << 62;
 

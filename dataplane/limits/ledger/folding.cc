@@ -78,13 +78,11 @@ void Folding::OvertakeEarlier(const Cell& heard, LimitId id) {
   }
 }
 
-// A fold must hold all that the other hubs know below its floor. Version 0.2 would count it in addition to its cells.
+// A fold must hold all that the other hubs know below its floor.
 bool Folding::MayFold() const {
-  return time_.at >= fold_from_ && std::all_of(members_.begin(), members_.end(), [&](const Member& member) {
-           const bool settled =
-               member.tabled ? time_.at - member.back_at >= kFoldAfterTable : member.lost || member.down;
-           return settled && (member.folds || !member.met);
-         });
+  return std::all_of(members_.begin(), members_.end(), [&](const Member& member) {
+    return member.tabled ? time_.at - member.back_at >= kFoldAfterTable : member.lost || member.down;
+  });
 }
 
 void Folding::Fold(Index limit) {
@@ -93,8 +91,8 @@ void Folding::Fold(Index limit) {
     return;
   }
   const uint32_t period = time_.PeriodOf(books_[limit].id).number;
-  // Version 0.2 never renewed a cell, so after an upgrade the oldest may be those of hubs that are about to start. This
-  // node cannot tell when the upgrade was, because it may have the cells from a table.
+  // Stored cells may never have been renewed, so the oldest may be those of hubs that are about to start. This node
+  // cannot tell since when they are renewed, because it may have the cells from a table.
   if (book.Folded(period) == nullptr && time_.at - members_.ready_at() < kFoldAge) {
     return;
   }

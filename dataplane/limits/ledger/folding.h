@@ -16,7 +16,6 @@ class Folding {
   Folding(NodeId node, const Timeline& time, FrameSchedule& schedule, Books& books, Members& members)
       : node_(node), time_(time), schedule_(schedule), books_(books), members_(members) {}
 
-  void PauseUntil(Instant until) { fold_from_ = until; }
   uint64_t NextVersion(const Place& place, const Cell& own, uint64_t frame) const;
   void RenewOwnCell(Index limit);
   void OvertakeEarlier(const Cell& heard, LimitId id);
@@ -32,8 +31,6 @@ class Folding {
   void CountOverflow(const Cell& heard, Index limit);
 
  private:
-  // Nothing is folded while a member runs 0.2.0, or for 10 minutes after its removal. If it returns with cells that
-  // were folded meanwhile, it alone counts them twice.
   bool MayFold() const;
   bool IsRenewed(const Cell& cell);
   Cell FoldUpTo(const Book& book, uint32_t period, uint64_t version);
@@ -44,7 +41,6 @@ class Folding {
   FrameSchedule& schedule_;
   Books& books_;
   Members& members_;
-  Instant fold_from_;  // nothing is folded before it
 };
 
 }  // namespace aurora::quota

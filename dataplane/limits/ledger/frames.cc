@@ -49,8 +49,6 @@ void Keeper::HearAll(Member& from, const Head& head, std::span<const Entry> entr
   for (const Entry& entry : entries) {
     if (entry.limit != kMemberEntry) {
       Hear(from, head, entry);
-    } else if (entry.version == kMemberEntryVersion) {
-      from.folds = true;
     }
   }
 }
@@ -118,7 +116,7 @@ bool Keeper::Follows(Member& from, const Head& head) {
     }
     from.life = head.life;
     from.heard = from.confirmed = 0;
-    from.tabled = from.folds = false;
+    from.tabled = false;
   }
   if (head.kind != Head::Kind::kNews || (from.tabled && head.number == from.heard + 1)) {
     return true;

@@ -45,7 +45,6 @@ struct Member {
   bool shares = false;           // it may have admitted requests, so it may go on while it is lost
   bool confirmed_share = false;  // a table said so; otherwise `shares` is an assumption from the start
   bool adopted = false;          // only another member's table names it; it counts as lost
-  bool folds = false;            // its member entries show that it is newer than version 0.2
   bool expired = false;          // it has been lost for Rules::keep_lost
   bool probed = false;           // it is lost by its silence alone, and gets frames so that it can respond
   Duration silence{};            // since its last frame, without the time in which this process stood still

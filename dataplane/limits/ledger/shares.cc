@@ -86,10 +86,6 @@ void Keeper::TakeOver(const Moment& now, Duration absence) {
 
 // A member is removed. The others are told, as they may have adopted it.
 void Keeper::Forget(const Member& member) {
-  if (member.met && !member.folds) {
-    folding_.PauseUntil(time_.at +
-                        kFoldAge);  // version 0.2 does not renew its cells, and it may be back after its upgrade
-  }
   books_.ForgetRunning(member.life, UINT64_MAX);
   Share(member);
   ended_.push_back(

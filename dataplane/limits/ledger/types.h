@@ -50,7 +50,6 @@ struct Schedule {
 
 // The last bits of an id are its schedule. So a node can count for a limit that its own policy does not have yet.
 // In UTC, three bits hold the window. Otherwise they are kInZone, the next two hold the window, and ten more the zone.
-// Version 0.5.0 ignores the ids of kTotal and kInZone.
 using LimitId = uint64_t;
 inline constexpr uint64_t kWindowBits = 7;
 inline constexpr uint64_t kInZone = 7;
@@ -106,7 +105,6 @@ struct Entry {
 // heard; 0: it has no share. `slot`: a MemberSlot. `left_ms`: for how long it has been lost. Tables have one for each
 // member; other frames have one when a member is lost or removed.
 inline constexpr LimitId kMemberEntry = 7;
-// Version 0.2 knows only the first two values, and sends kDown for lost members too.
 enum MemberSlot : uint8_t { kMemberHeard = 0, kMemberDown = 1, kMemberLost = 2, kMemberRemoved = 3 };
 // The `version` of such an entry if its sender also reports removals. Only then is an unknown member adopted.
 inline constexpr uint64_t kMemberEntryVersion = 1;

@@ -71,7 +71,7 @@ struct TotalsPage {
   bool operator==(const TotalsPage&) const = default;
 };
 
-// A batch's place in a Journal of its leaf. Versions up to 0.5.0 leave it empty.
+// A batch's place in a Journal of its leaf.
 struct Stamp {
   quota::LimitId journal = 0;  // It is also the id under which the ledger counts the journal's receipt.
   uint64_t sequence = 0;       // It is 0 if the batch changes no calendar count, or if the hub has written no receipt.

@@ -28,8 +28,7 @@ class Server {
   Batch Receive(const quota::Moment& now, quota::NodeId leaf, const Batch& batch);
   // Call it about once a second.
   void Expire(Instant now);
-  // True if a request that this hub took before that time still holds an estimate. A leaf of 0.5.0 or older can
-  // have it refunded only here.
+  // True if a request that this hub took before that time still holds an estimate.
   bool HoldsRequests(Instant taken_before) const;
   // How long a request of a leaf may wait for the confirmations of other hubs.
   void SetConfirmationTime(Duration time) { confirmation_time_ = time; }

@@ -27,10 +27,7 @@ bool Covers(const View& view, const Peer& peer, const Names& in_use) {
       return true;
     }
     const ProviderReport* const report = peer.report.Find(provider);
-    if (report == nullptr) {
-      return view.inventory.defined.at(provider).is_service;  // Version 0.5.0 reports no services.
-    }
-    return report->reached;
+    return report != nullptr && report->reached;
   });
 }
 
@@ -42,7 +39,7 @@ bool IsInScope(const View& view, const Peer& peer) {
   return peer.same_region || view.settings.scope == Scope::kAny;
 }
 
-// A leaf does not know when its hubs lag, and version 0.5.0 reports a disk that hangs only as a problem.
+// A leaf does not know when its hubs lag, and a node that has a problem may not be storing new rows.
 bool IsCertainlyCurrent(const Peer& peer) {
   const bool is_healthy = peer.report.ready && !peer.suspect && !peer.has_problem;
   return is_healthy && !peer.leaf && !peer.report.lags;

@@ -157,11 +157,11 @@ TEST_CASE("a leaf that has left is lost when gossip sees it run again") {
   CHECK(directory.Lost().size() == 1);
 }
 
-TEST_CASE("the list of an older hub does not hide that a leaf serves without a hub") {
+TEST_CASE("an outdated list of a hub does not hide that a leaf serves without a hub") {
   Directory directory;
-  directory.SetAttached(kZero, "older", One("leaf"));
+  directory.SetAttached(kZero, "hub", One("leaf"));
   directory.OnSeen(kZero, Serving("leaf")[0]);
-  directory.SetAttached(kZero, "older", {});
+  directory.SetAttached(kZero, "hub", {});
   CHECK(directory.Lost().size() == 1);
 }
 

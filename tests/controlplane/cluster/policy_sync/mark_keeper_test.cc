@@ -42,7 +42,7 @@ TEST_CASE("a node that left keeps its policy, but may serve alone only after it 
   CHECK_FALSE(std::filesystem::exists(dir.Path("serving.left")));
 }
 
-TEST_CASE("the mark that 0.4.0 writes after a rollback wins over that of an earlier leave") {
+TEST_CASE("a stored mark of a serving node wins over that of an earlier leave") {
   const testing::TempDir dir;
   ServeAndLeave(dir);
   std::ofstream(dir.Path("serving")) << "hub 7\n";

@@ -46,9 +46,6 @@ class Net {
             }
             return others;
           }});
-      for (const auto& other : nodes_) {
-        self->questions->OnUp(other->name, true);
-      }
     }
   }
   Node& At(const std::string& name) {
@@ -119,12 +116,6 @@ TEST_CASE("a node that cannot answer has an error in its place") {
     net.Ask();
     net.Deliver();
     CHECK(net.heard == "node-c!it is not connected node-b=Echo hi from b");
-  }
-  SECTION("its version knows no questions") {
-    net.At("a").questions->OnUp("c", false);
-    net.Ask();
-    net.Deliver();
-    CHECK(net.heard == "node-c!its version does not support queries from other nodes node-b=Echo hi from b");
   }
   SECTION("its stream ends") {
     std::vector<PeerQuestions::Respond> never;

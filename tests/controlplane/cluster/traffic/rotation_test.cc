@@ -158,8 +158,7 @@ TEST_CASE_METHOD(Pair, "the operator of a cordon waits until the data plane show
   }
   SECTION("it is ignored") {
     facts.cordon.since_announced = Duration::Seconds(2);
-    CHECK(CordonResultIn(facts) ==
-          "the data plane of self ignores the cordon: it hangs, or runs a version before 0.5.0");
+    CHECK(CordonResultIn(facts) == "the data plane of self ignores the cordon: it hangs");
   }
   SECTION("the substitute was cordoned at the same time") {
     other().node.cordoned = true;

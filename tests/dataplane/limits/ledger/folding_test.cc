@@ -258,7 +258,7 @@ TEST_CASE("a hub adds the cells that only it has received to another hub's fold"
   RequireSpent(churn, churn.admitted());
 }
 
-TEST_CASE("the first hubs that start after an upgrade from version 0.2 do not fold the others") {
+TEST_CASE("the first hubs that start with stored cells that were never renewed do not fold the others") {
   // Hub 4 is new and has no rows.
   const std::vector<NodeId> order = GENERATE(values<std::vector<NodeId>>({{1, 2, 3}, {1, 4, 2, 3}, {4, 1, 2, 3}}));
   CAPTURE(order);
@@ -333,28 +333,6 @@ TEST_CASE("with 16 hubs and 32 former ones nothing is folded or renewed") {
   churn.Run(700);
   CHECK(churn.Cells(1).size() == 48);
   CHECK(churn.Cells(1).front().version == version);
-}
-
-TEST_CASE("nothing is folded while a member runs version 0.2") {
-  Churn churn;
-  churn.on_frame = [](NodeId from, const Head&, std::vector<Entry>& entries) {
-    std::erase_if(entries, [&](const Entry& entry) { return from == 3 && entry.owner == kFolded; });
-    for (Entry& entry : entries) {
-      entry.version = from == 3 && entry.limit == kMemberEntry ? 0 : entry.version;
-    }
-  };
-  StartThreeHubs(churn);
-  ComeAndGo(churn, 101, 220);
-  CHECK_FALSE(HasFolded(churn, 1));
-  churn.Leave(3);
-  if (GENERATE(false, true)) {
-    churn.Start(4);  // it has never met hub 3
-  }
-  churn.Run(590);
-  CHECK_FALSE(HasFolded(churn, 1));
-  churn.Run(20);
-  CHECK(HasFolded(churn, 1));
-  RequireSpent(churn, churn.admitted());
 }
 
 TEST_CASE("a single stable hub folds the hubs that visit it") {

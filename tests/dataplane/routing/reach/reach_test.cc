@@ -521,10 +521,10 @@ TEST_CASE("a service that is reached counts only for the request whose connectio
   CHECK(detours.FindForService("webhook/pii") == nullptr);
 }
 
-TEST_CASE("a service is no provider, also for a node of 0.5.0") {
+TEST_CASE("a service is no provider") {
   Cluster cluster(kActivePassive);
   Node& node = cluster.nodes[0];
-  node.monitor.SetInventory(WithGuardrail(With({"a", "b"})));
+  std::ranges::for_each(cluster.nodes, [](Node& each) { each.monitor.SetInventory(WithGuardrail(With({"a", "b"}))); });
   node.monitor.Used("webhook/pii", cluster.now);
   cluster.Run(Duration::Seconds(1));
   v1::ReachReport report;
@@ -532,7 +532,6 @@ TEST_CASE("a service is no provider, also for a node of 0.5.0") {
   CHECK((report.providers_size() == 2 && report.services_size() == 1));
   CHECK(cluster.findings == 0);
 
-  // A peer that reports no services may still get the lease.
   cluster.Break(0, "a");
   const Node& without_provider = cluster.Add(WithGuardrail({}));
   cluster.Run(Duration::Seconds(5));
@@ -682,7 +681,7 @@ TEST_CASE("only a healthy hub of the same region replaces a node that lags in th
   SECTION("the peer is in another region") {
     other.region = "us";
   }
-  SECTION("the peer has a problem, which is all that version 0.5.0 reports of its lag") {
+  SECTION("the peer has a problem") {
     other.has_problem = true;
   }
   cluster.Broadcast(other);
