@@ -12,8 +12,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 from support.elastic import PLANES, elastic, eventually
 from support.failover import ActivePassive
-from support.node import BIN, Node, free_address, until
-from support.released import Versioned, programs
+from support.node import Node, free_address, until
+from support.released import LATEST, Versioned, programs
 from support.sick_nodes.rig import Rig
 from support.sick_nodes.rows import reset
 from support.sick_nodes.sandbox import sandboxed
@@ -103,25 +103,11 @@ def test_a_cluster_that_stops_as_a_whole_drains_for_two_minutes(mode: str) -> No
         assert 120 < took < 160
 
 
-def test_a_node_of_the_last_release_takes_the_traffic_but_cannot_be_cordoned() -> None:
-    def make(host: str, **env: str) -> Versioned:
-        node = Versioned(host=host, **env)
-        node.provider, node.programs = host, programs("0.4.0") if env["CLUSTER_NODE_ID"] == "old" else BIN
-        return node
-
-    with elastic(make, names=["new", "old"]) as cluster:
-        new = cluster.nodes[0]
-        key = json.loads(new.ctl("keys", "create", "--name", "a", "--wait", "all").stdout)["value"]
-        assert "old runs a version before 0.5.0" in new.ctl("nodes", "cordon", "old", check=False).stderr
-        new.ctl("nodes", "cordon")
-        assert (new.get_status(new.proxy), new.chat(key).status) == (503, 200)
-
-
 @pytest.mark.parametrize("older", ["dataplane", "controlplane"])
 def test_a_cordon_works_while_one_process_of_the_node_is_of_the_last_release(older: str) -> None:
     class Mixed(Versioned):  # type: ignore[misc]
         def command(self, name: str) -> list[str]:
-            return [f"{programs('0.5.0')}/aurora-{name}"] if name == older else super().command(name)
+            return [f"{programs(LATEST)}/aurora-{name}"] if name == older else super().command(name)
 
     def make(host: str, **env: str) -> Versioned:
         node = (Mixed if env["CLUSTER_NODE_ID"] == "mixed" else Versioned)(host=host, **env)

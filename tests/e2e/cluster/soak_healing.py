@@ -15,7 +15,7 @@ from support.elastic import PLANES, shut_down
 from support.healing import Authority, Split, SplitNode, await_reason, copy_disk, knows_three_voters, reasons, split
 from support.member import Member, linked, three, whole
 from support.node import BIN, free_address, until
-from support.released import admin, programs
+from support.released import LATEST, admin, programs
 
 
 def lose_disks(cluster: Split, count: int = 1) -> SplitNode:
@@ -61,7 +61,7 @@ def test_the_seed_regains_its_vote_and_rejects_no_key_once_it_has_switched() -> 
         until(lambda: seed.serves(cluster.key), cluster.describe, 30)
 
 
-@pytest.mark.parametrize("version", ["this", "0.4.0"])
+@pytest.mark.parametrize("version", ["this", LATEST])
 def test_two_nodes_yield_to_a_cluster_that_was_off_for_days(version: str) -> None:
     with split() as cluster:
         cluster.nodes[2].programs = BIN if version == "this" else programs(version)
@@ -165,7 +165,7 @@ def test_a_rollback_during_the_switch_keeps_what_the_older_version_wrote() -> No
         cluster.power_on()
         await_decision(seed)
         seed.power_off()
-        seed.programs = programs("0.4.0")
+        seed.programs = programs(LATEST)
         _, key = seed.start().create_key()
 
         seed.power_off()

@@ -221,12 +221,12 @@ def test_the_instructions_for_a_cluster_set_up_by_hand_give_a_node_that_serves(t
         assert "set up by hand" in m1.rejected(FIRST)
 
 
-def test_a_node_with_only_a_join_token_is_told_of_the_key_and_not_to_upgrade() -> None:
+def test_a_node_with_only_the_master_key_is_told_of_the_key_and_not_to_upgrade() -> None:
     with site(2) as (m1, m2):
-        m1.start(f"{BY_HAND} aurora run")
+        secret = f"AURORA_MASTER_KEY={os.urandom(32).hex()}"
+        m1.start(f"{BY_HAND} {secret} aurora run")
         m1.store_provider()
-        token = m1.ctl("cluster token create")["token"]
         variables = f"{BY_HAND} CLUSTER_NODE_ID=m2 CLUSTER_BOOTSTRAP_EXPECT=0 CLUSTER_SEED_NODES={m1.address}:7946"
-        m2.process = m2.spawn(f"exec env {variables} CLUSTER_JOIN_TOKEN={token} aurora run", m2.log)
+        m2.process = m2.spawn(f"exec env {variables} {secret} aurora run", m2.log)
         until(lambda: "cannot decrypt" in m2.run("aurora ctl status").stdout, m2.log.read_text, 60)
         assert "upgrade" not in m2.status()

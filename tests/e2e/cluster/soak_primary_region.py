@@ -10,8 +10,7 @@ from types import SimpleNamespace
 import pytest
 from support.distance import far_away
 from support.elastic import PLANES, eventually, freeze, kill, shut_down
-from support.node import BIN, until
-from support.released import programs
+from support.node import until
 from support.sick_nodes import network
 from support.sick_nodes.clients import Clients
 from support.sick_nodes.rig import Rig, RigNode
@@ -21,16 +20,13 @@ PRIMARY, SECONDARY = {"n1", "n2", "n3", "n4"}, {"n5", "n6"}
 
 
 @contextmanager
-def two_regions(primary: str = "eu", older: Sequence[str] = ()) -> Iterator[Rig]:
+def two_regions(primary: str = "eu") -> Iterator[Rig]:
     """The last node of each region is a leaf. The balancer and the provider are beside the primary."""
     router = SimpleNamespace(hub=SimpleNamespace(enter=[], run=network.run))
     with Rig(count=6, AURORA_SERVER_LOOPS="1") as rig, far_away(router, [5, 6], 0.080):
         for node in rig.nodes:
             node.extra_env["CLUSTER_REGION"] = "eu" if node.name in PRIMARY else "us"
-            if node.name in older:
-                node.programs = programs("0.4.0")
-            else:
-                node.extra_env["CLUSTER_PRIMARY_REGION"] = primary
+            node.extra_env["CLUSTER_PRIMARY_REGION"] = primary
         rig.nodes[5].extra_env["CLUSTER_HUB"] = "never"
         rig.start()
         assert rig.nodes[3].status()["role"] == "leaf"
@@ -199,15 +195,12 @@ def test_without_a_primary_only_a_region_that_alone_has_no_provider_declines_tra
 
 
 @sandboxed
-def test_older_nodes_and_a_wrong_setting_cause_warnings_and_no_failure() -> None:
-    with two_regions(older=["n2"]) as rig:
-        await_only(rig, PRIMARY - {"n2"})
-        rig.await_status("n2 does not follow cluster.primary_region", "warnings")
+def test_a_wrong_setting_causes_a_warning_and_no_failure() -> None:
+    with two_regions() as rig:
+        await_only(rig, PRIMARY)
         clients = Clients(rig.balance(), rig.key, ["m"], 100)
         clients.start(per_second=5)
-        until(lambda: set(next_callers(rig)) >= PRIMARY, "the older node gets its share", 60)
 
-        rig.nodes[1].programs = BIN
         rig.nodes[1].restart(CLUSTER_PRIMARY_REGION="ue")
         rig.await_status("disagree about cluster.primary_region.*n2 has ue", "warnings")
         await_only(rig, PRIMARY | SECONDARY)

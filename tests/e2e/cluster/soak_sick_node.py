@@ -10,10 +10,9 @@ from collections.abc import Callable
 import httpx
 import pytest
 from support.node import BIN, until
-from support.released import programs
 from support.sick_nodes import network
 from support.sick_nodes.rig import BACKUP_VARIABLES, MODES, NO_PROVIDER, Rig, RigNode
-from support.sick_nodes.rows import OLDER, remove_variables, reset
+from support.sick_nodes.rows import remove_variables, reset
 from support.sick_nodes.sandbox import sandboxed
 from websockets.sync.client import connect
 
@@ -328,25 +327,6 @@ def test_a_request_is_not_passed_on_by_a_peer_that_has_just_lost_the_provider_to
         rig.network.block()
         stays(lambda: fails(rig, rig.sick), 3)
         assert rig.forwarded() == rig.sick.metric("aurora_provider_forwarded_requests_total")
-
-
-@pytest.fixture
-def older() -> str:
-    """A fixture first runs outside the sandbox, where the release can be built."""
-    return programs(OLDER)
-
-
-@sandboxed
-def test_an_older_node_gets_no_requests_of_a_peer_and_is_not_reported(older: str) -> None:
-    with Rig() as rig:
-        rig.nodes[2].programs = older
-        rig.start()
-        reset(rig)
-        assert {rig.caller(rig.sick) for _ in range(10)} == {"n1"}
-
-        rig.await_status(UNREACHABLE)
-        status = rig.first.status()
-        assert not [text for text in status["reasons"] + status["warnings"] if "n3" in text and "provider" in text]
 
 
 @sandboxed

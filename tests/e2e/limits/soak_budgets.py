@@ -1,7 +1,6 @@
 """Budgets against the usage report: long random runs, absent nodes, a large company, and an upgrade."""
 
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -15,16 +14,15 @@ from dashboard.soak_console import days_left, summed
 from support import released, usage_rows
 from support.billed_cluster import new_key
 from support.budget_kills import Kills
-from support.budgets import USD, RandomRun, billed, period_start, put_budget, reprice, set_price, spent
+from support.budgets import USD, RandomRun, billed, period_start, put_budget, spent
 from support.clock import Clock, shifted_clock
-from support.elastic import PLANES, admitted, elastic, eventually, kill, shut_down
+from support.elastic import admitted, elastic, eventually, kill, shut_down
 from support.gated_provider import gated_cluster, generate
 from support.netns import NET, Net, NetNode, probe
-from support.node import BIN, Node, until
+from support.node import Node, until
 from support.outage import start_planes
 
-from limits.test_budgets import await_spent, end_hubs_during_a_request, kill_all, spend
-from limits.test_spending import SPECS, put, write
+from limits.test_budgets import await_spent, spend
 
 SEEDS = [int(seed) for seed in os.environ.get("AURORA_E2E_SEED", "1").split()]
 
@@ -195,37 +193,6 @@ def test_the_requests_of_a_node_whose_clock_is_35_days_ahead_are_in_this_months_
         eventually(lambda: billed(first, name), (3 * USD, 3))
 
 
-def make_older_if(is_older, host, **env):
-    node = released.Versioned(host=host, **env)
-    node.provider, node.programs = host, released.programs("0.5.0") if is_older(env["CLUSTER_NODE_ID"]) else BIN
-    return node
-
-
-@pytest.mark.parametrize("older", ["leaf", "hubs"])
-def test_beside_nodes_of_0_5_0_a_budget_keeps_the_estimate_of_a_request_whose_hubs_are_killed(older):
-    with elastic(make=partial(make_older_if, lambda name: (name == "leaf") == (older == "leaf"))) as cluster:
-        leaf, name = cluster.join("leaf", CLUSTER_HUB="never"), "path:/team@month"
-        set_price(cluster.nodes[0], 1)
-        key = new_key(cluster.nodes[0], "/team")
-        stays, estimate, _ = end_hubs_during_a_request(cluster, leaf, kill_all)
-        until(lambda: admitted([leaf], key, 1), "the leaf serves", 60)
-        eventually(lambda: spent(stays)[name], estimate + USD, 60)
-
-
-def test_a_hub_that_is_rolled_back_to_0_5_0_ignores_a_refund_and_has_it_again_after_the_upgrade():
-    with elastic(make=partial(make_older_if, lambda _: False)) as cluster:
-        leaf, name = cluster.join("leaf", CLUSTER_HUB="never"), "path:/team@month"
-        stays, estimate, cost = end_hubs_during_a_request(cluster, leaf, kill_all)
-        eventually(lambda: spent(stays)[name], cost, 90)
-        for programs, amount in ((released.programs("0.5.0"), estimate), (BIN, cost)):
-            stays.end()
-            stays.programs = programs
-            for plane in PLANES:
-                stays.spawn(plane)
-            stays.wait_ready(60)
-            eventually(lambda: spent(stays)[name], amount, 60)
-
-
 def test_a_leaf_that_returns_to_its_preferred_hubs_under_load_counts_each_request_once():
     def send():
         served = 0
@@ -279,51 +246,6 @@ def test_a_budget_over_10_000_keys_and_a_month_of_usage_is_enforced_within_two_s
         assert took < 2
 
 
-def test_an_upgrade_keeps_the_stored_amount_and_older_nodes_enforce_a_base():
-    def make(host, **env):
-        node = released.Versioned(host=host, **env)
-        node.provider, node.programs = host, released.programs(released.WITH_LEAVES)
-        return node
-
-    def upgrade(node, programs=BIN):
-        node.end()
-        node.programs = programs
-        for plane in PLANES:
-            node.spawn(plane)
-        node.wait_ready(60)
-        until(lambda: all(cluster.status(n).get("healthy_count") == 3 for n in nodes), "all nodes are healthy", 60)
-        cluster.everywhere()
-
-    with elastic(make=make) as cluster:
-        nodes, name = cluster.nodes, "path:/team@month"
-        key = spend(nodes[:1], "/team", 5)
-        put_budget(nodes[0], name, 3)
-        upgrade(nodes[0])
-        for path, spec in SPECS.items():
-            assert re.search(rb"first upgrade (n2, n3|n3, n2)", write(nodes[0], nodes[0].token, path, spec).body)
-        assert re.findall(r"until (\w+)", str(cluster.get(nodes[0], "limits")["warnings"])) == ["n2", "n3"]
-        reprice(nodes[0])  # it changes no cost, and waits for a pass over all budgets
-        put_budget(nodes[0], name, 3)  # no change either
-        assert admitted(nodes[:1], key, 1) == 1
-        await_spent(nodes, name, 1)
-        put_budget(nodes[0], name, 6)
-        await_spent(nodes, name, 6)
-        assert admitted(nodes, new_key(nodes[0], "/team"), 3) == 0
-        set_price(nodes[0], 0.5)
-        reprice(nodes[0])
-        await_spent(nodes[:1], name, 3)
-        assert spent(nodes[1])[name] == 6 * USD
-        for node in nodes[1:]:
-            upgrade(node)
-        await_spent(nodes, name, 3)
-        put_budget(nodes[0], name, 100)  # after a rollback, a node enforces the amount from before the repricing
-        put(nodes[0], "model-budgets/path:/team@tiny", models=["demo/demo"], limit_usd=0.1)
-        put(nodes[0], "session-caps/path:/team", max_requests=1)
-        upgrade(nodes[2], released.programs(released.WITH_LEAVES))
-        assert [admitted([node], key, 1) for node in nodes] == [0, 0, 1]
-        until(lambda: "tiny: is not enforced on n3" in nodes[0].ctl("status", check=False).stdout, "the warning")
-
-
 def test_a_budget_that_is_written_on_a_hub_just_after_its_start_counts_no_request_twice():
     with elastic() as cluster:
         nodes, name = cluster.nodes, "path:/team@month"
@@ -337,27 +259,6 @@ def test_a_budget_that_is_written_on_a_hub_just_after_its_start_counts_no_reques
             served += admitted([other for other in nodes if other is not node], key, 10)
             put_budget(node, name, 10_000 + turn, wait="local")
             await_spent(nodes, name, served)
-
-
-def test_what_a_member_of_0_5_0_would_ignore_is_rejected():
-    target = [{"model": "demo/demo"}]
-    with elastic(make=partial(make_older_if, lambda name: name == "n3")) as cluster:
-        for kind, name, spec in (
-            ("Budget", "path:/a@total", {"limit_usd": 1}),
-            ("Budget", "path:/a@day", {"limit_usd": 0}),
-            ("Budget", "path:/a@day", {"limit_usd": 1, "time_zone": "Asia/Tokyo"}),
-            ("Budget", "path:/a@day", {"limit_usd": 1, "imported_usd": 0.5}),
-            ("Calendar", "default", {"time_zone": "Asia/Tokyo"}),
-            ("Alias", "any-*", {"targets": target}),
-            ("Alias", "chat", {"targets": target, "rules": [{"tag": "a", "targets": target}]}),
-        ):
-            documents = [{"kind": kind, "name": name, "spec": spec}]
-            response = cluster.rest(cluster.nodes[0], "POST", "apply", {"documents": documents})
-            assert response.status >= 400 and b"n3" in response.body, (name, spec, response.body)
-
-        put_budget(cluster.nodes[0], "path:/a@day", 1)
-        secret = new_key(cluster.nodes[0], "/a", metadata={"cost_center": "4711"})
-        until(lambda: admitted(cluster.nodes[2:], secret, 1), "the older node accepts a key with metadata", 30)
 
 
 @pytest.mark.parametrize("older", [("n1", "n2", "n3"), ("n2", "leaf"), ("leaf",)], ids="+".join)

@@ -1,4 +1,4 @@
-"""100 000 people on three nodes, and per-person limits beside a node of 0.2.0."""
+"""100 000 people on three nodes."""
 
 import json
 import os
@@ -9,12 +9,11 @@ from http.client import HTTPConnection
 from pathlib import Path
 
 from drills.limited_keys import memory_mb
-from support.billed_cluster import admin
-from support.elastic import CHAT, elastic, eventually
+from support.elastic import CHAT, elastic
 from support.node import BIN, Node, until
 from support.released import programs
 
-from limits.test_people import PRICE, ask, new_key, remaining, team, write
+from limits.test_people import PRICE, ask, remaining, team, write
 
 PEOPLE = int(os.environ.get("AURORA_E2E_PEOPLE", "100000"))
 
@@ -80,29 +79,3 @@ class Switchable(Node):
         for name in ("controlplane", "dataplane"):
             self.spawn(name)
         self.wait_ready(60)
-
-
-def test_what_an_older_node_would_ignore_is_rejected_or_reported():
-    with elastic(make=Switchable) as cluster:
-        new, _, old = cluster.nodes
-        new_key(new, "/team")
-        write(new, "budgets/path:/team/*@day", {"limit_usd": 1})
-        old.switch_to(programs("0.2.0"))
-
-        def warnings():
-            return " ".join(admin(new, "GET", "node/status")["warnings"])
-
-        until(lambda: "path:/team/*@day: is not enforced on n3" in warnings(), warnings, 60)
-        writes = [
-            ("PUT", "budgets/path:/team/*@month", {"limit_usd": 1}),
-            ("PUT", "rate-limits/path:/team/*", {"requests_per_day": 1}),
-            ("POST", "auth-keys", {"name": "k", "user_path": "/team", "person_from_body": True}),
-            ("POST", "apply", {"documents": [{"kind": "Budget", "name": "path:/*@day", "spec": {"limit_usd": 1}}]}),
-            ("PUT", "webhooks/w", {"url": "http://127.0.0.1:1/", "format": "slack"}),
-        ]
-        for response in (cluster.rest(new, *one) for one in writes):
-            assert response.status == 409 and b"first upgrade n3" in response.body
-        admin(new, "PUT", "budgets/path:/team@month", {"limit_usd": 1})
-        old.switch_to(BIN)
-        eventually(lambda: "is not enforced" in warnings(), False, 60)
-        assert all(cluster.rest(new, *one).status < 300 for one in writes)

@@ -10,7 +10,7 @@ from support import usage_rows
 from support.elastic import admitted, elastic, eventually, kill, new_key
 from support.failover import ActivePassive
 from support.node import until
-from support.released import HAVE_LEAVES, WITH_LEAVES, Versioned, programs
+from support.released import LATEST, Versioned, programs
 
 from replication.test_restore import PATIENT, added, bill, import_backup, key_changes, left, restart, shown, single
 
@@ -79,13 +79,12 @@ def test_all_records_of_many_keys_return(tmp_path, count):
         assert statuses(n2, keys) == {429}
 
 
-@pytest.mark.parametrize("release", HAVE_LEAVES)
-def test_backups_pass_between_this_version_and_an_earlier_release(tmp_path, release):
+def test_backups_pass_between_this_version_and_the_previous_release(tmp_path):
     def make(host, **env):
         node = Versioned(host=host, **env)
         node.provider = host
         if env["CLUSTER_NODE_ID"] == "old":
-            node.programs = programs(release)
+            node.programs = programs(LATEST)
         return node
 
     with elastic(make=make, names=["old", "new"]) as cluster, single(tmp_path) as alone:
@@ -98,7 +97,7 @@ def test_backups_pass_between_this_version_and_an_earlier_release(tmp_path, rele
         import_backup(alone, "old", f"{old.state}/backups/old.backup")
         import_backup(alone, "new", f"{new.state}/backups/new.backup")
         warnings = alone.ctl("backup", "restore", "old", "--new-cluster").stderr
-        assert ("an older version made it" in warnings) == (release == WITH_LEAVES)
+        assert "an older version made it" not in warnings
         eventually(lambda: alone.models(secret).status, 200)
 
         restart([old, new], wipe=True)

@@ -7,9 +7,9 @@ import pytest
 from support.disks import disks, readiness, status_with, with_disk_shim, write
 from support.elastic import Elastic, elastic, eventually, kill, new_key, shut_down
 from support.failover import ActivePassive, OneProvider
-from support.node import BIN, until
+from support.node import until
 from support.outage import PATIENT, await_serving, start_planes
-from support.released import Versioned, programs
+from support.released import LATEST, Versioned, programs
 from support.sign_in import running_company
 
 
@@ -124,30 +124,6 @@ def test_a_hang_of_max_staleness_makes_the_node_unready(tmp_path):
         eventually(lambda: sick.chat(secret).status, 200)
 
 
-@pytest.mark.parametrize(("older_data_plane", "status"), ((False, 401), (True, 503)))
-def test_a_disk_hangs_beside_0_4_0(tmp_path, older_data_plane, status):
-    class Older(Switchable):
-        programs = programs("0.4.0")
-
-    cluster = Elastic(with_disk_shim(tmp_path, make=Older))
-    hub, _, sick = cluster.nodes
-    sick.programs = BIN
-    try:
-        cluster.start()
-        if older_data_plane:
-            sick.programs = Older.programs
-            restart(sick, "dataplane")
-            await_serving(sick, 30)
-        key_id, secret = new_key(hub, "revoked", *PATIENT)
-        _, valid = new_key(hub, "valid", *PATIENT)
-        with disks("hang-sync", sick):
-            write(hub, "keys", "deactivate", key_id)
-            eventually(lambda: sick.chat(secret).status, status, 5)
-        eventually(lambda: (sick.chat(secret).status, sick.chat(valid).status), (401, 200))
-    finally:
-        cluster.stop()
-
-
 def test_a_node_that_left_and_was_removed_can_be_rolled_back():
     cluster = Elastic(Switchable)
     try:
@@ -161,7 +137,7 @@ def test_a_node_that_left_and_was_removed_can_be_rolled_back():
         until(lambda: "has left its cluster" in readiness(node), lambda: readiness(node), 30)
 
         kill(node)
-        node.programs = programs("0.4.0")
+        node.programs = programs(LATEST)
         start_planes(node)
         node.wait_ready(60)
         assert (node.chat(secret).status, node.chat(valid).status) == (401, 200)

@@ -6,7 +6,7 @@ import re
 import signal
 from typing import Any
 
-from support.released import ROOT, programs
+from support.released import ROOT
 from support.sick_nodes import hub_faults, network, no_majority, scripts
 from support.sick_nodes.any_node import ANY_NODE
 from support.sick_nodes.empty_seed import EMPTY_SEED
@@ -15,7 +15,6 @@ from support.sick_nodes.rig import BACKUP_VARIABLES, NO_PROVIDER, Rig
 from support.sick_nodes.trial import Row
 from support.upstream import Certificates
 
-OLDER = "0.4.0"  # the last release that does not go through a peer
 PROXY = {"HTTPS_PROXY": "http://proxy.test:3128"}
 AZURE = """[providers.azure]
 type = "azure"
@@ -100,10 +99,6 @@ def choose_leaf(rig: Rig) -> None:
     rig.sick.extra_env["CLUSTER_HUB"] = "never"
 
 
-def run_older_node(rig: Rig) -> None:
-    rig.nodes[2].programs = programs(OLDER)
-
-
 def use_systemd_timeouts(rig: Rig) -> None:
     unit = (ROOT / "deploy/debian/common.conf").read_text()
     for node in rig.nodes:
@@ -160,7 +155,6 @@ ROWS = [
     unreachable("six", "reset, on one of six nodes", "connect", fault=reset, nodes=6),
     unreachable("fallback", "reset, with an alias that has a fallback", "connect", fault=reset, **FALLBACK),
     lacking("fallback-one-of-two", "one-of-two, with an alias that has a fallback", **FALLBACK),
-    unreachable("older", f"reset, beside a node of {OLDER}", "connect", fault=reset, prepare=[run_older_node]),
     Row("outage", "the provider is down for all nodes, and returns", scripts.provider_outage),
     Row("outage-after-reset", "the same, while one node is already sick", scripts.provider_outage, fault=reset),
     leaderless(
