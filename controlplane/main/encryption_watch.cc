@@ -24,24 +24,6 @@ bool HasMissingKey(std::string_view key_ids, const Unreadable& unreadable) {
                              [&](const auto& entity) { return std::ranges::any_of(entity.key_ids, is_listed); });
 }
 
-// Version 0.3.0 does not report key ids, but it shows a circuit only for the providers that it could decrypt. If no
-// provider is affected, its other key is taken to be the missing one.
-bool OlderNodeDecrypts(const v1::GetProviderStatusResponse& status, const Unreadable& unreadable) {
-  bool affected = false;
-  for (const v1::ProviderStatus& provider : status.providers()) {
-    const auto is_it = [&](const auto& entity) {
-      return entity.kind == schema::kProvider && entity.id == provider.name();
-    };
-    if (provider.enabled() && provider.source() == "stored" && std::ranges::any_of(unreadable, is_it)) {
-      if (!provider.circuit().empty()) {
-        return true;
-      }
-      affected = true;
-    }
-  }
-  return !affected;
-}
-
 auto AnswersOnLoop(uv::Mailbox& mailbox, std::function<void(const admin::PeerAnswers&)> done) {
   return [&mailbox, done = std::move(done)](admin::PeerAnswers answers) {
     (void)mailbox.Post([done, answers = std::move(answers)] { done(answers); });
@@ -77,7 +59,7 @@ bool EncryptionWatch::MayServe(cluster::Cluster& cluster) {
         return;
       }
       cluster.CallNodes("", peers::kReadyKeyIds, {},
-                        AnswersOnLoop(mailbox_, std::bind_front(&EncryptionWatch::OnKeyIds, this, std::ref(cluster))));
+                        AnswersOnLoop(mailbox_, std::bind_front(&EncryptionWatch::OnKeyIds, this)));
     });
   }
   return false;
@@ -127,9 +109,7 @@ void EncryptionWatch::Scan(std::function<void()> done) {
       });
 }
 
-void EncryptionWatch::OnKeyIds(cluster::Cluster& cluster, const admin::PeerAnswers& answers) {
-  const std::vector<std::string> with_other_keys = cluster.NodesWithOtherKeys();
-  std::vector<std::string> older;
+void EncryptionWatch::OnKeyIds(const admin::PeerAnswers& answers) {
   bool all_responded = true;
   for (const auto& [node_id, key_ids] : answers) {
     if (key_ids.ok() && HasMissingKey(*key_ids, unreadable_)) {
@@ -137,32 +117,8 @@ void EncryptionWatch::OnKeyIds(cluster::Cluster& cluster, const admin::PeerAnswe
       return;
     }
     all_responded = all_responded && key_ids.ok();
-    if (absl::IsUnimplemented(key_ids.status()) && std::ranges::count(with_other_keys, node_id) > 0) {
-      older.push_back(node_id);
-    }
   }
-  AskOlderNodes(cluster, std::move(older), all_responded);
-}
-
-void EncryptionWatch::AskOlderNodes(cluster::Cluster& cluster, std::vector<std::string> node_ids, bool all_responded) {
-  if (node_ids.empty()) {
-    Conclude("", all_responded);
-    return;
-  }
-  const std::string node_id = node_ids.back();
-  node_ids.pop_back();
-  const auto on_status = [this, &cluster, node_id, node_ids](const admin::PeerAnswers& answers) {
-    v1::GetProviderStatusResponse status;
-    const bool read =
-        !answers.empty() && answers.front().second.ok() && status.ParseFromString(*answers.front().second);
-    if (read && OlderNodeDecrypts(status, unreadable_)) {
-      Conclude(node_id, true);
-    } else {
-      AskOlderNodes(cluster, node_ids, false);
-    }
-  };
-  cluster.CallNodes(node_id, peers::kForwarded.Within(peers::kReadyKeyIds.timeout),
-                    admin::EncodeCall({}, "GetProviderStatus", ""), AnswersOnLoop(mailbox_, on_status));
+  Conclude("", all_responded);
 }
 
 void EncryptionWatch::Conclude(const std::string& decrypting_peer, bool all_responded) {

@@ -33,8 +33,7 @@ class EncryptionWatch {
  private:
   bool DataPlaneReady() const;
   void Scan(std::function<void()> done);
-  void OnKeyIds(cluster::Cluster& cluster, const admin::PeerAnswers& answers);
-  void AskOlderNodes(cluster::Cluster& cluster, std::vector<std::string> node_ids, bool all_responded);
+  void OnKeyIds(const admin::PeerAnswers& answers);
   void Conclude(const std::string& decrypting_peer, bool all_responded);
 
   const crypto::SealKeys keys_;

@@ -207,7 +207,6 @@ bool KeyUsageReader::Begin(const std::shared_ptr<Job>& job, const std::string& c
   return true;
 }
 
-// A hub of an earlier version would ignore the filter and return everybody's usage. It rejects this grouping.
 void KeyUsageReader::ReadKeys(const std::shared_ptr<Job>& job) {
   job->request.set_group_by("auth_key,person");
   job->request.set_page_size(kKeysOfPersonMax);

@@ -342,8 +342,7 @@ void Node::Impl::ServeSignIn() {
 }
 
 absl::Status Node::Impl::OpenChannel() {
-  absl::Status listening = channel_.Listen(config_.storage.runtime_dir + channel::kControlPlaneSocket);
-  listening.Update(channel_.ListenForOlderDataPlane(config_.storage.runtime_dir));
+  const absl::Status listening = channel_.Listen(config_.storage.runtime_dir + channel::kControlPlaneSocket);
   if (!listening.ok()) {
     log::Error("the data plane cannot call this process; check storage.runtime_dir and restart", {{"why", listening}});
   }

@@ -38,8 +38,6 @@ class RestoreRecordsResponse;
 class RowQuestion;
 class UsageBlocksRequest;
 class UsageBlocksResponse;
-class UsageTotalsRequest;
-class UsageTotalsResponse;
 class WebhookQueue;
 }  // namespace aurora::v1
 
@@ -54,7 +52,6 @@ constexpr Duration kQueryTimeout = Duration::Seconds(6);
 constexpr Call<Bytes, Bytes> kGetUsageSummary{"GetUsageSummary", kQueryTimeout};
 constexpr Call<v1::ResponseChunk, Bytes> kResponseChunk{"ResponseChunk", kQueryTimeout};
 constexpr Call<v1::UsageBlocksRequest, v1::UsageBlocksResponse> kUsageBlocks{"UsageBlocks", kQueryTimeout};
-constexpr Call<v1::UsageTotalsRequest, v1::UsageTotalsResponse> kUsageTotals{"UsageTotals", kQueryTimeout};
 constexpr Call<v1::ListUsageRequest, v1::ListUsageResponse> kListUsage{"ListUsage", kQueryTimeout};
 constexpr Call<v1::ListFindingsRequest, v1::ListFindingsResponse> kListFindings{"ListFindings", kQueryTimeout};
 constexpr Call<v1::ExplainRequest, v1::ExplainResponse> kExplain{"Explain", kQueryTimeout};

@@ -55,9 +55,6 @@ void Fetcher::Finish(Job job, const peers::Responses& answers) {
       log::Warn("the records of another node were not stored",
                 {{"node", node_id}, {"records", call_.name}, {"error", whole.status()}});
     }
-    if (absl::IsUnimplemented(answer.status())) {
-      Unsupported(node_id);
-    }
     more = more || !whole.value_or(true);
     status = status.ok() ? status : whole.status();
   }

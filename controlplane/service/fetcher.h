@@ -14,6 +14,11 @@
 
 namespace aurora::admin {
 
+// A response to a fetch has about this size, and the hub asks again for the rest.
+inline constexpr size_t kFetchedBytes = 600'000;
+// After this time without a response, others pass on what they keep of a node.
+inline constexpr int64_t kGoneAfterMs = 15'000;
+
 class Fetcher {
  public:
   using Done = std::function<void(absl::Status)>;
@@ -35,8 +40,6 @@ class Fetcher {
   virtual absl::StatusOr<std::string> Request(bool all) = 0;
   // False: the node has more.
   virtual absl::StatusOr<bool> Store(const std::string& response) = 0;
-  // The node's version does not know the question.
-  virtual void Unsupported(const std::string& /*node_id*/) {}
 
   const service::Deps& deps() const { return deps_; }
   service::Executor& executor() const { return worker_; }

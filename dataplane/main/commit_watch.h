@@ -1,5 +1,5 @@
 // CommitWatch: tells the data plane at once that the control plane has committed policy, so that a new key works when
-// its creation is answered. Polling stays, for pages that are absent and for older control planes.
+// its creation is answered. Polling stays, for pages that are absent.
 // Thread: starts its own; `on_commit` runs there. Bounds: asleep between commits but for one look a second.
 #pragma once
 

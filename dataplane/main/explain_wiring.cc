@@ -119,10 +119,8 @@ void ExplainWiring::ServeProviders(const DataPlaneCall& call, const channel::Rep
     worker->Post([loop = worker.get(), wanted = call.list_providers(), probes = ProbeErrorsOf(reach_), collected] {
       loop->state().Refresh();
       std::vector<explain::ProviderSeen> seen = explain::SeenOf(loop->state().context, wanted.with_models());
-      if (wanted.with_causes()) {
-        explain::AddCauses(loop->state().context, seen);
-        AddProbeErrors(probes, seen);
-      }
+      explain::AddCauses(loop->state().context, seen);
+      AddProbeErrors(probes, seen);
       collected->Add(std::move(seen));
     });
   }

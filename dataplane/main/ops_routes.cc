@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "dataplane/main/older_routes.h"
 #include "shared/config/hostport.h"
 
 namespace aurora::server {
@@ -18,11 +17,7 @@ void OpsRoutes::Respond(const httpd::Request& request, const httpd::Responder& r
     responder.Send(
         {.status = answer.status, .content_type = "application/json", .headers = {}, .body = std::move(answer.body)});
   } else if (request.path == "/debug/exchanges") {
-    DataPlaneCall list;
-    list.mutable_list_exchanges();
-    RespondWithResult(list, request, responder);
-  } else if (const std::optional<DataPlaneCall> call = CallOfOlderControlPlane(runtime_dir_, request)) {
-    RespondWithResult(*call, request, responder);
+    ListExchanges(request, responder);
   } else {
     responder.Send(
         404,
@@ -30,12 +25,14 @@ void OpsRoutes::Respond(const httpd::Request& request, const httpd::Responder& r
   }
 }
 
-void OpsRoutes::RespondWithResult(const DataPlaneCall& call, const httpd::Request& request,
-                                  const httpd::Responder& responder) const {
+void OpsRoutes::ListExchanges(const httpd::Request& request, const httpd::Responder& responder) const {
   if (!config::IsLoopbackHost(request.peer)) {
     responder.Send(403, "only callers on this machine may read this\n");
     return;
   }
+
+  DataPlaneCall call;
+  call.mutable_list_exchanges();
   calls_.Run(call, [responder](channel::Result result) {
     if (result.ok()) {
       responder.Send({.status = 200, .content_type = "application/json", .headers = {}, .body = *std::move(result)});

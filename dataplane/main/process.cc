@@ -137,7 +137,7 @@ absl::Status Process::Open(std::string_view version) {
   mailbox_->Unref();
   calls_.emplace(loop_, *mailbox_);
   calls_->Listen(config_.storage.runtime_dir);
-  routes_.emplace(config_.storage.runtime_dir, *calls_, *registry_, ops_);
+  routes_.emplace(*calls_, *registry_, ops_);
   metering_.emplace(config_, *page_);
   bodies_.emplace(config_.server);
   capacity_ = std::make_shared<CapacityWiring>(loop_, workers_, snapshots_, bodies_->budget()->total());

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "shared/channel/connection.h"
-#include "shared/rolepage/older_process.h"
 
 namespace aurora::channel {
 
@@ -19,12 +18,8 @@ absl::Status Client::Connect() {
     return absl::OkStatus();
   }
   Connection::Options options{std::bind_front(&Client::OnResult, this), [this] { OnClosed(); }};
-  if (rolepage::OlderProcessRuns(options_.runtime_dir, rolepage::kControlLockByte)) {
-    options.older = OlderSocketOf(options_.service);
-  }
-  const char* const name = options.older != nullptr ? options.older->name : SocketOf(options_.service);
   auto connection = std::make_unique<Connection>(std::move(options));
-  auto socket = uv::PacketSocket::Connect(loop_, options_.runtime_dir + name, connection.get());
+  auto socket = uv::PacketSocket::Connect(loop_, options_.runtime_dir + SocketOf(options_.service), connection.get());
   if (!socket.ok()) {
     return absl::UnavailableError(socket.status().message());
   }

@@ -5,16 +5,12 @@ namespace aurora::channel {
 static_assert(kMessageBytesMax < uv::PacketSocket::kBacklogBytesMax);
 
 bool Connection::Send(const Message& message) {
-  if (options_.older != nullptr) {
-    return !message.failed && socket_->Send(options_.older->Write(message));
-  }
   return WriteFrames(message, [this](std::string_view packet) { return socket_->Send(packet); });
 }
 
 // Both callbacks run as copies, because they may destroy this object.
 void Connection::OnPacket(std::string_view packet) {
-  absl::StatusOr<std::optional<Message>> message =
-      options_.older != nullptr ? options_.older->Read(packet) : reader_.Read(packet);
+  absl::StatusOr<std::optional<Message>> message = reader_.Read(packet);
   if (!message.ok()) {
     OnPacketsClosed();
   } else if (message->has_value()) {

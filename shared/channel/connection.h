@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "shared/channel/frames.h"
-#include "shared/channel/older_sockets.h"
 #include "shared/uv/packets.h"
 
 namespace aurora::channel {
@@ -20,7 +19,6 @@ class Connection final : public uv::PacketObserver {
   struct Options {
     std::function<void(Message)> on_message;
     std::function<void()> on_closed;
-    const OlderSocket* older = nullptr;  // if set, its format is used instead of frames
   };
   explicit Connection(Options options) : options_(std::move(options)) {}
 

@@ -5,21 +5,11 @@
 
 namespace aurora::channel {
 
-absl::Status Server::ListenForOlderDataPlane(const std::string& runtime_dir) {
-  for (const auto& [service, handler] : handlers_) {
-    if (const OlderSocket* const older = OlderSocketOf(service); older != nullptr) {
-      AURORA_RETURN_IF_ERROR(Open(runtime_dir + older->name, older));
-    }
-  }
-  return absl::OkStatus();
-}
-
-absl::Status Server::Open(const std::string& path, const OlderSocket* older) {
+absl::Status Server::Listen(const std::string& path) {
   uv::PacketListener::Callbacks callbacks;
-  callbacks.observer = [this, older]() -> uv::PacketObserver* {
+  callbacks.observer = [this]() -> uv::PacketObserver* {
     const uint64_t number = ++accepted_;
     Connection::Options options;
-    options.older = older;
     options.on_message = std::bind_front(&Server::OnCall, this, number);
     options.on_closed = [this, number] { connections_.erase(number); };
     return (connections_[number] = std::make_shared<Connection>(std::move(options))).get();
@@ -28,7 +18,7 @@ absl::Status Server::Open(const std::string& path, const OlderSocket* older) {
     socket->EnableBacklog();
     connections_.at(accepted_)->Start(std::move(socket));
   };
-  AURORA_ASSIGN_OR_RETURN(listeners_.emplace_back(), uv::PacketListener::Open(loop_, path, std::move(callbacks)));
+  AURORA_ASSIGN_OR_RETURN(listener_, uv::PacketListener::Open(loop_, path, std::move(callbacks)));
   return absl::OkStatus();
 }
 

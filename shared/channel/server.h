@@ -10,7 +10,6 @@
 #include <memory>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "shared/channel/service.h"
 #include "shared/uv/packets.h"
@@ -19,7 +18,6 @@ namespace aurora::channel {
 
 class Connection;
 struct Message;
-struct OlderSocket;
 
 class Server {
  public:
@@ -31,17 +29,14 @@ class Server {
 
   void Serve(Service service, Handler handler) { handlers_[service] = std::move(handler); }
   // Requires: this process holds its lock on the role page, because an existing socket is replaced.
-  absl::Status Listen(const std::string& path) { return Open(path, nullptr); }
-  // Also offers the services so far on their former sockets, because an older data plane can start at any time.
-  absl::Status ListenForOlderDataPlane(const std::string& runtime_dir);
+  absl::Status Listen(const std::string& path);
 
  private:
-  absl::Status Open(const std::string& path, const OlderSocket* older);
   void OnCall(uint64_t connection, const Message& call);
 
   uv::Loop& loop_;
   std::map<Service, Handler> handlers_;
-  std::vector<std::unique_ptr<uv::PacketListener>> listeners_;
+  std::unique_ptr<uv::PacketListener> listener_;
   std::map<uint64_t, std::shared_ptr<Connection>> connections_;  // by number
   uint64_t accepted_ = 0;
 };

@@ -142,7 +142,7 @@ absl::StatusOr<std::optional<Document>> DocumentOf(const std::string& kind, cons
   for (const std::string_view name : kOfTheNode) {
     document.spec.erase(std::string(name));
   }
-  if (kind == schema::kAuthKey && Member(entity, "priority") == "normal") {  // earlier versions reject the field
+  if (kind == schema::kAuthKey && Member(entity, "priority") == "normal") {  // the default
     document.spec.erase("priority");
   }
   if (kind == schema::kTeam) {  // its budgets are documents of their own

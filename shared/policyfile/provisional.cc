@@ -15,8 +15,7 @@ std::set<std::string> UnconfirmedMembers(const v1::ListNodesResponse& members) {
   std::set<std::string> ids;
   for (const v1::ClusterNode& node : members.nodes()) {
     const bool may_serve = node.role() != "guest" && node.role() != "witness" && node.status() != "left";
-    const bool older = node.version().starts_with("0.1.") || node.version().starts_with("0.2.");
-    if (may_serve && (node.status() != "alive" || node.data_plane() == "down" || older)) {
+    if (may_serve && (node.status() != "alive" || node.data_plane() == "down")) {
       ids.insert(node.node_id());
     }
   }
@@ -24,8 +23,7 @@ std::set<std::string> UnconfirmedMembers(const v1::ListNodesResponse& members) {
 }
 
 std::string ProvisionalWarning(const std::string& node_id) {
-  return "the spent amounts of budgets are provisional: they may lack usage until " + node_id +
-         " is available and upgraded";
+  return "the spent amounts of budgets are provisional: they may lack usage until " + node_id + " is available";
 }
 
 }  // namespace aurora::policyfile

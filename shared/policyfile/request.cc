@@ -149,11 +149,7 @@ v1::ApplyRequest RequestOf(const std::vector<Document>& documents, const std::st
     v1::ApplyDocument* const out = request.add_documents();
     out->set_kind(document.kind);
     out->set_name(document.name);
-    Json spec = document.spec;
-    if (keep_disabled && document.kind == schema::kAuthKey && spec.contains("enabled") && spec["enabled"] == true) {
-      spec.erase("enabled");  // Version 0.3.0 ignores enable_own_keys, and would enable the key.
-    }
-    out->set_spec(spec.dump(-1, ' ', false, Json::error_handler_t::replace));
+    out->set_spec(document.spec.dump(-1, ' ', false, Json::error_handler_t::replace));
   }
   request.set_owner(owner);
   request.set_enable_own_keys(keep_disabled);

@@ -153,7 +153,7 @@ bool DataPage::holds_revocations() const {
   if (!problem().empty()) {
     return false;
   }
-  // A control plane of version 0.4 does not clear the word, so that of an earlier start ends with catching up.
+  // The word of an earlier start counts until the control plane has caught up for this one.
   const uint64_t nonce = mapped_.page().control.holds_revocations.load();
   return nonce != 0 && (nonce == start_nonce() || !synced());
 }

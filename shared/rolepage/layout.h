@@ -20,6 +20,8 @@ inline constexpr size_t kReasonBytes = 768;
 // Lock bytes. Each process holds an OFD lock on its byte for its whole life.
 inline constexpr int64_t kControlLockByte = 0;
 inline constexpr int64_t kDataLockByte = 1;
+// Each process also locks the byte at this distance from its own. A process of 0.6.0 uses the private channel only then.
+inline constexpr int64_t kChannelLockOffset = 8;
 
 using Word = std::atomic<uint64_t>;
 static_assert(Word::is_always_lock_free && sizeof(Word) == 8);
@@ -39,34 +41,31 @@ struct ControlHalf {
   Word term;
   std::array<Word, kTextBytes / 8> leader_id;
   std::array<Word, kTextBytes / 8> leader_address;
-  // Counts commits of policy. The data plane sleeps on its lower half (futex). A control plane of version 0.1 leaves it
-  // 0, and the data plane then finds changes by polling alone.
+  // Counts commits of policy. The data plane sleeps on its lower half (futex).
   Word commits;
   // The node to which requests go while this one has not caught up, in modes where every node serves. In
-  // active_passive it is the stand-in. Version 0.1 leaves these 0, which names no node.
+  // active_passive it is the stand-in.
   Word near_version;  // sequence lock for the next two fields
   std::array<Word, kTextBytes / 8> near_id;
   std::array<Word, kTextBytes / 8> near_address;
-  // Equal to start_nonce while the node has received policy that it cannot store, and so must not serve. Version 0.2
-  // leaves it 0.
+  // Equal to start_nonce while the node has received policy that it cannot store, and so must not serve.
   Word unstored;
   // Equal to start_nonce while the node is a leaf. Set before `synced`.
   Word leaf;
   // Equal to start_nonce while this leaf may serve after sync_ok_until_ns. Set before `leaf`.
   Word outlasts_hubs;
-  // Equal to start_nonce while the node enforces revocations that are not on its disk. Version 0.4 leaves it 0.
+  // Equal to start_nonce while the node enforces revocations that are not on its disk.
   Word holds_revocations;
-  // Version 0.4 leaves the next four 0. The first two equal start_nonce while they are set.
+  // The next two equal start_nonce while they are set.
   Word cordoned;
   Word cordoned_any_region;
   Word cordon_until_ns;        // the cordon is in effect until then; renewed while another node takes the traffic
   Word others_serve_until_ns;  // renewed while another node serves, which allows a long drain
-  // Opens the gate like active_until_ns, but is no lease. Version 0.4 leaves it 0.
+  // Opens the gate like active_until_ns, but is no lease.
   Word stand_in_until_ns;
-  // Version 0.4 leaves these two 0.
   Word diversion;           // why load balancers should use another region: a Diversion
   Word diversion_until_ns;  // renewed while another region takes the traffic
-  // Equal to start_nonce while another cluster claims a node that has just created one. Version 0.5 leaves it 0.
+  // Equal to start_nonce while another cluster claims a node that has just created one.
   Word claimed;
 };
 
@@ -81,14 +80,12 @@ struct DataHalf {
   Word ready;
   Word loops;
   std::array<Word, kMaxLoops> close_seq;  // one slot for each loop
-  // Version 0.2 leaves these 0.
   Word usage_unwritten;  // 1 while traffic.db cannot be written
   Word usage_lost_ns;    // when traffic.db was found deleted or replaced; 0: it was not
-  // Version 0.3 leaves these 0.
   Word exports;           // 1 if records are exported
   Word export_oldest_us;  // Unix time of the oldest record that waits; 0: none does
   Word export_lost_ns;    // when a record was last dropped unexported; 0: none was
-  // Version 0.5 leaves these as they are, so they count only while reason_tick_ns keeps up with tick_ns.
+  // The reason counts only while reason_tick_ns keeps up with tick_ns.
   Word reason_tick_ns;                        // written before tick_ns
   Word reason_version;                        // sequence lock for the next field
   std::array<Word, kReasonBytes / 8> reason;  // why /traffic returns 503; a zero byte ends the text

@@ -11,7 +11,6 @@
 
 #include "shared/base/check.h"
 #include "shared/base/status.h"
-#include "shared/rolepage/older_process.h"
 
 namespace aurora::rolepage {
 namespace {

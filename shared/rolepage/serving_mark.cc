@@ -24,7 +24,7 @@ absl::Status RemoveMark(const std::string& path) {
 
 }  // namespace
 
-// After a rollback both files may exist. Version 0.4.0 knows only `serving`, so that one is the newer.
+// If both files exist, `serving` wins.
 std::optional<ServingMark> ReadServingMark(const std::string& state_dir) {
   for (const bool left : {false, true}) {
     std::ifstream file(MarkPath(state_dir, left));

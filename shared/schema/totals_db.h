@@ -1,10 +1,9 @@
-// usage_totals.db: the hourly sums that nodes of version 0.2 exchange. It exists only on nodes that ran that version or
-// have met it. The control plane writes and reads it. Source: docs/internals/usage-totals.md#version-02.
+// usage_totals.db: the hourly sums that version 0.2.0 has stored. The control plane imports and then deletes the file
+// (controlplane/admin/usage/hourly_totals.h).
 // Thread: none of its own. Tables (DDL is in totals_db.cc):
 //    node(uid, node_id, revision, as_of_ms, heard_ms, last_id)   last_id: of this node's usage, as far as it is counted
 //    total(node_uid, hour, auth_key_id, ..., revision)           hour: since 1970; revision: unique for its node
-// The file may be deleted at any time: this node counts its usage again, and asks the others. Errors: as in
-// aurora_db.h.
+// Errors: as in aurora_db.h.
 #pragma once
 
 #include <string_view>

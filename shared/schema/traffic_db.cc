@@ -152,8 +152,9 @@ absl::Status AddKeyOfTexts(sqlite::Database& db) {
 }
 
 absl::Status AddUsageStamps(sqlite::Database& db) {
-  AURORA_ASSIGN_OR_RETURN(const bool there, HasUsageStamps(db));
-  if (there) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t there,
+                          db.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'usage_stamp'"));
+  if (there > 0) {
     return absl::OkStatus();
   }
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db));
@@ -163,10 +164,11 @@ absl::Status AddUsageStamps(sqlite::Database& db) {
 
 }  // namespace
 
-absl::StatusOr<bool> HasUsageStamps(sqlite::Database& db) {
+// In a new file usage_stamp is created last. An existing file may have that table and lack only usage_run.
+absl::StatusOr<bool> IsReadyForControlPlane(sqlite::Database& db) {
   AURORA_ASSIGN_OR_RETURN(const int64_t tables,
-                          db.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'usage_stamp'"));
-  return tables > 0;
+                          db.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name IN ('usage_run', 'usage_stamp')"));
+  return tables == 2;
 }
 
 absl::StatusOr<sqlite::Database> OpenTrafficForWrite(std::string_view path, std::string_view vfs) {

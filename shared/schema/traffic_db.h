@@ -15,7 +15,7 @@
 // A row of request_audit without a request_id is an event of the data plane: `event` is its severity and type with a
 // space between, `detail` its text, `id` the Unix time in microseconds or slightly later. The control plane copies it
 // to its own events (controlplane/admin/usage/traffic_events.h).
-// A new table may be added without a new version: an older program ignores it, and a reader expects that it is missing.
+// A new table may be added without a new version: an older program ignores it, and OpenTrafficForWrite creates it.
 // Connections opened here also have the virtual table usage(id, request_id, started_at_us, auth_key_id, ...). It shows
 // the rows of both usage tables (usage_table.h).
 // A usage id is the Unix time in microseconds at which the request ended, or slightly later if that id is taken. So ids
@@ -64,7 +64,7 @@ absl::StatusOr<sqlite::Database> OpenTrafficForWrite(std::string_view path,
 // Never writes and never checkpoints. Accepts kTrafficVersion and the version before it.
 absl::StatusOr<sqlite::Database> OpenTrafficForRead(std::string_view path,
                                                     std::string_view vfs = "");
-// False until a data plane later than 0.3.0 has opened the file.
-absl::StatusOr<bool> HasUsageStamps(sqlite::Database& db);
+// False until OpenTrafficForWrite has created all tables that the control plane reads.
+absl::StatusOr<bool> IsReadyForControlPlane(sqlite::Database& db);
 
 }  // namespace aurora::schema

@@ -63,7 +63,7 @@ struct UsageRow {
   std::string_view credential_id;
   int64_t prompt_cache_savings_nano_usd = 0;
   std::string_view findings;  // usage_findings.h
-  std::string_view requested_model;  // "" in rows of 0.3.0, and if the path has chosen the provider
+  std::string_view requested_model;  // "" in rows from before this column, and if the path has chosen the provider
   std::string_view error_code;
   std::string_view decided_by;
   std::string_view skipped_targets;  // a line for each: its name, a tab and the reason

@@ -24,12 +24,6 @@ absl::Status BeginUsageRun(sqlite::Database& db, int64_t first_id) {
 }
 
 absl::StatusOr<int64_t> NextUsageRun(sqlite::Database& db, int64_t id) {
-  AURORA_ASSIGN_OR_RETURN(const int64_t tables,
-                          db.QueryInt64("SELECT COUNT(*) FROM sqlite_master WHERE name = 'usage_run'"));
-  if (tables == 0) {
-    return INT64_MAX;
-  }
-
   const std::string query = "SELECT COALESCE(MIN(first_id), 0) FROM usage_run WHERE first_id > " + std::to_string(id);
   AURORA_ASSIGN_OR_RETURN(const int64_t next, db.QueryInt64(query));
   return next == 0 ? INT64_MAX : next;

@@ -17,7 +17,7 @@ int64_t IdBeforeUsageRun(int64_t last_id, int64_t now_us);
 // Call this before the first row is inserted. It also forgets the runs that began before the oldest row.
 absl::Status BeginUsageRun(sqlite::Database& db, int64_t first_id);
 
-// Returns the first id of the earliest run that began after `id`, or INT64_MAX. Version 0.4.0 records no runs.
+// Returns the first id of the earliest run that began after `id`, or INT64_MAX.
 absl::StatusOr<int64_t> NextUsageRun(sqlite::Database& db, int64_t id);
 
 }  // namespace aurora::schema

@@ -48,17 +48,6 @@ bool FoundNoListener(const grpc::Status& status, bool tls) {
           (tls && (has("Socket closed") || has("Connection reset") || has("Broken pipe"))));
 }
 
-bool HasNestedField(const google::protobuf::Message& request, const std::string& outer, const std::string& inner) {
-  const google::protobuf::FieldDescriptor* const field = request.GetDescriptor()->FindFieldByName(outer);
-  if (field == nullptr || field->message_type() == nullptr || field->is_repeated()) {
-    return false;
-  }
-  const google::protobuf::Message& nested = request.GetReflection()->GetMessage(request, field);
-  std::vector<const google::protobuf::FieldDescriptor*> present;
-  nested.GetReflection()->ListFields(nested, &present);
-  return std::ranges::any_of(present, [&inner](const auto* one) { return one->name() == inner; });
-}
-
 }  // namespace
 
 Client::Client(ClientOptions options) : options_(std::move(options)) {
@@ -83,28 +72,7 @@ void Client::OpenChannel() {
   channel_ = grpc::CreateCustomChannel(options_.address, credentials, arguments);
 }
 
-// A node before 0.4.0 would ignore the fields of these features. The history came with the same release.
-grpc::Status Client::RequireSupport(const std::string& feature) {
-  v1::ListChangesRequest request;
-  request.set_page_size(1);
-  v1::ListChangesResponse response;
-  grpc::Status status = Call(request, &response);
-  if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) {
-    return status;
-  }
-  return {grpc::StatusCode::UNIMPLEMENTED,
-          "the node's version does not support " + feature + "; upgrade it"};
-}
-
 grpc::Status Client::Call(const google::protobuf::Message& request, google::protobuf::Message* response) {
-  const v1::WriteOptions write = WriteOptionsOf(request);
-  const bool uses_history = write.revert_on_errors_seconds() > 0 || write.no_history();
-  if (uses_history || HasNestedField(request, "filter", "tag") || HasNestedField(request, "auth_key", "tags")) {
-    const char* const feature = uses_history ? "--revert-on-errors and --no-history, so nothing was written" : "tags";
-    if (grpc::Status status = RequireSupport(feature); !status.ok()) {
-      return status;
-    }
-  }
   constexpr std::chrono::milliseconds kPause(200);
   const auto give_up = std::chrono::steady_clock::now() + std::chrono::milliseconds(options_.reconnect_ms);
   const std::string if_match = IsWrite(request) ? std::exchange(options_.if_match, {}) : "";

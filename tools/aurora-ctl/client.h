@@ -59,7 +59,6 @@ class Client {
 
  private:
   void OpenChannel();
-  grpc::Status RequireSupport(const std::string& feature);
   grpc::Status CallOnce(const google::protobuf::Message& request, google::protobuf::Message* response,
                         const std::string& if_match);
 

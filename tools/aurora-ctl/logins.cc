@@ -26,13 +26,9 @@ struct LoginField {
   const char* name;
   std::string KeptLogin::* text;
 };
-constexpr LoginField kLoginFields[] = {{"issuer", &KeptLogin::issuer},
-                                       {"client_id", &KeptLogin::client_id},
-                                       {"token_endpoint", &KeptLogin::token_endpoint},
-                                       {"ca_file", &KeptLogin::ca_file},
-                                       {"scopes", &KeptLogin::scopes},
-                                       {"id_token", &KeptLogin::id_token},
-                                       {"refresh_token", &KeptLogin::refresh_token}};
+constexpr LoginField kLoginFields[] = {
+    {"issuer", &KeptLogin::issuer}, {"client_id", &KeptLogin::client_id}, {"ca_file", &KeptLogin::ca_file},
+    {"scopes", &KeptLogin::scopes}, {"id_token", &KeptLogin::id_token},   {"refresh_token", &KeptLogin::refresh_token}};
 
 int64_t NowSeconds() {
   return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch()).count();

@@ -15,7 +15,6 @@ namespace aurora::ctl {
 struct KeptLogin {
   std::string issuer;
   std::string client_id;
-  std::string token_endpoint;  // 0.3.0 reads it
   std::string ca_file;
   std::string scopes;
   bool use_proxy = false;

@@ -29,7 +29,7 @@ std::optional<Keys> KeysCalled(Session& session, const std::string& text) {
   v1::ListAuthKeysRequest request;
   v1::ListAuthKeysResponse page;
   request.set_page_size(1000);
-  request.set_name(text);  // A node of 0.4.0 lists all keys anyway.
+  request.set_name(text);
   do {
     page.Clear();
     if (!session.Call(request, &page).ok()) {
@@ -68,7 +68,7 @@ absl::StatusOr<std::string> KeyId(Session& session, const std::string& text) {
 
 absl::StatusOr<std::string> KeyReference(Session& session, const std::string& text) {
   AURORA_ASSIGN_OR_RETURN(const std::string id, KeyId(session, text));
-  // Nodes of 0.2.0 do not know the prefix, so it is sent only where it is needed.
+  // The prefix is needed only where the id is also the name of another key.
   const bool plain = id == text || KeyId(session, id).value_or("") == id;
   return plain ? id : std::string(schema::kKeyIdPrefix) + id;
 }

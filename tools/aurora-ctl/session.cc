@@ -137,10 +137,6 @@ grpc::Status Session::List(const google::protobuf::Message& request, google::pro
     if (grpc::Status status = Call(*ask, page.get()); !status.ok()) {
       return status;
     }
-    const google::protobuf::FieldDescriptor* const total = type.FindFieldByName("total");
-    if (total->has_presence() && !got.HasField(*page, total) && !(list.search + list.sort).empty()) {
-      return {grpc::StatusCode::UNIMPLEMENTED, "the node's version does not support --search and --sort; upgrade it"};
-    }
     const std::string next = got.GetString(*page, token);
     left = next.empty() ? 0 : left - got.FieldSize(*page, items);
     asked.SetString(ask.get(), of_request("page_token"), next);

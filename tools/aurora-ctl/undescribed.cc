@@ -42,9 +42,8 @@ std::optional<v1::Undescribed> FetchUndescribed(const Session& session, int limi
     return response.undescribed();
   }
 
-  // An older node misses the documents.
-  const bool is_older = status.error_code() == grpc::StatusCode::INVALID_ARGUMENT ||
-                        status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
+  // A node of 0.6.0 misses the documents.
+  const bool is_older = status.error_code() == grpc::StatusCode::INVALID_ARGUMENT;
   *code = is_older ? session.Fail(kConflict, "the node's version does not support " + feature +
                                                  "; upgrade it, or use another node")
                    : session.Fail(status);

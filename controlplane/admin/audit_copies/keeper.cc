@@ -6,7 +6,7 @@
 
 #include "controlplane/admin/audit_copies/marks.h"
 #include "controlplane/admin/backup/audit_merge.h"
-#include "controlplane/admin/usage/totals.h"
+#include "controlplane/service/fetcher.h"
 #include "controlplane/service/on_worker.h"
 #include "shared/base/status.h"
 #include "shared/schema/audit_copies_db.h"
@@ -20,7 +20,7 @@ using backup::kClosedCopy;
 constexpr int64_t kNamedWhileHeardMs = 60'000;
 
 bool IsGone(const audit::CopiedLog& log, int64_t now_ms) {
-  return log.heard_ms < now_ms - traffic::kGoneAfterMs;
+  return log.heard_ms < now_ms - kGoneAfterMs;
 }
 
 // Whether the copy has entries that the asking hub lacks, or a handover that it has missed.
@@ -159,7 +159,7 @@ absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopie
                              .as_of_ms = now_ms,
                              .closed = closed_};
   v1::AuditCopiesResponse response;
-  size_t room = traffic::kAnswerBytes;
+  size_t room = kFetchedBytes;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps().policy_path));
   AURORA_ASSIGN_OR_RETURN(audit::Excerpt written, audit::ReadAfter(db, known[own.uid].last_seq(), room));
   AddExcerpt(own, std::move(written), &room, &response);

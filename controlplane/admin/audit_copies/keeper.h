@@ -1,7 +1,7 @@
 // AuditKeeper: keeps copies of the audit logs of the other nodes, and answers from them for nodes that are absent.
 // Source: controlplane/policy/audit/copies.h; the question AuditCopies (proto/aurora/v1/kept.proto).
 // Thread: Close on any; the others, and all work with the file, on the worker's.
-// Bounds: a response has about traffic::kAnswerBytes. A log is kept for storage.changes_max_age after its node was last
+// Bounds: a response has about kFetchedBytes. A log is kept for storage.changes_max_age after its node was last
 // heard. A poll names the nodes that are gone only when a responder's copies of them have changed.
 // Errors: those of Fetcher and of SQLite. Without clustering only a restore adds copies.
 #pragma once

@@ -6,9 +6,9 @@
 #include <optional>
 #include <utility>
 
-#include "controlplane/admin/usage/totals.h"
 #include "controlplane/policy/audit/query.h"
 #include "controlplane/policy/store/writer.h"
+#include "controlplane/service/fetcher.h"
 #include "controlplane/service/on_worker.h"
 #include "shared/base/status.h"
 #include "shared/log/log.h"
@@ -174,7 +174,7 @@ absl::Status AuditMarks::AddRemembered(sqlite::Database& db, const std::string& 
   size_t bytes = 0;
   size_t read = 0;
   for (auto next = nodes.upper_bound(after_uid); next != nodes.end(); ++next) {
-    if (bytes >= traffic::kAnswerBytes || ++read > kLogsInRangeMax) {
+    if (bytes >= kFetchedBytes || ++read > kLogsInRangeMax) {
       response->set_more_after_uid(std::prev(next)->first);
       break;
     }

@@ -132,11 +132,7 @@ traffic::NodeIds RespondersOf(const traffic::Report& report) {
 int64_t LastUseOfAbsentHub(const std::vector<v1::CountsConfirmation>& nodes) {
   std::set<uint64_t> hubs;
   for (const v1::CountsConfirmation& node : nodes) {
-    const bool older_version = node.node() == 0;
-    if (older_version && !node.hub()) {
-      return INT64_MAX;
-    }
-    if (!older_version && node.hub()) {
+    if (node.hub()) {
       hubs.insert(node.node());
     }
   }
@@ -324,7 +320,7 @@ absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warni
   if (!absent.empty() && usage.urgent()) {
     const std::string text = "the spent amount is provisional: it may lack earlier usage until " + *absent.begin() +
                              (absent.size() > 1 ? " and " + std::to_string(absent.size() - 1) + " more are" : " is") +
-                             " available and upgraded";
+                             " available";
     for (const v1::BudgetUsage::Budget& budget : usage.budgets()) {
       warnings[NameOfBudget(budget, usage.period())].push_back(text);
     }

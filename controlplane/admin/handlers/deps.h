@@ -84,7 +84,7 @@ struct Deps {
   std::function<void(const std::string& name, Reply<v1::TestWebhookResponse> reply)> test_webhook;
   std::string traffic_path;       // opened read-only; the file may not exist yet
   std::string sums_path;          // usage_sums.db; "" = reports come from the usage logs alone
-  std::string totals_path;        // usage_totals.db; "" = what nodes of version 0.2 have served is not kept
+  std::string totals_path;        // usage_totals.db; "" = it is not imported
   std::string audit_copies_path;  // audit_copies.db; "" = the audit logs of other nodes are not kept
   std::string policy_path;  // aurora.db, opened read-only beside the store; "" = nobody is warned of missing names
   ReferenceFinder* references = nullptr;                         // set by Handlers

@@ -120,18 +120,6 @@ Selection Grouping::selection() const {
   return out;
 }
 
-std::string Grouping::ForOtherNodes() const {
-  std::string group_by;
-  bool has_path = false;
-  for (const Dimension& dimension : dimensions_) {
-    const bool is_path = dimension.name == kPerson || dimension.name == kNearestTeam || dimension.name == "user_path";
-    if (!is_path || !std::exchange(has_path, true)) {
-      group_by.append(group_by.empty() ? "" : ",").append(is_path ? "user_path" : dimension.name);
-    }
-  }
-  return group_by;
-}
-
 void Grouping::SetValue(const Dimension& dimension, const Cell& cell, std::string& value) {
   if (dimension.field == kNames) {
     value = TimeLabel(dimension.unit, cell.time_s);

@@ -31,8 +31,6 @@ class Grouping {
 
   // The least that cells must keep apart.
   Selection selection() const;
-  // A `group_by` with the same selection that older nodes accept too.
-  std::string ForOtherNodes() const;
   // Tags multiply the cells, so this stops once it has more than `groups_max`.
   Groups Apply(const Cells& cells, size_t groups_max = SIZE_MAX) const;
   size_t size() const { return dimensions_.size(); }

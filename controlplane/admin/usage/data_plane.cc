@@ -1,20 +1,14 @@
 #include "controlplane/admin/usage/data_plane.h"
 
-#include "controlplane/admin/usage/older_data_plane.h"
 #include "shared/base/status.h"
 #include "shared/channel/blocking_call.h"
-#include "shared/rolepage/older_process.h"
 
 namespace aurora::traffic {
 
 absl::StatusOr<std::string> CallDataPlane(const config::Config& config, const v1::DataPlaneCall& call,
                                           Duration within) {
-  const std::string& runtime_dir = config.storage.runtime_dir;
-  if (rolepage::OlderProcessRuns(runtime_dir, rolepage::kDataLockByte)) {
-    return CallOlderDataPlane(config, call);
-  }
   channel::Result result =
-      channel::CallAndWait(runtime_dir, channel::Service::kDataPlane, within, call.SerializeAsString());
+      channel::CallAndWait(config.storage.runtime_dir, channel::Service::kDataPlane, within, call.SerializeAsString());
   switch (result.status().code()) {
     case absl::StatusCode::kOk:
       return result;

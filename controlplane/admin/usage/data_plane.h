@@ -13,7 +13,7 @@
 namespace aurora::traffic {
 
 inline constexpr Duration kAskTimeout = Duration::Seconds(5);
-inline constexpr size_t kAnswerBytesMax = 4 << 20;  // of a JSON result, and of any from an older data plane
+inline constexpr size_t kAnswerBytesMax = 4 << 20;  // of a JSON result
 
 absl::StatusOr<std::string> CallDataPlane(const config::Config& config, const v1::DataPlaneCall& call,
                                           Duration within = kAskTimeout);

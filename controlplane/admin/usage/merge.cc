@@ -15,7 +15,7 @@ void Merge(v1::ListUsageResponse part, size_t size, v1::ListUsageResponse* all) 
   std::sort(entries->begin(), entries->end(), [](const v1::UsageEntry& a, const v1::UsageEntry& b) {
     return a.id() != b.id() ? a.id() > b.id() : a.node_id() < b.node_id();
   });
-  // A page of version 0.2 may have lost entries to KeepMatches. Nothing is known of that node below its token.
+  // A page may be short because its time ran out. Nothing is known of that node below its token.
   int64_t known_from = 0;
   for (const std::string& token : {all->next_page_token(), part.next_page_token()}) {
     int64_t id = 0;

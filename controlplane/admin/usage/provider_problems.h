@@ -1,5 +1,5 @@
 // Says why a provider is not healthy. The dashboard and aurora-ctl show these sentences as they are.
-// Thread: pure. Errors: none. Always: a state without a recorded cause, as a node of 0.4.0 reports it, names none.
+// Thread: pure. Errors: none. Always: a state without a recorded cause names none.
 #pragma once
 
 #include <string>

@@ -1,17 +1,14 @@
 #include "controlplane/admin/usage/summary.h"
 
 #include <algorithm>
-#include <array>
 #include <set>
 #include <utility>
 
 #include "controlplane/admin/usage/former_nodes.h"
 #include "controlplane/admin/usage/index/log_search.h"
 #include "controlplane/admin/usage/log_report.h"
-#include "controlplane/admin/usage/usage_group.h"
 #include "controlplane/admin/usage/weeks.h"
 #include "shared/base/status.h"
-#include "shared/protojson/valid_text.h"
 #include "shared/schema/sums_db.h"
 
 namespace aurora::traffic {
@@ -20,16 +17,7 @@ namespace {
 using sums::TimeUnit;
 using Gaps = v1::UsageGapsRequest::Gaps;
 
-constexpr size_t kOlderGroupsMax = 1000;
 constexpr int64_t kTimeMaxUs = sums::kTimeMaxS * kSecondUs;
-
-// Whether version 0.2 understands all of the request.
-bool IsOlderQuery(const v1::GetUsageSummaryRequest& request) {
-  constexpr auto kGroupings =
-      std::to_array<std::string_view>({"", "model", "provider", "auth_key", "user_path", "hour", "day"});
-  return request.filter().alias().empty() && request.filter().tag().empty() && request.filter().person().empty() &&
-         std::find(kGroupings.begin(), kGroupings.end(), request.group_by()) != kGroupings.end();
-}
 
 int64_t RoundUp(int64_t value, int64_t unit) {
   return (value + unit - 1) / unit * unit;
@@ -112,23 +100,6 @@ absl::Status AddGaps(UsageLog& log, const v1::GetUsageSummaryRequest& request, c
   return absl::OkStatus();
 }
 
-std::string OlderResponse(const sums::Grouping& grouping, const sums::Cells& cells) {
-  v1::GetUsageSummaryResponse response;
-  sums::Sums total;
-  cells.ForEach([&total](const sums::Cell&, const sums::Sums& sums) { total.Add(sums); });
-  FillGroup(total, response.mutable_total());
-  const sums::Groups groups = grouping.Apply(cells);
-  for (const auto& [values, sums] : groups.empty() ? groups : KeepTop(groups, kOlderGroupsMax, sums::kRequests)) {
-    if (sums[sums::kRequests] > 0 && values.front() != sums::kOtherValues) {
-      v1::UsageGroup* const group = response.add_groups();
-      group->set_group(values.front());
-      FillGroup(sums, group);
-    }
-  }
-  protojson::MakeTextValid(response);
-  return response.SerializeAsString();
-}
-
 }  // namespace
 
 int64_t MicrosOf(const google::protobuf::Timestamp& time) {
@@ -181,7 +152,7 @@ absl::StatusOr<std::string> AnswerSummary(const std::string& traffic_path, const
   AURORA_ASSIGN_OR_RETURN(const sums::Grouping grouping,
                           sums::Grouping::Parse(request.group_by(), request.filter().user_path()));
   AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(traffic_path, kQueryWithin));
-  const Summed summed = asked.has_gaps() && !grouping.needs_log() ? SummedOf(asked.gaps(), own, log) : Summed();
+  const Summed summed = grouping.needs_log() ? Summed() : SummedOf(asked.gaps(), own, log);
   sums::Cells cells(grouping.selection());
   int64_t unread_id = 0;
   if (grouping.needs_log()) {
@@ -189,11 +160,8 @@ absl::StatusOr<std::string> AnswerSummary(const std::string& traffic_path, const
   } else {
     AURORA_RETURN_IF_ERROR(AddGaps(log, request, asked.gaps(), summed, &cells));
   }
-  if (cells.size() > kCellsMax || (unread_id > 0 && !asked.gaps().accepts_partial())) {
-    return unread_id > 0 ? absl::DeadlineExceededError("the report has run out of time") : TooManyGroups();
-  }
-  if (!asked.has_gaps()) {
-    return OlderResponse(grouping, cells);
+  if (cells.size() > kCellsMax) {
+    return TooManyGroups();
   }
   AURORA_ASSIGN_OR_RETURN(const int64_t first_id, log.FirstId());
   v1::UsageGapsResponse response;
@@ -237,9 +205,7 @@ absl::StatusOr<std::unique_ptr<Summary>> Summary::Begin(const v1::GetUsageSummar
   if (!sources.sums_path.empty() && !grouping.needs_log() && since < until) {
     AURORA_RETURN_IF_ERROR(summary->ReadHeaders(sources, gaps));
   }
-  v1::GetUsageSummaryRequest sent = request;
-  sent.set_group_by(grouping.ForOtherNodes());
-  summary->question_ = sent.SerializeAsString() + asked.SerializeAsString();
+  summary->question_ = request.SerializeAsString() + asked.SerializeAsString();
   return summary;
 }
 
@@ -292,24 +258,8 @@ absl::StatusOr<sums::Intervals> Summary::SummedRows(const std::string& node_id) 
 
 absl::Status Summary::Accept(const std::string& node_id, const std::string& response) {
   v1::UsageGapsResponse parsed;
-  v1::GetUsageSummaryResponse older;
-  if (!parsed.ParseFromString(response) || (!parsed.has_gaps() && !older.ParseFromString(response))) {
+  if (!parsed.ParseFromString(response) || !parsed.has_gaps()) {
     return Internal("its response cannot be read");
-  }
-  if (!parsed.has_gaps()) {
-    if (!IsOlderQuery(request_)) {
-      return InvalidArgument("");
-    }
-    report_.total.Add(SumsOf(older.total()));
-    for (const v1::UsageGroup& group : older.groups()) {
-      report_.groups[{group.group()}].Add(SumsOf(group));
-    }
-    responded_[node_id] = {0, true, true};
-    return absl::OkStatus();
-  }
-  if ((!filter_.tag.empty() && !parsed.gaps().knows_tags()) ||
-      (!filter_.person.empty() && !parsed.gaps().knows_people())) {
-    return InvalidArgument("");
   }
   const int64_t first_id = parsed.gaps().first_id() > 0 ? parsed.gaps().first_id() : INT64_MAX;
   AURORA_ASSIGN_OR_RETURN(const sums::Intervals summed, SummedRows(node_id));
@@ -376,7 +326,7 @@ absl::Status Summary::AddWeeks(sums::WeeklyRollup rollup) {
     }
     for (const int64_t id : ids) {
       added.insert(id);
-      as_of_ms_.emplace(usable[id]->source, 0);
+      with_sums_.insert(usable[id]->source);
     }
     return true;
   };
@@ -393,7 +343,7 @@ absl::Status Summary::AddBlock(const Block& block) {
   if (!counted.has_value()) {
     return absl::OkStatus();
   }
-  as_of_ms_.emplace(block.source, 0);
+  with_sums_.insert(block.source);
   const sums::TimeRange range = *counted;
   const sums::TimeRange starts = StartsOf(block);
   const auto cuts = [&](int64_t s) { return s % sums::kDayS != 0 && s > starts.since_s && s < starts.until_s; };
@@ -406,33 +356,6 @@ absl::Status Summary::AddBlock(const Block& block) {
   return cells_.size() <= kCellsMax ? absl::OkStatus() : TooManyGroups();
 }
 
-absl::Status Summary::AddTotals(Totals& totals) {
-  AURORA_ASSIGN_OR_RETURN(const std::vector<Totals::Life> lives, totals.Lives());
-  for (const Totals::Life& life : lives) {
-    const auto node = responded_.find(life.node_id);
-    const bool older = node != responded_.end() && node->second.older_version;
-    if (!Selects(life.node_id) || (older && life.newest)) {
-      continue;
-    }
-    AURORA_ASSIGN_OR_RETURN(sums::Intervals counted, SummedRows(life.node_id));
-    counted.Add(node == responded_.end() || older ? sums::Interval()
-                                                  : sums::Interval{node->second.first_id - 1, INT64_MAX});
-    bool any = false;
-    AURORA_RETURN_IF_ERROR(totals.ForEach(life, outer_, counted, [&](const sums::Cell& cell, const sums::Sums& sums) {
-      any = true;
-      if (filter_.Matches(cell)) {
-        cells_.Add(cell, sums);
-      }
-    }));
-    const bool member = std::any_of(report_.nodes.begin(), report_.nodes.end(),
-                                    [&](const v1::NodePart& part) { return part.node_id() == life.node_id; });
-    if (any || member) {
-      as_of_ms_[life.node_id] = std::max(as_of_ms_[life.node_id], life.as_of_ms);
-    }
-  }
-  return absl::OkStatus();
-}
-
 // A node whose kept sums are used gets `as_of` instead of `trouble`.
 absl::Status Summary::NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> caught_up_ms) {
   NodeIds listed = {""};  // folded blocks belong to no node
@@ -440,8 +363,8 @@ absl::Status Summary::NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> 
     listed.insert(part.node_id());
   }
   Coverage counted;
-  for (const auto& [node_id, as_of_ms] : as_of_ms_) {
-    counted.emplace(node_id, coverage_[node_id]).first->second.Add({0, as_of_ms * 1000 + 1});
+  for (const std::string& node_id : with_sums_) {
+    counted.emplace(node_id, coverage_[node_id]).first->second.Add({0, 1});
   }
   for (const std::string& node_id : LatestFormerNodes(counted, listed, kFormerNodesListedMax)) {
     report_.nodes.emplace_back().set_node_id(node_id);
@@ -453,8 +376,7 @@ absl::Status Summary::NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> 
     }
     AURORA_ASSIGN_OR_RETURN(const std::vector<Block> newest,
                             FindBlocks(*db_, "source = ?2 ORDER BY last_id DESC LIMIT ?1", 1, &part.node_id()));
-    const int64_t as_of_ms = std::max(
-        {as_of_ms_[part.node_id()], caught_up_ms(part.node_id()), newest.empty() ? 0 : newest.front().last_id / 1000});
+    const int64_t as_of_ms = std::max(caught_up_ms(part.node_id()), newest.empty() ? 0 : newest.front().last_id / 1000);
     if (as_of_ms > 0) {
       part.mutable_as_of()->set_seconds(as_of_ms / 1000);
       part.set_silent(part.trouble());
@@ -465,7 +387,7 @@ absl::Status Summary::NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> 
   return absl::OkStatus();
 }
 
-absl::StatusOr<Report> Summary::Finish(Totals* totals, absl::FunctionRef<int64_t(const std::string&)> caught_up_ms) {
+absl::StatusOr<Report> Summary::Finish(absl::FunctionRef<int64_t(const std::string&)> caught_up_ms) {
   if (const auto rollup = sums::WeeklyRollupFor(grouping_.selection(), filter_);
       rollup.has_value() && !blocks_.empty()) {
     AURORA_RETURN_IF_ERROR(AddWeeks(*rollup));
@@ -474,17 +396,13 @@ absl::StatusOr<Report> Summary::Finish(Totals* totals, absl::FunctionRef<int64_t
     AURORA_RETURN_IF_ERROR(AddBlock(block));
   }
   if (db_.has_value()) {
-    AURORA_RETURN_IF_ERROR(totals == nullptr ? absl::OkStatus() : AddTotals(*totals));
     AURORA_RETURN_IF_ERROR(NoteAbsent(caught_up_ms));
   }
   cells_.ForEach([this](const sums::Cell&, const sums::Sums& sums) { report_.total.Add(sums); });
   const size_t groups_max = grouping_.selection().names[sums::kTags] ? kCellsMax : SIZE_MAX;
-  const sums::Groups older = std::exchange(report_.groups, grouping_.Apply(cells_, groups_max));
+  report_.groups = grouping_.Apply(cells_, groups_max);
   if (report_.groups.size() > groups_max) {
     return TooManyGroups();
-  }
-  for (const auto& [values, sums] : older) {
-    report_.groups[values].Add(sums);
   }
   report_.since = request_.since();
   report_.until = request_.until();

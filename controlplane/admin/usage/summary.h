@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "aurora/v1/admin.pb.h"
 #include "controlplane/admin/sums/grouping.h"
 #include "controlplane/admin/usage/own_sums.h"
-#include "controlplane/admin/usage/totals.h"
 
 namespace aurora::traffic {
 
@@ -29,7 +29,7 @@ sums::Filter FilterOf(const v1::UsageFilter& filter);
 // days are kept, is widened to a whole day.
 absl::Status SetRange(int64_t now_ms, int64_t hours_since_ms, v1::GetUsageSummaryRequest* request);
 
-// This node's encoded response to the encoded question "GetUsageSummary", of this version or of 0.2.
+// This node's encoded response to the encoded question "GetUsageSummary".
 absl::StatusOr<std::string> AnswerSummary(const std::string& traffic_path, const OwnState& own,
                                           const std::string& question);
 
@@ -58,15 +58,14 @@ class Summary {
   const std::string& question() const { return question_; }
   bool needs_log() const { return grouping_.needs_log(); }
   void AddResponse(const std::string& node_id, const absl::StatusOr<std::string>& response);
-  // `totals` may be null. `caught_up_ms`: when this node last had all blocks of a node, or 0.
-  absl::StatusOr<Report> Finish(Totals* totals, absl::FunctionRef<int64_t(const std::string&)> caught_up_ms);
+  // `caught_up_ms`: when this node last had all blocks of a node, or 0.
+  absl::StatusOr<Report> Finish(absl::FunctionRef<int64_t(const std::string&)> caught_up_ms);
 
  private:
   // How much of its log the response of a node stands for.
   struct Node {
     int64_t first_id = INT64_MAX;  // it has considered its rows from this one on
     bool whole_log = false;        // not only the gaps
-    bool older_version = false;
   };
 
   Summary(const v1::GetUsageSummaryRequest& request, const sums::Grouping& grouping, const sums::Selection& selection);
@@ -79,7 +78,6 @@ class Summary {
   // Removes the blocks that it has added from blocks_.
   absl::Status AddWeeks(sums::WeeklyRollup rollup);
   absl::Status AddBlock(const Block& block);
-  absl::Status AddTotals(Totals& totals);
   absl::Status NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> caught_up_ms);
   bool Selects(const std::string& node_id) const;
 
@@ -97,9 +95,9 @@ class Summary {
   Coverage coverage_;  // of those
   NodeIds asked_;      // the nodes whose coverage the question has
   std::map<std::string, Node> responded_;
-  std::map<std::string, int64_t> as_of_ms_;  // of the nodes that have kept sums in the range
+  NodeIds with_sums_;  // the nodes that have kept sums in the range
   sums::Cells cells_;
-  Report report_;  // until Finish: the nodes, and the responses of version 0.2
+  Report report_;  // until Finish: the nodes
 };
 
 }  // namespace aurora::traffic

@@ -8,12 +8,11 @@ namespace {
 
 struct GroupField {
   sums::Number number;
-  int64_t (v1::UsageGroup::*get)() const;
   void (v1::UsageGroup::*set)(int64_t);
 };
-#define AURORA_GROUP_FIELD(number, name)                             \
-  GroupField {                                                       \
-    sums::number, &v1::UsageGroup::name, &v1::UsageGroup::set_##name \
+#define AURORA_GROUP_FIELD(number, name)      \
+  GroupField {                                \
+    sums::number, &v1::UsageGroup::set_##name \
   }
 constexpr std::array kGroupFields = {AURORA_GROUP_FIELD(kRequests, requests),
                                      AURORA_GROUP_FIELD(kAttempts, attempts),
@@ -38,15 +37,6 @@ constexpr std::array kGroupFields = {AURORA_GROUP_FIELD(kRequests, requests),
 static_assert(kGroupFields.size() == sums::kNumbers - 3);
 
 }  // namespace
-
-sums::Sums SumsOf(const v1::UsageGroup& group) {
-  sums::Sums out;
-  for (const GroupField& field : kGroupFields) {
-    out.numbers[field.number] = (group.*field.get)();
-  }
-  out.SetPromptCacheSavings(group.prompt_cache_savings_nano_usd());
-  return out;
-}
 
 void FillGroup(const sums::Sums& sums, v1::UsageGroup* group) {
   for (const GroupField& field : kGroupFields) {

@@ -8,7 +8,5 @@ namespace aurora::traffic {
 
 // Sets the numbers, and leaves the names of the group to the caller.
 void FillGroup(const sums::Sums& sums, v1::UsageGroup* group);
-// The result has no latencies, because a group has only their percentiles.
-sums::Sums SumsOf(const v1::UsageGroup& group);
 
 }  // namespace aurora::traffic

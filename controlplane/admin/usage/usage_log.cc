@@ -28,6 +28,10 @@ absl::StatusOr<UsageLog> UsageLog::Open(const std::string& path, std::optional<D
     return log;
   }
   AURORA_RETURN_IF_ERROR(db.status());
+  AURORA_ASSIGN_OR_RETURN(const bool ready, schema::IsReadyForControlPlane(*db));
+  if (!ready) {
+    return log;
+  }
   if (time_limit.has_value()) {
     db->SetTimeLimit(*time_limit);
   }

@@ -36,13 +36,7 @@ absl::StatusOr<std::unique_ptr<sqlite::Database>> Open(const std::string& path) 
   return log.db() == nullptr ? nullptr : std::make_unique<sqlite::Database>(std::move(*log.db()));
 }
 
-// A data plane of version 0.1.0 has no such table.
 absl::Status FillErrors(sqlite::Database& db, v1::GetProviderStatusResponse* out) {
-  AURORA_ASSIGN_OR_RETURN(const int64_t there,
-                          db.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'discovery_error'"));
-  if (there == 0) {
-    return absl::OkStatus();
-  }
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db.Prepare("SELECT error FROM discovery_error WHERE provider = ?1"));
   for (v1::ProviderStatus& provider : *out->mutable_providers()) {
     const sqlite::ResetGuard guard(s);
@@ -193,21 +187,6 @@ bool HasResult(const schema::UsageRow& row, std::string_view result) {
   return result == "provider_error" ? by_provider : IsFailed(row) && !IsRejected(row) && !by_provider;
 }
 
-// For the page of a node of 0.5.0, which ignores a result.
-bool MayHaveResult(const v1::UsageEntry& entry, std::string_view result) {
-  if (result == "rescued") {
-    return !entry.rescued_by().empty();
-  }
-  if (result == "unpriced") {
-    return entry.cost_nano_usd() == 0 || entry.partly_priced();
-  }
-  schema::UsageRow row;
-  row.status = entry.status();
-  row.outcome = entry.outcome();
-  row.attempts = entry.attempts();
-  return (result == "failed_attempt" && entry.attempt_log_size() > 1) || HasResult(row, result);
-}
-
 // The fields request_id, status and search of a request.
 class RequestSearch {
  public:
@@ -288,24 +267,6 @@ absl::Status CheckStatusPattern(const std::string& pattern) {
                    "client_error, provider_error, failed_attempt, rescued and unpriced");
 }
 
-void KeepMatches(const v1::ListUsageRequest& r, v1::ListUsageResponse* page) {
-  const RequestSearch search(r);
-  sums::Filter of_person;
-  of_person.person = r.filter().person();
-  of_person.namesakes = FilterOf(r.filter()).namesakes;
-  const auto misses = [&](const v1::UsageEntry& e) {
-    sums::Cell cell;
-    cell.names[sums::kPath] = e.user_path();
-    return !of_person.Matches(cell) || !search.Matches(e.request_id(), e.status(), e.auth_key_id(), e.user_path()) ||
-           (!FindingFilter::Of(r).empty() && e.findings().empty()) ||
-           (!r.filter().session().empty() && e.session() != r.filter().session()) ||
-           (IsResult(r.status()) && !MayHaveResult(e, r.status())) || (!r.filter().tag().empty() && e.tags().empty()) ||
-           (!r.filter().alias().empty() && e.alias() != r.filter().alias());
-  };
-  auto* const entries = page->mutable_entries();
-  entries->erase(std::remove_if(entries->begin(), entries->end(), misses), entries->end());
-}
-
 absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v1::ListUsageRequest& r,
                                                 size_t page_size) {
   int64_t before = INT64_MAX;
@@ -379,20 +340,11 @@ absl::Status FindTexts(const std::string& path, bool for_team, v1::ExplainRespon
   if (db == nullptr) {
     return absl::OkStatus();
   }
-  // An older data plane lacks the table, or the column of the key.
-  AURORA_ASSIGN_OR_RETURN(
-      const int64_t columns,
-      db->QueryInt64(
-          "SELECT count(*) FROM pragma_table_info('request_text') WHERE name IN ('request_id', 'auth_key_id')"));
-  if (columns == 0) {
-    return absl::OkStatus();
-  }
   // Requests that one loop reads together have the same start time.
-  const std::string key = columns == 2 ? "t.auth_key_id" : "NULL";
   AURORA_ASSIGN_OR_RETURN(
       sqlite::Statement s,
-      db->Prepare("SELECT request, answer, " + key + " FROM request_text t WHERE request_id = ?1 AND at_us = ?2 AND (" +
-                  key + " = ?3 OR " + key + " IS NULL AND NOT ?4) GROUP BY at_us HAVING count(*) = 1"));
+      db->Prepare("SELECT request, answer, auth_key_id FROM request_text WHERE request_id = ?1 AND at_us = ?2 AND "
+                  "(auth_key_id = ?3 OR auth_key_id IS NULL AND NOT ?4) GROUP BY at_us HAVING count(*) = 1"));
   const v1::UsageEntry& row = out->served();
   s.BindText(1, row.request_id()).Bind(2, MicrosOf(row.started_at())).BindText(3, row.auth_key_id());
   AURORA_ASSIGN_OR_RETURN(const bool found, s.Bind(4, int64_t{for_team ? 1 : 0}).Step());

@@ -15,11 +15,9 @@
 namespace aurora::traffic {
 
 // Newest first. The page token is the id below which the list continues. When `time_limit_ms` has passed, the page is
-// short and has a token. Older nodes send no limit and get an error instead, because they expect full pages.
+// short and has a token. A request without that limit gets an error instead.
 absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v1::ListUsageRequest& r,
                                                 size_t page_size);
-// Applies the filters that version 0.2 ignores to the page of another node.
-void KeepMatches(const v1::ListUsageRequest& r, v1::ListUsageResponse* page);
 // InvalidArgument unless it is empty, a status such as 429, a class such as 5xx, or a result such as rejected.
 absl::Status CheckStatusPattern(const std::string& pattern);
 // The latest request with this id at or below `user_path`; "" = of anybody.

@@ -8,6 +8,7 @@
 
 #include "controlplane/admin/usage/feed.h"
 #include "controlplane/admin/usage/gone_rows.h"
+#include "controlplane/admin/usage/hourly_totals.h"
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/admin/usage/weeks.h"
 #include "controlplane/service/on_worker.h"
@@ -21,7 +22,6 @@ namespace {
 constexpr int64_t kCountFreshMs = 700;
 // A shorter failure, such as a lock, is not worth an alert.
 constexpr int64_t kFailsForMs = 3'000;
-constexpr int kTotalsPartsAtOnce = 8;
 // Smaller reports are cheap enough to compute each time.
 constexpr size_t kReusedFromGroups = 2000;
 constexpr int64_t kReusedForMs = 15'000;
@@ -56,7 +56,6 @@ struct UsageKeeper::Files {
 
 struct UsageKeeper::State {
   std::unique_ptr<Files> files;
-  std::unique_ptr<traffic::Totals> totals;
   traffic::NodeIds members;
   int64_t counted_ms = 0;
   int64_t rewound_ms = 0;
@@ -90,35 +89,8 @@ struct UsageKeeper::State {
   }
 };
 
-// Fetches the hourly totals of nodes that do not know blocks.
-class UsageKeeper::OlderFetcher final : public Fetcher {
- public:
-  OlderFetcher(UsageKeeper& keeper, service::Executor& worker)
-      : Fetcher(keeper.deps(), worker, peers::kUsageTotals), keeper_(keeper) {}
-
- private:
-  absl::StatusOr<std::string> Request(bool /*all*/) override {
-    AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, keeper_.OlderTotals(true));
-    AURORA_ASSIGN_OR_RETURN(const v1::UsageTotalsRequest request, totals->Known());
-    return request.SerializeAsString();
-  }
-  absl::StatusOr<bool> Store(const std::string& response) override {
-    v1::UsageTotalsResponse parsed;
-    if (!parsed.ParseFromString(response)) {
-      return InvalidArgument("the response cannot be read");
-    }
-    AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, keeper_.OlderTotals(true));
-    return totals->Learn(parsed, deps().unix_ms());
-  }
-
-  UsageKeeper& keeper_;
-};
-
 UsageKeeper::UsageKeeper(const service::Deps& deps, service::Executor& worker)
-    : Fetcher(deps, worker, peers::kUsageBlocks),
-      queries_(worker),
-      older_(std::make_unique<OlderFetcher>(*this, worker)),
-      state_(std::make_unique<State>()) {}
+    : Fetcher(deps, worker, peers::kUsageBlocks), queries_(worker), state_(std::make_unique<State>()) {}
 UsageKeeper::~UsageKeeper() = default;
 
 absl::StatusOr<UsageKeeper::Files*> UsageKeeper::Opened() {
@@ -152,17 +124,14 @@ absl::StatusOr<traffic::Blocks*> UsageKeeper::OpenBlocks() {
   return &files->blocks;
 }
 
-absl::StatusOr<traffic::Totals*> UsageKeeper::OlderTotals(bool create) {
-  if (state_->totals == nullptr) {
-    const std::string uid = deps().store->origin().node_uid;
-    if (deps().totals_path.empty() || uid.empty() || deps().cluster == nullptr) {
-      return Unavailable("usage totals of other nodes are not stored here");
-    }
-    AURORA_RETURN_IF_ERROR(create ? absl::OkStatus() : sqlite::FileIdentity::OfPath(deps().totals_path).status());
-    AURORA_ASSIGN_OR_RETURN(state_->totals,
-                            traffic::Totals::Open(deps().totals_path, {uid, deps().config->cluster.node_id}));
+absl::Status UsageKeeper::ImportHourlyTotals(int64_t heard_before_ms) {
+  const std::string uid = deps().store->origin().node_uid;
+  if (state_->files == nullptr || uid.empty()) {
+    return absl::OkStatus();
   }
-  return state_->totals.get();
+  traffic::HourlyTotalsImport import = {deps().totals_path, uid, state_->members, heard_before_ms};
+  import.members.insert(deps().config->cluster.node_id);
+  return traffic::ImportHourlyTotals(import, state_->files->blocks, deps().unix_ms());
 }
 
 void UsageKeeper::WithMembers(std::function<void()> then) {
@@ -196,6 +165,7 @@ void UsageKeeper::Tick(int64_t now_ms) {
   if (count_.TakeTurn(now_ms)) {
     WithMembers([this] {
       Count();
+      ImportHourlyTotals(/*heard_before_ms=*/0).IgnoreError();  // Upkeep repeats it, and reports an error.
       RollUp();
     });
   }
@@ -263,10 +233,7 @@ void UsageKeeper::Upkeep() {
     const int64_t log_since_ms = aged_ms - storage.traffic_max_age.millis();
     AURORA_RETURN_IF_ERROR(files->blocks.Prune(std::min(log_since_ms, aged_ms - storage.usage_sums_max_age.millis()),
                                                log_since_ms - 2 * traffic::kDayMs));
-    if (const absl::StatusOr<traffic::Totals*> totals = OlderTotals(false); totals.ok()) {
-      AURORA_RETURN_IF_ERROR((*totals)->MoveInto(files->blocks, now_ms));
-      AURORA_RETURN_IF_ERROR((*totals)->Prune(std::min(log_since_ms, now_ms - 2 * traffic::kFoldAfterMs)));
-    }
+    AURORA_RETURN_IF_ERROR(ImportHourlyTotals(now_ms - traffic::kFoldAfterMs));
     if (std::abs(now_ms - state_->rewound_ms) >= traffic::kDayMs) {
       state_->rewound_ms = now_ms;
       files->feed.Rewind();
@@ -283,9 +250,6 @@ void UsageKeeper::Upkeep() {
 void UsageKeeper::Repriced(int64_t since_us) {
   if (const absl::StatusOr<Files*> files = Opened(); files.ok()) {
     state_->Warn((*files)->own->Repriced(since_us, deps().unix_ms()));
-  }
-  if (const absl::StatusOr<traffic::Totals*> totals = OlderTotals(false); totals.ok()) {
-    state_->Warn((*totals)->CountAnew());
   }
 }
 
@@ -309,10 +273,6 @@ absl::StatusOr<bool> UsageKeeper::Store(const std::string& response) {
   return all;
 }
 
-void UsageKeeper::Unsupported(const std::string& node_id) {
-  older_->Fetch(node_id, [](const absl::Status&) {});  // the next poll tries again
-}
-
 absl::StatusOr<v1::UsageBlocksResponse> UsageKeeper::RespondWithBlocks(const v1::UsageBlocksRequest& request) {
   if (const absl::StatusOr<Files*> files = Opened(); files.ok()) {  // otherwise Count reports the error
     traffic::OwnSums& own = *(*files)->own;
@@ -327,15 +287,6 @@ absl::StatusOr<v1::UsageBlocksResponse> UsageKeeper::RespondWithBlocks(const v1:
   return response;
 }
 
-absl::StatusOr<v1::UsageTotalsResponse> UsageKeeper::RespondWithTotals(const v1::UsageTotalsRequest& request) {
-  AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, OlderTotals(true));
-  bool all = false;
-  for (int i = 0; i < kTotalsPartsAtOnce && !all; ++i) {
-    AURORA_ASSIGN_OR_RETURN(all, totals->Count(deps().traffic_path, deps().unix_ms()));
-  }
-  return totals->Answer(request, deps().unix_ms());
-}
-
 absl::StatusOr<std::string> UsageKeeper::RespondWithSummary(const std::string& question) {
   const absl::StatusOr<Files*> files = Opened();
   return traffic::AnswerSummary(deps().traffic_path,
@@ -345,10 +296,7 @@ absl::StatusOr<std::string> UsageKeeper::RespondWithSummary(const std::string& q
 
 absl::StatusOr<std::string> UsageKeeper::RespondToPeerWithSummary(const std::string& question) {
   AURORA_ASSIGN_OR_RETURN(std::string response, RespondWithSummary(question));
-  if (v1::UsageGapsRequest asked; asked.ParseFromString(question) && asked.gaps().accepts_partial()) {
-    return chunks_.Offer(std::move(response), deps().unix_ms());
-  }
-  return response;
+  return chunks_.Offer(std::move(response), deps().unix_ms());
 }
 
 void UsageKeeper::NoteGoneRows(sums::Interval ids, const std::string& node_id, std::vector<v1::NodePart>* nodes) {
@@ -368,7 +316,6 @@ void UsageKeeper::Start(peers::Dispatcher& calls) {
 
   calls.Handle(peers::kGetUsageSummary, on_worker(&UsageKeeper::RespondToPeerWithSummary));
   calls.Handle(peers::kUsageBlocks, on_worker(&UsageKeeper::RespondWithBlocks));
-  calls.Handle(peers::kUsageTotals, on_worker(&UsageKeeper::RespondWithTotals));
   calls.Handle(peers::kResponseChunk,
                [this](const auto& wanted, const auto& reply) { reply(chunks_.Respond(wanted)); });
 }
@@ -383,10 +330,9 @@ absl::StatusOr<traffic::Report> UsageKeeper::Finish(traffic::Summary& summary, c
   for (const auto& [id, answer] : answers) {
     summary.AddResponse(id, answer);
   }
-  AURORA_ASSIGN_OR_RETURN(traffic::Report report,
-                          summary.Finish(OlderTotals(false).value_or(nullptr), [this](const std::string& id) {
-                            return state_->files == nullptr ? 0 : state_->files->feed.CaughtUpMs(id);
-                          }));
+  AURORA_ASSIGN_OR_RETURN(traffic::Report report, summary.Finish([this](const std::string& id) {
+    return state_->files == nullptr ? 0 : state_->files->feed.CaughtUpMs(id);
+  }));
   if (report.nodes.empty()) {
     return NotFound("node_id: \"" + node_id.substr(0, 100) + "\" is not a member");
   }

@@ -23,7 +23,6 @@ namespace aurora::traffic {
 class Blocks;
 struct Report;
 class Summary;
-class Totals;
 }  // namespace aurora::traffic
 
 namespace aurora::admin {
@@ -60,21 +59,18 @@ class UsageKeeper final : public service::Service, public Fetcher {
 
  private:
   struct Files;
-  class OlderFetcher;
 
   absl::StatusOr<std::string> Request(bool all) override;
   absl::StatusOr<bool> Store(const std::string& response) override;
-  void Unsupported(const std::string& node_id) override;
 
   absl::StatusOr<Files*> Opened();
-  // NotFound if the file does not exist and `create` is false.
-  absl::StatusOr<traffic::Totals*> OlderTotals(bool create);
+  // Of members, it imports only the totals from before this time.
+  absl::Status ImportHourlyTotals(int64_t heard_before_ms);
   void Count();
   void NoteCounted(const absl::Status& status);
   void RollUp();
   void Upkeep();
   absl::StatusOr<v1::UsageBlocksResponse> RespondWithBlocks(const v1::UsageBlocksRequest& request);
-  absl::StatusOr<v1::UsageTotalsResponse> RespondWithTotals(const v1::UsageTotalsRequest& request);
   absl::StatusOr<std::string> RespondWithSummary(const std::string& question);
   absl::StatusOr<std::string> RespondToPeerWithSummary(const std::string& question);
   void Compute(v1::GetUsageSummaryRequest request, const ReportOptions& options, Reply<traffic::Report> reply);
@@ -89,7 +85,6 @@ class UsageKeeper final : public service::Service, public Fetcher {
   service::Interval count_{Duration::Seconds(30)};
   service::Interval upkeep_{Duration::Seconds(3600), /*first_after=*/Duration::Seconds(60)};
   service::Interval poll_{service::kCopyEvery};
-  const std::unique_ptr<OlderFetcher> older_;
   ChunkStore chunks_;
   struct State;
   const std::unique_ptr<State> state_;  // on the worker's thread

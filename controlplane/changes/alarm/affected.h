@@ -1,6 +1,6 @@
 // Judges a change by the clients that it affects, however small their share of the traffic is and however late they
 // return. Source: docs/internals/change-history.md#small-teams-and-quiet-hours. Thread: pure. Units: Unix seconds.
-// Always: without the counts that nodes of 0.4.0 lack, only a recent change of a provider is blamed.
+// Always: without the counts of each client, only a recent change of a provider is blamed.
 #pragma once
 
 #include <cstdint>

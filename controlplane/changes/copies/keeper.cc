@@ -108,7 +108,7 @@ void ChangeKeeper::Take(const peers::Responses& answers, const std::function<voi
   std::map<std::string, v1::ChangeCursor> cursors;
   for (const auto& [node_id, answer] : answers) {
     ++hubs.members;
-    hubs.reached += answer.ok() || absl::IsUnimplemented(answer.status()) ? 1 : 0;
+    hubs.reached += answer.ok() ? 1 : 0;
     if (v1::ChangesResponse page; answer.ok() && page.ParseFromString(*answer)) {
       hubs.first = hubs.first && deps_.config->cluster.node_id < node_id;
       fetched->mutable_records()->MergeFrom(page.records());

@@ -52,7 +52,7 @@ absl::Status CheckUrlAndQuery(const v1::McpServerSpec& spec) {
   return CheckServerUrl("url", spec.url().substr(0, spec.url().find('?')));
 }
 
-// The '?' stays, so that an older node rejects the URL instead of calling it without `read_only=true`.
+// The '?' stays in the stored URL.
 void MoveQuery(v1::McpServerSpec& spec) {
   std::string& url = *spec.mutable_url();
   const size_t mark = url.find('?');

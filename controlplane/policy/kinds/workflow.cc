@@ -94,7 +94,7 @@ absl::Status WorkflowRules::Complete(std::string_view name, int64_t, Spec* spec)
   f->set_guardrails(!f->has_guardrails() || f->guardrails());
   f->set_fallback(!f->has_fallback() || f->fallback());
   if (f->budget() && !f->usage()) {
-    f->clear_budget();  // absent means on too, and 0.2.0 would reject the row with `true`
+    f->clear_budget();  // Absent means on too. Stored rows have this form, so an unchanged document equals its row.
   }
   if (!OffByOldDefault(*spec).empty()) {
     f->clear_audit();  // marks the row as written on purpose; `keeps_texts` holds the value

@@ -29,8 +29,7 @@ bool ReachesMostHubs(const TurnNode& node, const peers::Responses& hubs) {
     all.emplace_back(node.id, std::string());
   }
 
-  // A hub of 0.5.0 polls nothing, but it is on this side.
-  const auto responded = [](const auto& hub) { return hub.second.ok() || absl::IsUnimplemented(hub.second.status()); };
+  const auto responded = [](const auto& hub) { return hub.second.ok(); };
   const auto reached = static_cast<size_t>(std::ranges::count_if(all, responded));
   if (2 * reached != all.size() || all.empty()) {
     return 2 * reached > all.size();

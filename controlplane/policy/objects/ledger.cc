@@ -152,13 +152,7 @@ void ObjectLedger::BeginIsolation(Done done) {
       waiting(result);
     }
   };
-  const auto make_key = [this, finish](const Responses& responses) {
-    // A node that does not respond is restarting or dead. One of an older version says that it lacks the question.
-    if (std::any_of(responses.begin(), responses.end(),
-                    [](auto& one) { return absl::IsUnimplemented(one.status()); })) {
-      finish(Response::DECLINED);
-      return;
-    }
+  const auto make_key = [this, finish] {
     v1::ObjectKeySpec key;
     key.set_secret(crypto::RandomBytes(kinds::kObjectKeyBytes));
     key.set_created_unix_s(deps_.unix_ms() / 1000);
@@ -166,15 +160,11 @@ void ObjectLedger::BeginIsolation(Done done) {
     Write({{std::string(schema::kObjectKey), crypto::UuidV4(), edit}}, finish);
   };
   const auto found = std::make_shared<std::vector<store::Entry>>();
-  const auto next = [this, found, finish, make_key](const absl::Status& status) {
+  const auto next = [found, finish, make_key](const absl::Status& status) {
     if (!status.ok() || !found->empty()) {
       finish(status.ok() ? Response::DONE : Response::FAILED);
-    } else if (!deps_.ask_peers) {
-      make_key({});
     } else {
-      deps_.ask_peers("", peers::kClaimUsage.name, "", [post = deps_.post, make_key](const Responses& responses) {
-        post([make_key, responses] { make_key(responses); });
-      });
+      make_key();
     }
   };
   deps_.store->Read(

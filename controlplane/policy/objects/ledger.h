@@ -1,7 +1,6 @@
 // ObjectLedger: writes the rows of stored objects for this node's data plane, and grants claims on the usage of jobs.
 // Source: docs/reference/stored-objects.md; proto/aurora/v1/objects.proto. Thread: the control loop.
-// Always: a response follows the commit, and waits up to a second until all nodes enforce it. No row is written before
-// every member knows its kind, because older versions would hold it as parked.
+// Always: a response follows the commit, and waits up to a second until all nodes enforce it.
 #pragma once
 
 #include <atomic>

@@ -1,6 +1,5 @@
 // The user paths that one caller administers. They are one text with a path on each line, because that text is passed
-// on in session cookies and between nodes. No path has a control character, so a node of an older release, which takes
-// the text for a single path, grants nothing by it.
+// on in session cookies and between nodes. No path has a control character.
 // Source: docs/reference/admin-access.md. Thread: stateless. Pure. Always: no path of a list covers another.
 #pragma once
 

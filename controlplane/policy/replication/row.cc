@@ -8,7 +8,7 @@ namespace {
 
 constexpr uint64_t kFirstTimed = uint64_t{1} << 62;
 
-// The floor is the entry of an origin that no node has. Version 0.2 passes it on like any other.
+// The floor is the entry of an origin that no node has.
 Origin FloorOrigin() {
   return {"floor", 0};
 }

@@ -145,13 +145,6 @@ void Service::Ask(const std::string& node, std::string message, Duration within,
 
 void Service::ReadPolicy(const std::string& person, const std::string& resource, Done<absl::StatusOr<Policy>> done) {
   using Result = absl::StatusOr<Policy>;
-  if (const auto older =
-          deps_.cluster == nullptr ? std::vector<std::string>() : deps_.cluster->MembersWithoutCapacity();
-      !older.empty()) {
-    Deliver<Result>(done, Unavailable("Versions before 0.3.0 cannot enforce a sign-out. First upgrade " +
-                                      absl::StrJoin(older, ", ") + "."));
-    return;
-  }
   const auto policy = std::make_shared<Result>();
   deps_.store->Read(
       [=, this](store::Reader& reader) {

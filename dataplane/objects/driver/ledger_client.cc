@@ -82,10 +82,6 @@ void LedgerClient::RecordAgain() {
 
 void LedgerClient::SendRecords(std::vector<Object> objects, Done done) {
   const bool begun = !snapshot().objects->keys().empty();
-  if (!begun && uv::Loop::Now() < declined_until_) {
-    done(kDeclined);
-    return;
-  }
   if (begun && objects.empty()) {
     done(client_.Connect().ok() ? kDone : kFailed);
     return;
@@ -96,9 +92,6 @@ void LedgerClient::SendRecords(std::vector<Object> objects, Done done) {
     objects.pop_back();
   }
   Send(request, [this, rest = std::move(objects), done = std::move(done)](int result, std::string_view /*page*/) {
-    if (result == kDeclined) {
-      declined_until_ = uv::Loop::Now() + kTick;
-    }
     if (result == kDone && !rest.empty()) {
       SendRecords(rest, done);
     } else {

@@ -76,7 +76,6 @@ class LedgerClient final : public Ledger, public responses::Peers, public model:
   const Options options_;
   channel::Client client_;
   JobCharger charger_;
-  Instant declined_until_;  // spares the cluster a question for each request during an upgrade
   std::deque<Waiting> unrecorded_jobs_;
   std::deque<Waiting> deleted_jobs_;
   uv::Timer record_timer_;

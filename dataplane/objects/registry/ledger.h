@@ -53,7 +53,7 @@ class Ledger {
   // The results, as the status of a steps::Question.
   static constexpr int kFailed = 0;
   static constexpr int kDone = 200;
-  static constexpr int kDeclined = 409;  // isolation cannot begin while the cluster has a node of an older version
+  static constexpr int kDeclined = 409;  // another node has the claim, or there is no such response
   static constexpr Duration kTimeout = Duration::Seconds(5);
   using Done = std::function<void(int result)>;
 

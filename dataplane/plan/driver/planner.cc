@@ -172,9 +172,6 @@ void ShowUnknown(const Traffic& traffic, const Replayed& replayed, v1::ReplayRes
       " served requests are rejected with and without this change: the policy has changed since, or their node has "
       "other providers");
   add(replayed.lose_fallback, " requests were served by a fallback that they would no longer have");
-  if (traffic.lacks_findings() && replayed.tally.count(EffectType::kGainsGuardrail) > 0) {
-    out.add_unknown("what monitors have found on the nodes of an older version");
-  }
   if (traffic.read_seconds() > 0) {
     out.add_unknown(absl::StrCat("a busy node had time to read only its last ", traffic.read_seconds(), " s"));
   }

@@ -87,7 +87,6 @@ absl::Status Traffic::Read(const google::protobuf::RepeatedPtrField<std::string>
     }
     origins_.push_back(&part);
     AddTimelines(part);
-    lacks_findings_ |= !part.with_findings();
     omitted_ += part.omitted_requests();
     if (part.read_seconds() > 0 && (read_seconds_ == 0 || part.read_seconds() < read_seconds_)) {
       read_seconds_ = part.read_seconds();

@@ -29,7 +29,6 @@ class Traffic {
   // The shortest time that a node has read instead of the whole hour; 0: none has.
   int64_t read_seconds() const { return read_seconds_; }
   // Whether a node has not sent what its monitors have found.
-  bool lacks_findings() const { return lacks_findings_; }
 
  private:
   void AddTimelines(const v1::RecentTraffic& part);
@@ -42,7 +41,6 @@ class Traffic {
   std::map<std::string_view, Pulse> pulses_;  // by requested model
   int64_t omitted_ = 0;
   int64_t read_seconds_ = 0;
-  bool lacks_findings_ = false;
 };
 
 // An effect on a fraction of one request is still an effect.

@@ -1,6 +1,5 @@
 // The payload of an unsolicited WebSocket pong (RFC 6455 5.5.3), with which a draining node asks the node that serves a
-// relayed session to close it between turns. Versions up to 0.4.0 ignore it. A client that sends it ends only its own
-// session.
+// relayed session to close it between turns. A client that sends it ends only its own session.
 #pragma once
 
 #include <string_view>

@@ -77,7 +77,7 @@ std::string JsonOfStates(const std::vector<State>& states, bool with_states) {
     writer.Text("unit", UnitName(limit.unit));
     writer.Text("window", model::NameOfWindow(limit.window));
     writer.Number("max", limit.max).Number("left", state.left);
-    if (state.set_aside > 0) {  // a control plane of version 0.2 does not know the field
+    if (state.set_aside > 0) {
       writer.Number("set_aside", state.set_aside);
     }
     if (limit.terms != nullptr) {

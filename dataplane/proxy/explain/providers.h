@@ -35,7 +35,7 @@ struct ProviderSeen {
   std::vector<KeySeen> keys;
   int64_t answers_after_ms = 0;     // on average over its models; 0 = none has answered yet
   std::vector<std::string> models;  // if they were asked for
-  // These stay empty for a control plane of 0.4.0, which rejects fields that it does not know.
+  // AddCauses fills these.
   std::optional<FailureSeen> last_failure;
   std::optional<std::string> probe_error;  // "": the latest probe has succeeded
   std::optional<int64_t> served_models;

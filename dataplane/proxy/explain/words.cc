@@ -82,7 +82,7 @@ std::string JsonOf(const std::vector<Explanation>& loops) {
   if (!first.omitted_headers.empty()) {  // The control plane of 0.6.0 rejects this member.
     WriteNames("omitted_headers", first.omitted_headers, arena, writer);
   }
-  if (!first.findings.empty()) {  // The control plane of 0.3.0 rejects this member.
+  if (!first.findings.empty()) {
     writer.Array("findings");
     for (size_t i = 0; i < first.findings.size(); ++i) {
       const model::Finding finding = first.findings[i];

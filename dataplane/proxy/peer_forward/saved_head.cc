@@ -23,8 +23,8 @@ std::string_view DetourReason(const http::Head& head) {
   return header == nullptr ? std::string_view() : header->value;
 }
 
-// Older nodes pass on a header of this name that a client has sent. But every version drops the client's request id and
-// writes its own after the client's headers, so what follows the id was written by a node.
+// A client may send a header of this name too. But a node drops the client's request id and writes its own after the
+// client's headers, so what follows the id was written by a node.
 std::string_view ForwardedClient(const http::Head& head) {
   const http::Header* const id = head.Find(http::HeaderId::kXRequestId);
   if (id == nullptr || id == &head.all().back()) {

@@ -36,7 +36,6 @@ std::optional<std::string> OpenToken(const model::Catalog& catalog, std::string_
 std::string SealClientSecret(const model::Catalog& catalog, const ClientSecret& secret, int64_t expires_s) {
   std::string content(secret.key.begin(), secret.key.end());
   content.append(std::to_string(secret.token_ends_ms));
-  // Older versions ignore the rest of this line.
   content.append(" ").append(crypto::HexLower(signin::Encode(secret.sign_in))).append("\n");
   content.append(secret.user_path).append("\n").append(secret.session);
   return std::string(ClientSecret::kPrefix) + SealToken(catalog, kClientSecretPurpose, expires_s, content);

@@ -31,7 +31,7 @@ class RequestSource {
     }
   }
 
-  // Returns kNoAddress if an older node has forwarded the request.
+  // Returns kNoAddress if the node that has forwarded the request names none.
   const IpAddress& client() const { return client_; }
   // The same, with the address of that node in place of kNoAddress.
   const IpAddress& client_or_remote() const { return client_ == kNoAddress ? remote_ : client_; }

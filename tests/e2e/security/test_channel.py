@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import fcntl
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -55,18 +54,6 @@ def test_the_metrics_port_has_no_internal_route_before_beside_or_after_a_control
     deep.kill("controlplane")
     assert not open_routes(deep)
     assert deep.request(deep.dataplane_ops, "GET", "/debug/exchanges").json()["exchanges"] == []
-
-
-def test_the_old_routes_exist_only_while_an_older_control_plane_holds_its_lock(node: Node) -> None:
-    underpriced_request(node)
-    node.kill("controlplane")
-    with Path(node.runtime, "role.page").open("r+b") as page:
-        fcntl.lockf(page, fcntl.LOCK_EX, 1)  # as 0.3.0 does; soak_channel.py runs the real program
-        assert node.request(node.dataplane_ops, "GET", REPRICE).status == 404
-        assert node.request(node.dataplane_ops, "POST", "/usage/reprice?since=x").status == 503
-        assert node.request(node.dataplane_ops, "POST", "/limits/restore", b"not in the file").status == 404
-        assert node.request(node.dataplane_ops, "POST", REPRICE).json()["changed"] == 1
-    assert not open_routes(node)
 
 
 def test_a_call_fails_while_the_data_plane_is_down_and_reaches_its_successor(node: Node) -> None:

@@ -1,1 +1,1 @@
-aurora_test(channel_test SOURCES channel_test.cc DEPS aurora::channel aurora::proto aurora::signin Threads::Threads)
+aurora_test(channel_test SOURCES channel_test.cc DEPS aurora::channel Threads::Threads)

@@ -4,13 +4,10 @@
 #include <thread>
 #include <vector>
 
-#include "aurora/v1/objects.pb.h"
 #include "shared/channel/blocking_call.h"
 #include "shared/channel/client.h"
 #include "shared/channel/frames.h"
-#include "shared/channel/older_sockets.h"
 #include "shared/channel/server.h"
-#include "shared/signin/record.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/test.h"
 
@@ -131,23 +128,6 @@ TEST_CASE_METHOD(ChannelRig, "calls to a stalled server fail instead of piling u
     Call(client, std::string(100'000, 'x'));
   }
   CHECK(absl::IsUnavailable(results.at(0).status()));
-}
-
-TEST_CASE("the former sockets carry the packets of 0.3.0") {
-  const uint64_t id = GENERATE(as<uint64_t>(), 1, 127, 128, 300, UINT64_MAX);
-  const auto check = [id](Service service, const std::string& data, const std::string& packet) {
-    const OlderSocket& socket = *OlderSocketOf(service);
-    CHECK(socket.Write({.id = id, .data = data}) == packet);
-    CHECK(socket.Read(packet).value().id == id);
-    CHECK(socket.Read(packet).value().data == data);
-    CHECK_FALSE(socket.Read("\x80").has_value());
-  };
-  v1::LedgerResponse response;
-  response.set_page("page");
-  const std::string unnumbered = response.SerializeAsString();
-  response.set_number(id);
-  check(Service::kLedger, unnumbered, response.SerializeAsString());
-  check(Service::kSignIn, signin::Encode(response.page()), signin::Encode(id, response.page()));
 }
 
 TEST_CASE("a message that was cut does not become part of the next one, and a malformed frame is an error") {

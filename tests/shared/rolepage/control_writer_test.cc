@@ -222,12 +222,11 @@ TEST_CASE_METHOD(Planes, "the control plane reads the latest reason of the data 
   CHECK(pass(most + "\xc3\xa4") == most);
 }
 
-TEST_CASE_METHOD(Planes, "a reason does not outlast a downgrade of the data plane or a reboot") {
+TEST_CASE_METHOD(Planes, "a reason does not outlast its tick or a reboot") {
   data->SetTrafficReason("draining", kNow);
   data->SetTick(kNow);
   REQUIRE(control->TrafficReason(kNow) == "draining");
 
-  // Version 0.5.0 writes only the tick.
   data->SetTick(kNow + 1);
   CHECK(control->TrafficReason(kNow).empty());
   data->SetTick(1);

@@ -212,7 +212,7 @@ TEST_CASE("rows of the second schema are read before and after the file is broug
 TEST_CASE("a table added to traffic.db leaves its version, so that the released program opens the file") {
   const testing::TempDir dir;
   const std::string path = dir.Path("traffic.db");
-  constexpr int64_t kReleased = 3;  // version 0.1.0 refuses a larger number
+  constexpr int64_t kReleased = 3;  // version 0.6.0 rejects a larger number
   REQUIRE(OpenTrafficForWrite(path)->Execute("DROP TABLE discovery_error").ok());  // as 0.1.0 leaves the file
   CHECK(OpenTrafficForRead(path).ok());
   auto db = OpenTrafficForWrite(path);

@@ -5,11 +5,13 @@
 #include <memory>
 #include <sstream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <grpcpp/grpcpp.h>
 #include <nlohmann/json.hpp>
 
+#include "shared/protojson/protojson.h"
 #include "tests/support/test.h"
 #include "tests/tools/aurora-ctl/partial_service.h"
 #include "tools/aurora-ctl/app.h"
@@ -122,6 +124,39 @@ class Admin : public PartialService<Admin> {
   Status ListAliases(ServerContext*, const v1::ListAliasesRequest*, v1::ListAliasesResponse* r) {
     return r->add_aliases()->ParseFromString(stored) ? Status::OK : Status(grpc::StatusCode::INTERNAL, "not stored");
   }
+  // Like a node, it checks all documents before it writes one.
+  Status Apply(ServerContext*, const v1::ApplyRequest* q, v1::ApplyResponse* r) {
+    std::string alias_after = stored;
+    for (const v1::ApplyDocument& document : q->documents()) {
+      const std::string where = "documents[" + std::to_string(r->documents_size()) + "].";
+      v1::AppliedDocument* const applied = r->add_documents();
+      applied->set_kind(document.kind());
+      if (document.kind() == "Alias") {
+        v1::Alias alias;
+        if (const auto read = protojson::FromJsonText(document.spec(), &alias); !read.ok()) {
+          return {grpc::StatusCode::INVALID_ARGUMENT, where + "spec." + std::string(read.status().message())};
+        }
+        alias.set_name(document.name());
+        const std::string before = std::exchange(alias_after, alias.SerializeAsString());
+        applied->set_name(document.name());
+        applied->set_result(before.empty() ? "created" : before == alias_after ? "unchanged" : "changed");
+      } else if (document.kind() != "Guardrail" && document.kind() != "Budget") {
+        return {grpc::StatusCode::INVALID_ARGUMENT, where + "kind: cannot be applied"};
+      } else if (document.spec().contains("bad")) {
+        return {grpc::StatusCode::INVALID_ARGUMENT, where + "spec.type: want one of this and that"};
+      } else {
+        entity.set_entity(document.spec());
+        applied->set_name(document.name() + "@now");
+        applied->set_result("created");
+        applied->add_warnings("it surprises");
+      }
+    }
+    if (!q->dry_run()) {
+      stored = alias_after;
+      puts += q->documents_size();
+    }
+    return Status::OK;
+  }
   Status PutEntity(ServerContext*, const v1::PutEntityRequest* q, v1::PutEntityResponse* r) {
     if (q->entity().find("bad") != std::string::npos) {
       return {grpc::StatusCode::INVALID_ARGUMENT, "type: want one of this and that"};
@@ -170,12 +205,6 @@ class Admin : public PartialService<Admin> {
     explained = *q;
     return Status::OK;
   }
-  Status PutModel(ServerContext*, const v1::PutModelRequest* q, v1::PutModelResponse* r) {
-    model = q->model();
-    r->set_created(true);
-    ++puts;
-    return Status::OK;
-  }
   Status DeleteAlias(ServerContext*, const v1::DeleteAliasRequest*, v1::DeleteAliasResponse*) {
     return {grpc::StatusCode::UNAUTHENTICATED, "token refused"};
   }
@@ -218,7 +247,6 @@ class Admin : public PartialService<Admin> {
   std::chrono::system_clock::duration time_left{};  // of that call
   v1::UpdateAuthKeyRequest updated;
   std::string stored;
-  v1::Model model;
   v1::PutEntityRequest entity;
   v1::ExplainRequest explained;
   std::string read;

@@ -268,18 +268,8 @@ TEST_CASE("the node checks every document before the first is written") {
   Fixture f;
   CHECK(f.Ctl({"apply", "-f", "-"}, R"([{"kind":"Budget","name":"path:/@day","spec":{"limit_usd":1}},)"
                                     R"({"kind":"Guardrail","name":"g","spec":{"type":"bad"}}])") == 2);
-  CHECK(f.err.str().find("Guardrail g: type: want one of this and that") != std::string::npos);
+  CHECK(f.err.str().find("Guardrail g: spec.type: want one of this and that") != std::string::npos);
   CHECK(f.admin.puts == 0);
-}
-
-TEST_CASE("a model's name is its provider and id, and leaving enabled out leaves it on") {
-  Fixture f;
-  CHECK(f.Ctl({"models", "apply", "-f", "-"},
-              R"({"name":"openai/gpt-4o","spec":{"context_window":128000}})") == 0);
-  CHECK(f.admin.model.provider() == "openai");
-  CHECK(f.admin.model.id() == "gpt-4o");
-  CHECK(f.admin.model.enabled());
-  CHECK(f.Ctl({"models", "apply", "-f", "-"}, R"({"name":"openai/x","spec":{"id":"y"}})") == 2);
 }
 
 TEST_CASE("status is 7 when the node gives reasons") {

@@ -86,7 +86,6 @@ absl::StatusOr<std::string> SignIn(const Session& session, const LoginFlags& fla
   login.use_proxy = flags.use_proxy;
   openid::BlockingClient client = ClientOf(login, session.environment);
   AURORA_ASSIGN_OR_RETURN(const openid::Discovery provider, client.Discover());
-  login.token_endpoint = provider.token_endpoint;
   AURORA_ASSIGN_OR_RETURN(const Authorized authorized,
                           AuthorizeInBrowser(session, flags, provider, {login.client_id, ""}, login.scopes));
   const openid::Login result = client.Redeem(authorized.attempt, authorized.code);

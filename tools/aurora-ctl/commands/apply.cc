@@ -1,5 +1,4 @@
 // apply and diff: the documents of a file in one step of the node, or in several if they are too many.
-// Nodes of version 0.1.0 get one call for each document, after all of them were checked.
 #include "tools/aurora-ctl/apply.h"
 
 #include <algorithm>
@@ -136,40 +135,6 @@ struct Applied {
   }
 };
 
-int OneByOne(Session& session, const Source& source, const WriteFlags& write) {
-  session.review.done = true;  // The plan of one document would say little about all of them.
-  // All documents are checked before the first is sent, so that a mistake in the last one leaves nothing half done.
-  for (size_t i = 0; i < source.documents.size(); ++i) {
-    const Step step = PutDocument(session, source.documents[i], write, false);
-    if (!step.mistake.ok()) {
-      return FailAt(session, source, i, step.mistake);
-    }
-    if (!step.call.ok()) {
-      return session.Fail(step.call);
-    }
-  }
-  Applied applied;
-  for (const policyfile::Document& document : source.documents) {
-    Step step = PutDocument(session, document, write, true);
-    if (!step.call.ok()) {
-      session.err << "aurora-ctl: " << Title(document) << " was not applied\n";
-      applied.code = session.Fail(step.call);
-      break;
-    }
-    step.name = step.name.empty() ? document.name : step.name;
-    applied.Add(session, document.kind, Title(document), step);
-    applied.code = session.CheckEnforced(step.propagation, write) == kOk ? applied.code : kPartial;
-  }
-  return applied.Print(session);
-}
-
-int FailOld(const Session& session) {
-  return session.Fail(
-      kConflict,
-      "the node's version does not support diff, --dry-run, --owner and --prune; upgrade it, or use another "
-      "node");
-}
-
 // A file that would prune as much as it keeps, or all providers, is probably not the node's whole file.
 bool IsFragment(const Session& session, Source source, ApplyFlags flags) {
   flags.dry_run = true;
@@ -232,10 +197,6 @@ void WarnOfReplacedSecrets(Session& session, v1::ApplyRequest request) {
   }
 }
 
-bool IsNew(const ApplyFlags& flags) {
-  return flags.dry_run || flags.prune || !flags.owner.empty();
-}
-
 int PrintApplied(const Session& session, const Source& source, const v1::ApplyResponse& response,
                  const WriteFlags& write) {
   Applied applied;
@@ -275,16 +236,12 @@ v1::ApplyRequest RequestToPlan(const ApplySteps& steps, const v1::ApplyRequest& 
   return request;
 }
 
-int ApplyLarge(Session& session, const Source& source, const v1::ApplyRequest& request, const ApplyFlags& flags,
-               const WriteFlags& write) {
+int ApplyLarge(Session& session, const Source& source, const v1::ApplyRequest& request, const WriteFlags& write) {
   if (!request.owner().empty()) {
     return FailLargeOwner(session);
   }
   ApplySteps steps(session, request);
   const grpc::Status checked = steps.Check();
-  if (checked.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-    return IsNew(flags) || session.review.requested() ? FailOld(session) : OneByOne(session, source, write);
-  }
   if (!checked.ok()) {
     return FailCall(session, source, checked);
   }
@@ -323,8 +280,7 @@ int DiffLarge(Session& session, const Source& source, const v1::ApplyRequest& re
     status = steps.Send();
   }
   if (!status.ok()) {
-    return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ? FailOld(session)
-                                                                  : FailCall(session, source, status);
+    return FailCall(session, source, status);
   }
 
   const v1::ApplyRequest planned = RequestToPlan(steps, request);
@@ -343,7 +299,7 @@ int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, con
   }
   const v1::ApplyRequest request = RequestOf(source, flags, write);
   if (!FitsOneStep(request)) {
-    return ApplyLarge(session, source, request, flags, write);
+    return ApplyLarge(session, source, request, write);
   }
   if (flags.prune) {
     WarnOfPrunedDependents(session, request);
@@ -354,9 +310,6 @@ int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, con
   session.review.explain_failure = [&](const grpc::Status& status) { return FailCall(session, source, status); };
   v1::ApplyResponse response;
   const grpc::Status status = session.Call(request, &response);
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-    return IsNew(flags) ? FailOld(session) : OneByOne(session, source, write);
-  }
   if (!status.ok()) {
     return FailCall(session, source, status);
   }
@@ -407,8 +360,7 @@ int DiffFiles(Session& session, const std::vector<std::string>& paths, const App
   listing.set_list_undescribed(kUndescribedMax);
   const grpc::Status status = session.client->Call(listing, &response);
   if (!status.ok()) {
-    return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ? FailOld(session)
-                                                                  : FailCall(session, *source, status);
+    return FailCall(session, *source, status);
   }
   return PrintDiff(session, *source, request, response);
 }

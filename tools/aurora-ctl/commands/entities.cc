@@ -399,8 +399,7 @@ grpc::Status ResealSharedKinds(Session& session, const WriteFlags& write, Json& 
       rows.push_back({{"name", kind + "/" + response.name()},
                       {"result", response.changed() ? "resealed" : "unchanged"}});
     }
-    // A node of 0.2.0 does not know the kind.
-    if (!status.ok() && (!entities.empty() || status.error_code() != grpc::StatusCode::INVALID_ARGUMENT)) {
+    if (!status.ok()) {
       return status;
     }
   }

@@ -59,16 +59,6 @@ void WarnOfKey(Session& session, const Response& response) {
   for (const std::string& warning : response.warnings()) {
     session.err << "aurora-ctl: " << warning << "\n";
   }
-  v1::GetNodeStatusResponse status;  // older nodes have the warnings only there
-  if (!response.warnings().empty() || !session.Call(v1::GetNodeStatusRequest(), &status).ok()) {
-    return;  // the key was written; `aurora-ctl status` tells the same later
-  }
-  const std::string title = "AuthKey " + key.id() + ": ";
-  for (const std::string& warning : status.warnings()) {
-    if (warning.starts_with(title)) {
-      session.err << "aurora-ctl: " << warning.substr(title.size()) << "\n";
-    }
-  }
 }
 
 // The key exists already, so its secret is shown whatever becomes of the budget.

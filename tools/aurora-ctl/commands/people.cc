@@ -127,8 +127,7 @@ int PeopleBlock(Session& session, const PeopleFlags& flags) {
   if (PrintsTables(session)) {
     const std::string paths = absl::StrJoin(response.user_paths(), ", ");
     session.out << Cell("Blocked " + response.person() + (paths.empty() ? " everywhere" : " under " + paths)) << ", on "
-                << std::min(nodes.enforced(), nodes.members() - response.older_nodes_size()) << " of "
-                << nodes.members() << " nodes.\n";
+                << nodes.enforced() << " of " << nodes.members() << " nodes.\n";
     for (const auto& [title, lines] : {std::pair("Ended", response.ended()), {"Left alone", response.left_alone()}}) {
       session.out << title << ":\n";
       for (const std::string& line : lines) {
@@ -138,8 +137,7 @@ int PeopleBlock(Session& session, const PeopleFlags& flags) {
   } else {
     PrintEntity(session.out, session.format, protojson::ToJson(response));
   }
-  const int code = session.CheckEnforced(nodes, flags.write, /*all_by_default=*/true);
-  return response.older_nodes().empty() ? code : kPartial;
+  return session.CheckEnforced(nodes, flags.write, /*all_by_default=*/true);
 }
 
 template <class Request, class Response>

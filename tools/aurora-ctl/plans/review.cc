@@ -96,12 +96,7 @@ grpc::Status FetchPlan(Session& session, const google::protobuf::Message& write,
 int CheckPlan(const Session& session, const grpc::Status& status, const v1::PlanChangeResponse& plan) {
   const Review& review = session.review;
   if (!status.ok() && review.requested()) {
-    return status.error_code() == grpc::StatusCode::UNIMPLEMENTED
-               ? session.Fail(kConflict,
-                              "the node's version does not support --plan and --max-affected, so nothing was changed; "
-                              "upgrade it, or use another node")
-           : review.explain_failure ? review.explain_failure(status)
-                                    : session.Fail(status);
+    return review.explain_failure ? review.explain_failure(status) : session.Fail(status);
   }
   if (!review.max_affected.has_value()) {
     return kOk;
@@ -134,10 +129,7 @@ std::optional<int> ReviewWrite(Session& session, const google::protobuf::Message
   if (!WantsPlan(session)) {
     return AskFirst(session, *request, plan);
   }
-  grpc::Status status = session.client->Call(*request, &plan);
-  if (status.error_message().starts_with("write: is required")) {  // A node of 0.4.0 cannot plan an undo.
-    status = {grpc::StatusCode::UNIMPLEMENTED, status.error_message()};
-  }
+  const grpc::Status status = session.client->Call(*request, &plan);
   session.review.undoes = plan.undoes();
   if (status.ok() && review.plan_only) {
     PrintsTables(session) ? PrintPlan(session.out, plan)

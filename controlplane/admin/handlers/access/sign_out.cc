@@ -20,10 +20,6 @@ std::vector<std::string> SignOutWarnings(const Deps& deps) {
   if (deps.config->server.jwt.user_claim.empty()) {
     warnings.emplace_back("server.jwt.user_claim is unset, so no token names a person; API keys are not affected");
   }
-  if (const auto older = deps.cluster == nullptr ? std::vector<std::string>() : deps.cluster->MembersWithoutCapacity();
-      !older.empty()) {
-    warnings.push_back("versions before 0.3.0 still accept this person's JWTs: " + absl::StrJoin(older, ", "));
-  }
   return warnings;
 }
 

@@ -60,11 +60,11 @@ absl::StatusOr<bool> ListAbsent(AuditKeeper& keeper, const v1::ListAuditRequest&
     AURORA_ASSIGN_OR_RETURN(const v1::ListAuditResponse page, ListPage(*lister, log.node_id, filter, r.search(), size));
     pages.MergeFrom(page);
     if (!pages.next_page_token().empty() || std::cmp_greater_equal(pages.entries_size(), size)) {
-      MergePage(std::exchange(pages, {}), r.search(), size, all);
+      MergePage(std::exchange(pages, {}), size, all);
     }
   }
   if (lister.has_value()) {
-    MergePage(std::move(pages), r.search(), size, all);
+    MergePage(std::move(pages), size, all);
   }
   return lister.has_value();
 }
@@ -154,8 +154,8 @@ void AuditCalls::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::
   }
   Everywhere<v1::ListAuditRequest, v1::ListAuditResponse>(
       {deps_, worker_}, peers::kListAudit, request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
-      [search = r.search(), size = page->size](v1::ListAuditResponse part, v1::ListAuditResponse* all) {
-        MergePage(std::move(part), search, size, all);
+      [size = page->size](v1::ListAuditResponse part, v1::ListAuditResponse* all) {
+        MergePage(std::move(part), size, all);
       },
       WithCopies(worker_, std::move(reply), [this, request, size = page->size](v1::ListAuditResponse* all) {
         return ListAbsent(services_.audit(), request, size, all);

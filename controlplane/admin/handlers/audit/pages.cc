@@ -92,13 +92,10 @@ void ToProto(const audit::Entry& entry, const std::string& node_id, v1::AuditRec
 }
 
 // The merged page ends where the first of the logs has stopped reading, because that one may have more after it.
-void MergePage(v1::ListAuditResponse part, const std::string& search, size_t size, v1::ListAuditResponse* all) {
+void MergePage(v1::ListAuditResponse part, size_t size, v1::ListAuditResponse* all) {
   auto* const entries = all->mutable_entries();
-  const sums::Words words(search);
   for (v1::AuditRecord& entry : *part.mutable_entries()) {
-    if (search.empty() || HasWords(entry, words)) {  // a node of version 0.2 does not search
-      entries->Add(std::move(entry));
-    }
+    entries->Add(std::move(entry));
   }
   std::optional<PageStart> end;
   for (const std::string& token : {all->next_page_token(), part.next_page_token()}) {

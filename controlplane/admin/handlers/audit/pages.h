@@ -18,6 +18,6 @@ void ToProto(const audit::Entry& entry, const std::string& node_id, v1::AuditRec
 
 absl::StatusOr<v1::ListAuditResponse> ListPage(audit::Lister& log, const std::string& node_id, audit::Filter filter,
                                                const std::string& search, size_t size);
-void MergePage(v1::ListAuditResponse part, const std::string& search, size_t size, v1::ListAuditResponse* all);
+void MergePage(v1::ListAuditResponse part, size_t size, v1::ListAuditResponse* all);
 
 }  // namespace aurora::admin

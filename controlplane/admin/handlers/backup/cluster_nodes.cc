@@ -52,14 +52,13 @@ absl::StatusOr<std::vector<backup::Member>> ClusterNodes::Members() {
       others[node.node_id()] = {node.node_id(), false, Unavailable("it is not connected")};
     }
   }
-  // An empty restore goes to all at once, so that silent nodes cost one timeout together. An older version rejects it.
+  // An empty restore goes to all at once, so that silent nodes cost one timeout together.
   for (const ClusterApi::Group group : {ClusterApi::Group::kAll, ClusterApi::Group::kHubs}) {
     AURORA_ASSIGN_OR_RETURN(const PeerAnswers answers, Await<PeerAnswers>([&](const auto& done) {
                               cluster->CallGroup(group, peers::kRestoreRecords.Within(peers::kQueryTimeout), {}, done);
                             }));
     for (const auto& [node_id, answer] : answers) {
-      others[node_id] = {node_id, group == ClusterApi::Group::kHubs,
-                         absl::IsUnimplemented(answer.status()) ? absl::OkStatus() : answer.status()};
+      others[node_id] = {node_id, group == ClusterApi::Group::kHubs, answer.status()};
     }
   }
   others.erase(own_.node_id());

@@ -74,7 +74,7 @@ std::vector<store::WriteRequest> WritesOfBlock(const Caller& caller, const Block
     writes.push_back(DisablingWrite(schema::kPersonBlock, target.person + path, audit, block.SerializeAsString()));
   }
 
-  // Older nodes understand these rows. A session belongs to no team, so a team's block leaves it.
+  // A session belongs to no team, so a team's block leaves it.
   for (const std::string& id : effects.own_keys) {
     writes.push_back(team::BoundWrite(caller, DisablingWrite(schema::kAuthKey, id, AuditOf(caller, "update"))));
   }
@@ -99,20 +99,6 @@ void CommitAndAwait(const Deps& deps, std::vector<store::WriteRequest> writes, c
   TransactWrites(deps, write_all, [=, &deps](const absl::Status& status) {
     status.ok() ? ReplyEnforced(deps.enforcement, *last, options, v1::WAIT_FOR_ALL, response, reply) : reply(status);
   });
-}
-
-void NameNodesWithoutBlocks(const Deps& deps, v1::BlockPersonResponse& out) {
-  constexpr fields::Version kVersionWithBlocks = 500;
-  for (const auto& [node, version] :
-       deps.cluster == nullptr ? fields::MemberVersions() : deps.cluster->OlderMembers()) {
-    if (version < kVersionWithBlocks) {
-      out.add_older_nodes(node);
-    }
-  }
-  if (!out.older_nodes().empty()) {
-    out.add_warnings("versions before 0.5.0 still let this person sign in and use shared applications; upgrade " +
-                     absl::StrJoin(out.older_nodes(), ", "));
-  }
 }
 
 void WarnOfSettings(const config::Config& config, const BlockTarget& target, v1::BlockPersonResponse& out) {
@@ -147,7 +133,6 @@ v1::BlockPersonResponse DescribeBlock(const Deps& deps, const BlockTarget& targe
     out.add_left_alone("running streams, because server.revoke_running_streams is false");
   }
   WarnOfSettings(*deps.config, target, out);
-  NameNodesWithoutBlocks(deps, out);
   return out;
 }
 

@@ -147,8 +147,7 @@ void TrafficCalls::ListEverywhere(const v1::ListUsageRequest& r, size_t page_siz
   };
   Everywhere<v1::ListUsageRequest, v1::ListUsageResponse>(
       {deps_, worker_}, peers::kListUsage, r, [this](const auto& own, auto done) { Own(own, std::move(done)); },
-      [page_size, request](v1::ListUsageResponse part, v1::ListUsageResponse* all) {
-        traffic::KeepMatches(*request, &part);
+      [page_size](v1::ListUsageResponse part, v1::ListUsageResponse* all) {
         traffic::Merge(std::move(part), page_size, all);
       },
       std::move(finish));

@@ -25,7 +25,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListFindingsRequest& r, Rep
   using Response = v1::ListFindingsResponse;
   const auto is_empty = [](const Response& out) { return out.guardrails().empty(); };
   reply = PersonFallback(*this, *deps_.store, services_.usage()).Wrap(c, r, is_empty, std::move(reply));
-  if (!r.filter().person().empty()) {  // Older nodes would add everybody's findings.
+  if (!r.filter().person().empty()) {
     reply(kinds::Bad("person", "is not allowed for findings; give the person's user_path"));
     return;
   }

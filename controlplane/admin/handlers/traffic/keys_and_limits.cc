@@ -117,14 +117,11 @@ void SetUsed(v1::LimitState* limit) {
   }
 }
 
-// An older data plane responds with JSON.
 absl::StatusOr<v1::ListLimitsResponse> AskForAllLimits(const config::Config& config) {
   v1::DataPlaneCall call;
   call.mutable_list_all_limits();
   AURORA_ASSIGN_OR_RETURN(const std::string text, traffic::CallDataPlane(config, call));
   v1::ListLimitsResponse out;
-  AURORA_RETURN_IF_ERROR(text.starts_with('{') ? protojson::FromJsonText(text, &out).status() : absl::OkStatus());
-  std::for_each(out.mutable_limits()->begin(), out.mutable_limits()->end(), [](auto& limit) { SetUsed(&limit); });
   AddLimitLines(text, &out);
   return out;
 }

@@ -221,7 +221,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Rep
         return out;
       },
       [this, since](Response answer, Reply<Response> done) {
-        // Unchanged rows are counted again too, because totals that 0.3.0 has written lack the prompt cache savings.
+        // Unchanged rows are counted again too, because stored totals may lack the prompt cache savings.
         if (answer.requests() > 0) {
           services_.usage().Repriced(since);
         }

@@ -189,8 +189,7 @@ void DeleteIndexIfDamaged(const std::string& path) {
 
 absl::StatusOr<bool> UpdateIndex(const IndexOptions& options, int64_t now_ms) {
   AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(options.traffic_path, std::nullopt));
-  AURORA_ASSIGN_OR_RETURN(const bool stamped, log.db() == nullptr ? false : schema::HasUsageStamps(*log.db()));
-  if (!stamped) {
+  if (log.db() == nullptr) {
     return true;
   }
   const std::string path = schema::TrafficIndexPath(options.traffic_path);

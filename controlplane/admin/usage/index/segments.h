@@ -33,7 +33,7 @@ struct Segment {
   int64_t reach_id = INT64_MAX;  // the log has no row above last_id and up to this id
 };
 
-// In the order of their rows. Requires: schema::HasUsageStamps(log), here and below.
+// In the order of their rows.
 absl::StatusOr<std::vector<Segment>> ReadSegments(sqlite::Database& index, sqlite::Database& log);
 // Those of the day of this row id.
 absl::StatusOr<Stamps> ReadStamps(sqlite::Database& log, int64_t id);

@@ -99,7 +99,7 @@ export interface FailureAlarm {
 }
 
 export interface NodeStatus {
-  alarms?: FailureAlarm[]; // an older node has none
+  alarms?: FailureAlarm[];
   node_id: string;
   node_name: string;
   version: string;

@@ -10,7 +10,7 @@ export interface ProviderLink {
 
 export interface NodeTraffic {
   node_id: string;
-  requests_per_minute?: number | null; // A node of 0.4.0 does not report it.
+  requests_per_minute?: number | null;
   providers: ProviderLink[];
 }
 

@@ -14,8 +14,7 @@ interface Props extends ComponentProps<"button"> {
 export function ActionButton({ needs, team = false, disabled = false, title, ...button }: Props) {
   const { state } = useSession();
   const rights = state.kind === "in" ? state.rights : [];
-  // A node of an older version names no rights. Whoever signs in there may do everything.
-  const may = rights.length === 0 || rights.includes(needs) || (team && rights.includes("team"));
+  const may = rights.includes(needs) || (team && rights.includes("team"));
   const why = `This needs the permission "${needs}", which your role does not have.`;
   return <button type="button" {...button} disabled={disabled || !may} title={may ? title : why} />;
 }

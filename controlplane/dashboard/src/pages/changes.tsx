@@ -42,7 +42,7 @@ function ChangeDetails({ change }: { change: Change }) {
     queryKey: ["audit", change.node_id, change.seq, change.at],
     queryFn: async ({ signal }) => {
       const read = (node: string) => get<Details & { entry: { at: string } }>(`audit/log/${change.seq}?node_id=${encodeURIComponent(node)}`, signal);
-      // An earlier disk of the node has used the same numbers. Older hubs do not accept a time.
+      // An earlier disk of the node has used the same numbers.
       const newest = await read(change.node_id);
       return newest.data.entry.at === change.at ? newest : read(`${change.node_id}@${change.at}`);
     },

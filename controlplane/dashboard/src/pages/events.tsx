@@ -44,8 +44,7 @@ export default function Events() {
   const events = useEverywhere<{ events: NodeEvent[] }>(`events?${queryOf({ last: String(kShown), severity, search: useSettled(filter).trim() })}`, refresh);
   const parts = events.data?.data ?? [];
   const all = joined(parts);
-  // A node of version 0.2 ignores `severity`.
-  const shown = all.filter((event) => severity === "" || event.severity !== "info").slice(0, kShown);
+  const shown = all.slice(0, kShown);
   return (
     <>
       <PageHead title="Cluster" about="What happened on all nodes, the latest first.">

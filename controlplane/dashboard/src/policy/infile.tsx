@@ -29,7 +29,7 @@ async function readNames(signal: AbortSignal): Promise<Set<string>> {
   return new Set(response.data.entities.map(keyOf));
 }
 
-// All rows of a page share one request. A node of an earlier version has no such list, and then nothing is marked.
+// All rows of a page share one request.
 function useIsInFile(entity: Named): boolean {
   const names = useQuery<Set<string>, ApiError>({
     queryKey: ["settings-file"],

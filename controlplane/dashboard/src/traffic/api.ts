@@ -127,7 +127,7 @@ export interface ProviderState {
   discovered_models: number;
   discovered_at: string | null;
   discovery_error: string;
-  // As the answering node's data plane sees it; a node of an earlier version does not say it.
+  // As the answering node's data plane sees it.
   circuit?: string;
   failing_models?: string[];
   answers_after_ms?: number;
@@ -137,7 +137,6 @@ export interface ProviderState {
   attempts?: number;
   failed_attempts?: number;
   unreachable_from?: string[];
-  // A node of 0.4.0 reports neither of these.
   cause?: string;
   problems?: string[];
 }

@@ -41,7 +41,7 @@ function messageOf(item: unknown, usualRole: string): Message {
   return { role: role === "model" ? "assistant" : role, parts: (content.length > 0 ? content : [item]).map(partOf) };
 }
 
-// A stream's response is plain text, and a node of 0.4.0 may have cut the JSON.
+// A stream's response is plain text, and stored JSON may be cut.
 function parse(text: string): Members {
   try {
     const value: unknown = JSON.parse(text);

@@ -71,7 +71,7 @@ function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: Clu
   return all.filter(({ names }) => names.length > 0);
 }
 
-// No alarm covers sparse failures without a change, the nodes of an older version, or what a team sees.
+// No alarm covers sparse failures without a change, or what a team sees.
 function recentFailures(latest: LoggedRequest[]): Finding[] {
   const failed = latest.filter(({ status, outcome }) => status >= 400 && outcome !== "cancelled");
   if (failed.length < Math.max(kFailuresMin, latest.length / 2)) return [];

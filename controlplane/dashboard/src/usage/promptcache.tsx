@@ -5,7 +5,6 @@ import { Tile } from "../components/basics";
 import type { Column } from "../components/table";
 import { percent, usd } from "../format";
 
-// A node of 0.3.0 behind the same load balancer reports neither field.
 export interface PromptCacheUse {
   prompt_cache_hit_rate?: number;
   prompt_cache_savings_nano_usd?: number;

@@ -666,8 +666,6 @@ TEST_CASE("a provider's status says why its list of models cannot be read") {
   const auto status = f.Call<v1::GetProviderStatusResponse>(v1::GetProviderStatusRequest());
   REQUIRE(status.ok());
   CHECK(status->providers(0).discovery_error() == kError);
-  REQUIRE(traffic->Execute("DROP TABLE discovery_error").ok());  // a data plane of version 0.1.0
-  CHECK(f.Call<v1::GetProviderStatusResponse>(v1::GetProviderStatusRequest())->providers(0).discovery_error().empty());
 }
 
 TEST_CASE("events of the data plane are copied once, with their own time, also over a restart") {

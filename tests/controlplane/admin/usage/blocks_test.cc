@@ -205,7 +205,7 @@ TEST_CASE("a query and its report are no larger after 1000 departures than after
   // One that responds although the question does not name it must not count twice.
   const std::unique_ptr<Summary> summary = Must(Summary::Begin(request, {a.sums_path(), {}, now}));
   summary->AddResponse(back.id(), AnswerSummary(back.traffic_path(), back.own().state(), summary->question()));
-  CHECK(Must(summary->Finish(nullptr, [](const std::string&) { return 0; })).total[sums::kCostNanoUsd] == 1001);
+  CHECK(Must(summary->Finish([](const std::string&) { return 0; })).total[sums::kCostNanoUsd] == 1001);
 }
 
 TEST_CASE("reports and polls hold the folded rows of members only, and still know a node that returns") {
@@ -231,7 +231,7 @@ TEST_CASE("reports and polls hold the folded rows of members only, and still kno
   REQUIRE(SetRange(kLater, 0, &request).ok());
   const std::unique_ptr<Summary> summary = Must(Summary::Begin(request, {a.sums_path(), members, kLater}));
   summary->AddResponse(back.id(), AnswerSummary(back.traffic_path(), back.own().state(), summary->question()));
-  CHECK(Must(summary->Finish(nullptr, [](const std::string&) { return 0; })).total[sums::kCostNanoUsd] == 101);
+  CHECK(Must(summary->Finish([](const std::string&) { return 0; })).total[sums::kCostNanoUsd] == 101);
 }
 
 // Three hubs over ten days. Leaves join, serve and go, and now and then a hub is replaced by an empty one.

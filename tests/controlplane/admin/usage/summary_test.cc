@@ -1,10 +1,11 @@
 // Reports from blocks and logs equal those from the requests themselves.
 #include <map>
 
+#include "controlplane/admin/usage/hourly_totals.h"
 #include "controlplane/admin/usage/weeks.h"
 #include "shared/base/rng.h"
+#include "shared/schema/totals_db.h"
 #include "tests/controlplane/admin/usage/usage_node.h"
-#include "tests/support/table_sizes.h"
 
 namespace aurora::traffic {
 namespace {
@@ -200,84 +201,60 @@ TEST_CASE("a failed attempt counts for its own provider, and rejections apart fr
   }
 }
 
-// Copies the hourly totals of a node, as if it ran version 0.2.
-void LearnTotals(Totals& totals, const Node& older, const std::string& uid, int64_t now_ms) {
-  const std::unique_ptr<Totals> theirs = Must(Totals::Open(older.path(uid), {uid, older.id()}));
-  while (!Must(theirs->Count(older.traffic_path(), now_ms))) {
-  }
-  REQUIRE(Must(totals.Learn(Must(theirs->Answer(Must(totals.Known()), now_ms)), now_ms)));
+// Stores the sum of one request as version 0.2.0 did. That node was last heard a second before kNow.
+void StoreTotal(const std::string& path, const std::string& node_id, int64_t at_ms, int64_t cost) {
+  sqlite::Database db = Must(schema::OpenTotals(path));
+  const std::string uid = "uid of " + node_id;
+  sqlite::Statement node = Must(db.Prepare("INSERT OR IGNORE INTO node VALUES (?1, ?2, 1, ?3, ?3, 0)"));
+  REQUIRE(node.BindText(1, uid).BindText(2, node_id).Bind(3, kNow - 1000).Run().ok());
+  sqlite::Statement total = Must(
+      db.Prepare("INSERT INTO total VALUES (?1, ?2, 'k', '/t', 'chat', 'p', 'm', 0, 1, 0, 0, 0, 0, 0, ?3, 0, ?2)"));
+  REQUIRE(total.BindText(1, uid).Bind(2, at_ms / kHourMs).Bind(3, cost).Run().ok());
 }
 
-TEST_CASE("the totals of a node of version 0.2 count once, and are kept for as long as blocks") {
+TEST_CASE("the stored hourly totals of another node count once, and their file is then deleted") {
   Node a("a");
   Node old("old");
-  const std::unique_ptr<Totals> totals = Must(Totals::Open(a.path("usage_totals.db"), {"uid of a", "a"}));
+  HourlyTotalsImport import = {a.path("usage_totals.db"), "uid of a", {"a"}};
   old.Serve({{kNow - 3 * kDayMs, 1}, {kNow - 2000, 10}});
-  LearnTotals(*totals, old, "first", kNow - 1000);
-  CHECK(a.Cost(kNow, {}, totals.get()) == 11);
+  StoreTotal(import.path, "old", kNow - 3 * kDayMs, 1);
+  StoreTotal(import.path, "old", kNow - 2000, 10);
+  StoreTotal(import.path, "a", kNow - 2000, 1000);
   int64_t cost = 11;
-  SECTION("it is removed") {}
+  SECTION("it was removed") {}
   SECTION("it is upgraded") {
-    CHECK(a.Cost(kNow, {&old}, totals.get()) == 11);
+    import.members.insert("old");
+    REQUIRE(ImportHourlyTotals(import, a.blocks(), kNow).ok());
+    CHECK(a.Cost(kNow) == 0);
     a.Fetch(old, kNow);
+    import.heard_before_ms = kNow;
   }
   SECTION("it is replaced within the hour") {
     old.Lose("traffic.db");
     old.Serve({{kNow - 500, 100}});
     cost = 111;
-    CHECK(a.Cost(kNow, {&old}, totals.get()) == cost);
     a.Fetch(old, kNow);
   }
-  CHECK(a.Cost(kNow, {}, totals.get()) == cost);
-  const int64_t later = kNow + 40 * kDayMs;
-  REQUIRE(totals->MoveInto(a.blocks(), later).ok());
-  CHECK(a.Cost(later, {}, totals.get()) == cost);
-  CHECK(a.Cost(later) == cost);
+  for (int repeated = 0; repeated < 2; ++repeated) {
+    REQUIRE(ImportHourlyTotals(import, a.blocks(), kNow).ok());
+    CHECK(a.Cost(kNow) == cost);
+    CHECK(absl::IsNotFound(sqlite::FileIdentity::OfPath(import.path).status()));
+  }
+  CHECK(a.Cost(kNow + 40 * kDayMs) == cost);
 }
 
-TEST_CASE("usage_totals.db keeps nothing of a thousand former nodes of version 0.2") {
+TEST_CASE("the stored hourly totals of a thousand former nodes all count") {
   Node a("a");
-  const std::unique_ptr<Totals> totals = Must(Totals::Open(a.path("usage_totals.db"), {"uid of a", "a"}));
-  sqlite::Database db = Must(sqlite::Database::Open(a.path("usage_totals.db"), {}));
-  const testing::TableSizes before = testing::SizesOfTables(db);
-  v1::UsageTotalsResponse response;
-  for (int i = 0; i < 1000; ++i) {
-    v1::NodeTotals* const node = response.add_nodes();
-    node->set_node_uid("uid" + std::to_string(i));
-    node->set_node_id("old" + std::to_string(i));
-    node->set_as_of_ms(kNow);
-    v1::UsageTotal* const total = node->add_totals();
-    total->set_hour(kNow / kHourMs - 24 * (i % 20));
-    total->set_requests(1);
-    total->set_cost_nano_usd(1);
-  }
-  REQUIRE(Must(totals->Learn(response, kNow)));
-  const int64_t later = kNow + kFoldAfterMs;
-  REQUIRE(totals->MoveInto(a.blocks(), later).ok());
-  REQUIRE(totals->Prune(later).ok());
-  CHECK(testing::GrownTables(before, testing::SizesOfTables(db)).empty());
-  CHECK(a.Cost(later) == 1000);
-}
-
-TEST_CASE("version 0.2 gets and gives the sums of a whole log") {
-  Node a("a");
-  Node old("old");
-  old.Serve({{kNow - 2 * kHourMs, 1}, {kNow - 1, 10}});
-  old.Count(kNow);
-  const std::unique_ptr<Totals> totals = Must(Totals::Open(a.path("usage_totals.db"), {"uid of a", "a"}));
-  LearnTotals(*totals, old, "uid", kNow);
-  for (const std::string group_by : {"model", "team,model"}) {
-    const v1::GetUsageSummaryRequest request = Between(kNow - kDayMs, kNow, group_by);
-    const std::unique_ptr<Summary> summary = Must(Summary::Begin(request, {a.sums_path(), {}, kNow}));
-    const std::string response =
-        Must(AnswerSummary(old.traffic_path(), old.own().state(), request.SerializeAsString()));
-    summary->AddResponse(
-        "old", group_by == "model" ? absl::StatusOr<std::string>(response) : absl::InvalidArgumentError("group_by"));
-    const Report report = Must(summary->Finish(totals.get(), [](const std::string&) { return 0; }));
-    REQUIRE(report.groups.size() == 1);
-    CHECK(report.groups.begin()->second[sums::kCostNanoUsd] == 11);
-    CHECK(report.nodes[0].silent() == (group_by == "model" ? "" : "its version does not support this query"));
-  }
+  const HourlyTotalsImport import = {a.path("usage_totals.db"), "uid of a", {"a"}};
+  StoreTotal(import.path, "first", kNow - 2000, 1);
+  REQUIRE(Must(schema::OpenTotals(import.path))
+              .Execute("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 999) "
+                       "INSERT INTO node SELECT i, 'old' || i, 1, as_of_ms, heard_ms, 0 FROM n, node;"
+                       "INSERT INTO total SELECT uid, hour - 24 * (uid % 20), 'k', '/t', 'chat', 'p', 'm', 0, 1, 0, 0, "
+                       "0, 0, 0, 1, 0, 1 FROM node, total WHERE node_id <> 'first'")
+              .ok());
+  REQUIRE(ImportHourlyTotals(import, a.blocks(), kNow).ok());
+  CHECK(a.Cost(kNow) == 1000);
 }
 
 }  // namespace

@@ -113,7 +113,7 @@ class Node {
 
   // The report of this node while `others` respond and `silent` do not.
   Report Sum(v1::GetUsageSummaryRequest request, int64_t now_ms, std::vector<Node*> others = {},
-             const std::vector<std::string>& silent = {}, Totals* totals = nullptr) {
+             const std::vector<std::string>& silent = {}) {
     others.push_back(this);
     NodeIds members(silent.begin(), silent.end());
     for (const Node* node : others) {
@@ -127,13 +127,13 @@ class Node {
     for (const std::string& id : silent) {
       summary->AddResponse(id, absl::UnavailableError("it is not connected"));
     }
-    return Must(summary->Finish(totals, [this](const std::string& id) { return feed_->CaughtUpMs(id); }));
+    return Must(summary->Finish([this](const std::string& id) { return feed_->CaughtUpMs(id); }));
   }
   // Of all time.
-  int64_t Cost(int64_t now_ms, const std::vector<Node*>& others = {}, Totals* totals = nullptr) {
+  int64_t Cost(int64_t now_ms, const std::vector<Node*>& others = {}) {
     v1::GetUsageSummaryRequest request;
     request.mutable_since();
-    return Sum(request, now_ms, others, {}, totals).total[sums::kCostNanoUsd];
+    return Sum(request, now_ms, others).total[sums::kCostNanoUsd];
   }
   int64_t Number(const std::string& sql) { return Must(blocks_->db().QueryInt64(sql)); }
 

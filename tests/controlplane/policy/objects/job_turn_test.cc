@@ -20,9 +20,8 @@ std::string OfferOf(const std::vector<std::string>& providers) {
 
 TEST_CASE("at most one side of a partition polls") {
   const absl::Status absent = absl::UnavailableError("it is not connected");
-  const absl::Status older = absl::UnimplementedError("its version does not know this question");
   CHECK(ReachesMostHubs({"n1"}, {}));
-  CHECK(ReachesMostHubs({"n3"}, {{"n1", absent}, {"n2", older}}));
+  CHECK(ReachesMostHubs({"n3"}, {{"n1", absent}, {"n2", std::string()}}));
   CHECK_FALSE(ReachesMostHubs({"n1"}, {{"n2", absent}, {"n3", absent}}));
 
   CHECK(ReachesMostHubs({"n1"}, {{"n2", absent}}));
