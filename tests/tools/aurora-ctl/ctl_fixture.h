@@ -133,8 +133,8 @@ class Admin : public PartialService<Admin> {
       applied->set_kind(document.kind());
       if (document.kind() == "Alias") {
         v1::Alias alias;
-        if (const auto read = protojson::FromJsonText(document.spec(), &alias); !read.ok()) {
-          return {grpc::StatusCode::INVALID_ARGUMENT, where + "spec." + std::string(read.status().message())};
+        if (const auto given = protojson::FromJsonText(document.spec(), &alias); !given.ok()) {
+          return {grpc::StatusCode::INVALID_ARGUMENT, where + "spec." + std::string(given.status().message())};
         }
         alias.set_name(document.name());
         const std::string before = std::exchange(alias_after, alias.SerializeAsString());
