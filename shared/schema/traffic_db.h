@@ -37,28 +37,6 @@ inline constexpr std::string_view kUndecidedProvider = "*";
 
 inline constexpr int64_t kTrafficVersion = 3;
 
-// The columns of `usage` in the order of the table, without `id`, for SELECT lists. First those of usage_row:
-inline constexpr std::string_view kUsageRowColumns =
-    "request_id, started_at_us, auth_key_id, auth_key_name, user_path, endpoint, provider, model, "
-    "status, outcome, "
-    "stream, input_tokens, output_tokens, cached_input_tokens, cache_creation_input_tokens, "
-    "reasoning_tokens, "
-    "latency_us, time_to_first_token_us, node_id, term, attempts";
-inline constexpr std::string_view kUsageColumns =
-    "request_id, started_at_us, auth_key_id, auth_key_name, user_path, endpoint, provider, model, "
-    "status, outcome, "
-    "stream, input_tokens, output_tokens, cached_input_tokens, cache_creation_input_tokens, "
-    "reasoning_tokens, "
-    "latency_us, time_to_first_token_us, node_id, term, attempts, cost_nano_usd, "
-    "upstream_request_id, tokens_unread, cache_creation_1h_input_tokens, audio_input_tokens, "
-    "audio_output_tokens, charged_nano_usd, service_tier, cost_source, guardrails, cache_hit, error, "
-    "image_input_tokens, image_output_tokens, web_searches, images, speech_characters, audio_seconds, partly_priced, "
-    "alias, earlier_attempts, queue_ms, queue_cause, session, credential_id, prompt_cache_savings_nano_usd, findings, "
-    "requested_model, error_code, decided_by, skipped_targets, tags, client_address";
-// Values for the columns that follow those of usage_row.
-inline constexpr std::string_view kLaterUsageDefaults =
-    ", 0, '', 0, 0, 0, 0, 0, 0, 0, '', 0, '', 0, 0, 0, 0, 0, 0, 0, '', '', 0, '', '', '', 0, '', '', '', '', '', ''"
-    ", ''";
 absl::StatusOr<sqlite::Database> OpenTrafficForWrite(std::string_view path,
                                                      std::string_view vfs = "");
 // Never writes and never checkpoints. Accepts kTrafficVersion and the version before it.

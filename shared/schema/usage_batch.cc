@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
+#include <utility>
 
 #include "shared/base/check.h"
 #include "shared/base/status.h"
@@ -17,21 +18,60 @@ constexpr size_t kTextMax = 4096;
 constexpr size_t kVarintMax = 10;
 constexpr size_t kChecksumBytes = 8;
 
-// Counts the varints that a row can have at most.
-struct VarintCount {
-  constexpr void Text(std::string_view) { ++count; }
-  constexpr void Name(size_t, std::string_view) { count += 2; }
-  constexpr void Number(int64_t) { ++count; }
-  constexpr void End(const UsageRow&) { ++count; }
-  static constexpr bool Rare(const UsageRow&) { return true; }
-  size_t count = 1;  // of the id
-};
-constexpr size_t kVarints = [] {
-  const UsageRow row;
-  VarintCount varints;
-  ForEachField(row, varints);
-  return varints.count;
-}();
+// The varints that a row can have at most: its id, one for each field, and one more for each new name.
+constexpr size_t kVarints = 1 + std::size(kUsageFields) + kUsageNames;
+constexpr size_t kRareFields = std::size(kUsageFields) - kFirstRareField;
+
+// Every request passes the following functions, so the compiler unrolls their loops over kUsageFields.
+template <size_t kIndex, class Row, class Visitor>
+[[gnu::always_inline]] inline void VisitUsageField(Row& row, Visitor& visit) {
+  constexpr UsageField kField = kUsageFields[kIndex];
+  if constexpr (kField.form == UsageForm::kText) {
+    visit.Text(row.*kField.text);
+  } else if constexpr (kField.form == UsageForm::kName) {
+    constexpr size_t kName = NamesAmongFirst(kIndex);
+    visit.Name(kName, row.*kField.text);
+  } else if constexpr (kField.form == UsageForm::kStart) {
+    visit.End(row);
+  } else {
+    visit.Number(row.*kField.number);
+  }
+}
+
+template <size_t kFirst, class Row, class Visitor, size_t... kIndexes>
+[[gnu::always_inline]] inline void VisitUsageFields(Row& row, Visitor& visit, std::index_sequence<kIndexes...>) {
+  (VisitUsageField<kFirst + kIndexes>(row, visit), ...);
+}
+
+template <class Row, class Visitor>
+[[gnu::always_inline]] inline void ForEachField(Row& row, Visitor& visit) {
+  VisitUsageFields<0>(row, visit, std::make_index_sequence<kFirstRareField>());
+  if (visit.Rare(row)) {
+    VisitUsageFields<kFirstRareField>(row, visit, std::make_index_sequence<kRareFields>());
+  }
+}
+
+// The length of a text, or the bits of a number.
+template <size_t kIndex>
+[[gnu::always_inline]] inline uint64_t ExtentOfField(const UsageRow& row) {
+  constexpr UsageField kField = kUsageFields[kIndex];
+  if constexpr (kField.is_text()) {
+    return (row.*kField.text).size();
+  } else {
+    return static_cast<uint64_t>(row.*kField.number);
+  }
+}
+
+// It begins at the end, where client_address is, which most rows have.
+template <size_t... kIndexes>
+[[gnu::always_inline]] inline bool HasRareField(const UsageRow& row, std::index_sequence<kIndexes...>) {
+  return ((ExtentOfField<std::size(kUsageFields) - 1 - kIndexes>(row) != 0) || ...);
+}
+
+template <size_t... kIndexes>
+[[gnu::always_inline]] inline size_t TextBytesOfRow(const UsageRow& row, std::index_sequence<kIndexes...>) {
+  return ((kUsageFields[kIndexes].is_text() ? ExtentOfField<kIndexes>(row) : 0) + ...);
+}
 
 uint64_t Word(const char* p) {
   uint64_t word;
@@ -175,16 +215,7 @@ struct UsageBatchEncoder::Writer {
     Text(name);
   }
   void End(const UsageRow& row) { Number(Less(Less(row.id, row.latency_us), row.started_at_us)); }
-  static bool Rare(const UsageRow& row) {
-    return !row.requested_model.empty() || !row.error_code.empty() || !row.decided_by.empty() ||
-           !row.skipped_targets.empty() || !row.tags.empty() || row.rescue != 0 || !row.response_model.empty() ||
-           !row.operation.empty() || !row.client_address.empty() || !row.credential_id.empty() ||
-           row.prompt_cache_savings_nano_usd != 0 || !row.findings.empty() || !row.omitted_headers.empty() ||
-           (row.image_input_tokens | row.image_output_tokens | row.web_searches | row.images | row.speech_characters |
-            row.audio_seconds | row.partly_priced | row.queue_ms | row.cached_audio_input_tokens | row.media) != 0 ||
-           !row.alias.empty() || !row.earlier_attempts.empty() || !row.queue_cause.empty() || !row.session.empty() ||
-           row.us_only != 0;
-  }
+  static bool Rare(const UsageRow& row) { return HasRareField(row, std::make_index_sequence<kRareFields>()); }
 
   char* at;
   std::array<Names, kUsageNames>& names;
@@ -207,14 +238,7 @@ void UsageBatchEncoder::Clear() {
 }
 
 void UsageBatchEncoder::Add(const UsageRow& row) {
-  const size_t texts = row.request_id.size() + row.auth_key_id.size() + row.user_path.size() + row.endpoint.size() +
-                       row.provider.size() + row.model.size() + row.outcome.size() + row.node_id.size() +
-                       row.upstream_request_id.size() + row.guardrails.size() + row.error.size() + row.alias.size() +
-                       row.earlier_attempts.size() + row.queue_cause.size() + row.session.size() +
-                       row.credential_id.size() + row.findings.size() + row.requested_model.size() +
-                       row.error_code.size() + row.decided_by.size() + row.skipped_targets.size() + row.tags.size() +
-                       row.response_model.size() + row.operation.size() + row.client_address.size() +
-                       row.omitted_headers.size();
+  const size_t texts = TextBytesOfRow(row, std::make_index_sequence<std::size(kUsageFields)>());
   const size_t most = size_ + 2 + texts + kVarints * kVarintMax + kChecksumBytes;
   if (most > data_.size()) {
     data_.resize(2 * most);

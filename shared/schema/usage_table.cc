@@ -1,6 +1,7 @@
 #include "shared/schema/usage_table.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <memory>
 #include <string>
@@ -19,82 +20,39 @@ namespace {
 using sqlite::Cell;
 using sqlite::Statement;
 
-// The columns in the order of kUsageColumns, after the id.
-Cell Field(const UsageRow& r, int column) {
-  switch (column) {
-    case 0: return r.id;
-    case 1: return r.request_id;
-    case 2: return r.started_at_us;
-    case 3: return r.auth_key_id;
-    case 4: return std::string_view();  // auth_key_name: the control plane fills it in
-    case 5: return r.user_path;
-    case 6: return r.endpoint;
-    case 7: return r.provider;
-    case 8: return r.model;
-    case 9: return r.status;
-    case 10: return r.outcome;
-    case 11: return r.stream;
-    case 12: return r.input_tokens;
-    case 13: return r.output_tokens;
-    case 14: return r.cached_input_tokens;
-    case 15: return r.cache_creation_input_tokens;
-    case 16: return r.reasoning_tokens;
-    case 17: return r.latency_us;
-    case 18: return r.time_to_first_token_us;
-    case 19: return r.node_id;
-    case 20: return r.term;
-    case 21: return r.attempts;
-    case 22: return r.cost_nano_usd;
-    case 23: return r.upstream_request_id;
-    case 24: return r.tokens_unread;
-    case 25: return r.cache_creation_1h_input_tokens;
-    case 26: return r.audio_input_tokens;
-    case 27: return r.audio_output_tokens;
-    case 28: return r.charged_nano_usd;
-    case 29: return r.service_tier;
-    case 30: return r.cost_source;
-    case 31: return r.guardrails;
-    case 32: return int64_t{r.cost_source == kCostOfCacheHit};
-    case 33: return r.error;
-    case 34: return r.image_input_tokens;
-    case 35: return r.image_output_tokens;
-    case 36: return r.web_searches;
-    case 37: return r.images;
-    case 38: return r.speech_characters;
-    case 39: return r.audio_seconds;
-    case 40: return r.partly_priced;
-    case 41: return r.alias;
-    case 42: return r.earlier_attempts;
-    case 43: return r.queue_ms;
-    case 44: return r.queue_cause;
-    case 45: return r.session;
-    case 46: return r.credential_id;
-    case 47: return r.prompt_cache_savings_nano_usd;
-    case 48: return r.findings;
-    case 49: return r.requested_model;
-    case 50: return r.error_code;
-    case 51: return r.decided_by;
-    case 52: return r.skipped_targets;
-    case 53: return r.tags;
-    case 54:
-      return r.client_address;
-    default: break;
-  }
-  AURORA_CHECK(false);
-  return int64_t{0};
+// The table `usage` begins with the columns that are no stored fields. Those of kUsageFields follow.
+constexpr std::string_view kLeadingColumns = "id, auth_key_name, cache_hit";
+enum LeadingColumn : uint8_t { kIdColumn, kKeyNameColumn, kCacheHitColumn, kLeadingColumnCount };
+
+constexpr bool HasUsageColumn(const UsageField& field) {
+  return field.shown >= Shown::kInSql;
 }
 
-bool IsText(int column) {
-  return Field(UsageRow{}, column).is_text;
-}
+constexpr auto kFieldOfColumn = [] {
+  std::array<const UsageField*, std::ranges::count_if(kUsageFields, HasUsageColumn)> fields{};
+  size_t count = 0;
+  for (const UsageField& field : kUsageFields) {
+    if (HasUsageColumn(field)) {
+      fields[count++] = &field;
+    }
+  }
+  return fields;
+}();
+
+// The columns of usage_row, in the order in which UnpackedRow reads them.
+constexpr std::string_view kUnpackedColumns =
+    "id, request_id, started_at_us, auth_key_id, auth_key_name, user_path, endpoint, provider, model, status, outcome, "
+    "stream, input_tokens, output_tokens, cached_input_tokens, cache_creation_input_tokens, reasoning_tokens, "
+    "latency_us, time_to_first_token_us, node_id, term, attempts";
+constexpr int kUnpackedKeyName = 4;
 
 std::string OrderOf(const sqlite::IdRange& range) {
   return range.descending ? " DESC" : "";
 }
 
 std::string SelectUnpacked(std::string_view table, const sqlite::IdRange& range) {
-  return "SELECT id, " + std::string(kUsageRowColumns) + std::string(kLaterUsageDefaults) + " FROM " +
-         std::string(table) + " WHERE id >= ?1 AND id <= ?2 ORDER BY id" + OrderOf(range);
+  return "SELECT " + std::string(kUnpackedColumns) + " FROM " + std::string(table) +
+         " WHERE id >= ?1 AND id <= ?2 ORDER BY id" + OrderOf(range);
 }
 
 // The batch that contains the end of the range bounds the scan of the index.
@@ -211,10 +169,21 @@ class Cursor final : public sqlite::RowCursor {
   }
 
   Cell Column(int column) const override {
-    if (!in_old_) {
-      return Field(*row_, column);
+    switch (column) {
+      case kIdColumn:
+        return row_->id;
+      case kKeyNameColumn:  // A batch has none, and the control plane fills it in.
+        return in_old_ ? old_.Text(kUnpackedKeyName) : std::string_view();
+      case kCacheHitColumn:
+        return int64_t{row_->cost_source == kCostOfCacheHit};
+      default:
+        break;
     }
-    return IsText(column) ? Cell(old_.Text(column)) : Cell(old_.Int64(column));
+
+    const auto index = static_cast<size_t>(column - kLeadingColumnCount);
+    AURORA_CHECK(index < kFieldOfColumn.size());
+    const UsageField& field = *kFieldOfColumn[index];
+    return field.is_text() ? Cell(row_->*field.text) : Cell(row_->*field.number);
   }
 
  private:
@@ -224,6 +193,10 @@ class Cursor final : public sqlite::RowCursor {
     }
     AURORA_ASSIGN_OR_RETURN(in_old_, old_.Step());
     old_ended_ = !in_old_;
+    if (in_old_) {
+      old_row_ = UnpackedRow(old_);
+      row_ = &old_row_;
+    }
     return in_old_;
   }
 
@@ -256,6 +229,7 @@ class Cursor final : public sqlite::RowCursor {
   bool batches_ended_ = false;
   std::vector<UsageRow> rows_;  // their texts point into the blob, which stays in memory until the next step
   size_t next_ = 0;
+  UsageRow old_row_;  // its texts point into old_
   const UsageRow* row_ = nullptr;
 };
 
@@ -274,7 +248,11 @@ class Source final : public sqlite::RowSource {
 }  // namespace
 
 absl::Status ExposeUsage(sqlite::Database& db) {
-  return sqlite::Expose(db, "usage", "id, " + std::string(kUsageColumns), std::make_unique<Source>());
+  std::string columns(kLeadingColumns);
+  for (const UsageField* const field : kFieldOfColumn) {
+    columns.append(", ").append(field->name);
+  }
+  return sqlite::Expose(db, "usage", columns, std::make_unique<Source>());
 }
 
 absl::Status ForEachUsageRow(sqlite::Database& db, const sqlite::IdRange& range, UsageVisitor visit,

@@ -16,7 +16,7 @@
 
 namespace aurora::schema {
 
-// Adds the read-only table with the columns id and kUsageColumns to this connection.
+// Adds the read-only table to this connection. kUsageFields says which fields are its columns.
 absl::Status ExposeUsage(sqlite::Database& db);
 
 // Visits the same rows without SQL, which is several times faster, until `visit` returns false. The texts of a row are

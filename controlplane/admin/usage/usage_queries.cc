@@ -19,6 +19,7 @@
 #include "shared/base/status.h"
 #include "shared/base/string_map.h"
 #include "shared/base/tags.h"
+#include "shared/schema/usage_fields.h"
 
 namespace aurora::traffic {
 namespace {
@@ -64,9 +65,6 @@ void FillAttempts(const schema::UsageRow& row, v1::UsageEntry* e) {
 }
 
 void FillDecision(const schema::UsageRow& row, v1::UsageEntry* e) {
-  e->set_requested_model(std::string(row.requested_model));
-  e->set_error_code(std::string(row.error_code));
-  e->set_decided_by(std::string(row.decided_by));
   e->set_rescued_by(std::string(schema::NameOf(schema::RescueOf(row))));
   for (const absl::string_view line : absl::StrSplit(Absl(row.skipped_targets), '\n', absl::SkipEmpty())) {
     const std::pair<std::string, std::string> fields = absl::StrSplit(line, '\t');
@@ -87,55 +85,43 @@ void FillFindings(std::string_view findings, v1::UsageEntry* e) {
   }
 }
 
+void FillDeclaredFields(const schema::UsageRow& row, v1::UsageEntry* e) {
+  using google::protobuf::FieldDescriptor;
+  static const auto kShownAs = [] {
+    std::array<const FieldDescriptor*, std::size(schema::kUsageFields)> all{};
+    std::ranges::transform(schema::kUsageFields, all.begin(), [](const schema::UsageField& field) {
+      const bool is_shown = field.shown >= schema::Shown::kInApi;
+      return is_shown ? v1::UsageEntry::descriptor()->FindFieldByName(std::string(field.name)) : nullptr;
+    });
+    return all;
+  }();
+
+  const google::protobuf::Reflection& entry = *v1::UsageEntry::GetReflection();
+  for (const auto& [field, shown] : std::views::zip(schema::kUsageFields, kShownAs)) {
+    if (shown == nullptr) {
+      continue;
+    }
+    if (field.is_text()) {
+      entry.SetString(e, shown, std::string(row.*field.text));
+    } else if (field.form == schema::UsageForm::kFlag) {
+      entry.SetBool(e, shown, row.*field.number != 0);
+    } else if (shown->type() == FieldDescriptor::TYPE_INT32) {
+      entry.SetInt32(e, shown, static_cast<int32_t>(row.*field.number));
+    } else {
+      entry.SetInt64(e, shown, row.*field.number);
+    }
+  }
+}
+
 // The caller fills in the present name of the key.
 void FillEntry(const schema::UsageRow& row, v1::UsageEntry* e) {
+  FillDeclaredFields(row, e);
   e->set_id(row.id);
-  e->set_request_id(std::string(row.request_id));
   e->mutable_started_at()->set_seconds(row.started_at_us / 1'000'000);
   e->mutable_started_at()->set_nanos(static_cast<int32_t>(row.started_at_us % 1'000'000) * 1000);
-  e->set_auth_key_id(std::string(row.auth_key_id));
-  e->set_user_path(std::string(row.user_path));
-  e->set_endpoint(std::string(row.endpoint));
-  e->set_provider(std::string(row.provider));
-  e->set_model(std::string(row.model));
-  e->set_alias(std::string(row.alias));
-  e->set_status(static_cast<int32_t>(row.status));
-  e->set_outcome(std::string(row.outcome));
-  e->set_stream(row.stream != 0);
-  e->set_input_tokens(row.input_tokens);
-  e->set_output_tokens(row.output_tokens);
-  e->set_cached_input_tokens(row.cached_input_tokens);
-  e->set_cache_creation_input_tokens(row.cache_creation_input_tokens);
-  e->set_reasoning_tokens(row.reasoning_tokens);
-  e->set_latency_us(row.latency_us);
-  e->set_time_to_first_token_us(row.time_to_first_token_us);
-  e->set_node_id(std::string(row.node_id));
-  e->set_term(row.term);
-  e->set_attempts(static_cast<int32_t>(row.attempts));
-  e->set_cost_nano_usd(row.cost_nano_usd);
-  e->set_upstream_request_id(std::string(row.upstream_request_id));
-  e->set_tokens_unread(row.tokens_unread != 0);
-  e->set_cache_creation_1h_input_tokens(row.cache_creation_1h_input_tokens);
-  e->set_audio_input_tokens(row.audio_input_tokens);
-  e->set_audio_output_tokens(row.audio_output_tokens);
   e->set_service_tier(NameOf(kTiers, row.service_tier));
   e->set_cost_source(NameOf(schema::kCostSources, row.cost_source));
-  e->set_guardrails(std::string(row.guardrails));
   e->set_cache_hit(row.cost_source == schema::kCostOfCacheHit);
-  e->set_error(std::string(row.error));
-  e->set_image_input_tokens(row.image_input_tokens);
-  e->set_image_output_tokens(row.image_output_tokens);
-  e->set_web_searches(row.web_searches);
-  e->set_images(row.images);
-  e->set_speech_characters(row.speech_characters);
-  e->set_audio_seconds(row.audio_seconds);
-  e->set_partly_priced(row.partly_priced != 0);
-  e->set_queue_ms(row.queue_ms);
-  e->set_queue_cause(std::string(row.queue_cause));
-  e->set_session(std::string(row.session));
-  e->set_client_address(std::string(row.client_address));
-  e->set_credential_id(std::string(row.credential_id));
-  e->set_prompt_cache_savings_nano_usd(row.prompt_cache_savings_nano_usd);
   for (std::string& tag : SplitTags(row.tags)) {
     e->add_tags(std::move(tag));
   }

@@ -13,56 +13,13 @@
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/sha256.h"
 #include "shared/schema/usage_attempts.h"
+#include "shared/schema/usage_fields.h"
 #include "shared/schema/usage_findings.h"
 
 namespace aurora::records {
 namespace {
 
 using schema::UsageRow;
-
-constexpr std::pair<std::string_view, std::string_view UsageRow::*> kUsageTexts[] = {
-    {"request_id", &UsageRow::request_id},
-    {"upstream_request_id", &UsageRow::upstream_request_id},
-    {"auth_key_id", &UsageRow::auth_key_id},
-    {"user_path", &UsageRow::user_path},
-    {"session", &UsageRow::session},
-    {"endpoint", &UsageRow::endpoint},
-    {"requested_model", &UsageRow::requested_model},
-    {"alias", &UsageRow::alias},
-    {"provider", &UsageRow::provider},
-    {"model", &UsageRow::model},
-    {"credential_id", &UsageRow::credential_id},
-    {"outcome", &UsageRow::outcome},
-    {"error", &UsageRow::error},
-    {"error_code", &UsageRow::error_code},
-    {"decided_by", &UsageRow::decided_by},
-    {"guardrails", &UsageRow::guardrails},
-    {"queue_cause", &UsageRow::queue_cause},
-    {"client_address", &UsageRow::client_address},
-};
-constexpr std::pair<std::string_view, int64_t UsageRow::*> kUsageNumbers[] = {
-    {"status", &UsageRow::status},
-    {"attempts", &UsageRow::attempts},
-    {"latency_us", &UsageRow::latency_us},
-    {"time_to_first_token_us", &UsageRow::time_to_first_token_us},
-    {"queue_ms", &UsageRow::queue_ms},
-    {"input_tokens", &UsageRow::input_tokens},
-    {"output_tokens", &UsageRow::output_tokens},
-    {"cached_input_tokens", &UsageRow::cached_input_tokens},
-    {"cache_creation_input_tokens", &UsageRow::cache_creation_input_tokens},
-    {"cache_creation_1h_input_tokens", &UsageRow::cache_creation_1h_input_tokens},
-    {"reasoning_tokens", &UsageRow::reasoning_tokens},
-    {"audio_input_tokens", &UsageRow::audio_input_tokens},
-    {"audio_output_tokens", &UsageRow::audio_output_tokens},
-    {"image_input_tokens", &UsageRow::image_input_tokens},
-    {"image_output_tokens", &UsageRow::image_output_tokens},
-    {"web_searches", &UsageRow::web_searches},
-    {"images", &UsageRow::images},
-    {"speech_characters", &UsageRow::speech_characters},
-    {"audio_seconds", &UsageRow::audio_seconds},
-    {"cost_nano_usd", &UsageRow::cost_nano_usd},
-    {"prompt_cache_savings_nano_usd", &UsageRow::prompt_cache_savings_nano_usd},
-};
 
 std::string IdOf(int64_t number, std::initializer_list<std::string_view> texts) {
   constexpr int kIdBytes = 16;
@@ -122,6 +79,21 @@ class RecordWriter {
   std::string escaped_;
 };
 
+void WriteDeclaredFields(const UsageRow& row, RecordWriter& out) {
+  for (const schema::UsageField& field : schema::kUsageFields) {
+    if (field.shown != schema::Shown::kEverywhere) {
+      continue;
+    }
+    if (field.is_text()) {
+      out.Text(field.name, row.*field.text);
+    } else if (field.form == schema::UsageForm::kFlag) {
+      out.json().Bool(field.name, row.*field.number != 0);
+    } else {
+      out.json().Number(field.name, row.*field.number);
+    }
+  }
+}
+
 void WriteAttempts(const UsageRow& row, RecordWriter& out) {
   std::vector<schema::UsageAttempt> attempts;
   schema::ReadAttempts(row, &attempts);
@@ -150,17 +122,11 @@ void WriteFindings(std::string_view findings, RecordWriter& out) {
 
 otlp::LogRecord RecordOf(const UsageRow& row, int64_t revision, const CallerNames& names) {
   RecordWriter out("usage", IdOf(row.id, {row.node_id, row.request_id}), row.started_at_us, row.node_id, revision);
-  for (const auto& [name, member] : kUsageTexts) {
-    out.Text(name, row.*member);
-  }
+  WriteDeclaredFields(row, out);
   out.Text("auth_key_name", names.auth_key_name).Text("team", names.team).Text("person", names.person);
-  for (const auto& [name, member] : kUsageNumbers) {
-    out.json().Number(name, row.*member);
-  }
   out.Text("cost_source", NameAt(schema::kCostSources, row.cost_source));
   out.Text("service_tier", NameAt(model::kServiceTierNames, row.service_tier));
-  out.json().Bool("stream", row.stream != 0).Bool("cache_hit", row.cost_source == schema::kCostOfCacheHit);
-  out.json().Bool("tokens_unread", row.tokens_unread != 0).Bool("partly_priced", row.partly_priced != 0);
+  out.json().Bool("cache_hit", row.cost_source == schema::kCostOfCacheHit);
   out.json().Bool("unpriced", schema::IsUnpriced(row)).Array("tags");
   for (std::string_view tags = row.tags; !tags.empty();) {
     out.Text(TakeTag(tags));

@@ -11,6 +11,7 @@
 #include "shared/schema/migrate.h"
 #include "shared/schema/traffic_db.h"
 #include "shared/schema/usage_batch.h"
+#include "shared/schema/usage_fields.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/test.h"
 
@@ -60,8 +61,33 @@ TEST_CASE("usage has a column for every field of UsageEntry that is not derived"
   CHECK(columns.count("auth_key_name") == 1);
 }
 
-// A row in which every column holds its position in kUsageColumns. Position 5 is the key's name, which a batch does not
-// contain.
+TEST_CASE("UsageEntry has a field of the same name and type for each field that the API shows") {
+  using google::protobuf::FieldDescriptor;
+  for (const UsageField& field : kUsageFields) {
+    if (field.shown < Shown::kInApi) {
+      continue;
+    }
+    INFO(field.name);
+    const FieldDescriptor* const shown = v1::UsageEntry::descriptor()->FindFieldByName(std::string(field.name));
+    REQUIRE(shown != nullptr);
+    const FieldDescriptor::Type type = shown->type();
+    CHECK_FALSE(shown->is_repeated());
+    CHECK((type == FieldDescriptor::TYPE_STRING) == field.is_text());
+    CHECK((type == FieldDescriptor::TYPE_BOOL) == (field.form == UsageForm::kFlag));
+    CHECK((type == FieldDescriptor::TYPE_INT32 || type == FieldDescriptor::TYPE_INT64) ==
+          (field.form == UsageForm::kNumber));
+  }
+}
+
+constexpr std::string_view kNumberedColumns =
+    "request_id, started_at_us, auth_key_id, auth_key_name, user_path, endpoint, provider, model, status, outcome, "
+    "stream, input_tokens, output_tokens, cached_input_tokens, cache_creation_input_tokens, reasoning_tokens, "
+    "latency_us, time_to_first_token_us, node_id, term, attempts, cost_nano_usd, upstream_request_id, tokens_unread, "
+    "cache_creation_1h_input_tokens, audio_input_tokens, audio_output_tokens, charged_nano_usd, service_tier, "
+    "cost_source, guardrails, cache_hit, error";
+
+// A row in which every column holds its position in kNumberedColumns. Position 4 is the key's name, which a batch does
+// not contain.
 UsageRow Numbered(int64_t id, std::vector<std::string>& texts) {
   for (int i = 0; i < 34; ++i) {
     texts.push_back(std::to_string(i));
@@ -123,7 +149,7 @@ TEST_CASE("usage shows the same fields of a row of its own and of a row in a bat
   batch.Add(Numbered(100, texts));
   InsertBatch(*db, batch);
   REQUIRE(db->Execute(kOldRow).ok());
-  auto select = db->Prepare("SELECT id, " + std::string(kUsageColumns) + " FROM usage ORDER BY id");
+  auto select = db->Prepare("SELECT id, " + std::string(kNumberedColumns) + " FROM usage ORDER BY id");
   REQUIRE(select.ok());
   for (const int64_t id : {7, 100}) {
     REQUIRE(*select->Step());
