@@ -1,7 +1,7 @@
 // What a changed row can break, judged by its values when it is written. A hub later holds this against the failures.
 // Source: docs/internals/change-history.md#clearing-a-change. Thread: pure.
-// Always: the option `loosens` in policy.proto says which edits of a field are harmless. A field without the option,
-// which this module does not know either, can fail any request, and so can a row without risks.
+// Always: the option `loosens` in proto/aurora/v1/policy.proto says which edits of a field are harmless. A field that
+// has neither the option nor a rule here can fail any request, and so can a row without risks.
 #pragma once
 
 #include <string_view>
