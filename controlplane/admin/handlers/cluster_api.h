@@ -31,8 +31,6 @@ class ClusterApi : public peers::Peers {
 
   // The members that are up and do not know all policy fields of this node.
   virtual fields::MemberVersions OlderMembers() const { return {}; }
-  // The ids of those that run a version before 0.3.0, which ignore Capacity, queues, pools and hedging.
-  virtual std::vector<std::string> MembersWithoutCapacity() const { return {}; }
   // On a leaf: has a hub carry out an encoded v1::LeafCall. It is never sent twice.
   virtual void CallHub(const std::string& call, Reply<std::string> reply) = 0;
   // Who answers such questions here. Call it once, before the first stream comes up.

@@ -64,7 +64,8 @@ void ClusterCalls::Handle(const Caller& c, const v1::RemoveGossipKeyRequest& r,
 }
 
 void ClusterCalls::Handle(const Caller&, const v1::ListMembersKeysRequest&, Reply<v1::ListMembersKeysResponse> reply) {
-  WithCluster(deps_.cluster, std::move(reply), [](ClusterApi& cluster, auto to) { cluster.MembersKeys(std::move(to)); });
+  WithCluster(deps_.cluster, std::move(reply),
+              [](ClusterApi& cluster, auto to) { cluster.MembersKeys(std::move(to)); });
 }
 
 void ClusterCalls::Handle(const Caller& c, const v1::RevokeMembersKeyRequest& r,

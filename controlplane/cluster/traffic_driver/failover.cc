@@ -19,7 +19,7 @@ constexpr Duration kPromotedWithin = Duration::Seconds(7);  // aurora-ctl waits 
 constexpr Duration kSettledWithin = Duration::Seconds(3);
 
 // Whether a command was rejected, without any effect, in a state that follows a handover or an undrain for a moment.
-// The codes do not tell these from a command that timed out and may have run, and older nodes send nothing else.
+// The codes do not tell these from a command that timed out and may have run.
 bool IsUnsettled(const absl::Status& status) {
   const std::string message(status.message());
   return message.starts_with("there is currently no leader") || message.ends_with("is not the leader") ||

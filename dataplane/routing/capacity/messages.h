@@ -51,7 +51,7 @@ struct Grant {
   double accepted_elsewhere = 0;
   std::vector<Flow> flows = {};               // each weight divided by the number of nodes on which the flow waits
   bool has_free_slot = false;                 // no node has been given it
-  std::optional<double> debt_elsewhere = {};  // empty: the hub has an earlier version
+  std::optional<double> debt_elsewhere = {};  // empty: the grant names none
 };
 
 // What 429s have shown. The times count from its sending.

@@ -11,7 +11,6 @@ from pathlib import Path
 from drills.limited_keys import memory_mb
 from support.elastic import CHAT, elastic
 from support.node import BIN, Node, until
-from support.released import programs
 
 from limits.test_people import PRICE, ask, remaining, team, write
 
