@@ -17,9 +17,8 @@ std::string RecordPath(const std::string& state_dir) {
   return state_dir + "/settings_policy";
 }
 
-// After its first line the file has pairs of words, which version 0.5.0 takes for documents and their secrets. The
-// baseline is written as pairs whose first word is no hash. That version ignores them, and drops them when it applies
-// another file.
+// After its first line the file has pairs of words, which are documents and their secrets. The baseline is written as
+// pairs whose first word is no hash.
 constexpr absl::string_view kBaselineMark = "baseline";
 constexpr absl::string_view kDocumentMark = "document";
 constexpr absl::string_view kFieldMark = "field";

@@ -49,7 +49,7 @@ inline std::string ActionName(v1::GuardrailAction action) {
   return absl::AsciiStrToLower(name.substr(name.rfind('_') + 1));
 }
 
-// Whether the type is one of those that policy.proto declares up to `webhook`.
+// Whether the type is one of those that GuardrailSpec declares up to `webhook`.
 inline bool HasOriginalType(const v1::GuardrailSpec& spec) {
   return spec.config_case() <= v1::GuardrailSpec::kWebhook;
 }

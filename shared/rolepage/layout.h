@@ -20,7 +20,7 @@ inline constexpr size_t kReasonBytes = 768;
 // Lock bytes. Each process holds an OFD lock on its byte for its whole life.
 inline constexpr int64_t kControlLockByte = 0;
 inline constexpr int64_t kDataLockByte = 1;
-// Each process also locks the byte at this distance from its own. A process of 0.6.0 uses the private channel only then.
+// Each process also locks the byte at this distance from its own. Without that, one of 0.6.0 avoids the channel.
 inline constexpr int64_t kChannelLockOffset = 8;
 
 using Word = std::atomic<uint64_t>;

@@ -166,8 +166,9 @@ absl::Status AddUsageStamps(sqlite::Database& db) {
 
 // In a new file usage_stamp is created last. An existing file may have that table and lack only usage_run.
 absl::StatusOr<bool> IsReadyForControlPlane(sqlite::Database& db) {
-  AURORA_ASSIGN_OR_RETURN(const int64_t tables,
-                          db.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name IN ('usage_run', 'usage_stamp')"));
+  AURORA_ASSIGN_OR_RETURN(
+      const int64_t tables,
+      db.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name IN ('usage_run', 'usage_stamp')"));
   return tables == 2;
 }
 

@@ -1,5 +1,4 @@
 // Applies documents, and shares between the commands what they need for it. Internal to the commands. Thread: one.
-// Errors of a Step: `mistake` = the document is wrong, `call` = the node refused.
 #pragma once
 
 #include <functional>
@@ -14,16 +13,6 @@
 #include "tools/aurora-ctl/session.h"
 
 namespace aurora::ctl {
-
-struct Step {
-  absl::Status mistake;
-  grpc::Status call;
-  std::string name;  // the name that the node uses
-  std::string result;
-  bool adopted = false;
-  std::vector<std::string> warnings;
-  v1::Propagation propagation;
-};
 
 // A file that documents were read from, kept so that a mistake is told with its line.
 struct TextFile {
@@ -45,9 +34,6 @@ std::optional<Source> ReadSource(Session& session, const std::string& kind, cons
 std::string Where(const Source& source, const policyfile::Mistake& mistake);
 int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, const WriteFlags& write);
 
-// One document as a call of its own. With `send` false it is only checked.
-Step PutDocument(Session& session, const policyfile::Document& document, const WriteFlags& write, bool send);
-
 // Calls `each` with every entity of a kind, as JSON.
 grpc::Status EachEntity(Session& session, const std::string& kind,
                         const std::function<void(const nlohmann::ordered_json&)>& each);
@@ -64,9 +50,8 @@ absl::StatusOr<std::string> StoredName(Session& session, const std::string& kind
 absl::Status RestOfPrice(Session& session, const std::string& name, bool input, bool output,
                          nlohmann::ordered_json& spec);
 
-// For the kinds that share their calls (shared/schema/kinds.h). With `send` false the document is only checked.
+// For the kinds that share their calls (shared/schema/kinds.h).
 bool IsShared(const std::string& kind);
-Step SharedPut(Session& session, const policyfile::Document& document, const WriteFlags& write, bool send);
 grpc::Status SharedEach(Session& session, const std::string& kind,
                         const std::function<void(const nlohmann::ordered_json&)>& each);
 int SharedList(Session& session, const std::string& kind);

@@ -1,3 +1,3 @@
 aurora_module(admin_audit_copies PCH messages
   SOURCES keeper.cc marks.cc own_log.cc sign_ins.cc
-  DEPS aurora::admin_backup aurora::admin_usage aurora::policy_audit aurora::service)
+  DEPS aurora::admin_backup aurora::policy_audit aurora::service)

@@ -5,8 +5,8 @@
 // names, each name as its length and bytes, then the cells. A cell is its time, the indexes of its first six names, a
 // mask, the numbers that the mask lists, its last start since its time, the number of latency buckets, and each bucket
 // with its count. Bit 0 of the mask says that the requests failed, bit i + 1 that number i is not 0. Numbers that a
-// reader does not know are skipped. The index of the tags has the place of a number, with bit 20, so that version 0.3
-// skips it. Errors: DataLoss for bytes that no encoder wrote. Always: sums saturate instead of overflowing.
+// reader does not know are skipped. The index of the tags has the place of a number, with bit 20.
+// Errors: DataLoss for bytes that no encoder wrote. Always: sums saturate instead of overflowing.
 #pragma once
 
 #include <array>

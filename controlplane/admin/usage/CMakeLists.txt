@@ -5,4 +5,4 @@ aurora_module(admin_usage PCH messages
           provider_problems.cc recent_traffic.cc
   DEPS aurora::base aurora::config aurora::proto aurora::sqlite aurora::policy_store aurora::admin_sums
        aurora::schema
-  PRIVATE_DEPS aurora::channel aurora::log aurora::protojson aurora::rolepage)
+  PRIVATE_DEPS aurora::channel aurora::log aurora::protojson)

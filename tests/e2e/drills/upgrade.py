@@ -1,7 +1,6 @@
-"""From an earlier release to this version and back, node by node, under load through a load balancer.
+"""From the last release to this version and back, node by node, under load through a load balancer.
 
-tests/e2e/script upgrade.py [--release 0.1.0|0.2.0|0.2.0+f879983|0.3.0|0.4.0|0.5.0]
-    [--mode active_active|active_passive] [--balancer haproxy|nginx] [--clear]
+tests/e2e/script upgrade.py [--mode active_active|active_passive] [--balancer haproxy|nginx] [--clear]
 A line for each direction. Exits 1 when a request failed, a stream was cut, a row, an audit entry or a served request is
 missing, or a key that was made meanwhile does not work on every node.
 """
@@ -23,7 +22,7 @@ from failover.test_failover_lb import Balancer
 from support.failover import ActivePassive
 from support.load import Load
 from support.node import BIN, until
-from support.released import COMMITS, STORED_PROVIDER, Versioned, admin, programs, rows, write_policy
+from support.released import LATEST, STORED_PROVIDER, Versioned, admin, programs, rows, write_policy
 
 NEWER = {
     "rate-limits/path:%2Fshared": {"requests_per_minute": 1000},
@@ -44,7 +43,7 @@ class Cluster(ActivePassive):  # type: ignore[misc]
         return self.env["CLUSTER_FAILOVER_MODE"] == "active_active" or super().settled(nodes)
 
     def served(self) -> int:
-        """Requests in the usage of all nodes. Each is asked for its own, which is all that 0.1.0 knows."""
+        """Requests in the usage of all nodes. Each is asked for its own."""
 
         def own(node: Versioned) -> int:
             told = node.ctl("usage", "summary", "--node", node.extra_env["CLUSTER_NODE_ID"])
@@ -93,9 +92,8 @@ def roll(cluster: Cluster, balancer: Balancer, folder: str, between: Callable[[V
     wrong += [f"refused on {host}: a key made meanwhile" for host in refused]
     if cluster.audited() < audited + len(keys):
         wrong.append(f"the audit logs have {cluster.audited()} entries of {audited + len(keys)}")
-    if COMMITS["0.1.0"] not in folder:  # that release has no hash chain
-        verified = cluster.nodes[0].ctl("audit", "verify", check=False)
-        wrong += [f"audit verify: {verified.stderr}"] if verified.returncode != 0 else []
+    verified = cluster.nodes[0].ctl("audit", "verify", check=False)
+    wrong += [f"audit verify: {verified.stderr}"] if verified.returncode != 0 else []
     wanted = served + len(load.good()) + load.whole
     try:
         until(lambda: cluster.served() >= wanted, "", 20)
@@ -148,14 +146,13 @@ def run(release: str, mode: str, kind: str, clear: bool) -> list[str]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--release", choices=COMMITS, default=max(COMMITS))
     parser.add_argument("--mode", choices=["active_active", "active_passive"], default="active_passive")
     parser.add_argument("--balancer", choices=["haproxy", "nginx"], default="haproxy")
-    parser.add_argument("--clear", action="store_true", help="no certificates and gossip keys: old nodes prove nothing")
+    parser.add_argument("--clear", action="store_true", help="no certificates and gossip keys")
     args = parser.parse_args()
     if not shutil.which(args.balancer):
         parser.error(f"{args.balancer} is not installed: tools/install-deps test")
-    wrong = run(args.release, args.mode, args.balancer, args.clear)
+    wrong = run(LATEST, args.mode, args.balancer, args.clear)
     print("\n".join(wrong[:30]))
     return 1 if wrong else 0
 

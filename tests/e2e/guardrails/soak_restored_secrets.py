@@ -142,12 +142,12 @@ def test_leaves_take_part_and_no_failed_or_older_node_stalls_a_response(request:
         arrives(second, *alone)
 
         shut_down(third)
-        older = released.programs("0.4.0")
+        older = released.programs(released.LATEST)
         current = third.command
         third.command = lambda name: [f"{older}/aurora-{name}", *current(name)[1:]]
         for plane in PLANES:
             third.spawn(plane)
         third.wait_ready(60)
-        password, placeholder = timed("beside 0.4.0", first)
+        password, placeholder = timed("beside the last release", first)
         assert echo.seen(second, password) == placeholder
         assert echo.seen(third, f"DB_PASSWORD={password}") == f"DB_PASSWORD={placeholder}"

@@ -232,7 +232,7 @@ def test_only_apply_brings_back_a_rotated_secret_and_warns_first(service: SplitN
 
 
 def test_a_rotation_survives_an_edit_after_a_record_without_fields(service: SplitNode) -> None:
-    """Version 0.5.0 writes such a record. soak_reload_upgrade.py runs that version itself."""
+    """Version 0.5.0 writes such a record."""
     service.extra_env["SECRET"] = OLD
     restart(service, policy(1) + alias("a"))
     service.power_off()

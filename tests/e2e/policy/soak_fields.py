@@ -1,4 +1,4 @@
-"""This version accepts, stores and rejects generated values as 0.3.0 does, apart from recognized mistakes."""
+"""This version accepts, stores and rejects generated values as 0.6.0 does, apart from recognized mistakes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 from support import policy_fields as fields
 from support.node import Node
 from support.policy_fields import Json
-from support.released import Versioned, programs
+from support.released import LATEST, Versioned, programs
 
 NUMBERS = [-2, -1, 0, -0.0, 0.001, 1, 2**31 - 1, 2**63 - 1]
 TEXTS = ["", " a", "a b", "a/b", "a/", "/", "/a", "/a/", "*", "a*", "a*b", "@a", "a\n", "\x01", "é", "ftp://a", "key:a"]
@@ -22,7 +22,7 @@ OF_THE_NODE = ("created_at", "updated_at", "propagation", "warnings", "id", "val
 @pytest.fixture(scope="module")
 def released() -> Iterator[Node]:
     node = Versioned()
-    node.provider, node.programs = node.host, programs("0.3.0")
+    node.provider, node.programs = node.host, programs(LATEST)
     try:
         yield node.start()
     finally:
@@ -51,7 +51,7 @@ def boundary_values(field: Json, value: Any) -> list[Any]:
 
 
 def is_newer(field: Json) -> bool:
-    return tuple(map(int, field.get("since", "0").split("."))) > (0, 3, 0)
+    return tuple(map(int, field.get("since", "0").split("."))) > (0, 6, 0)
 
 
 def has_newer_type(kind: str, entity: Json) -> bool:

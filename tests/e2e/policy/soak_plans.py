@@ -1,4 +1,4 @@
-"""A plan over 10 000 keys and a million recent requests, and plans on a node of 0.3.0."""
+"""A plan over 10 000 keys and a million recent requests."""
 
 from __future__ import annotations
 
@@ -78,19 +78,3 @@ def test_a_plan_over_a_million_requests_is_quick_and_does_not_slow_requests(node
     )
     assert set(rejected) == {ROWS // 3}
     assert max(seconds) <= 3 and beside - alone <= 2
-
-
-def test_an_older_node_writes_nothing_for_a_plan_and_does_not_block_a_person() -> None:
-    old = Versioned()
-    old.provider, old.programs = old.host, programs("0.3.0")
-    command = ("aliases", "set", "chat", "--models", "demo/demo")
-    try:
-        old.start()
-        for flag in ("--plan", "--max-affected=100"):
-            assert ctl(old, *command, flag).returncode == 6
-        assert rest(old, "PUT", "plan/aliases/chat", {"targets": [{"model": "demo/demo"}]}).status == 404
-        assert rest(old, "GET", "aliases/chat").status == 404
-        code, seen = at_terminal(old, *command)
-        assert code == 0 and QUESTION not in seen
-    finally:
-        old.stop()

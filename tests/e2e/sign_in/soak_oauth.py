@@ -1,11 +1,11 @@
-"""Sign-in with the official MCP SDK, and beside earlier releases: tests/e2e/script suites.py soak_oauth.py."""
+"""Sign-in with the official MCP SDK, and beside the last release: tests/e2e/script suites.py soak_oauth.py."""
 
 import subprocess
 
 import pytest
 from support.node import BIN, Node, until
 from support.personal_mcp import personal_servers
-from support.released import LATEST, PROGRAMS, WITH_LEAVES, programs
+from support.released import LATEST, PROGRAMS, programs
 from support.sign_in import Visitor, running_company
 from support.suites import MCP_PYTHON, require_isolation
 
@@ -72,26 +72,6 @@ class Replaceable(Node):
         self.wait_ready(60)
 
 
-def test_no_token_is_issued_beside_an_older_node_which_enforces_a_sign_out_after_its_upgrade():
-    with running_company(make=Replaceable) as company:
-        new, _, old = company.nodes
-        ann, bob = company.sign_in("ann"), company.sign_in("bob")
-        old.switch_to(programs(WITH_LEAVES))
-        until(
-            lambda: "JWTs: n3" in new.ctl("people", "sign-out", "bob@example.com", check=False).stderr, "a warning", 60
-        )
-        refused = company.refresh(ann, new)
-        assert refused.status_code == 503 and "upgrade n3" in refused.text
-        relay = new.ctl("mcp-servers", "set", "a", "--url", new.url, "--as-person", "relay", check=False)
-        assert "first upgrade n3" in relay.stderr
-        spec = {"type": "openai", "base_url": new.url, "client_credential": True}
-        assert b"first upgrade n3" in company.cluster.rest(new, "PUT", "providers/own", spec).body
-        company.cluster.everywhere()
-        old.switch_to(BIN)
-        until(lambda: company.refresh(ann, new).ok, "the session resumes", 60)
-        until(lambda: old.chat(bob["access_token"]).status == 401, "the stored row takes effect")
-
-
 def test_tokens_of_this_version_and_of_the_last_release_work_and_refresh_on_both():
     with running_company(make=Replaceable) as company:
         new, _, old = company.nodes
@@ -101,19 +81,3 @@ def test_tokens_of_this_version_and_of_the_last_release_work_and_refresh_on_both
         for node in (old, new, old):
             tokens = company.refreshed(tokens, node)
             assert [each.chat(tokens["access_token"]).status for each in (new, old)] == [200, 200]
-
-
-def test_a_block_ends_keys_and_sessions_on_0_4_0_and_names_that_node():
-    with running_company(make=Replaceable) as company:
-        new, _, old = company.nodes
-        owned = company.ctl("keys", "create", "--name", "own", "--team", "eng", "--owner", "ann@example.com")["value"]
-        shared = company.ctl("keys", "create", "--name", "app", "--team", "eng", "--person-from-body", "true")["value"]
-        old.switch_to(programs("0.4.0"))
-        company.cluster.everywhere()
-        session = company.sign_in("ann")["access_token"]
-        assert [old.chat(token).status for token in (owned, session)] == [200, 200]
-
-        until(lambda: "upgrade n3" in new.ctl("people", "block", "ann@example.com", check=False).stderr, "a warning")
-        assert [old.chat(token).status for token in (owned, session)] == [401, 401]
-        old.switch_to(BIN)
-        until(lambda: old.chat(shared, user="ann@example.com").status == 403, "the stored row takes effect")

@@ -16,7 +16,7 @@ from typing import Any
 
 from support.elastic import PLANES, eventually
 from support.node import BIN, until
-from support.released import Versioned, admin, chat_in_session, programs
+from support.released import LATEST, Versioned, admin, chat_in_session, programs
 from support.usage_rows import indexed
 
 ROWS = 4_000_000
@@ -71,7 +71,7 @@ def serving(folder: str) -> Iterator[tuple[Versioned, str]]:
 @contextmanager
 def upgraded(rows: int) -> Iterator[tuple[Versioned, str]]:
     """A node that has just started on a log of the last release."""
-    with serving(programs("0.3.0")) as (node, key):
+    with serving(programs(LATEST)) as (node, key):
         assert chat_in_session(node, key, SESSION).status == 200
         node.end()
         subprocess.run([f"{BIN}/../bench/fill_log", f"{node.state}/traffic.db", str(rows)], check=True)
@@ -167,7 +167,7 @@ def test_the_index_follows_what_the_last_release_does_after_a_rollback() -> None
         before = admin(node, "GET", query)
         node.end()
         node.extra_env["AURORA_STORAGE_TRAFFIC_MAX_AGE"] = "480h"
-        start(node, programs("0.3.0"))
+        start(node, programs(LATEST))
         added = chat_in_session(node, key, "added").headers["x-request-id"]
         set_price(node, 2021, 7)
         node.ctl("usage", "reprice", "--since", "10d")
@@ -175,7 +175,7 @@ def test_the_index_follows_what_the_last_release_does_after_a_rollback() -> None
         node.end()
         del node.extra_env["AURORA_STORAGE_TRAFFIC_MAX_AGE"]
         reports = []
-        for folder in (programs("0.3.0"), BIN):
+        for folder in (programs(LATEST), BIN):
             start(node, folder)
             reports.append(admin(node, "GET", query)["total"])
             assert admin(node, "POST", "explain", {"request_id": added})["served"]["session"] == "added"

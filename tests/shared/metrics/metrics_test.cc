@@ -44,7 +44,7 @@ TEST_CASE("per-loop blocks are added up into one series") {
   loops->loops[0].seconds.Observe(0.1);
   loops->loops[0].seconds.Observe(0.5);
   loops->loops[1].seconds.Observe(7);
-  Registry registry("dataplane", "0.1.0", "abc");
+  Registry registry("dataplane", "0.7.0", "abc");
   registry.Add(loops);
   const std::string text = registry.Render();
   INFO(text);

@@ -9,7 +9,7 @@ from regressions import Regressions
 
 
 def exit_code(costs):
-    regressions = Regressions("0.4.0")
+    regressions = Regressions("0.6.0")
     regressions.add("load", costs, [100] * len(costs))
     return regressions.report()
 

@@ -105,18 +105,17 @@ struct Applied {
   Json shown = Json::array();  // for people
   int code = kOk;
 
-  void Add(const Session& session, const std::string& kind, const std::string& title, const Step& step) {
+  void Add(const Session& session, const std::string& title, const v1::AppliedDocument& document) {
+    const std::string& kind = document.kind();
     Json row;
     row["kind"] = kind;
-    row["name"] = step.name;
-    row["result"] = step.result;
-    if (!step.warnings.empty()) {
-      row["warnings"] = step.warnings;
-    }
-    for (const std::string& warning : step.warnings) {
+    row["name"] = document.name();
+    row["result"] = document.result();
+    for (const std::string& warning : document.warnings()) {
+      row["warnings"].push_back(warning);
       PrintWarning(session, title, warning);
     }
-    if (step.adopted) {
+    if (document.adopted()) {
       row["adopted"] = true;
     }
     rows.push_back(row);
@@ -201,13 +200,7 @@ int PrintApplied(const Session& session, const Source& source, const v1::ApplyRe
                  const WriteFlags& write) {
   Applied applied;
   for (int i = 0; i < response.documents_size(); ++i) {
-    const v1::AppliedDocument& document = response.documents(i);
-    Step step;
-    step.name = document.name();
-    step.result = document.result();
-    step.adopted = document.adopted();
-    step.warnings.assign(document.warnings().begin(), document.warnings().end());
-    applied.Add(session, document.kind(), TitleOf(source, response, i), step);
+    applied.Add(session, TitleOf(source, response, i), response.documents(i));
   }
   if (session.CheckEnforced(response.propagation(), write) != kOk) {
     applied.code = kPartial;

@@ -28,14 +28,11 @@ using Json = nlohmann::ordered_json;
     using ListResponse = v1::List##Plural##Response;                             \
     using GetRequest = v1::Get##Kind##Request;                                   \
     using GetResponse = v1::Get##Kind##Response;                                 \
-    using PutRequest = v1::Put##Kind##Request;                                   \
-    using PutResponse = v1::Put##Kind##Response;                                 \
     using DeleteRequest = v1::Delete##Kind##Request;                             \
     using DeleteResponse = v1::Delete##Kind##Response;                           \
     static constexpr std::string_view kListName = #list_field;                   \
     static const auto& Rows(const ListResponse& r) { return r.list_field(); }    \
     static const Entity& Get(const GetResponse& r) { return r.entity_field(); }  \
-    static Entity* Mutable(PutRequest& r) { return r.mutable_##entity_field(); } \
     template <class R>                                                           \
     static void SetId(R& r, const std::string& id) {                             \
       r.set_##id_setter(id);                                                     \
@@ -53,80 +50,6 @@ struct AuthKeyTraits {
   using ListResponse = v1::ListAuthKeysResponse;
   static const auto& Rows(const ListResponse& r) { return r.auth_keys(); }
 };
-
-// A provider's document without credentials means the stored ones.
-void NameStoredCredentials(Session& session, const policyfile::Document& document, v1::Provider* provider) {
-  v1::GetProviderRequest request;
-  request.set_name(provider->name());
-  v1::GetProviderResponse stored;
-  if (document.spec.contains("credentials") || !session.Call(request, &stored).ok()) {
-    return;
-  }
-  for (const v1::ProviderCredential& credential : stored.provider().credentials()) {
-    v1::ProviderCredential* const kept = provider->add_credentials();
-    kept->set_id(credential.id());
-    kept->set_weight(credential.weight());
-  }
-}
-
-// The fields that name the entity come from the document's name, unless the spec repeats them.
-void SetName(const std::string& name, v1::Provider* out) {
-  out->set_name(name);
-}
-void SetName(const std::string& name, v1::Alias* out) {
-  out->set_name(name);
-}
-void SetName(const std::string& name, v1::ModelOverride* out) {
-  out->set_selector(name);
-}
-void SetName(const std::string& name, v1::Model* out) {
-  const size_t slash = name.find('/');
-  out->set_provider(name.substr(0, slash));
-  out->set_id(slash == std::string::npos ? "" : name.substr(slash + 1));
-}
-std::string NameOf(const v1::Provider& e) {
-  return e.name();
-}
-std::string NameOf(const v1::Alias& e) {
-  return e.name();
-}
-std::string NameOf(const v1::ModelOverride& e) {
-  return e.selector();
-}
-std::string NameOf(const v1::Model& e) {
-  return e.provider() + "/" + e.id();
-}
-
-template <class Entity>
-absl::Status FillNames(const policyfile::Document& document, Entity* out) {
-  Entity named;
-  SetName(document.name, &named);
-  // A name in the spec must agree with the document's name.
-  Entity merged = named;
-  merged.MergeFrom(*out);
-  if (NameOf(merged) != document.name) {
-    return InvalidArgument("name: " + config::Quoted(document.name) + " and the spec's " +
-                           config::Quoted(NameOf(merged)) +
-                           " differ, want one name (a model's is provider/id)");
-  }
-  *out = std::move(merged);
-  return absl::OkStatus();
-}
-
-template <class Entity>
-absl::Status FillEntity(const policyfile::Document& document, Entity* out) {
-  const auto present = protojson::FromJson(document.spec, out, "spec");
-  if (!present.ok()) {
-    return present.status();
-  }
-  // If `enabled` is left out, the entity must stay enabled.
-  if constexpr (!std::is_same_v<Entity, v1::Alias>) {
-    if (!document.spec.contains("enabled")) {
-      out->set_enabled(true);
-    }
-  }
-  return FillNames(document, out);
-}
 
 template <class T, class EachRow>
 grpc::Status ForEach(Session& session, const EachRow& each) {
@@ -177,53 +100,7 @@ int DeleteOne(Session& session, const std::string& id, const WriteFlags& write) 
   return session.PrintWrite(nullptr, response.propagation(), write);
 }
 
-template <class T>
-Step PutOne(Session& session, const policyfile::Document& document, const WriteFlags& write, bool send) {
-  typename T::PutRequest request;
-  Step step;
-  step.mistake = FillEntity(document, T::Mutable(request));
-  if (!step.mistake.ok() || !send) {
-    return step;
-  }
-  if constexpr (std::is_same_v<T, ProviderTraits>) {
-    NameStoredCredentials(session, document, request.mutable_provider());
-  }
-  Apply(write, request.mutable_options());
-  typename T::PutResponse response;
-  step.call = session.Call(request, &response);
-  step.warnings.assign(response.warnings().begin(), response.warnings().end());
-  step.result = response.created() ? "created" : response.changed() ? "changed" : "unchanged";
-  step.propagation = response.propagation();
-  return step;
-}
-
 }  // namespace
-
-Step PutDocument(Session& session, const policyfile::Document& document, const WriteFlags& write, bool send) {
-  if (document.kind == "Provider") {
-    return PutOne<ProviderTraits>(session, document, write, send);
-  }
-  if (document.kind == "Model") {
-    return PutOne<ModelTraits>(session, document, write, send);
-  }
-  if (document.kind == "Alias") {
-    return PutOne<AliasTraits>(session, document, write, send);
-  }
-  if (document.kind == "ModelOverride") {
-    return PutOne<ModelOverrideTraits>(session, document, write, send);
-  }
-  if (IsShared(document.kind)) {
-    return SharedPut(session, document, write, send);
-  }
-  std::string want = "Provider, Model, Alias, ModelOverride";
-  for (const schema::KindNames& names : schema::kShared) {
-    want += ", " + std::string(names.kind);
-  }
-  Step step;
-  step.mistake = InvalidArgument("kind: " + config::Quoted(document.kind) + " cannot be applied, want one of " + want +
-                                 " (keys need a node that has Apply; see aurora-ctl keys create)");
-  return step;
-}
 
 grpc::Status EachEntity(Session& session, const std::string& kind, const std::function<void(const Json&)>& each) {
   const auto as_json = [&each](const google::protobuf::Message& row) { each(protojson::ToJson(row)); };

@@ -63,21 +63,24 @@ void WarnOfKey(Session& session, const Response& response) {
 
 // The key exists already, so its secret is shown whatever becomes of the budget.
 int SetBudget(Session& session, const std::string& id, const KeyFlags& flags, const WriteFlags& write) {
-  policyfile::Document budget{std::string(schema::kBudget), "key:" + id + "@" + flags.budget_period, {}};
-  budget.spec["limit_usd"] = *flags.budget_usd;
-  const Step step = PutDocument(session, budget, write, true);
-  if (!step.call.ok()) {
+  v1::PutEntityRequest request;
+  request.set_kind(std::string(schema::kBudget));
+  request.set_name("key:" + id + "@" + flags.budget_period);
+  request.set_entity(nlohmann::ordered_json{{"limit_usd", *flags.budget_usd}}.dump());
+  Apply(write, request.mutable_options());
+  v1::PutEntityResponse response;
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     session.err << "aurora-ctl: the key was created, but not its budget; try aurora-ctl budgets set " << id << "\n";
-    return session.Fail(step.call);
+    return session.Fail(status);
   }
-  for (const std::string& warning : step.warnings) {
-    session.err << "aurora-ctl: Budget " << budget.name << ": " << warning << "\n";
+  for (const std::string& warning : response.warnings()) {
+    session.err << "aurora-ctl: Budget " << request.name() << ": " << warning << "\n";
   }
   if (session.format == Format::kTable) {
     session.err << "Its budget is " << nlohmann::json(*flags.budget_usd).dump() << " US dollars "
                 << (flags.budget_period == "total" ? "in " : "a ") << flags.budget_period << ".\n";
   }
-  return session.CheckEnforced(step.propagation, write);
+  return session.CheckEnforced(response.propagation(), write);
 }
 
 // A revoked key keeps its stored flag, which programs read. People are shown that it is not enabled.

@@ -25,27 +25,6 @@ bool IsShared(const std::string& kind) {
   return schema::HasSharedCalls(schema::InfoOfKind(kind));
 }
 
-Step SharedPut(Session& session, const policyfile::Document& document, const WriteFlags& write, bool send) {
-  v1::PutEntityRequest request;
-  request.set_kind(document.kind);
-  request.set_name(document.name);
-  request.set_entity(document.spec.dump(-1, ' ', false, Json::error_handler_t::replace));
-  request.set_dry_run(!send);
-  Apply(write, request.mutable_options());
-  v1::PutEntityResponse response;
-  Step step;
-  step.call = session.Call(request, &response);
-  if (!send && step.call.error_code() == grpc::StatusCode::INVALID_ARGUMENT) {
-    step.mistake = InvalidArgument(step.call.error_message());
-    return step;
-  }
-  step.name = response.name();
-  step.result = response.created() ? "created" : response.changed() ? "changed" : "unchanged";
-  step.warnings.assign(response.warnings().begin(), response.warnings().end());
-  step.propagation = response.propagation();
-  return step;
-}
-
 grpc::Status SharedEach(Session& session, const std::string& kind, const std::function<void(const Json&)>& each) {
   v1::ListEntitiesRequest request;
   request.set_kind(kind);

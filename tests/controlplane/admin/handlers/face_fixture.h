@@ -57,7 +57,7 @@ class Backend {
     deps.store = store_.get();
     deps.config = &config_;
     deps.enforcement.report = [](const Enforcement::Written&, Duration, const auto& done) { done(Nobody()); };
-    deps.facts = [] { return NodeFacts{"0.1.0", "up", 0, 1, {}}; };
+    deps.facts = [] { return NodeFacts{"0.7.0", "up", 0, 1, {}}; };
     deps.unix_ms = [this] { return now_ms.load(); };
     deps.entity_kinds = kinds;
     deps.traffic_path = dir_.Path("traffic.db");

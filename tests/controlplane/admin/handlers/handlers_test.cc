@@ -61,7 +61,7 @@ class Fixture {
       }
       done(p);
     };
-    deps.facts = [] { return NodeFacts{"0.1.0", "up", 0, 1, {}}; };
+    deps.facts = [] { return NodeFacts{"0.7.0", "up", 0, 1, {}}; };
     deps.unix_ms = [this] { return now_ms; };
     deps.traffic_path = dir_.Path("traffic.db");
     deps.policy_path = dir_.Path("aurora.db");
