@@ -373,7 +373,8 @@ constexpr std::array kRoutes = {
     Route{Method::kPost, "cluster/nodes/:node_id/uncordon", "", AskNode<v1::UncordonNodeRequest>, {"UncordonNode"}},
     Route{Method::kPost, "cluster/contact", "", Ask<v1::ContactNodeRequest>, {"ContactNode"}},
     Route{Method::kGet, "cluster/members-keys", kPage, Query<v1::ListMembersKeysRequest>, {"ListMembersKeys"}},
-    Route{Method::kDelete, "cluster/members-keys/:id", "", RevokeById<v1::RevokeMembersKeyRequest>, {"RevokeMembersKey"}},
+    Route{
+        Method::kDelete, "cluster/members-keys/:id", "", RevokeById<v1::RevokeMembersKeyRequest>, {"RevokeMembersKey"}},
     Route{Method::kGet, "cluster/invitations", kPage, Query<v1::ListInvitationsRequest>, {"ListInvitations"}},
     Route{Method::kPost, "cluster/invitations", "", Ask<v1::CreateInvitationRequest>, {"CreateInvitation"}},
     Route{
