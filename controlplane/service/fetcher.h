@@ -16,8 +16,6 @@ namespace aurora::admin {
 
 // A response to a fetch has about this size, and the hub asks again for the rest.
 inline constexpr size_t kFetchedBytes = 600'000;
-// After this time without a response, others pass on what they keep of a node.
-inline constexpr int64_t kGoneAfterMs = 15'000;
 
 class Fetcher {
  public:

@@ -20,7 +20,7 @@ using backup::kClosedCopy;
 constexpr int64_t kNamedWhileHeardMs = 60'000;
 
 bool IsGone(const audit::CopiedLog& log, int64_t now_ms) {
-  return log.heard_ms < now_ms - kGoneAfterMs;
+  return log.heard_ms < now_ms - audit::kGoneAfterMs;
 }
 
 // Whether the copy has entries that the asking hub lacks, or a handover that it has missed.

@@ -6,7 +6,6 @@
 
 #include "controlplane/policy/audit/chain.h"
 #include "controlplane/policy/audit/query.h"
-#include "controlplane/service/fetcher.h"
 #include "shared/base/status.h"
 #include "shared/crypto/sha256.h"
 #include "shared/sqlite/sync.h"
@@ -74,7 +73,7 @@ absl::StatusOr<int64_t> MergeAudit(const v1::RestoreRecordsRequest& request, con
     std::erase_if(next.entries, [&newest](const audit::ChainEntry& entry) { return entry.seq <= newest.seq; });
     if (!next.entries.empty()) {
       // A log that was heard just now would be taken for that of the running node with the same id, and not be listed.
-      next.log.heard_ms = std::min(next.log.heard_ms, now_ms - admin::kGoneAfterMs - 1);
+      next.log.heard_ms = std::min(next.log.heard_ms, now_ms - audit::kGoneAfterMs - 1);
       added += std::ssize(next.entries);
       logs.push_back(std::move(next));
     }

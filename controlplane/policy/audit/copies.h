@@ -24,6 +24,8 @@
 namespace aurora::audit {
 
 inline constexpr int64_t kFormerLogsMax = 32;
+// After this time without a response, others pass on what they keep of a node.
+inline constexpr int64_t kGoneAfterMs = 15'000;
 
 // An entry with everything that its hash covers; the fields are those of Link (chain.h).
 struct ChainEntry {
