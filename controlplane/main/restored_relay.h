@@ -1,6 +1,6 @@
 // RestoredRelay: carries the fingerprints of restored secrets between data planes. It keeps nothing.
 // Source: proto/aurora/v1/restored.proto. Thread: the control loop.
-// Errors: a node that is down, or runs an earlier release, is missing from the responses.
+// Errors: a node that is down is missing from the responses.
 #pragma once
 
 #include <string>

@@ -23,7 +23,7 @@ constexpr std::string_view kLags =
     "shows why";
 constexpr std::string_view kNoContact =
     "stale: no contact with any member for cluster.max_staleness, and cluster.stale_policy is refuse; or, on a leaf, "
-    "with any hub for cluster.leaf_timeout, and that is set or a hub runs an older version";
+    "with any hub for cluster.leaf_timeout, if that is set";
 
 // Of the causes for which the policy is too old, only the most specific one is named.
 void AddAgeOfPolicy(const Facts& facts, Reasons& reasons) {

@@ -11,7 +11,8 @@
 namespace aurora::ctl {
 
 // Asks the node for at most `limit` of them. Nothing: it failed, `code` is the exit code, and the error was printed.
-// Older nodes ignore the fields of a request that they do not know, so this also checks that the node has `feature`.
+// A node of 0.6.0 ignores the fields of a request that it does not know, so this also checks that the node has
+// `feature`.
 std::optional<v1::Undescribed> FetchUndescribed(const Session& session, int limit, const std::string& feature,
                                                 int* code);
 

@@ -1,5 +1,5 @@
-// Plans: the request of a write, sent to plan/PATH instead of PATH. Older nodes do not have these paths, so they cannot
-// mistake a plan for a write.
+// Plans: the request of a write, sent to plan/PATH instead of PATH. A node that cannot plan a write lacks its path, so
+// it cannot mistake the plan for the write.
 #include <array>
 
 #include "controlplane/admin/rest/routes.h"

@@ -1,5 +1,5 @@
 // Adjustments: the cells of a budget that no node has spent. Each is a number that only grows and is stored in its
-// version, so that every path which keeps the newer cell keeps the maximum, also in earlier releases.
+// version, so that every path which keeps the newer cell keeps the maximum.
 // Source: docs/internals/budget-reconciliation.md. Thread: stateless. Units: micro-USD. Always: they are never folded.
 #pragma once
 

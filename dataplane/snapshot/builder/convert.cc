@@ -333,7 +333,7 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
   } else if (!proto.expects_estimates()) {
     p.hosting = model::Hosting::kUndecided;
   }
-  p.client_credential = proto.client_credential() && proto.credentials().empty();  // older nodes do not check this
+  p.client_credential = proto.client_credential() && proto.credentials().empty();  // a stored row may have both
   p.address_concurrency = static_cast<uint32_t>(proto.address_concurrency());
   AURORA_RETURN_IF_ERROR(SetUrl(
       proto.base_url().empty() ? provider::DefaultUrl(provider::InfoOf(p.type), p.region) : proto.base_url(), p));

@@ -63,18 +63,3 @@ def test_100_000_people_are_counted_and_idle_ones_take_no_memory():
         assert remaining(nodes[2], served, x_person="p0@example.com") == [0.25]
         send_for_each(nodes[2:], served, "p", 429)
         assert ask(nodes[2], served, {"user": "new"}).status == 200
-
-
-class Switchable(Node):
-    programs = BIN
-
-    def command(self, name):
-        return super().command(name) if name == "demo" else [f"{self.programs}/aurora-{name}"]
-
-    def switch_to(self, folder):
-        for name in ("dataplane", "controlplane"):
-            self.kill(name, signal.SIGTERM)
-        self.programs = folder
-        for name in ("controlplane", "dataplane"):
-            self.spawn(name)
-        self.wait_ready(60)

@@ -38,7 +38,7 @@ TEST_CASE("each cause of unreadiness has one reason, with which every probe begi
       "the stored policy anyway, including keys that were revoked since, run: rm mark";
   const std::string no_contact =
       "stale: no contact with any member for cluster.max_staleness, and cluster.stale_policy is refuse; or, on a leaf, "
-      "with any hub for cluster.leaf_timeout, and that is set or a hub runs an older version";
+      "with any hub for cluster.leaf_timeout, if that is set";
   const std::vector<Row> rows = {
       {{.draining = true}, "draining: the process is shutting down"},
       {{.cordon_in_effect = true}, "cordoned: other nodes take the traffic until `aurora-ctl nodes uncordon`"},

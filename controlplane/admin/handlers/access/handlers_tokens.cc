@@ -99,7 +99,7 @@ absl::Status CheckFree(store::Reader& reader, const std::string& name) {
                                                  " is taken by another admin token; rotate or revoke that one");
 }
 
-// An older member would reject the token, and report its row as one that it cannot read.
+// A member of 0.6.0 would reject the token, and report its row as one that it cannot read.
 absl::Status CheckMembersKnowRole(const ClusterApi* cluster, const std::string& role) {
   constexpr fields::Version kVersionWithDeployer = 700;
   if (cluster == nullptr || role != access::kDeployer) {

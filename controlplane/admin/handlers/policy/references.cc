@@ -306,8 +306,8 @@ class Collector {
 
   void DeniedPattern(const std::string& field, std::string_view entry) {
     if (const std::string meant = Respelled(policy_, entry, /*aliases=*/true); !meant.empty()) {
-      Add(field, kinds::Quote(entry) + " is in another case, and aliases and nodes before 0.6.0 are " +
-                     "case-sensitive; did you mean " + meant + "?");
+      Add(field,
+          kinds::Quote(entry) + " is in another case, and aliases are case-sensitive; did you mean " + meant + "?");
     } else if (!DeniesKnownModel(policy_, entry)) {
       Pattern(field, entry);
     }
