@@ -2,7 +2,6 @@
 
 import json
 import os
-import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection
@@ -10,7 +9,7 @@ from pathlib import Path
 
 from drills.limited_keys import memory_mb
 from support.elastic import CHAT, elastic
-from support.node import BIN, Node, until
+from support.node import until
 
 from limits.test_people import PRICE, ask, remaining, team, write
 
@@ -50,8 +49,9 @@ def test_100_000_people_are_counted_and_idle_ones_take_no_memory():
         idle = resting_mb(nodes[0])
         send_for_each(nodes, served, "p", 200)
         busy = resting_mb(nodes[0])
-        print(f"\n{PEOPLE} people: {idle - before:.1f} MB with nothing spent, "
-              f"{busy - idle:.1f} MB with spend this month")
+        print(
+            f"\n{PEOPLE} people: {idle - before:.1f} MB with nothing spent, {busy - idle:.1f} MB with spend this month"
+        )
         assert idle - before < 2 and busy - idle < 50
 
         # A node that has lost its counters gets them all from the others.

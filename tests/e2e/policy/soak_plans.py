@@ -12,10 +12,7 @@ from contextlib import closing
 
 from support import usage_rows
 from support.node import Node
-from support.plans import QUESTION, apply, at_terminal, document, key_document, plan, rest, secret_of
-from support.released import Versioned, programs
-
-from policy.test_files import ctl
+from support.plans import apply, document, key_document, plan, secret_of
 
 KEYS, ROWS, PLANS = 10_000, 1_000_000, 8
 MODELS = ("demo", "demo-tool", "demo-big")
