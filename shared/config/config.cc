@@ -34,9 +34,13 @@ const RetiredSetting* FindRetired(std::string_view RetiredSetting::* spelling, s
   return found == kRetiredSettings.end() ? nullptr : &*found;
 }
 
+std::string RetiredWarningStart(std::string_view key) {
+  return std::string(key) + " is no longer a setting and is ignored; ";
+}
+
 void WarnOfRetired(Loading& loading, const RetiredSetting& retired, const std::string& source) {
-  loading.config.warnings.push_back(std::string(retired.key) + " is no longer a setting and is ignored; " +
-                                    std::string(retired.instead) + " (" + source + ")");
+  loading.config.warnings.push_back(RetiredWarningStart(retired.key) + std::string(retired.instead) + " (" + source +
+                                    ")");
 }
 
 // Splits the file into settings by key and provider tables, and reports unknown keys.
@@ -442,6 +446,11 @@ std::string_view ToString(LogLevel level) {
       return "error";
   }
   return "";
+}
+
+bool SetsRetired(const Config& config, std::string_view key) {
+  const std::string start = RetiredWarningStart(key);
+  return std::ranges::any_of(config.warnings, [&start](const std::string& line) { return line.starts_with(start); });
 }
 
 }  // namespace aurora::config

@@ -27,4 +27,8 @@ inline constexpr auto kRetiredSettings = std::to_array<RetiredSetting>({
      .instead = "a batch has up to 512 spans"},
 });
 
+struct Config;
+// Whether the file or the environment still sets this retired key.
+bool SetsRetired(const Config& config, std::string_view key);
+
 }  // namespace aurora::config

@@ -57,6 +57,7 @@ struct UsageKeeper::Files {
 struct UsageKeeper::State {
   std::unique_ptr<Files> files;
   traffic::NodeIds members;
+  traffic::NodeIds left;  // the members that have shut down
   int64_t counted_ms = 0;
   int64_t rewound_ms = 0;
   int64_t failing_since_ms = 0;  // 0: the last count has succeeded
@@ -130,6 +131,7 @@ absl::Status UsageKeeper::ImportHourlyTotals(int64_t heard_before_ms) {
     return absl::OkStatus();
   }
   traffic::HourlyTotalsImport import = {deps().totals_path, uid, state_->members, heard_before_ms};
+  std::erase_if(import.members, [this](const std::string& id) { return state_->left.contains(id); });
   import.members.insert(deps().config->cluster.node_id);
   return traffic::ImportHourlyTotals(import, state_->files->blocks, deps().unix_ms());
 }
@@ -144,11 +146,16 @@ void UsageKeeper::WithMembers(std::function<void()> then) {
       return;
     }
     traffic::NodeIds members;
+    traffic::NodeIds left;
     for (const v1::ClusterNode& node : nodes->nodes()) {
       members.insert(node.node_id());
+      if (node.status() == "left") {
+        left.insert(node.node_id());
+      }
     }
-    Background([this, members = std::move(members), then] {
+    Background([this, members = std::move(members), left = std::move(left), then] {
       state_->members = members;
+      state_->left = left;
       if (state_->files != nullptr) {
         state_->files->feed.KeepOnly(members);
       }

@@ -10,6 +10,7 @@
 #include "controlplane/cluster/members/peers.h"
 #include "controlplane/cluster/node_db/election_thread.h"
 #include "shared/config/exposure.h"
+#include "shared/config/retired.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
 #include "shared/crypto/seal.h"
@@ -64,7 +65,9 @@ JoinAuth::JoinAuth(Deps deps, std::vector<joining::MembersKey> stored)
 }
 
 bool JoinAuth::Guarded() const {
-  return !configured_keys_.empty() || !deps_.ring.keyring().empty() || members_keys_.HasValidKey();
+  // A join token of 0.6.0 proves nothing any more. But a node that has no other secret must not become open by that.
+  return !configured_keys_.empty() || !deps_.ring.keyring().empty() || members_keys_.HasValidKey() ||
+         config::SetsRetired(deps_.self.config, "cluster.join_token");
 }
 
 std::string JoinAuth::WhyClosed() const {

@@ -164,7 +164,6 @@ absl::StatusOr<bool> FindsPolicyOfApi(const std::string& path) {
   });
 }
 
-// The members' key is the only token that a node creates by itself, and the only one that does not expire.
 absl::StatusOr<bool> FindsGossipKey(const std::string& path) {
   if (IsAbsent(path)) {
     return false;

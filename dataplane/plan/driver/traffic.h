@@ -28,7 +28,6 @@ class Traffic {
   int64_t omitted() const { return omitted_; }
   // The shortest time that a node has read instead of the whole hour; 0: none has.
   int64_t read_seconds() const { return read_seconds_; }
-  // Whether a node has not sent what its monitors have found.
 
  private:
   void AddTimelines(const v1::RecentTraffic& part);

@@ -93,6 +93,13 @@ def test_a_join_token_is_ignored_with_a_warning(home: Member, members: Make) -> 
     guest.stop()
 
 
+def test_a_node_whose_only_secret_was_a_join_token_admits_no_stranger(members: Make) -> None:
+    former = members("former", CLUSTER_JOIN_TOKEN="aurora-join-00c0ffee-" + "A" * 43, **NO_KEY).start()
+    until(lambda: cluster_of(former).get("cluster_id"), "it has created a cluster", 60)
+    stranger = members("stranger", [former.host], **NO_KEY).start()
+    refused(former, stranger, "shares no secret")
+
+
 @pytest.mark.long
 def test_the_master_key_can_be_changed_node_by_node(members: Make) -> None:
     nodes = [node.start() for node in three(members)]
