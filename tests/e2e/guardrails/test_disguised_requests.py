@@ -346,11 +346,11 @@ def test_a_replacement_makes_no_file_tokens_or_model_that_nothing_checks(rig):
     assert rig.received is None
 
 
-@pytest.mark.parametrize("path", ["/all/ban", "/hooks"])
+@pytest.mark.parametrize("path", ["/all/ban", "/chained"])
 def test_later_guardrails_see_signed_reasoning_as_it_is_sent(rig, path):
     for order, action in enumerate(("replace", "block")):
         config = {"url": f"{rig.url}/hook/{action}"}
-        rig.put("guardrails", action, type="webhook", order=order, user_path="/hooks", config=config)
+        rig.put("guardrails", action, type="webhook", order=order, user_path="/chained", config=config)
     rig.put("guardrails", "ban", type="regex_block", order=9, user_path="/all/ban", config={"patterns": ["ann@"]})
     key = new_key(rig.node, {}, user_path=path)
     signed = {"role": "assistant", "content": [{"type": "thinking", "thinking": EMAIL, "signature": "s"}]}

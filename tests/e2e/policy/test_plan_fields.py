@@ -158,7 +158,7 @@ def restore(node: Node, kind: str) -> None:
     if kind != "AuthKey":
         fields.clear(node, kind)
     if kind in ("Team", "AuthKey"):
-        admin(node, "PATCH", "auth-keys/a?wait=all", {"enabled": True})
+        admin(node, "PATCH", "auth-keys/a?wait=all", {"enabled": True, "expires_at": None})  # No file renews it.
     if kind in IN_USE:
         apply(node, document_of(node, kind, IN_USE[kind]))
 

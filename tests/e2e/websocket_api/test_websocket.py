@@ -517,8 +517,8 @@ def transcribe(ws, base64_bytes):
 def test_a_transcription_without_usage_is_estimated_and_limited(gateway, voice, monkeypatch, audio, bytes_of_6_s):
     monkeypatch.setattr(voice, "transcription_usage", None)
     write(gateway, f"model-pricing/voice%2F{audio}", {"input_per_mtok": 0, "output_per_mtok": 0, "per_audio_minute": 5})
-    write(gateway, f"budgets/path:/{audio}@month", {"limit_usd": 1})
-    key = new_key(gateway, user_path=f"/{audio}")
+    write(gateway, f"budgets/path:/heard-{bytes_of_6_s}@month", {"limit_usd": 1})
+    key = new_key(gateway, user_path=f"/heard-{bytes_of_6_s}")
     with session(gateway, key, VOICE) as ws:
         settings = {"format": {"type": f"audio/{audio}"}, "transcription": {"model": audio}}
         ws.send(json.dumps({"type": "session.update", "session": {"audio": {"input": settings}}}))

@@ -1,8 +1,10 @@
 // A server that records the requests of aurora-ctl, and a call of aurora-ctl with it.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
+#include <set>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -63,6 +65,9 @@ class Admin : public PartialService<Admin> {
     *r->mutable_auth_key() = q->auth_key();
     r->mutable_auth_key()->set_id("new");
     r->mutable_auth_key()->set_value("sk_aur_x");
+    if (std::ranges::contains(q->auth_key().allowed_models().values(), "gpt4")) {
+      r->add_warnings("allowed_models[0]: no provider here has a model \"gpt4\"");
+    }
     return Status::OK;
   }
   Status UpdateAuthKey(ServerContext*, const v1::UpdateAuthKeyRequest* q, v1::UpdateAuthKeyResponse* r) {
@@ -113,14 +118,6 @@ class Admin : public PartialService<Admin> {
     r->mutable_alias()->add_targets()->set_model("openai/gpt");
     return Status::OK;
   }
-  Status PutAlias(ServerContext*, const v1::PutAliasRequest* q, v1::PutAliasResponse* r) {
-    const std::string now = q->alias().SerializeAsString();
-    r->set_created(stored.empty());
-    r->set_changed(now != stored);
-    stored = now;
-    ++puts;
-    return Status::OK;
-  }
   Status ListAliases(ServerContext*, const v1::ListAliasesRequest*, v1::ListAliasesResponse* r) {
     return r->add_aliases()->ParseFromString(stored) ? Status::OK : Status(grpc::StatusCode::INTERNAL, "not stored");
   }
@@ -140,11 +137,13 @@ class Admin : public PartialService<Admin> {
         const std::string before = std::exchange(alias_after, alias.SerializeAsString());
         applied->set_name(document.name());
         applied->set_result(before.empty() ? "created" : before == alias_after ? "unchanged" : "changed");
-      } else if (document.kind() != "Guardrail" && document.kind() != "Budget") {
+      } else if (!std::set<std::string>{"Budget", "Guardrail", "Pricing", "RateLimit"}.contains(document.kind())) {
         return {grpc::StatusCode::INVALID_ARGUMENT, where + "kind: cannot be applied"};
       } else if (document.spec().contains("bad")) {
         return {grpc::StatusCode::INVALID_ARGUMENT, where + "spec.type: want one of this and that"};
       } else {
+        entity.set_kind(document.kind());
+        entity.set_name(document.name());
         entity.set_entity(document.spec());
         applied->set_name(document.name() + "@now");
         applied->set_result("created");
@@ -235,8 +234,6 @@ class Admin : public PartialService<Admin> {
     if (!healthy) {
       r->add_reasons("the data plane is down");
     }
-    r->add_warnings("AuthKey other: allowed_models[0]: no provider here has a model \"x\"");
-    r->add_warnings("AuthKey new: allowed_models[0]: no provider here has a model \"gpt4\"");
     return Status::OK;
   }
 

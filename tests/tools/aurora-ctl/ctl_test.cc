@@ -199,7 +199,6 @@ TEST_CASE("a new key comes with what the node finds wrong with it") {
   CHECK(f.Ctl({"keys", "create", "--name", "n", "--models", "gpt4"}) == 0);
   CHECK(f.err.str().find("aurora-ctl: allowed_models[0]: no provider here has a model \"gpt4\"\n") !=
         std::string::npos);
-  CHECK(f.err.str().find("\"x\"") == std::string::npos);
 }
 
 TEST_CASE("a key is made with its budget in one command") {

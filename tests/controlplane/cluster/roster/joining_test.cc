@@ -21,6 +21,7 @@ PeerHello Unproven(const Rig& rig, const std::string& id, const std::string& clu
 // Node a of cluster c1, with b in its stored membership.
 RigNode& Member(Rig& rig) {
   RigNode& a = rig.Add("a", 0, "c1");
+  a.config.leaves_max = 1;
   KnownPeer b;
   b.node = Rig::Info("b");
   b.last_seen_ms = rig.wall_ms;
