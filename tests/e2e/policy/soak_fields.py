@@ -16,6 +16,10 @@ NUMBERS = [-2, -1, 0, -0.0, 0.001, 1, 2**31 - 1, 2**63 - 1]
 TEXTS = ["", " a", "a b", "a/b", "a/", "/", "/a", "/a/", "*", "a*", "a*b", "@a", "a\n", "\x01", "é", "ftp://a", "key:a"]
 TIMES = ["1969-12-31T23:59:59Z", "1970-01-01T00:00:00Z", "2020-01-01T00:00:00.5Z", "9999-12-31T23:59:59Z"]
 KEPT = ("AuthKey", "Provider", "Model", "Alias", "ModelOverride")  # The others cannot be created twice.
+# The changelog has the steps for a price without these rates, and for Presidio without roles.
+OMITTED_DIFFERENTLY = ("input_per_mtok", "output_per_mtok", "prices", "roles")
+# The helpers cannot delete a team of 0.6.0, and no boundary value makes a valid calendar.
+COMPARED = [kind for kind in fields.KINDS if kind not in ("Team", "Calendar")]
 OF_THE_NODE = ("created_at", "updated_at", "propagation", "warnings", "id", "value", "redacted_value")
 
 
@@ -84,10 +88,12 @@ def keeps(new: Any, old: Any) -> bool:
 
 def is_recognized_mistake(field: Json, value: Any, body: Json) -> bool:
     """Such a value is now rejected or honoured; test_restricting_fields.py covers it."""
+    if field["name"] in OMITTED_DIFFERENTLY and value in (None, [], [{}]):
+        return True
     return ("zero" in field and value == 0) or {"so", "would"} <= body.get("error", {}).get("message", set())
 
 
-@pytest.mark.parametrize("kind", [kind for kind in fields.KINDS if not is_newer(fields.SCHEMA[f"{kind}Spec"])])
+@pytest.mark.parametrize("kind", [kind for kind in COMPARED if not is_newer(fields.SCHEMA[f"{kind}Spec"])])
 def test_each_boundary_value_has_the_released_result(shared: Node, released: Node, kind: str) -> None:
     differences, statuses = [], []
     for entity in fields.samples(kind, shared.host):

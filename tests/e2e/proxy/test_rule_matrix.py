@@ -242,7 +242,7 @@ def model_budgets(gateway):
     price_everything(gateway)
     models = [f"{kind}-model" for kind in PROVIDERS.values()] + ["ask"]
     admin(gateway.node, "PUT", "model-budgets/path:/models@all", {"models": models, "limit_usd": 2})
-    admin(gateway.node, "PUT", "model-budgets/path:/others@one", {"models": ["other-*"], "limit_usd": 2})
+    admin(gateway.node, "PUT", "model-budgets/path:/spared@one", {"models": ["other-*"], "limit_usd": 2})
     return stops_only(gateway.spend(new_key(gateway.node, "/models")), new_key(gateway.node, "/spared"))
 
 
