@@ -66,6 +66,10 @@ bool MeansWhatOlderNodesDo(const Message& message, const FieldRule& field) {
   return ParseNumber(message, field, field.default_value) == NumberOf(message, field);
 }
 
+std::string MemberPathOf(const std::string& parent, const FieldRule& field) {
+  return parent + (parent.empty() ? "" : ".") + field.member();
+}
+
 void CollectNewer(const Message& message, const MessageRule& rule, const std::string& path,
                   std::vector<NewerField>& out) {
   if (rule.on_older_node != OnOlderNode::kAccept) {
@@ -74,15 +78,14 @@ void CollectNewer(const Message& message, const MessageRule& rule, const std::st
   const google::protobuf::Reflection& values = *message.GetReflection();
   for (const FieldRule& field : rule.fields) {
     if (field.zero == Zero::kHonoured && IsSet(message, field) && NumberOf(message, field) == 0) {
-      const std::string zero = path + (path.empty() ? "" : ".") + field.member() + " = 0";
-      out.push_back({zero, kVersionWithExplicitZero, OnOlderNode::kReject});
+      out.push_back({MemberPathOf(path, field) + " = 0", kVersionWithExplicitZero, OnOlderNode::kReject});
     }
 
     const bool is_newer = field.on_older_node != OnOlderNode::kAccept;
     if ((!is_newer && field.message == nullptr) || field.number == 0 || !IsSet(message, field)) {
       continue;
     }
-    const std::string at = path + (path.empty() ? "" : ".") + field.member();
+    const std::string at = MemberPathOf(path, field);
     if (is_newer && !MeansWhatOlderNodesDo(message, field)) {
       out.push_back({field.oneof.empty() ? at : "type " + std::string(field.name), field.since, field.on_older_node});
     }

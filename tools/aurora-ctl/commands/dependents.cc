@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "shared/json/parse.h"
+#include "shared/policyfile/form.h"
 #include "tools/aurora-ctl/apply.h"
 
 namespace aurora::ctl {

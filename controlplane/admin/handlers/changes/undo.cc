@@ -109,10 +109,7 @@ absl::Status Undo::Run(const store::Transaction& tx, const v1::ChangeRecord& cha
     }
   }
   if (!blocked_.empty() && !(request_.partial() && last_.has_value())) {
-    return FailedPrecondition("change " + change.id() + " cannot be undone: " + FirstSentences(blocked_) +
-                              (edited_ ? ". Undo the later changes first, or overwrite them with --force" : "") +
-                              (needs_secrets_ ? ". If no earlier secret has leaked, add --restore-secrets" : "") +
-                              (last_.has_value() ? ". --partial undoes the rest" : ""));
+    return Rejection(change);
   }
   recorder_->record().set_partly(left_out || !blocked_.empty() || !stopped_keys_.empty());
   warnings_.insert(warnings_.end(), blocked_.begin(), blocked_.end());
@@ -122,6 +119,13 @@ absl::Status Undo::Run(const store::Transaction& tx, const v1::ChangeRecord& cha
                      ". To enable them too: aurora-ctl undo ", change.id(), " --enable-keys"));
   }
   return absl::OkStatus();
+}
+
+absl::Status Undo::Rejection(const v1::ChangeRecord& change) const {
+  return FailedPrecondition("change " + change.id() + " cannot be undone: " + FirstSentences(blocked_) +
+                            (edited_ ? ". Undo the later changes first, or overwrite them with --force" : "") +
+                            (needs_secrets_ ? ". If no earlier secret has leaked, add --restore-secrets" : "") +
+                            (last_.has_value() ? ". --partial undoes the rest" : ""));
 }
 
 void Undo::Describe(v1::UndoChangeResponse& response) const {

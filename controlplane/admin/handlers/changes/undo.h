@@ -43,6 +43,8 @@ class Undo final : public Reversion {
                                                             const store::EditContext& context, std::string& why);
   absl::StatusOr<bool> RestoresReplacedSecret(const v1::ChangedRow& row, const store::EditContext& context);
   std::string WhyBlocked(const v1::ChangedRow& row, const store::EditContext& context) const;
+  // Names the blocked rows, and the flags that would get past them.
+  absl::Status Rejection(const v1::ChangeRecord& change) const;
 
   const Deps& deps_;
   Caller caller_;
