@@ -208,6 +208,9 @@ void RandomDeployments::Settle() {
 
   const Machines tasks = cluster_.Remaining();
   const auto is_settled = [this](const Machine* task) {
+    if (task->control_plane() == nullptr) {  // It is restarting.
+      return false;
+    }
     const bool has_agreed = task->IsLeaf() || task->control_plane()->file()->rollout().status().text.empty();
     return task->IsReady() && has_agreed && HasWantedPolicy(*task);
   };
