@@ -208,7 +208,7 @@ void RandomDeployments::Settle() {
 
   const Machines tasks = cluster_.Remaining();
   const auto is_settled = [this](const Machine* task) {
-    if (task->control_plane() == nullptr) {  // It is restarting.
+    if (task->control_plane() == nullptr) {  // It has not started yet.
       return false;
     }
     const bool has_agreed = task->IsLeaf() || task->control_plane()->file()->rollout().status().text.empty();
