@@ -154,23 +154,27 @@ absl::Status AddKeyOfTexts(sqlite::Database& db) {
 absl::Status AddUsageStamps(sqlite::Database& db) {
   AURORA_ASSIGN_OR_RETURN(const int64_t there,
                           db.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'usage_stamp'"));
-  if (there > 0) {
-    return absl::OkStatus();
-  }
+  return there > 0 ? absl::OkStatus() : db.Execute(kUsageStamps);
+}
+
+// Both processes may do this at the same moment, so it is one transaction.
+absl::Status AddTrafficTables(sqlite::Database& db) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db));
-  AURORA_RETURN_IF_ERROR(db.Execute(kUsageStamps));
+  AURORA_RETURN_IF_ERROR(db.Execute(kTrafficAdditions));
+  AURORA_RETURN_IF_ERROR(AddKeyOfTexts(db));
+  AURORA_RETURN_IF_ERROR(AddUsageStamps(db));
   return std::move(tx).Commit();
 }
 
-}  // namespace
-
-// In a new file usage_stamp is created last. An existing file may have that table and lack only usage_run.
-absl::StatusOr<bool> IsReadyForControlPlane(sqlite::Database& db) {
+// A file that has these two has all tables that the control plane reads.
+absl::StatusOr<bool> HasAddedTables(sqlite::Database& db) {
   AURORA_ASSIGN_OR_RETURN(
       const int64_t tables,
       db.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name IN ('usage_run', 'usage_stamp')"));
   return tables == 2;
 }
+
+}  // namespace
 
 absl::StatusOr<sqlite::Database> OpenTrafficForWrite(std::string_view path, std::string_view vfs) {
   sqlite::Options options;
@@ -179,9 +183,7 @@ absl::StatusOr<sqlite::Database> OpenTrafficForWrite(std::string_view path, std:
   options.synchronous = sqlite::Synchronous::kNormal;
   options.vfs = vfs;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenOwned(path, options, kTrafficScripts));
-  AURORA_RETURN_IF_ERROR(db.Execute(kTrafficAdditions));
-  AURORA_RETURN_IF_ERROR(AddKeyOfTexts(db));
-  AURORA_RETURN_IF_ERROR(AddUsageStamps(db));
+  AURORA_RETURN_IF_ERROR(AddTrafficTables(db));
   AURORA_RETURN_IF_ERROR(ExposeUsage(db));
   return db;
 }
@@ -190,6 +192,19 @@ absl::StatusOr<sqlite::Database> OpenTrafficForRead(std::string_view path, std::
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenBeside(path, vfs, kTrafficVersion));
   AURORA_RETURN_IF_ERROR(ExposeUsage(db));  // in a file of version 2 the real table has precedence
   return db;
+}
+
+absl::StatusOr<bool> CompleteTrafficTables(sqlite::Database& db) {
+  AURORA_ASSIGN_OR_RETURN(const bool complete, HasAddedTables(db));
+  if (complete) {
+    return true;
+  }
+  AURORA_ASSIGN_OR_RETURN(const int64_t has_rows, db.QueryInt64("SELECT EXISTS (SELECT 1 FROM usage)"));
+  if (has_rows == 0) {
+    return false;
+  }
+  AURORA_RETURN_IF_ERROR(OpenTrafficForWrite(db.path()).status());
+  return true;
 }
 
 }  // namespace aurora::schema

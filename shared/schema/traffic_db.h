@@ -42,7 +42,8 @@ absl::StatusOr<sqlite::Database> OpenTrafficForWrite(std::string_view path,
 // Never writes and never checkpoints. Accepts kTrafficVersion and the version before it.
 absl::StatusOr<sqlite::Database> OpenTrafficForRead(std::string_view path,
                                                     std::string_view vfs = "");
-// False until OpenTrafficForWrite has created all tables that the control plane reads.
-absl::StatusOr<bool> IsReadyForControlPlane(sqlite::Database& db);
+// For the control plane's reader, which may start first after an upgrade. Creates the tables that a file of an earlier
+// release lacks. False: the file has no usage yet, and its tables are left to the data plane.
+absl::StatusOr<bool> CompleteTrafficTables(sqlite::Database& db);
 
 }  // namespace aurora::schema

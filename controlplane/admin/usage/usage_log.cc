@@ -28,7 +28,7 @@ absl::StatusOr<UsageLog> UsageLog::Open(const std::string& path, std::optional<D
     return log;
   }
   AURORA_RETURN_IF_ERROR(db.status());
-  AURORA_ASSIGN_OR_RETURN(const bool ready, schema::IsReadyForControlPlane(*db));
+  AURORA_ASSIGN_OR_RETURN(const bool ready, schema::CompleteTrafficTables(*db));
   if (!ready) {
     return log;
   }

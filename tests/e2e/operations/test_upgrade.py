@@ -41,7 +41,9 @@ class Upgraded(Node):  # type: ignore[misc]
 
 
 @contextmanager
-def started_on(release: str, then: bool = False, only: str = "", **env: str) -> Iterator[Upgraded]:
+def started_on(
+    release: str, then: bool = False, only: str = "", data_plane: bool = True, **env: str
+) -> Iterator[Upgraded]:
     """`then`: the clock shows the time of the archive. `only`: the node gets just the files with this ending."""
     host = free_address()
     node = Upgraded(host=host, CLUSTER_ENABLED="true", CLUSTER_NODE_ID="n1", CLUSTER_BIND_ADDR=host,
@@ -54,7 +56,13 @@ def started_on(release: str, then: bool = False, only: str = "", **env: str) -> 
     if then:
         node.extra_env |= shifted_clock(Path(node.dir), int(node.told["ended_at"] + 1 - time.time()))
     try:
-        yield node.start()
+        if data_plane:
+            node.start()
+        else:
+            node.write_config()
+            node.spawn("controlplane")
+            until(lambda: node.get_status(node.controlplane_ops, "/readyz") == 200, "the control plane runs", 60)
+        yield node
     finally:
         node.stop()
 
@@ -103,6 +111,12 @@ def test_a_stored_credential_can_still_be_opened(upgraded: Upgraded) -> None:
 def test_usage_of_before_is_counted(upgraded: Upgraded) -> None:
     total = json.loads(upgraded.ctl("usage", "summary", "--since", "2020-01-01T00:00:00Z").stdout)["total"]
     assert int(total["requests"]) >= 3
+
+
+@pytest.mark.parametrize("release", ["0.1.0", "0.4.0"])
+def test_the_request_log_opens_before_the_new_data_plane_has_started(release: str) -> None:
+    with started_on(release, data_plane=False) as node:
+        assert len(admin(node, "GET", "usage/log?since=2020-01-01T00:00:00Z")["entries"]) >= 3
 
 
 def test_the_node_is_the_one_it_was(upgraded: Upgraded) -> None:
