@@ -31,7 +31,10 @@ absl::Status Keeper::Finish() {
   AURORA_ASSIGN_OR_RETURN(view_, node_.Look());
 
   // A leaf that has a hub has just handed everything over, and one that has never served has nothing.
-  ends_without_hub_ = ends_without_hub_ || (view_.is_leaf && !(view_.has_hub && node_.ReachesHub()));
+  // But the control plane of a hub may respond although its data plane has not taken the leaf's spending.
+  if (view_.is_leaf && !ends_without_hub_) {
+    ends_without_hub_ = std::ranges::any_of(sources_, &Source::HasUnconfirmed) || !view_.has_hub || !node_.ReachesHub();
+  }
   const bool has_nothing_of_its_own = view_.is_leaf && (!ends_without_hub_ || is_empty_);
   if (view_.cluster_id.empty() || has_nothing_of_its_own || settings_.is_witness) {
     return absl::OkStatus();

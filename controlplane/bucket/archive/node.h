@@ -27,6 +27,8 @@ class Source {
   // Adds a bounded number of records that it has not returned yet. Once there are no more, it returns what all
   // that it has returned covers.
   virtual absl::StatusOr<std::optional<v1::BucketCoverage>> Read(v1::BucketRecords& out) = 0;
+  // Returns true if this leaf ends with records that no hub has confirmed.
+  virtual bool HasUnconfirmed() const { return false; }
 };
 
 using Sources = std::array<Source*, 3>;  // by SeriesKind

@@ -56,7 +56,8 @@ absl::Status SpendingSource::Merge(const v1::BucketRecords& records) {
 absl::StatusOr<std::optional<v1::BucketCoverage>> SpendingSource::Read(v1::BucketRecords& out) {
   std::optional<v1::BucketCoverage> end(std::in_place);
   if (uses_saved_totals_) {
-    AURORA_RETURN_IF_ERROR(ReadSaved(out));
+    AURORA_RETURN_IF_ERROR(ReadSaved(schema::kSelectLimitTotals, out));
+    AURORA_RETURN_IF_ERROR(ReadSaved(schema::kSelectShareTotals, out));
     return end;
   }
 
@@ -90,7 +91,13 @@ absl::StatusOr<std::optional<v1::BucketCoverage>> SpendingSource::Read(v1::Bucke
   return page.complete() ? end : std::nullopt;
 }
 
-absl::Status SpendingSource::ReadSaved(v1::BucketRecords& out) const {
+// A data plane that still runs reports its share itself.
+bool SpendingSource::HasUnconfirmed() const {
+  v1::BucketRecords share;
+  return uses_saved_totals_ && ReadSaved(schema::kSelectShareTotals, share).ok() && !share.totals().empty();
+}
+
+absl::Status SpendingSource::ReadSaved(std::string_view query, v1::BucketRecords& out) const {
   const std::string path = config_.storage.state_dir + "/limits.db";
   if (!config::Exists(path)) {
     return absl::OkStatus();  // The policy has never had a limit.
@@ -99,8 +106,7 @@ absl::Status SpendingSource::ReadSaved(v1::BucketRecords& out) const {
   sqlite::Options options;
   options.query_only = true;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, sqlite::Database::Open(path, options));
-  AURORA_RETURN_IF_ERROR(AddTotals(db, schema::kSelectLimitTotals, out));
-  return AddTotals(db, schema::kSelectShareTotals, out);
+  return AddTotals(db, query, out);
 }
 
 }  // namespace aurora::bucket

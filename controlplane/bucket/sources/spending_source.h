@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "aurora/v1/limits.pb.h"
 #include "controlplane/bucket/archive/node.h"
@@ -17,12 +18,13 @@ class SpendingSource final : public Source {
   absl::Status Merge(const v1::BucketRecords& records) override;
   void Seek(const v1::BucketCoverage& /*known*/) override { cursor_.Clear(); }
   absl::StatusOr<std::optional<v1::BucketCoverage>> Read(v1::BucketRecords& out) override;
+  bool HasUnconfirmed() const override;
 
   // The data plane has ended, so Read takes what it has saved in limits.db.
   void UseSavedTotals() { uses_saved_totals_ = true; }
 
  private:
-  absl::Status ReadSaved(v1::BucketRecords& out) const;
+  absl::Status ReadSaved(std::string_view query, v1::BucketRecords& out) const;
 
   const config::Config& config_;
   v1::TotalsPage cursor_;

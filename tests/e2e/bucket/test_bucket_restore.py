@@ -7,6 +7,7 @@ import re
 import signal
 import ssl
 import time
+from pathlib import Path
 
 import pytest
 from support.diskless import (
@@ -140,7 +141,7 @@ def test_a_hub_restores_the_cluster_for_empty_leaves_that_were_waiting(deploymen
     assert hub.spent_requests() == 1
 
 
-@pytest.mark.parametrize("course", ["stop at once", "stop after promotion", "hubs go silent"])
+@pytest.mark.parametrize("course", ["stop at once", "stop after promotion", "hubs go silent", "hubs count nothing"])
 def test_leaves_whose_hubs_were_lost_lose_no_spending(deployment, course):
     deployment.variables["AURORA_SERVER_DRAIN_GRACE"] = "0s"
     hubs = deployment.start_ready(3)
@@ -152,9 +153,14 @@ def test_leaves_whose_hubs_were_lost_lose_no_spending(deployment, course):
     until(lambda: [leaf.spent_requests() for leaf in leaves] == [2, 2], "the leaves have the totals")
     deployment.await_writes(3)
 
+    children = [child for hub in hubs for child in hub.children()]
     if course == "hubs go silent":
-        for child in [child for hub in hubs for child in hub.children()]:
+        for child in children:
             os.kill(child, signal.SIGSTOP)
+    elif course == "hubs count nothing":  # Their control planes still respond, as those of stopping hubs do.
+        for child in children:
+            if b"dataplane" in Path(f"/proc/{child}/cmdline").read_bytes():
+                os.kill(child, signal.SIGSTOP)
     else:
         kill(*hubs)
     assert {leaf.chat(key) for leaf in leaves * 10} == {200}
