@@ -12,9 +12,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     AURORA_CHECK(meta->uid.size() <= kMaxMetaText && meta->cluster_id.size() <= kMaxMetaText);
     const std::string encoded = EncodeMeta(*meta);
     std::string expected(bytes.substr(0, encoded.size()));
-    if (meta->placement.has_value()) {  // the highest flag belongs to later versions
+    if (meta->placement.has_value()) {  // The highest flag belongs to later versions, and two are always sent.
       const size_t placement_bytes = meta->placement->policy_version == 0 ? 15 : 18;
-      expected[encoded.size() - placement_bytes] &= 0x7f;
+      char& flags = expected[encoded.size() - placement_bytes];
+      flags = static_cast<char>((flags & 0x7f) | 0x50);
     }
     AURORA_CHECK(encoded.size() <= kMaxMeta && expected == encoded);
   }
