@@ -91,10 +91,14 @@ absl::StatusOr<std::optional<v1::BucketCoverage>> SpendingSource::Read(v1::Bucke
   return page.complete() ? end : std::nullopt;
 }
 
-// A data plane that still runs reports its share itself.
 bool SpendingSource::HasUnconfirmed() const {
+  if (!uses_saved_totals_) {
+    return false;  // A data plane that still runs reports its share itself.
+  }
+
+  // A file that cannot be read may have a share. The keeper then tries again, and logs the failure.
   v1::BucketRecords share;
-  return uses_saved_totals_ && ReadSaved(schema::kSelectShareTotals, share).ok() && !share.totals().empty();
+  return !ReadSaved(schema::kSelectShareTotals, share).ok() || !share.totals().empty();
 }
 
 absl::Status SpendingSource::ReadSaved(std::string_view query, v1::BucketRecords& out) const {
