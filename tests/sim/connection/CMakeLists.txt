@@ -1,6 +1,7 @@
 aurora_module(connection_sim_world
   SOURCES client.cc client_formats.cc coverage.cc history.cc invariants.cc kernel.cc limits.cc node.cc playback.cc
           capacity_invariants.cc disguises.cc policy.cc provider_formats.cc scenario.cc servers.cc sickness.cc world.cc
+          access/access_world.cc access/checks.cc access/control.cc access/plan.cc access/providers.cc
   DEPS aurora::server_downstream)
 
 # An object precedes all libraries, so its definitions win over those of shared/uv. That library stays in the program

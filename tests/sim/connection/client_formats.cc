@@ -192,6 +192,9 @@ void ReadDocument(Api api, std::string_view name, std::string_view data, Reading
 }  // namespace
 
 std::string HttpRequest(const Request& request, const Prompt& prompt, bool http_1_0) {
+  if (!prompt.written.empty()) {
+    return prompt.written;
+  }
   if (prompt.disguised) {
     const auto [line, body, type, expected, in_session] = Disguises()[request.prompt];
     const std::string session = in_session ? Cat("Mcp-Session-Id: ", McpSessionId(), "\r\n") : "";

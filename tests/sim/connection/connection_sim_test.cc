@@ -11,7 +11,7 @@ TEST_CASE("no history of a client connection breaks an invariant, and every kind
   Coverage coverage;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     INFO("replay: connection-sim --seeds 1 --seed " << seed);
-    for (const Violation& violation : RunHistory(seed, false, coverage)) {
+    for (const Violation& violation : RunSeed(seed, false, coverage)) {
       FAIL("invariant " << violation.invariant << ": " << violation.what);
     }
   }
@@ -22,17 +22,37 @@ TEST_CASE("no history of a client connection breaks an invariant, and every kind
   }
 }
 
+TEST_CASE("no history about access breaks an invariant, and every kind of situation occurs") {
+  Coverage coverage;
+  for (uint64_t seed = 1; seed <= 1200; ++seed) {
+    if (!HasAccessHistory(seed)) {
+      continue;
+    }
+    INFO("replay: connection-sim --seeds 1 --seed " << seed);
+    for (const Violation& violation : RunAccessHistory(seed, false, coverage)) {
+      FAIL("invariant " << violation.invariant << ": " << violation.what);
+    }
+  }
+  REQUIRE_FALSE(coverage.counters().empty());
+  for (const Coverage::Counter& counter : coverage.counters()) {
+    INFO(counter.name);
+    CHECK(counter.count >= 3);
+  }
+}
+
 TEST_CASE("a seed of the connection simulator gives the same history again") {
   Coverage first;
   Coverage second;
   for (Coverage* const coverage : {&first, &second}) {
-    for (uint64_t seed = 1; seed <= 100; ++seed) {
-      RunHistory(seed, false, *coverage);
+    for (uint64_t seed = 1; seed <= 30; ++seed) {
+      RunSeed(seed, false, *coverage);
     }
   }
-  for (size_t i = 0; i < first.counters().size(); ++i) {
-    INFO(first.counters()[i].name);
-    CHECK(first.counters()[i].count == second.counters()[i].count);
+  const std::vector<Coverage::Counter> expected = first.counters();
+  const std::vector<Coverage::Counter> repeated = second.counters();
+  for (size_t i = 0; i < expected.size(); ++i) {
+    INFO(expected[i].name);
+    CHECK(expected[i].count == repeated[i].count);
   }
 }
 

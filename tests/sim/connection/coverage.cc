@@ -20,6 +20,18 @@ void Coverage::Count(std::string_view name, std::string_view detail, uint64_t co
   counters_[next_++].count += count;
 }
 
+void Coverage::Note(std::string_view name, std::string_view detail, bool occurred) {
+  noted_[Cat(name, detail)] += occurred ? 1 : 0;
+}
+
+std::vector<Coverage::Counter> Coverage::counters() const {
+  std::vector<Counter> all = counters_;
+  for (const auto& [name, count] : noted_) {
+    all.push_back({name, count});
+  }
+  return all;
+}
+
 void Coverage::AddRequests(const History& history) {
   const auto count = [&](std::string_view name, const std::function<bool(const Request&)>& matches,
                          std::string_view detail = "") { Count(name, detail, CountIf(history.requests, matches)); };

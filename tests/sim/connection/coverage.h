@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,8 +20,10 @@ class Coverage {
   };
 
   void Add(const History& history, const Kernel& kernel);
-  // After the first Add: all kinds, also those that have not occurred.
-  const std::vector<Counter>& counters() const { return counters_; }
+  // Counts one situation of a history about access, and makes its kind known even if it has not `occurred`.
+  void Note(std::string_view name, std::string_view detail, bool occurred);
+  // All kinds that Add or Note have seen, also those that have not occurred.
+  std::vector<Counter> counters() const;
 
  private:
   void AddRequests(const History& history);
@@ -31,6 +34,7 @@ class Coverage {
 
   std::vector<Counter> counters_;
   size_t next_ = 0;
+  std::map<std::string, uint64_t> noted_;
 };
 
 }  // namespace aurora::connsim

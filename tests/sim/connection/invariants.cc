@@ -20,6 +20,7 @@
 // 14. No request is sent after its client has left.
 // 15. A request spills over only to targets that its key may use.
 // 16. A request does not fail because its node cannot reach a provider that the other node reaches.
+// The remaining ones are those of the histories about access, in tests/sim/connection/access/checks.cc.
 #include "tests/sim/connection/invariants.h"
 
 #include <algorithm>
@@ -499,22 +500,22 @@ bool MayBeUnguarded(const History& history, const Request& request) {
 
 std::vector<Violation> CheckInvariants(const History& history) {
   using Checker = std::string (RequestCheck::*)() const;
-  constexpr std::array<Checker, kInvariantNames.size()> kCheckers = {&RequestCheck::Guardrails,
-                                                                     &RequestCheck::OneSource,
-                                                                     &RequestCheck::CacheHit,
-                                                                     &RequestCheck::Settlement,
-                                                                     &RequestCheck::SoundResponse,
-                                                                     &RequestCheck::IncompleteResponse,
-                                                                     &RequestCheck::Order,
-                                                                     &RequestCheck::Backpressure,
-                                                                     &RequestCheck::KeepAlives,
-                                                                     &RequestCheck::Ending,
-                                                                     &RequestCheck::With<CheckDoubleBilling>,
-                                                                     &RequestCheck::With<CheckStarvation>,
-                                                                     &RequestCheck::With<CheckPace>,
-                                                                     &RequestCheck::With<CheckStaleDispatch>,
-                                                                     &RequestCheck::With<CheckAccess>,
-                                                                     &RequestCheck::With<CheckDetour>};
+  constexpr std::array<Checker, 16> kCheckers = {&RequestCheck::Guardrails,
+                                                 &RequestCheck::OneSource,
+                                                 &RequestCheck::CacheHit,
+                                                 &RequestCheck::Settlement,
+                                                 &RequestCheck::SoundResponse,
+                                                 &RequestCheck::IncompleteResponse,
+                                                 &RequestCheck::Order,
+                                                 &RequestCheck::Backpressure,
+                                                 &RequestCheck::KeepAlives,
+                                                 &RequestCheck::Ending,
+                                                 &RequestCheck::With<CheckDoubleBilling>,
+                                                 &RequestCheck::With<CheckStarvation>,
+                                                 &RequestCheck::With<CheckPace>,
+                                                 &RequestCheck::With<CheckStaleDispatch>,
+                                                 &RequestCheck::With<CheckAccess>,
+                                                 &RequestCheck::With<CheckDetour>};
   std::vector<Violation> violations;
   for (const Request& request : history.requests) {
     if (MayBeUnguarded(history, request)) {

@@ -11,7 +11,7 @@
 
 namespace aurora::connsim {
 
-inline constexpr std::array<std::string_view, 16> kInvariantNames = {"nothing passes a guardrail unchecked",
+inline constexpr std::array<std::string_view, 20> kInvariantNames = {"nothing passes a guardrail unchecked",
                                                                      "all content comes from one attempt",
                                                                      "a cache hit equals a complete response",
                                                                      "each attempt is settled once",
@@ -26,7 +26,11 @@ inline constexpr std::array<std::string_view, 16> kInvariantNames = {"nothing pa
                                                                      "retries and hedges consume capacity",
                                                                      "nothing is sent for a client that has left",
                                                                      "spillover gives no wider access",
-                                                                     "a peer serves what a sick node cannot"};
+                                                                     "a peer serves what a sick node cannot",
+                                                                     "providers get only allowed models",
+                                                                     "each reservation ends once",
+                                                                     "what may have run is not repeated",
+                                                                     "objects stay with their team"};
 
 struct Violation {
   size_t invariant = 0;  // from 1

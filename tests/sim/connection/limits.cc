@@ -1,22 +1,28 @@
 #include "tests/sim/connection/limits.h"
 
 #include <array>
+#include <vector>
 
 #include "shared/base/check.h"
 
 namespace aurora::connsim {
 
-Limits::Limits() {
+Limits::Limits(int64_t requests_max) {
+  constexpr std::array kUnits = {model::LimitUnit::kRunning, model::LimitUnit::kTokens, model::LimitUnit::kRequests};
   quota::Outbox out;
   AURORA_CHECK(keeper_.SetMembers(now_, {}, out).ok());
-  const std::array<quota::Limit, 2> limits = {{{quota::MakeLimitId(8, quota::Window::kRunning), 1000},
-                                               {quota::MakeLimitId(16, quota::Window::kDay), 1'000'000'000}}};
+  std::vector<quota::Limit> limits = {{quota::MakeLimitId(8, quota::Window::kRunning), 1000},
+                                      {quota::MakeLimitId(16, quota::Window::kDay), 1'000'000'000}};
+  if (requests_max > 0) {
+    limits.push_back({quota::MakeLimitId(24, quota::Window::kDay), requests_max});
+  }
+
   const auto places = keeper_.SetLimits(now_, limits).value().places;
   for (size_t i = 0; i < limits.size(); ++i) {
     limits_.push_back({.id = limits[i].id,
                        .max = limits[i].max,
                        .place = places[i],
-                       .unit = i == 0 ? model::LimitUnit::kRunning : model::LimitUnit::kTokens,
+                       .unit = kUnits[i],
                        .window = i == 0 ? model::LimitWindow::kRunning : model::LimitWindow::kDay,
                        .path = nullptr});
   }
@@ -27,7 +33,8 @@ Limits::Totals Limits::Collect() {
   now_.at = now_.at + Duration::Seconds(1);
   keeper_.Step(now_, out);
   const auto used = [this](const model::CountedLimit& limit) { return limit.max - words_[limit.place].LeftNow(); };
-  return {.running = used(limits_[0]), .tokens = used(limits_[1])};
+  return {
+      .running = used(limits_[0]), .tokens = used(limits_[1]), .requests = limits_.size() > 2 ? used(limits_[2]) : 0};
 }
 
 }  // namespace aurora::connsim

@@ -1,7 +1,7 @@
 // connection-sim: random histories of client connections, over the real data plane on simulated sockets.
 //
 //   connection-sim [--seeds N] [--seed S] [--invariant I] [--abort]
-// Prints the violations, and a table of what has occurred. With one seed it prints the history instead of the table.
+// Prints the violations, and a table of what has occurred. With one seed it prints its histories instead of the table.
 // --abort: stops at the first seed that fails.
 // --invariant: reports only that one. Exit 1: an invariant broke; the line after it says how to replay it.
 #include <array>
@@ -70,7 +70,7 @@ size_t TakeInvariant(std::vector<char*>& arguments) {
 
 // NOLINTNEXTLINE(bugprone-exception-escape): An exception aborts the run, which is a failure like any other.
 int main(int argc, char** argv) {
-  constexpr const char* kUsage = "connection-sim [--seeds N] [--seed S] [--invariant 1..15] [--abort]";
+  constexpr const char* kUsage = "connection-sim [--seeds N] [--seed S] [--invariant 1..20] [--abort]";
   std::vector<char*> arguments(argv, argv + argc);
   const size_t only = TakeInvariant(arguments);
   const bool aborts = std::erase(arguments, std::string_view("--abort")) > 0;
@@ -91,7 +91,7 @@ int main(int argc, char** argv) {
     replay = Cat("  replay: connection-sim --seeds 1 --seed ", seed, "\n");
     LimitCpuOfHistory();
     std::set<size_t> invariants;
-    for (const Violation& violation : RunHistory(seed, options.seeds == 1, coverage)) {
+    for (const Violation& violation : RunSeed(seed, options.seeds == 1, coverage)) {
       if (only == 0 || only == violation.invariant) {
         std::printf("seed %" PRIu64 ": invariant %zu: %s\n", seed, violation.invariant, violation.what.c_str());
         invariants.insert(violation.invariant);

@@ -90,6 +90,7 @@ Node::Node(History& history, uint64_t seed, bool passive, Limits* limits, detour
   options.capacity = &parts_->scheduler;
   options.words = limits == nullptr ? nullptr : &limits->words();
   options.server = ServerSettings(parts_->bodies);
+  options.server.exchange.body_bytes_max = history.scenario.body_bytes_max;
   if (!history.scenario.keeps_requests) {
     options.server.exchange.kept_bytes_max = 0;
   }
@@ -148,6 +149,12 @@ void Node::Record(const model::UsageRecord& record) {
                  model::kOutcomeNames[static_cast<size_t>(record.outcome)], " ", record.status, ", tokens ",
                  record.tokens.input, " in, ", record.tokens.cached_input, " cached, ", record.tokens.output, " out",
                  record.unread ? " (estimated) " : " ", record.error.view());
+}
+
+void Node::Connect(steps::StepSource& steps, objects::Ledger& ledger) {
+  exchange::Context& context = parts_->worker->state().context;
+  context.steps = &steps;
+  context.ledger = &ledger;
 }
 
 void Node::Publish(std::shared_ptr<const model::Snapshot> snapshot) {

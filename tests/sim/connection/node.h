@@ -7,6 +7,8 @@
 #include <string>
 
 #include "dataplane/base/types/snapshot.h"
+#include "dataplane/filter/step_list.h"
+#include "dataplane/objects/registry/ledger.h"
 #include "dataplane/routing/detours/detours.h"
 #include "tests/sim/connection/history.h"
 
@@ -19,6 +21,9 @@ class Node {
   // `limits`: null if none are counted. `sick`: null unless the scenario's Sickness applies to this node.
   Node(History& history, uint64_t seed, bool passive, Limits* limits, detours::Observer* sick = nullptr);
   ~Node();
+
+  // Takes the place of the guardrails and of the control plane. It must precede the first policy.
+  void Connect(steps::StepSource& steps, objects::Ledger& ledger);
 
   // All of these do nothing after Shutdown.
   void Publish(std::shared_ptr<const model::Snapshot> snapshot);

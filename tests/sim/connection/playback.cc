@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "dataplane/websocket/codec/frame.h"
 #include "shared/http/deflate.h"
@@ -16,12 +15,6 @@ struct Body {
   std::vector<std::string> parts;
   size_t usage_part = SIZE_MAX;  // the first that reports tokens
 };
-
-std::string Chunk(std::string_view bytes) {
-  std::array<char, 16> digits{};
-  const char* const end = std::to_chars(digits.begin(), digits.end(), bytes.size(), 16).ptr;
-  return Cat(std::string_view(digits.data(), end), "\r\n", bytes, "\r\n");
-}
 
 // Some servers repeat the text in a member that the protocol does not have.
 std::string WithSnapshot(const Attempt& attempt, const std::string& data) {

@@ -17,22 +17,6 @@ constexpr model::Slot kJudgeSlot = kProviders;
 constexpr model::Slot kMcpSlot = kProviders + 1;
 constexpr model::Slot kWebhookSlot = kProviders + 2;
 
-model::Provider ServerAt(std::string name, model::Slot slot, size_t port) {
-  model::Provider server;
-  server.name = std::move(name);
-  server.slot = slot;
-  server.host = "127.0.0.1";
-  server.port = static_cast<uint16_t>(port);
-  server.authority = Cat(server.host, ":", port);
-  server.base_path = "/v1";
-  server.constant_lines = Cat("Host: ", server.authority, "\r\n");
-  server.timeouts = {.connect = Duration::Seconds(1),
-                     .first_byte = kProviderTimeout,
-                     .idle = kProviderTimeout,
-                     .total = Duration::Seconds(120)};
-  return server;
-}
-
 void AddProvider(model::Provider server, Vendor vendor, const std::string& model_name, model::Catalog& catalog) {
   const auto index = static_cast<uint32_t>(catalog.providers.size());
   server.type = vendor == Vendor::kOpenAi      ? provider::Type::kOpenAi
@@ -242,6 +226,22 @@ std::shared_ptr<const crypto::SealKeys> SessionKeys() {
 }
 
 }  // namespace
+
+model::Provider ServerAt(std::string name, model::Slot slot, size_t port) {
+  model::Provider server;
+  server.name = std::move(name);
+  server.slot = slot;
+  server.host = "127.0.0.1";
+  server.port = static_cast<uint16_t>(port);
+  server.authority = Cat(server.host, ":", port);
+  server.base_path = "/v1";
+  server.constant_lines = Cat("Host: ", server.authority, "\r\n");
+  server.timeouts = {.connect = Duration::Seconds(1),
+                     .first_byte = kProviderTimeout,
+                     .idle = kProviderTimeout,
+                     .total = Duration::Seconds(120)};
+  return server;
+}
 
 std::string McpSessionId() {
   model::Catalog catalog;

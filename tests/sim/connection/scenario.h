@@ -200,6 +200,7 @@ struct Prompt {
   bool offending_history = false;  // an earlier message has the forbidden word and a PDF
   bool disguised = false;
   std::string_view disguised_text = {};  // of its response, if that succeeds
+  std::string written = {};              // the whole request; "": it is made from the members above
 };
 
 enum class Transport : uint8_t { kHttp, kResponsesSocket, kRealtimeSocket };
@@ -263,6 +264,7 @@ struct Sickness {
 };
 
 struct Scenario {
+  Scenario() = default;
   explicit Scenario(uint64_t seed);
   // `previous`: of the request's previous attempt; null: this is its first.
   Script ChooseScript(Rng& rng, const Prompt& prompt, const Script* previous, bool repeat) const;
@@ -280,6 +282,7 @@ struct Scenario {
   bool cache = false;          // afterwards each prompt is sent again
   bool limits = false;         // the key has some
   bool keeps_requests = true;  // there is memory to keep them for a retry
+  uint64_t body_bytes_max = 32U << 20;
   bool passive_node = false;
   bool leader_known = true;  // to the passive node, from the start
   Sickness sickness;

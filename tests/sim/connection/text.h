@@ -1,6 +1,8 @@
 // Small helpers for the texts of the connection simulator. Thread: pure.
 #pragma once
 
+#include <array>
+#include <charconv>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -26,6 +28,13 @@ std::string Cat(const Parts&... parts) {
   std::string out;
   (Append(out, parts), ...);
   return out;
+}
+
+// One chunk of a body with Transfer-Encoding: chunked.
+inline std::string Chunk(std::string_view bytes) {
+  std::array<char, 16> digits{};
+  const char* const end = std::to_chars(digits.begin(), digits.end(), bytes.size(), 16).ptr;
+  return Cat(std::string_view(digits.data(), end), "\r\n", bytes, "\r\n");
 }
 
 inline bool Has(std::string_view text, std::string_view part) {

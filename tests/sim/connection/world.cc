@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <functional>
+#include <iterator>
 #include <list>
 #include <memory>
 
@@ -218,6 +219,14 @@ std::vector<Violation> World::Run(Coverage& coverage) {
 std::vector<Violation> RunHistory(uint64_t seed, bool trace, Coverage& coverage) {
   log::SetLevel(log::Level::kError);
   return World(seed, trace).Run(coverage);
+}
+
+std::vector<Violation> RunSeed(uint64_t seed, bool trace, Coverage& coverage) {
+  std::vector<Violation> violations = RunHistory(seed, trace, coverage);
+  if (HasAccessHistory(seed)) {
+    std::ranges::move(RunAccessHistory(seed, trace, coverage), std::back_inserter(violations));
+  }
+  return violations;
 }
 
 }  // namespace aurora::connsim
