@@ -190,7 +190,9 @@ std::vector<Violation> World::Run(Coverage& coverage) {
     bool arrived = false;
     kernel_.After(Duration::Millis(100), [&arrived] { arrived = true; });
     const int nodes_with_jobs = sick_ == nullptr ? 1 : 2;  // A request that is handed over runs its jobs again.
-    const Duration patience = Duration::Seconds(15) + scenario_.kernel.job_delay_max * 2 * nodes_with_jobs;
+    // The workflow of each target may have jobs of its own.
+    const Duration of_jobs = scenario_.kernel.job_delay_max * 2 * nodes_with_jobs * int64_t{kProviders};
+    const Duration patience = Duration::Seconds(15) + of_jobs;
     if (!RunUntil(patience, [&] { return arrived && Leftovers().empty(); })) {
       history_.leftovers.push_back("after the clients have left there remain: " + Leftovers());
     }
