@@ -411,6 +411,37 @@ TEST_CASE("the response to a job is free, because the job is charged when it has
   CHECK((row->job->model == "small" && row->job->collection.ends_with("/responses") && row->job->budgets));
 }
 
+TEST_CASE(
+    "a stream that has opened a job is relayed at once, recorded and never started again, and any other is held") {
+  const bool is_job = GENERATE(true, false);
+  const std::string model = GENERATE("chat", "east/small");
+  const std::string ending = GENERATE("reset", "end", "error");
+  CAPTURE(is_job, model, ending);
+  const std::string background = is_job ? R"("background":true,)" : "";
+  Rig rig;
+  REQUIRE(rig.Try(Post("/v1/responses", "{" + background + kStreams + R"("input":"a","model":")" + model + "\"}")) ==
+          "east");
+  rig.Ready();
+  rig.Respond(std::string(kSseHead) + Chunk(R"(data: {"type":"response.created","response":{)" + background +
+                                            R"("id":"resp_abc123","object":"response","status":"queued"}})" + "\n\n"));
+  rig.Fate();
+  CHECK(Has(rig.client, "response.created") == is_job);
+
+  if (ending == "reset") {
+    rig.UpstreamFails(UpstreamFailure::kReset);
+  } else {
+    const std::string error = R"(data: {"type":"error","code":"server_error","message":"Failed."})";
+    rig.Respond((ending == "error" ? Chunk(error + "\n\n") : "") + "0\r\n\r\n");
+  }
+  if (is_job) {
+    rig.Wait(Duration::Seconds(2));
+    CHECK((rig.exchange->finished() && rig.record().attempts == 1));
+    CHECK(rig.Row("resp_abc123") != nullptr);
+  } else if (model == "chat") {
+    CHECK(rig.Fate() == "west");
+  }
+}
+
 // A resumable upload at Google that has begun.
 struct Resumable : Rig {
   std::string Begin(const std::string& headers = "") {
