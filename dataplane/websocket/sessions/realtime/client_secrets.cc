@@ -1,6 +1,7 @@
 #include "dataplane/websocket/sessions/realtime/client_secrets.h"
 
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/proxy/admission/admit.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
 #include "dataplane/routing/detours/detours.h"
@@ -66,14 +67,15 @@ admission::Rejected ClientSecrets::Issue(std::string& response) {
   }
   // The session checks it again, but the application can react now.
   if (const std::string_view model = dialect::Unescape(session["model"].text(), *context().arena); !model.empty()) {
-    admission::ModelCall call{.model = model, .route = &route(), .conversation = {}, .stream = true};
+    // The secret itself costs nothing, so the model needs no price yet.
+    const admission::RequestFacts facts{.model = model, .by_model = &route(), .stream = true, .may_cost = false};
     routing::Route targets;
     usage().model = model;
-    admission::Rejected rejected = admission().RouteByModel(call, targets, usage());
+    const admission::Verdict verdict = admission::Admit(admission(), facts, targets, usage());
     const bool peer_has_it = targets.error == routing::RouteError::kNotFound && may_detour() &&
                              context().detours->FindForModel(admission().catalog(), targets, model) != nullptr;
-    if (rejected && !peer_has_it) {
-      return rejected;
+    if (verdict.rejected && !peer_has_it) {
+      return verdict.rejected;
     }
   }
   const policy::ClientSecret secret{.key = admission().key_hash(),

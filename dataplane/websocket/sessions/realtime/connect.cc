@@ -5,6 +5,7 @@
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/http/headers/forwarded.h"
+#include "dataplane/proxy/admission/admit.h"
 #include "dataplane/proxy/exchange/filter_detour.h"
 #include "dataplane/proxy/exchange/gate.h"
 #include "dataplane/routing/auth/authenticate.h"
@@ -53,13 +54,14 @@ bool Offers(const http::Head& head, std::string_view protocol) {
 // Clients name the model of a transcription only after the handshake, which already needs a provider.
 std::string_view DefaultTranscriber(const admission::Admission& admission, const routes::RouteInfo& route) {
   for (const std::string_view name : {"gpt-4o-transcribe", "gpt-4o-mini-transcribe", "whisper-1"}) {
-    admission::ModelCall call{.model = name, .route = &route, .conversation = {}, .stream = true};
+    // Whether the model has a price is checked when the session is admitted.
+    const admission::RequestFacts facts{.model = name, .by_model = &route, .stream = true, .may_cost = false};
     routing::Route targets;
     model::UsageRecord unused;
     unused.user_path = admission.key().user_path;
     unused.tags = admission.key().tags;
     // A provider that is down is reported as such by the session's own routing.
-    if (const Rejected rejected = admission.RouteByModel(call, targets, unused);
+    if (const Rejected rejected = admission::Admit(admission, facts, targets, unused).rejected;
         !rejected || rejected->error.status >= 429) {
       return name;
     }
@@ -151,18 +153,19 @@ Rejected RealtimeSession::Admit(const http::Head& head) {
   if (Offers(head, "openai-beta.realtime-v1") || http::HasToken(head.Value("openai-beta"), "realtime=v1")) {
     opening_->headers = "OpenAI-Beta: realtime=v1\r\n";
   }
-  admission::ModelCall call{.model = model_, .route = &route(), .conversation = {}, .stream = true};
+
   routing::Route& targets = attempts_.Plan(admission().catalog(), false);
-  Rejected unrouted = admission().RouteByModel(call, targets, usage());
-  expanded_ = std::move(call.expanded);
-  if (unrouted) {
-    return unrouted;
+  admission::Verdict verdict =
+      admission::Admit(admission(), {.model = model_, .by_model = &route(), .stream = true}, targets, usage());
+  expanded_ = std::move(verdict.expanded);
+  const bool has_targets = !verdict.rejected || verdict.last_check != admission::Check::kTargets;
+  if (has_targets) {
+    model_ = std::string(verdict.model);  // the targets belong to the catalog's spelling
   }
-  model_ = std::string(call.model);  // the targets belong to the catalog's spelling
-  if (Rejected rejected =
-          admission().needs_prices() ? admission().CheckPrices(targets, {}, model_, record()) : Rejected()) {
-    return rejected;
+  if (verdict.rejected) {
+    return verdict.rejected;
   }
+
   ObeyFallbackSwitch(admission(), attempts_, model_);
   admission::Demand demand = Demand(routes::Metering::kReported);
   demand.route = &targets;
