@@ -8,6 +8,7 @@
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/limits/admission/budgets.h"
 #include "dataplane/limits/admission/session_caps.h"
+#include "dataplane/proxy/admission/admit.h"
 #include "dataplane/routing/mcp/servers.h"
 
 namespace aurora::plan {
@@ -30,6 +31,18 @@ const routes::RouteInfo* RouteWithModel(std::string_view endpoint) {
     }
   }
   return nullptr;
+}
+
+bool HasTargetWithBudgets(const admission::Admission& admission, const routing::Route& targets,
+                          std::string_view asked) {
+  const auto has_budgets = [&](const routing::Candidate& candidate) {
+    steps::Request target;
+    target.key = &admission.key();
+    target.provider = admission.catalog().providers[candidate.provider].name;
+    target.model_there = routing::ModelName(admission.catalog(), candidate, asked);
+    return admission.WorkflowOf(target).budget;
+  };
+  return std::ranges::any_of(std::span(targets.candidates).first(targets.count), has_budgets);
 }
 
 }  // namespace
@@ -98,9 +111,9 @@ Decision Decider::Decide(const Group& group, const Sender& sender) {
   if (group.provider.starts_with(mcp::kProviderPrefix)) {
     RouteToTool(key, group, out);
   } else if (route != nullptr) {
-    RouteByModel(admission, group, *route, out);
+    AdmitByModel(admission, group, *route, out);
   } else if (!group.provider.empty()) {
-    RouteToProvider(admission, group, out);
+    AdmitAtProvider(admission, group, out);
   } else {
     out.destinations.emplace_back();
   }
@@ -114,58 +127,66 @@ Decision Decider::Decide(const Group& group, const Sender& sender) {
   return out;
 }
 
-void Decider::RouteByModel(const admission::Admission& admission, const Group& group, const routes::RouteInfo& route,
+void Decider::AdmitByModel(const admission::Admission& admission, const Group& group, const routes::RouteInfo& route,
                            Decision& out) {
   out.by_model = true;
   if (const auto known = not_found_.find(group.requested_model); known != not_found_.end()) {
     out.rejection = known->second;
     return;
   }
-  admission::ModelCall call{.model = group.requested_model,
-                            .route = &route,
-                            .conversation = {},
-                            .dialect = route.dialect,
-                            .input_tokens = group.tokens.input};
+
+  const bool is_metered = route.metering != routes::Metering::kFree;
+  const admission::RequestFacts facts{.model = group.requested_model,
+                                      .by_model = &route,
+                                      .dialect = route.dialect,
+                                      .input_tokens = group.tokens.input,
+                                      .is_metered = is_metered,
+                                      .may_cost = is_metered};
   routing::Route targets;
-  admission::Rejected rejected = admission.RouteByModel(call, targets, record_);
-  if (!rejected && admission.needs_prices() && route.metering != routes::Metering::kFree) {
-    rejected = admission.CheckPrices(targets, {}, call.model, record_);
-  }
+  admission::Verdict verdict = admission::Admit(admission, facts, targets, record_);
   if (targets.alias != nullptr && !targets.alias->stored().condition.text.empty()) {
     out.alias_rule = targets.alias->stored().condition.text + " of the alias " + targets.alias->stored().name;
   }
   if (targets.alias != nullptr) {
     out.alias = out.alias_rule.empty() ? "the alias " + targets.alias->stored().name : out.alias_rule;
   }
-  if (!rejected) {
-    out.expanded = std::move(call.expanded);
-    out.excluded = FindExcluded(catalog_, {call.model, &route, &admission.key(), environment_.now}, health_, targets);
-    out.options = options_.Of(targets, call.model, &route, group);
-    ChooseDestinations(targets, call.model, group, out);
+
+  if (verdict.rejected) {
+    out.rejection = RejectionText(*verdict.rejected);
+    if (targets.error == routing::RouteError::kNotFound && model::FindAlias(catalog_, verdict.model) == nullptr) {
+      not_found_.emplace(group.requested_model, out.rejection);
+    }
     return;
   }
-  out.rejection = RejectionText(*rejected);
-  if (targets.error == routing::RouteError::kNotFound && model::FindAlias(catalog_, call.model) == nullptr) {
-    not_found_.emplace(group.requested_model, out.rejection);
-  }
+
+  out.expanded = std::move(verdict.expanded);
+  out.excluded = FindExcluded(catalog_, {verdict.model, &route, &admission.key(), environment_.now}, health_, targets);
+  out.options = options_.Of(targets, verdict.model, &route, group);
+  // A Realtime session reserves for each turn, when its target is known.
+  out.budgets_at_all_targets =
+      route.handling != routes::Handling::kRealtime && HasTargetWithBudgets(admission, targets, verdict.model);
+  ChooseDestinations(targets, verdict.model, group, out);
 }
 
-void Decider::RouteToProvider(const admission::Admission& admission, const Group& group, Decision& out) {
-  const bool passthrough = group.endpoint == model::NamesOf(model::Endpoint::kPassthrough).usage;
+void Decider::AdmitAtProvider(const admission::Admission& admission, const Group& group, Decision& out) {
   routing::Route targets;
-  admission::Rejected rejected = admission.RouteToProvider(group.provider, targets, record_);
-  if (!rejected) {
-    rejected = admission.CheckModels(targets, {.in_path = group.model, .in_body = {}, .required = passthrough});
-  }
-  if (!rejected && admission.needs_prices() && !group.model.empty()) {
-    rejected = admission.CheckPrices(targets, {}, group.model, record_);
-  }
-  if (rejected) {
+  if (const admission::Rejected rejected = admission.RouteToProvider(group.provider, targets, record_)) {
     out.rejection = RejectionText(*rejected);
-  } else {
-    out.options = options_.Of(targets, group.model, nullptr, group);
-    ChooseDestinations(targets, group.model, group, out);
+    return;
   }
+
+  // The usage rows do not show whether an operation without a model can cost.
+  const bool passthrough = group.endpoint == model::NamesOf(model::Endpoint::kPassthrough).usage;
+  const admission::NamedModels named{.in_path = group.model, .in_body = {}, .required = passthrough};
+  const std::string_view listed = admission.ListedName(catalog_.providers[targets.candidates[0].provider], group.model);
+  const admission::RequestFacts facts{.model = listed, .by_path = &named, .may_cost = !listed.empty()};
+  if (const admission::Rejected rejected = admission::Admit(admission, facts, targets, record_).rejected) {
+    out.rejection = RejectionText(*rejected);
+    return;
+  }
+
+  out.options = options_.Of(targets, listed, nullptr, group);
+  ChooseDestinations(targets, listed, group, out);
 }
 
 void Decider::RouteToTool(const model::AuthKey& key, const Group& group, Decision& out) const {
@@ -243,7 +264,7 @@ void Decider::AddRules(const model::AuthKey& key, const Group& group, Destinatio
       catalog_.guards == nullptr
           ? guard::Choice()
           : catalog_.guards->Find(key.user_path, provider, destination.model, record_.user_path.view());
-  const bool budgets = choice.workflow == nullptr || choice.workflow->budget;
+  const bool budgets = out.budgets_at_all_targets || choice.workflow == nullptr || choice.workflow->budget;
   out.falls_back &= choice.workflow == nullptr || choice.workflow->fallback;
   AddLimits(key, budgets, destination);
   const model::TokenCounts tokens = destination.tokens.value_or(group.tokens);

@@ -1,4 +1,4 @@
-// Decider: what one policy does with a group of requests. It asks the Admission that real requests pass, with all
+// Decider: what one policy does with a group of requests. It asks admission::Admit as real requests do, with all
 // circuits closed and no limit counted. Thread: one at a time. Always: equal policies give equal decisions.
 #pragma once
 
@@ -51,6 +51,8 @@ struct Decision {
   bool by_model = false;   // the name in the request selects the provider
   std::string alias = {};  // "the alias chat", or alias_rule; "": the name is none
   bool falls_back = true;  // false: a workflow allows no later order
+  // A request reserves once for all its targets, so budgets count it everywhere if one of their workflows has them on.
+  bool budgets_at_all_targets = false;
 };
 
 class Decider {
@@ -62,9 +64,9 @@ class Decider {
   Decision Decide(const Group& group, const Sender& sender);
 
  private:
-  void RouteByModel(const admission::Admission& admission, const Group& group, const routes::RouteInfo& route,
+  void AdmitByModel(const admission::Admission& admission, const Group& group, const routes::RouteInfo& route,
                     Decision& out);
-  void RouteToProvider(const admission::Admission& admission, const Group& group, Decision& out);
+  void AdmitAtProvider(const admission::Admission& admission, const Group& group, Decision& out);
   void RouteToTool(const model::AuthKey& key, const Group& group, Decision& out) const;
   void ChooseDestinations(const routing::Route& route, std::string_view asked, const Group& group, Decision& out);
   std::string WhyFailing(const Destination& destination) const;
