@@ -2,6 +2,7 @@
 #include "dataplane/proxy/admission/admission.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/charge.h"
@@ -11,6 +12,7 @@
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/proxy/admission/client_providers.h"
 #include "dataplane/proxy/admission/model_budgets.h"
+#include "dataplane/proxy/admission/trial.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
 
@@ -52,6 +54,21 @@ Rejection SessionRequired(const charges::Hold& hold, memory::Arena& arena, model
        arena.Join({hold.session.requires_id->Scope(), " requires a session id. Send one in the header x-session-id."}),
        ""},
       model::Outcome::kRejected};
+}
+
+// Of several limits that are spent, Charges::Foresee names the first, but Charges::Admit names a budget.
+[[gnu::cold]] void MoveBudgetsFirst(charges::Hold& hold) {
+  size_t budgets = 0;
+  for (size_t i = 0; i < hold.limits.size(); ++i) {
+    if (hold.limits[i]->unit != model::LimitUnit::kMicroUsd) {
+      continue;
+    }
+    for (size_t at = i; at > budgets; --at) {
+      std::swap(hold.limits[at], hold.limits[at - 1]);
+      std::swap(hold.bookings[at], hold.bookings[at - 1]);
+    }
+    ++budgets;
+  }
 }
 
 void BookNothingAsRunning(charges::Hold& hold) {
@@ -307,12 +324,19 @@ Rejection Admission::OverLimit(const charges::Refusal& refusal, model::UsageReco
 Rejected Admission::Foresee(Reservation& reservation, model::UsageRecord& record) const {
   charges::Charges& charges = *environment_.charges;
   const charges::Refusal refusal = charges.ready() ? charges.Foresee(reservation.hold()) : charges::Refusal();
-  if (refusal.limit != nullptr) {
-    charges.NoteRejection(refusal);
-    return OverLimit(refusal, record);
+  if (refusal.limit == nullptr) {
+    reservation.Cancel();
+    return std::nullopt;
   }
-  reservation.Cancel();
-  return std::nullopt;
+
+  // A real request keeps its hold, for the headers that report its limits.
+  const Rejection rejection = OverLimit(refusal, record);
+  if (environment_.trial == nullptr) {
+    charges.NoteRejection(refusal);
+  } else {
+    reservation.Cancel();
+  }
+  return rejection;
 }
 
 // Whether the key may use a model that is known to cost nothing.
@@ -355,8 +379,16 @@ Rejected Admission::PrecheckEarly(routes::Metering metering, Reservation& reserv
 }
 
 Rejected Admission::Precheck(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const {
+  Trial* const trial = environment_.trial;
+  if (trial != nullptr) [[unlikely]] {
+    trial->with_budgets = demand.budgets;
+  }
+
   for (Demand rest = demand; Estimate(rest, reservation, record); reservation.Cancel()) {
-    const charges::Hold& hold = reservation.hold();
+    charges::Hold& hold = reservation.hold();
+    if (trial != nullptr && trial->reached_reserve) [[unlikely]] {
+      MoveBudgetsFirst(hold);
+    }
     if (LacksSession(hold)) [[unlikely]] {
       return SessionRequired(hold, *environment_.arena, record);
     }
@@ -370,6 +402,9 @@ Rejected Admission::Precheck(const Demand& demand, Reservation& reservation, mod
 }
 
 Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const {
+  if (environment_.trial != nullptr) [[unlikely]] {
+    return ReserveInTrial(demand, reservation, record);
+  }
   if (!reservation.held() && !Estimate(demand, reservation, record)) {
     return std::nullopt;
   }
@@ -405,8 +440,9 @@ void Admission::Spend(const model::UsageRecord& record, bool budgets) const {
 }
 
 Rejected Admission::ReadLimits(Reservation& reservation, const model::UsageRecord& record) const {
-  if (!reservation.held() && (environment_.charges == nullptr || !has_limits() ||
-                              !reservation.Open(*environment_.charges, *snapshot_, key(), true, PersonOf(record)))) {
+  const bool counts = environment_.charges != nullptr && has_limits() && environment_.trial == nullptr;
+  if (!reservation.held() &&
+      (!counts || !reservation.Open(*environment_.charges, *snapshot_, key(), true, PersonOf(record)))) {
     return std::nullopt;
   }
   // No limit rejects a request that books nothing.

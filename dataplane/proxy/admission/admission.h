@@ -96,6 +96,10 @@ struct Demand {
   std::vector<steps::StepSource::BilledModel> guardrail_models = {};
 };
 
+// The demand of a call at an MCP server. It is free unless a price is stored for `record.model`, which is its tool.
+Demand DemandOfToolCall(const model::Catalog& catalog, std::string_view server, const model::UsageRecord& record,
+                        bool budgets);
+
 // Checks a key that was valid earlier against a snapshot, which may be null.
 Rejected CheckKey(const model::Snapshot* snapshot, const model::SecretHash& hash, int64_t unix_us);
 // Checks that the session has not ended, and that its person is not blocked from a key of this path.
@@ -132,7 +136,9 @@ class Admission {
   // The first of EndUsersOf is the person, and a block of any of them rejects the request.
   Rejected NameEndUsers(std::span<const std::string> names, model::UsageRecord& record);
   charges::Person PersonOf(const model::UsageRecord& record) const {
-    return {person_ == Person::kNamed ? record.user_path.view() : std::string_view(), awaits_person(), &record};
+    // A trial belongs to no session, so it has no record by which a session cap could count it.
+    return {person_ == Person::kNamed ? record.user_path.view() : std::string_view(), awaits_person(),
+            environment_.trial == nullptr ? &record : nullptr};
   }
   // The path of the person who has sent the request with a key of their own or by sign-in. "": there is none, or an
   // application has named the person.
@@ -209,7 +215,8 @@ class Admission {
   Rejected PrecheckEarly(routes::Metering metering, Reservation& reservation, model::UsageRecord& record) const;
   Rejected Precheck(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const;
   // Last the limits. If the result is empty and `reservation` is held but not granted, other nodes have yet to confirm
-  // their counts; call it again after kReserveAgain, or after Reservation::AwaitHub on a leaf.
+  // their counts; call it again after kReserveAgain, or after Reservation::AwaitHub on a leaf. In a trial it only calls
+  // Precheck.
   static constexpr Duration kReserveAgain = Duration::Millis(3);
   Rejected Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const;
 
@@ -248,6 +255,7 @@ class Admission {
   void EstimateGuardrails(const Demand& demand, charges::Hold& hold, const model::UsageRecord& record) const;
   bool DropTargets(Demand& demand, const model::CountedLimit& budget) const;
   bool HasFreeModel() const;
+  Rejected ReserveInTrial(Demand demand, Reservation& reservation, model::UsageRecord& record) const;
   Rejected Foresee(Reservation& reservation, model::UsageRecord& record) const;
   Rejection OverLimit(const charges::Refusal& refusal, model::UsageRecord& record) const;
   Rejected CheckModel(const model::Provider& provider, std::string_view model) const;

@@ -29,6 +29,8 @@ class StepSource;  // dataplane/filter/step_list.h
 
 namespace aurora::admission {
 
+struct Trial;  // dataplane/proxy/admission/trial.h
+
 // Whether this node's policy is current enough to admit requests
 // (docs/internals/replication.md#when-a-node-admits-requests).
 enum class Readiness : uint8_t { kOpen, kUnsynced, kStale };
@@ -44,6 +46,7 @@ struct Environment {
   charges::Charges* charges = nullptr;  // null: limits and budgets are not counted here
   steps::StepSource* steps = nullptr;   // null: no policy so far has had filters
   const model::UsageClock* usage_clock = nullptr;  // null: usage is dated by `unix_us`
+  Trial* trial = nullptr;                          // null: requests are real, and not only explained
   Calibration calibration;
   ModelHistory history;
 

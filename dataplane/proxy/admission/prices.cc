@@ -1,4 +1,5 @@
 // Budgets that reject requests for models without a price. An estimate is not enough for them.
+// Also whether a call of a tool costs, which depends only on its price.
 #include <optional>
 #include <string>
 
@@ -6,6 +7,7 @@
 #include "dataplane/base/types/charge.h"
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/admission/other_models.h"
+#include "dataplane/proxy/admission/trial.h"
 
 namespace aurora::admission {
 namespace {
@@ -57,6 +59,17 @@ Rejection OperationNotPriced(const model::CountedLimit& budget, std::string_view
 
 }  // namespace
 
+Demand DemandOfToolCall(const model::Catalog& catalog, std::string_view server, const model::UsageRecord& record,
+                        bool budgets) {
+  const std::string_view tool = record.model.view();
+  const bool priced = model::FindPrice(catalog.prices, server, tool, record.started_unix_us / 1'000'000) != nullptr;
+  return {.target = {},
+          .model = tool,
+          .metering = priced ? routes::Metering::kEstimated : routes::Metering::kFree,
+          .budgets = budgets,
+          .server = server};
+}
+
 Rejected Admission::CheckPrices(routing::Route& route, const JsonBody& body, std::string_view asked,
                                 const model::UsageRecord& record, Unpriced action, std::string_view operation) const {
   const std::string_view person = PersonOf(record).path;
@@ -82,7 +95,8 @@ Rejected Admission::CheckPrices(routing::Route& route, const JsonBody& body, std
   };
 
   Rejected first;
-  uint32_t kept = 0;
+  routing::Route priced = route;
+  priced.count = 0;
   for (uint32_t i = 0; i < route.count; ++i) {
     const model::Provider& provider = catalog().providers[route.candidates[i].provider];
     steps::Request target;
@@ -91,17 +105,21 @@ Rejected Admission::CheckPrices(routing::Route& route, const JsonBody& body, std
     target.model_there = routing::ModelName(catalog(), route.candidates[i], asked);
     const Rejected unpriced = check(provider, target.model_there);
     if (!unpriced || (environment_.steps != nullptr && !WorkflowOf(target).budget)) {
-      route.candidates[kept++] = route.candidates[i];
+      priced.candidates[priced.count++] = route.candidates[i];
     } else if (action == Unpriced::kReject) {
       return unpriced;
     } else if (!first) {
       first = unpriced;
     }
   }
-  if (kept == 0 || route.RoleAt(0) != model::TargetRole::kRegular) {
+  if (priced.count == 0 || priced.RoleAt(0) != model::TargetRole::kRegular) {
     return first;
   }
-  route.count = kept;
+
+  route = priced;
+  if (environment_.trial != nullptr) {
+    environment_.trial->NoteRemoved(route, Removal::kNoPrice);
+  }
   return std::nullopt;
 }
 

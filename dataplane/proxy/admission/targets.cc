@@ -12,6 +12,7 @@
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/admission/client_providers.h"
 #include "dataplane/proxy/admission/other_models.h"
+#include "dataplane/proxy/admission/trial.h"
 #include "dataplane/routing/router/named.h"
 #include "dataplane/routing/router/orders.h"
 
@@ -106,6 +107,9 @@ Rejected Admission::RouteByModel(ModelCall& call, routing::Route& route, model::
   call.model = question.asked;
   record.requested_model = call.model;
   record.by_alias = route.alias != nullptr;
+  if (environment_.trial != nullptr) [[unlikely]] {
+    environment_.trial->NoteResolved(catalog(), call.model, route);
+  }
   if (route.error != routing::RouteError::kNone) {
     return RouteError(call, route, record);
   }
@@ -113,6 +117,9 @@ Rejected Admission::RouteByModel(ModelCall& call, routing::Route& route, model::
     if (Rejected rejected = SelectClientProvider(catalog(), {client_credential_, call.route->dialect, pinned_}, route,
                                                  *environment_.arena)) {
       return rejected;
+    }
+    if (environment_.trial != nullptr) {
+      environment_.trial->NoteRemoved(route, Removal::kClientCredential);
     }
   }
   return catalog().guards == nullptr ? std::nullopt : ObeyFallbackSwitch(question, route);
@@ -127,6 +134,9 @@ Rejected Admission::ObeyFallbackSwitch(const routing::Question& question, routin
     return environment_.steps == nullptr || WorkflowOf(target).fallback;
   };
   routing::DropLaterOrders(catalog(), question, *environment_.health, falls_back, route);
+  if (environment_.trial != nullptr) [[unlikely]] {
+    environment_.trial->NoteRemoved(route, Removal::kNoFallback);
+  }
   if (route.count > 0) {
     return std::nullopt;
   }

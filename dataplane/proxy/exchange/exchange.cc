@@ -305,6 +305,7 @@ bool Exchange::finished() const {
   return state_->lane->phase == Phase::kFinished;
 }
 const model::UsageRecord& Exchange::record() const { return state_->record(); }
+const routing::Route& Exchange::route() const { return state_->attempts.route(); }
 
 bool Exchange::reads_in_bulk() const {
   constexpr uint64_t kBulkBytes = uint64_t{256} << 10;

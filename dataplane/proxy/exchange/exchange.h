@@ -23,6 +23,10 @@
 #include "shared/base/time.h"
 #include "shared/http/message.h"
 
+namespace aurora::routing {
+struct Route;  // dataplane/routing/router/route.h
+}
+
 namespace aurora::exchange {
 
 struct State;  // dataplane/proxy/exchange/state.h
@@ -120,6 +124,8 @@ class Exchange {
   };
   Running running() const;
   const model::UsageRecord& record() const;  // final once finished() is true
+  // The targets that admission has left, in their order; none before the request is routed. Valid until Reset.
+  const routing::Route& route() const;
   void Reset();
   // What the guardrails have found in the request so far. record() has it only at the end.
   model::Findings Findings() const;

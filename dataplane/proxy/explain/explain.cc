@@ -1,7 +1,9 @@
 #include "dataplane/proxy/explain/explain.h"
 
+#include <algorithm>
 #include <array>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "dataplane/base/json/json.h"
@@ -17,18 +19,16 @@
 #include "dataplane/http/headers/allow_list.h"
 #include "dataplane/http/headers/endpoints.h"
 #include "dataplane/http/headers/forwarded.h"
-#include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/limits/admission/budgets.h"
 #include "dataplane/limits/admission/charges.h"
-#include "dataplane/limits/admission/words.h"
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/admission/end_users.h"
+#include "dataplane/proxy/admission/trial.h"
 #include "dataplane/proxy/exchange/exchange.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/proxy/explain/targets.h"
 #include "dataplane/proxy/explain/waits.h"
 #include "dataplane/routing/mcp/servers.h"
-#include "dataplane/routing/router/orders.h"
 #include "shared/http/decoder.h"
 
 namespace aurora::explain {
@@ -39,32 +39,40 @@ using dialect::Json;
 constexpr std::string_view kSecret = "explain";  // works only in the snapshot of the trial
 constexpr int64_t kBytesPerToken = 4;            // about, in English text
 
-// Says whether the cache has an answer, and gives none, so that the request goes on.
+// Tells the trial whether the cache has an answer, and gives none, so that the request goes on.
 class Peek final : public cache::Answers {
  public:
-  explicit Peek(cache::Answers& answers) : answers_(answers) {}
+  Peek(cache::Answers& answers, admission::Trial& trial) : answers_(answers), trial_(trial) {}
   const cache::Rules& rules() const override { return answers_.rules(); }
   std::shared_ptr<const cache::Answer> Find(const cache::Key& key, Instant now, Duration age_max) override {
-    found_ = answers_.Find(key, now, age_max) != nullptr;
+    trial_.is_cached = answers_.Find(key, now, age_max) != nullptr;
     return nullptr;
   }
   void Keep(const cache::Key&, std::shared_ptr<const cache::Answer>) override {}
-  bool found() const { return found_; }
 
  private:
   cache::Answers& answers_;
-  bool found_ = false;
+  admission::Trial& trial_;
 };
 
 // The same policy with one more secret for the key, because nobody knows its real ones.
 std::shared_ptr<const model::Snapshot> WithSecret(const model::Snapshot& snapshot,
                                                   std::shared_ptr<const model::AuthKey> key) {
   auto out = std::make_shared<model::Snapshot>(snapshot);
-  out->counts = false;
   const model::SecretHash hash = crypto::Sha256Of(kSecret);
   auto shard = std::make_shared<model::KeyShard>();
   shard->emplace(hash, model::KeySecret{.sha256 = hash, .not_after_ms = 0, .key = std::move(key)});
   out->key_shards[hash[0]] = std::move(shard);
+  return out;
+}
+
+// The trial names the person in a header, whichever way the key's real requests name theirs.
+std::shared_ptr<const model::AuthKey> WithPersonHeader(const model::AuthKey& key) {
+  auto out = std::make_shared<model::AuthKey>(key);
+  out->owner_hash = 0;
+  if (out->person_header.empty()) {
+    out->person_header = "x-aurora-explained-person";
+  }
   return out;
 }
 
@@ -77,11 +85,11 @@ std::string ClientText(const exchange::Outbox& outbox) {
 }
 
 // Reads what this node would answer itself.
-void ReadAnswer(const exchange::Outbox& outbox, int status, Explanation& out) {
+void ReadAnswer(const exchange::Outbox& outbox, const model::UsageRecord& record, Explanation& out) {
   const std::string text = ClientText(outbox);
   const size_t head = text.find("\r\n\r\n");
   dialect::JsonTree tree;
-  out.status = status;
+  out.status = record.status;
   if (head == std::string::npos || !tree.Parse(std::string_view(text).substr(head + 4))) {
     out.result = "served by this node without a provider";
     return;
@@ -90,6 +98,9 @@ void ReadAnswer(const exchange::Outbox& outbox, int status, Explanation& out) {
   if (const std::string_view message = error["message"].text(); !message.empty()) {
     const std::string_view code = error["code"].text();
     out.code = code.empty() ? error["type"].text() : code;
+    if (record.outcome == model::Outcome::kRateLimited) {
+      out.code = record.error_code.view();  // Some protocols have one error for all limits and budgets.
+    }
     out.result = "rejected: ";
     dialect::AppendUnescaped(out.result, message);
   } else {
@@ -99,7 +110,7 @@ void ReadAnswer(const exchange::Outbox& outbox, int status, Explanation& out) {
 
 // The header with which the client would name the person, after the end of the previous line.
 std::string PersonLine(const model::AuthKey& key, const std::string& person) {
-  return key.person_header.empty() || person.empty() ? "" : "\r\n" + key.person_header + ": " + person;
+  return person.empty() ? "" : "\r\n" + key.person_header + ": " + person;
 }
 
 std::vector<std::string> OmittedHeaders(const Asked& asked, const model::AuthKey& key,
@@ -117,7 +128,7 @@ std::vector<std::string> OmittedHeaders(const Asked& asked, const model::AuthKey
 }
 
 // Serves the request up to the point where it would leave this node.
-void Try(exchange::Context& context, const Peek* peek, const model::AuthKey& key, const Asked& asked,
+void Try(const exchange::Context& context, exchange::Exchange& trial, const model::AuthKey& key, const Asked& asked,
          Explanation& out) {
   constexpr size_t kPadding = 64;  // what the decoder may read behind the head
   std::string head = "POST " + asked.path + " HTTP/1.1\r\nHost: explain\r\nAuthorization: Bearer " +
@@ -136,7 +147,6 @@ void Try(exchange::Context& context, const Peek* peek, const model::AuthKey& key
     return;
   }
   exchange::Outbox outbox;
-  exchange::Exchange trial(context);
   trial.RequestHead(decoder.head(), outbox);
   trial.RequestBody(asked.body, outbox);
   trial.RequestEnd(outbox);
@@ -146,11 +156,14 @@ void Try(exchange::Context& context, const Peek* peek, const model::AuthKey& key
       found != catalog.provider_by_name.end()) {
     out.omitted_headers = OmittedHeaders(asked, key, catalog.providers[found->second]);
   }
-  if (peek != nullptr && peek->found() && outbox.dial != nullptr) {
+  if (context.trial->is_cached && outbox.dial != nullptr) {
     out.result = "served from the response cache";
     out.status = 200;
   } else if (outbox.dial != nullptr) {
-    out.result = "sent to provider " + outbox.dial->name;
+    out.result = context.trial->lost_first_target
+                     ? "sent to " + outbox.dial->name + "/" + std::string(trial.record().model.view()) +
+                           ", because the model budget of the first target is spent"
+                     : "sent to provider " + outbox.dial->name;
     if (trial.held_body() != asked.body) {
       out.changed_body = trial.held_body();
     }
@@ -163,86 +176,39 @@ void Try(exchange::Context& context, const Peek* peek, const model::AuthKey& key
   } else if (outbox.ask != nullptr) {
     out.result = "a guardrail calls provider " + outbox.ask->server->name + " first, and its response decides";
   } else {
-    ReadAnswer(outbox, trial.record().status, out);
+    ReadAnswer(outbox, trial.record(), out);
   }
 }
-
-// What the other rules say of the request.
-struct Judged {
-  bool budgets = true;  // false: the workflow switches them off
-  bool cached = false;  // the answer is in the cache
-  size_t body_size = 0;
-  std::string person = {};  // the user path
-};
 
 // Who would serve a request. `provider` "": nobody.
 struct Served {
   std::string_view provider;
   std::string_view model;
-  uint32_t slot = 0;
 };
 
-Served ServedBy(const model::Catalog& catalog, const routing::Candidate& first, std::string_view asked) {
-  return {catalog.providers[first.provider].name, routing::ModelName(catalog, first, asked),
-          first.model == routing::kNoModel ? 0 : catalog.models[first.model].slot};
-}
+// Lists the limits that count the request at `served`, and the model budgets that have kept it from other targets.
+// Whether one of them rejects it is the trial's result.
+void ListLimits(const exchange::Context& context, const model::AuthKey& key, const Served& served,
+                std::string_view person_path, bool budgets, Explanation& out) {
+  admission::Reservation reservation;
+  if (!context.snapshot->counts ||
+      !reservation.Open(*context.charges, *context.snapshot, key, budgets, {person_path})) {
+    return;
+  }
 
-// The limits that cover the request, and whether one of them refuses it. The trial itself is not counted, because what
-// it took would be missing for a moment. True: a model budget rejects it.
-bool JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const Served& served, const Judged& judged,
-                 Explanation& out) {
-  charges::Hold* const hold = loop.charges == nullptr || !loop.snapshot->counts
-                                  ? nullptr
-                                  : loop.charges->Begin(*loop.snapshot, key, judged.budgets, {judged.person});
-  if (hold == nullptr) {
-    return false;
-  }
-  const model::Catalog& catalog = *loop.snapshot->catalog;
-  const auto& [provider, model, slot] = served;
-  const model::Price* const price = provider.empty() ? nullptr
-                                                     : model::PriceOf(catalog, model::FactsOf(catalog, provider, model),
-                                                                      provider, model, loop.unix_us / 1'000'000);
-  const bool free = judged.cached || (provider.starts_with(mcp::kProviderPrefix) && price == nullptr);
-  loop.charges->Estimate(*hold, key, slot, judged.body_size, !free, price);
-  for (size_t i = 0; i < hold->limits.size(); ++i) {
-    const model::CountedLimit* const limit = hold->limits[i];
-    if (!charges::CountsModel(*limit, provider, model)) {
-      hold->bookings[i].units = 0;
-      continue;
-    }
-    const std::string budget(limit->model_budget());
-    out.limits.push_back({.scope = limit->Scope() + (budget.empty() ? "" : ", budget " + budget),
-                          .unit = UnitName(limit->unit),
-                          .window = model::NameOfWindow(limit->window),
-                          .max = limit->max,
-                          .left = loop.charges->Left(*limit)});
-  }
-  const charges::Refusal refusal = loop.charges->Foresee(*hold);
-  const bool admitted = out.status == 0 || judged.cached;  // by all other rules
-  if (refusal.limit != nullptr && admitted) {
-    const charges::RefusalText text = charges::TextOf(refusal);
-    out.status = 429;
-    out.code = text.code;
-    out.result = "rejected: " + std::string(text.message);
-  }
-  const bool by_model = refusal.limit != nullptr && admitted && !refusal.limit->model_budget().empty();
-  loop.charges->Cancel(hold);
-  return by_model;
-}
-
-// A model budget has rejected the first target, so an alias goes on to the next.
-void JudgeTargets(const exchange::Context& loop, const model::AuthKey& key, const routing::Route& route,
-                  const Judged& judged, Explanation& out) {
-  for (uint32_t i = 1; i < route.count && route.RoleAt(i) == model::TargetRole::kRegular; ++i) {
-    const Served next = ServedBy(*loop.snapshot->catalog, route.candidates[i], out.model);
-    Explanation trial;
-    JudgeLimits(loop, key, next, judged, trial);
-    if (trial.status == 0) {
-      out.status = 0;
-      out.code = {};
-      out.result = "sent to " + std::string(next.provider) + "/" + std::string(next.model) +
-                   ", because the model budget of the first target is spent";
-      return;
+  for (const model::CountedLimit* const limit : reservation.hold().limits) {
+    const auto is_spent_on = [&](const admission::Trial::Target& target) {
+      const std::string& provider = context.snapshot->catalog->providers[target.candidate.provider].name;
+      return target.removal == admission::Removal::kSpentBudget && charges::CountsModel(*limit, provider, target.model);
+    };
+    if (charges::CountsModel(*limit, served.provider, served.model) ||
+        std::ranges::any_of(context.trial->targets, is_spent_on)) {
+      const std::string budget(limit->model_budget());
+      out.limits.push_back({.scope = limit->Scope() + (budget.empty() ? "" : ", budget " + budget),
+                            .unit = UnitName(limit->unit),
+                            .window = model::NameOfWindow(limit->window),
+                            .max = limit->max,
+                            .left = context.charges->Left(*limit)});
     }
   }
 }
@@ -253,7 +219,7 @@ bool AddRules(const exchange::Context& context, const Served& served, std::strin
   constexpr auto kSources =
       std::to_array<std::string_view>({"", "stored", "provider", "catalog", "", "client", "estimate", "self_hosted"});
   const model::Catalog& catalog = *context.snapshot->catalog;
-  const auto& [provider, model, slot] = served;
+  const auto& [provider, model] = served;
   const guard::Choice choice =
       catalog.guards == nullptr ? guard::Choice() : catalog.guards->Find(out.user_path, provider, model, person_path);
   out.workflow = choice.workflow == nullptr ? "" : guard::ScopeOf(*choice.workflow);
@@ -271,9 +237,25 @@ bool AddRules(const exchange::Context& context, const Served& served, std::strin
   return choice.workflow == nullptr || choice.workflow->budget;
 }
 
+admission::Rejected PrecheckToolCall(const exchange::Context& context, admission::Admission& caller,
+                                     const Served& served, std::string_view person_path, bool budgets) {
+  if (!caller.has_limits()) {
+    return std::nullopt;
+  }
+
+  model::UsageRecord record;
+  record.user_path = caller.key().user_path;
+  record.model = served.model;
+  record.started_unix_us = context.unix_us;
+  caller.ResumePerson(person_path, record);
+  admission::Reservation reservation;
+  return caller.Precheck(admission::DemandOfToolCall(caller.catalog(), served.provider, record, budgets), reservation,
+                         record);
+}
+
 // No server is asked, so it is not known whether it has the tool.
-void ExplainToolCall(const exchange::Context& loop, const exchange::Context& context, const model::AuthKey& key,
-                     const Asked& asked, Judged judged, Explanation& out) {
+void ExplainToolCall(const exchange::Context& context, const model::AuthKey& key, const Asked& asked,
+                     std::string_view person_path, Explanation& out) {
   dialect::JsonTree tree;
   (void)tree.Parse(asked.body);  // else its root is null
   const Json message = tree.root();
@@ -290,14 +272,15 @@ void ExplainToolCall(const exchange::Context& loop, const exchange::Context& con
     out.result = "rejected: " + why;
   };
   const mcp::Server* const server = found.server;
-  if (const admission::Rejected rejected =
-          admission::CheckKey(context.snapshot.get(), crypto::Sha256Of(kSecret), context.unix_us)) {
+  admission::Admission caller(context);
+  if (const admission::Rejected rejected = caller.AuthenticateReplayed(crypto::Sha256Of(kSecret))) {
     reject(rejected->error.status, rejected->error.code, std::string(rejected->error.message));
   } else if (message["method"].text() != "tools/call") {
     reject(400, "invalid_value", "only a message with the method tools/call can be explained");
   } else if (server == nullptr) {
     reject(404, "mcp_server_not_found", "no enabled MCP server has this name; on /mcp a tool is called SERVER__TOOL");
-  } else if (!mcp::IsGranted({key, judged.person.empty() ? key.user_path : judged.person}, *server, found.tool)) {
+  } else if (!mcp::IsGranted({key, person_path.empty() ? std::string_view(key.user_path) : person_path}, *server,
+                             found.tool)) {
     reject(403, "tool_not_allowed", "neither the key's tools nor a grant of " + server->name + " covers this tool");
   } else if (server->pinned && !server->pins.contains(found.tool)) {
     reject(403, "tool_not_allowed", "the tool has no pin; approve it with aurora-ctl mcp-servers approve");
@@ -306,33 +289,65 @@ void ExplainToolCall(const exchange::Context& loop, const exchange::Context& con
   } else {
     out.result = "sent to MCP server " + server->name + (server->pinned ? ", if the tool still matches its pin" : "");
     const Served served{server->address.name, found.tool};
-    judged.budgets = AddRules(context, served, judged.person, 0, out);
-    JudgeLimits(loop, key, served, judged, out);
+    const bool budgets = AddRules(context, served, person_path, 0, out);
+    ListLimits(context, key, served, person_path, budgets, out);
+    if (const admission::Rejected over = PrecheckToolCall(context, caller, served, person_path, budgets)) {
+      reject(over->error.status, over->error.code, std::string(over->error.message));
+    }
   }
 }
 
-void NameAlias(const routing::Route& route, Explanation& out) {
+// Lists the targets of a request whose model has selected them, as the trial has found them.
+void ListTargets(const exchange::Context& loop, const routing::Question& question, const routing::Route& route,
+                 const admission::Trial& trial, size_t body_bytes, Explanation& out) {
   if (route.alias != nullptr) {
     out.alias = route.alias->stored().name;
     out.alias_rule = route.alias->stored().condition.text;
   }
-}
 
-void ObeyFallbackSwitch(const model::Catalog& catalog, const routing::Question& question, const health::Health& health,
-                        routing::Route& route) {
-  const auto falls_back = [&](std::string_view provider, std::string_view model) {
-    const guard::Workflow* const workflow = catalog.guards->Find(question.key->user_path, provider, model).workflow;
-    return workflow == nullptr || workflow->fallback;
-  };
-  if (catalog.guards != nullptr && route.count > 0) {
-    routing::DropLaterOrders(catalog, question, health, falls_back, route);
+  // The trial may have used up a probe in its copy of the health, so this reads the loop's.
+  out.targets = TargetsOf(*loop.snapshot->catalog, question, route, *loop.health, trial);
+  for (uint32_t i = 0; i < route.count; ++i) {
+    out.targets[i].reason += WaitAt(loop, question, route.candidates[i], body_bytes);
   }
 }
 
+// `loop` is the real context, and `context` that of the trial.
+void ExplainRequest(const exchange::Context& loop, exchange::Context& context, const routes::RouteInfo* endpoint,
+                    const Asked& asked, std::string_view person_path, Explanation& out) {
+  const model::AuthKey& key = *context.snapshot->FindKey(crypto::Sha256Of(kSecret))->key;
+  admission::Trial& trial = *context.trial;
+  exchange::Exchange request(context);
+  Try(context, request, key, asked, out);
+
+  const routing::Route& route = request.route();
+  const bool by_model = endpoint != nullptr && endpoint->handling == heads::Handling::kRelay && !trial.model.empty();
+  if (by_model) {
+    // The workflow of the first target may have removed others after the trial's last note.
+    trial.NoteRemoved(route, admission::Removal::kNoFallback);
+    const routing::Question question{.asked = trial.model,
+                                     .endpoint = endpoint,
+                                     .key = &key,
+                                     .now = context.now,
+                                     .requester = route.requester,
+                                     .unix_us = context.unix_us,
+                                     .stream = request.record().stream};
+    ListTargets(loop, question, route, trial, asked.body.size(), out);
+  }
+
+  Served served{request.record().provider.view(), request.record().model.view()};
+  bool budgets = true;
+  if (by_model && route.count > 0) {
+    served = {out.targets.front().provider, out.targets.front().model};
+    budgets = AddRules(context, served, person_path, asked.body.size(), out);
+  }
+  ListLimits(context, key, served, person_path, trial.with_budgets.value_or(budgets), out);
+}
+
 // A trial takes no lease, limit, quota, memory or worker from real requests.
-exchange::Context WithoutSideEffects(exchange::Context context) {
+exchange::Context WithoutSideEffects(exchange::Context context, admission::Trial& trial) {
+  context.trial = &trial;
   context.gate = nullptr;
-  context.charges = nullptr;
   context.capacity = nullptr;
   context.pools = nullptr;
   context.bodies = nullptr;
@@ -349,25 +364,18 @@ std::string PersonInBody(dialect::Json body, const routes::RouteInfo* route) {
   return names.empty() ? "" : names.front();
 }
 
-// Returns false if the person is blocked.
-bool JudgePerson(const exchange::Context& loop, const model::AuthKey& key, const std::string& person, Judged& judged,
-                 Explanation& out) {
+// Returns the user path of the person, which is "" if there is none. Absent: the person is blocked.
+std::optional<std::string> JudgePerson(const exchange::Context& loop, const model::AuthKey& key,
+                                       const std::string& person, Explanation& out) {
   const std::string segment = person.empty() ? key.owner : model::PersonSegment(person);
-  judged.person = model::PersonPath(key.user_path, segment);
-
   const auto session = signin::Session::WithoutSignIn(signin::StableHash(segment));
   if (const admission::Rejected blocked = admission::CheckPerson(*loop.snapshot, session, key.user_path)) {
     out.result = "rejected: the person is blocked";
     out.status = blocked->error.status;
     out.code = blocked->error.code;
-    return false;
+    return std::nullopt;
   }
-  return true;
-}
-
-routing::RequestTraits TraitsOf(const model::AuthKey& key, const Judged& judged) {
-  return {judged.person.empty() ? std::string_view(key.user_path) : std::string_view(judged.person), key.tags.all(),
-          static_cast<int64_t>(judged.body_size / llm::kQuartersPerToken)};
+  return model::PersonPath(key.user_path, segment);
 }
 
 }  // namespace
@@ -412,59 +420,35 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
   out.auth_key_id = key->id;
   out.auth_key_name = key->name;
   out.user_path = key->user_path;
+
   // Copies, so that the loop does not notice.
   memory::Arena arena;
   memory::BufferPool buffers;
   health::Health health = *loop.health;
-  exchange::Context context = WithoutSideEffects(loop);
+  admission::Trial trial;
+  exchange::Context context = WithoutSideEffects(loop, trial);
   context.arena = &arena;
   context.buffers = &buffers;
   context.health = &health;
-  context.snapshot = WithSecret(*loop.snapshot, key);
-  const std::unique_ptr<Peek> peek = loop.cache == nullptr ? nullptr : std::make_unique<Peek>(*loop.cache);
+  context.snapshot = WithSecret(*loop.snapshot, asked.person.empty() ? key : WithPersonHeader(*key));
+  const std::unique_ptr<Peek> peek = loop.cache == nullptr ? nullptr : std::make_unique<Peek>(*loop.cache, trial);
   context.cache = peek.get();
-  const model::Catalog& catalog = *context.snapshot->catalog;
+
   const heads::Match match = heads::FindEndpoint(std::string_view(asked.path).substr(0, asked.path.find('?')), arena);
   dialect::JsonTree tree;
   (void)tree.Parse(asked.body);  // else its root is null
   out.model = match.model.empty() ? tree.root()["model"].text() : match.model;
-  Judged judged;
   const bool from_body = asked.person.empty() && key->person_from_body;
-  if (!JudgePerson(loop, *key, from_body ? PersonInBody(tree.root(), match.endpoint) : asked.person, judged, out)) {
+  const std::optional<std::string> person_path =
+      JudgePerson(loop, *key, from_body ? PersonInBody(tree.root(), match.endpoint) : asked.person, out);
+  if (!person_path.has_value()) {
     return out;
   }
+
   if (asked.path == "/mcp" || asked.path.starts_with("/mcp/")) {
-    ExplainToolCall(loop, context, *key, asked, judged, out);
-    return out;
-  }
-  judged.body_size = llm::PromptQuarters(asked.body);
-  routing::Route route;
-  routing::Expansion expanded;
-  Served served;
-  if (match.endpoint != nullptr && match.endpoint->handling == heads::Handling::kRelay && !out.model.empty()) {
-    routing::Question question{out.model, match.endpoint, key.get(), context.now};
-    question.unix_us = context.unix_us;
-    question.stream = tree.root()["stream"].is_true() || asked.path.find("stream") != std::string::npos;
-    const routing::RequestTraits traits = TraitsOf(*key, judged);
-    question.traits = &traits;
-    health::Health drawn = health;  // targets of one order are drawn at random: the trial draws the same ones
-    expanded = routing::ResolveInAnyCase(catalog, question, drawn, route);
-    NameAlias(route, out);
-    const routing::Route all_orders = route;
-    ObeyFallbackSwitch(catalog, question, health, route);
-    out.targets = TargetsOf(catalog, question, route, health, all_orders);
-    for (uint32_t i = 0; i < route.count; ++i) {
-      out.targets[i].reason += WaitAt(loop, question, route.candidates[i], asked.body.size());
-    }
-    if (route.count > 0) {
-      served = ServedBy(catalog, route.candidates[0], out.model);
-      judged.budgets = AddRules(context, served, judged.person, asked.body.size(), out);
-    }
-  }
-  Try(context, peek.get(), *key, asked, out);
-  judged.cached = peek != nullptr && peek->found();
-  if (JudgeLimits(loop, *key, served, judged, out)) {
-    JudgeTargets(loop, *key, route, judged, out);
+    ExplainToolCall(context, *key, asked, *person_path, out);
+  } else {
+    ExplainRequest(loop, context, match.endpoint, asked, *person_path, out);
   }
   return out;
 }

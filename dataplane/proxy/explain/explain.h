@@ -1,5 +1,6 @@
 // Explain: what would become of a request now, and by which rules. An Exchange serves the request up to the point where
-// it would ask a provider. So the explanation follows the same code as a real request.
+// it would ask a provider. So the explanation follows the same code as a real request, through admission::Admit and
+// the limits, and only reports what that has decided.
 // Source: docs/reference/routing.md#explaining-a-request. Thread: one loop, between its callbacks. Time: Context::now.
 // Always: nothing is sent. Circuit breakers, limits and the cache are afterwards as they were before.
 #pragma once

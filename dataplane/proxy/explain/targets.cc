@@ -90,6 +90,20 @@ Target Chosen(const model::Catalog& catalog, const routing::Question& question, 
   return out;
 }
 
+const char* WhyRemoved(admission::Removal removal) {
+  switch (removal) {
+    case admission::Removal::kClientCredential:
+      return "it is skipped unless the client sends its own credential";
+    case admission::Removal::kNoPrice:
+      return "it has no price, and a budget has reject_unpriced";
+    case admission::Removal::kSpentBudget:
+      return "a budget that counts it is spent";
+    case admission::Removal::kNoFallback:
+      break;
+  }
+  return "a workflow has fallback: false";
+}
+
 std::string WhyLeftOut(const model::Catalog& catalog, const routing::Question& question, const routing::Named& named) {
   const model::Provider& provider = catalog.providers[named.provider];
   const model::Model& model = catalog.models[named.model];
@@ -108,26 +122,26 @@ std::string WhyLeftOut(const model::Catalog& catalog, const routing::Question& q
 
 std::vector<Target> TargetsOf(const model::Catalog& catalog, const routing::Question& question,
                               const routing::Route& route, const health::Health& health,
-                              const routing::Route& all_orders) {
+                              const admission::Trial& trial) {
   std::vector<Target> out;
   out.reserve(route.count);
   for (uint32_t i = 0; i < route.count; ++i) {
     out.push_back(Chosen(catalog, question, route, i, health));
   }
-  for (const Candidate& candidate : std::span(all_orders.candidates).first(all_orders.count)) {
-    const auto is_same = [&candidate](const Candidate& one) {
-      return one.provider == candidate.provider && one.model == candidate.model && one.target == candidate.target;
-    };
-    if (std::ranges::none_of(std::span(route.candidates).first(route.count), is_same)) {
-      out.push_back({.provider = catalog.providers[candidate.provider].name,
-                     .model = std::string(routing::ModelName(catalog, candidate, question.asked)),
+
+  for (const admission::Trial::Target& target : trial.targets) {
+    if (target.removal.has_value()) {
+      out.push_back({.provider = catalog.providers[target.candidate.provider].name,
+                     .model = target.model,
                      .place = 0,
-                     .reason = "a workflow has fallback: false"});
+                     .reason = WhyRemoved(*target.removal)});
     }
   }
+
+  // The router has not chosen these at all.
+  const auto model_of = [](const admission::Trial::Target& target) { return target.candidate.model; };
   for (const routing::Named& named : routing::ModelsNamed(catalog, question.asked, route.alias)) {
-    const auto candidates = std::span(all_orders.candidates).first(all_orders.count);
-    if (!std::ranges::contains(candidates, named.model, &Candidate::model)) {
+    if (!std::ranges::contains(trial.targets, named.model, model_of)) {
       out.push_back({.provider = catalog.providers[named.provider].name,
                      .model = catalog.models[named.model].id,
                      .place = 0,

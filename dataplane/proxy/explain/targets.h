@@ -5,15 +5,15 @@
 #include <vector>
 
 #include "dataplane/base/types/snapshot.h"
+#include "dataplane/proxy/admission/trial.h"
 #include "dataplane/proxy/explain/explain.h"
 #include "dataplane/routing/health/health.h"
 #include "dataplane/routing/router/route.h"
 
 namespace aurora::explain {
 
-// `all_orders`: what routing::Resolve says for the question. `route`: what routing::DropLaterOrders leaves of it.
+// `route` has the targets that the trial has kept. They come first in the result.
 std::vector<Target> TargetsOf(const model::Catalog& catalog, const routing::Question& question,
-                              const routing::Route& route, const health::Health& health,
-                              const routing::Route& all_orders);
+                              const routing::Route& route, const health::Health& health, const admission::Trial& trial);
 
 }  // namespace aurora::explain

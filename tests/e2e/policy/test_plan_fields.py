@@ -136,8 +136,7 @@ def edits(kind: str, host: str) -> Iterator[Json]:
             yield without(entity, steps)
     generated = {s: (f, v) for sample in fields.samples(kind, host) for s, f, v in fields.walk(f"{kind}Spec", sample)}
     for steps, (field, value) in generated.items():
-        # Explain names the rules of a target that needs the client's credential, although it skips that target.
-        if steps != ("client_credential",) and (len(steps) == 1 or steps[0] in entity):
+        if len(steps) == 1 or steps[0] in entity:
             for each in (value, *VALUES.get(field["name"], ())):
                 with contextlib.suppress(KeyError, TypeError):  # The entity lacks the message that has this field.
                     yield fields.with_value(entity, steps, each)

@@ -1,5 +1,4 @@
 // From the guardrails through the limits to the call at the server, and what follows from its events.
-#include "dataplane/base/types/price.h"
 #include "dataplane/mcp/gateway/exchange/exchange.h"
 #include "dataplane/mcp/gateway/exchange/ownership.h"
 #include "dataplane/mcp/gateway/exchange/tool_ids.h"
@@ -8,14 +7,8 @@
 namespace aurora::mcp {
 
 admission::Demand Exchange::Demand() const {
-  const std::string_view name = record().model.view();
-  const bool priced = model::FindPrice(admission().catalog().prices, target_.server->address.name, name,
-                                       record().started_unix_us / 1'000'000) != nullptr;
-  return {.target = {},
-          .model = name,
-          .metering = priced ? routes::Metering::kEstimated : routes::Metering::kFree,
-          .budgets = filters_.features().budget,
-          .server = target_.server->address.name};
+  return admission::DemandOfToolCall(admission().catalog(), target_.server->address.name, record(),
+                                     filters_.features().budget);
 }
 
 void Exchange::Guard(Outbox& out) {
