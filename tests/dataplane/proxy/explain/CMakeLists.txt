@@ -1,1 +1,2 @@
-aurora_test(explain_test SOURCES explain_test.cc providers_test.cc DEPS aurora::proxy_explain)
+aurora_test(explain_test SOURCES agreement_test.cc drawn.cc explain_test.cc providers_test.cc
+  DEPS aurora::plan_replay aurora::proxy_explain)

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/json/json.h"
 #include "dataplane/base/json/json_writer.h"
+#include "tests/dataplane/proxy/admission/counters.h"
 #include "tests/dataplane/proxy/exchange/harness.h"
 #include "tests/support/test.h"
 
@@ -34,6 +35,43 @@ TEST_CASE("a request that passes is explained by the provider that it would go t
   CHECK(out.targets[1].place == 2);
   CHECK(out.targets[1].reason == "tried if earlier targets fail");
   CHECK(node.arena.used() == 0);
+}
+
+TEST_CASE("an explanation asks the limits, and takes nothing from them") {
+  admission::Counters counters;
+  Node node;
+  node.key.counted = {counters.Limit(model::LimitUnit::kRequests, 1)};
+  const std::shared_ptr<model::Snapshot> snapshot = node.MakeSnapshot();
+  snapshot->counts = true;
+  node.context.snapshot = snapshot;
+  node.context.charges = counters.charges();
+  const Asked asked{.key = node.key.id, .body = std::string(kBody)};
+
+  CHECK(Explain(node.context, asked).status == 0);
+  CHECK(Explain(node.context, asked).status == 0);
+  CHECK(counters.Spent() == 0);
+
+  node.Send(exchange::Post(asked.path, kBody));
+  const Explanation rejected = Explain(node.context, asked);
+  CHECK(rejected.code == "rate_limit_exceeded");
+  REQUIRE(rejected.limits.size() == 1);
+  CHECK(rejected.limits[0].left == 0);
+}
+
+TEST_CASE("the rule of an alias sees the person, also if the key names people only in the body") {
+  Node node;
+  node.key.person_from_body = true;
+  model::Alias& alias = node.catalog->aliases["chat"] = {.name = "chat", .targets = {{.model = "gpt-4o"}}};
+  alias.rules.push_back({.name = "chat",
+                         .targets = {{.model = "claude"}},
+                         .condition = {.user_path = "/team/ann", .tag = "", .text = "rule 1"}});
+  node.context.snapshot = node.MakeSnapshot();
+
+  const Explanation out = Explain(
+      node.context,
+      {.key = node.key.id, .body = R"({"model":"chat","messages":[{"role":"user","content":"hi"}]})", .person = "ann"});
+  CHECK(out.alias_rule == "rule 1");
+  CHECK(out.result == "sent to provider anthropic");
 }
 
 TEST_CASE("a request that needs other calls is explained with them") {
