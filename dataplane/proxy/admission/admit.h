@@ -1,6 +1,6 @@
 // Admit: the one decision whether an authenticated caller may make a request, and to which targets it may go. Requests,
 // Realtime sessions, plans, rehearsals and `explain` all ask it, so the last three cannot disagree with the first two.
-// Source: docs/internals/request-path.md#admission. Thread: one loop. Pure. Errors: a Rejection that names the rule.
+// Source: docs/internals/request-path.md. Thread: one loop. Pure. Errors: a Rejection that names the rule.
 // Always: it takes nothing from the limits. Filters and the cache change what a request costs after it has been
 // admitted, so Admission::Reserve charges the ledger later, for the targets that Admit has returned.
 #pragma once
