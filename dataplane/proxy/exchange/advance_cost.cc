@@ -41,16 +41,16 @@ int64_t CountInlinedRequests(std::string_view body) {
   return count;
 }
 
-model::JobInput InputOfJob(State& s, std::string_view provider) {
-  const AccountRequest* const account = s.request.account_request();
+model::JobInput InputOfJob(const ClientSide& client, std::string_view provider) {
+  const AccountRequest* const account = client.request.account_request();
   model::JobInput input;
   if (account != nullptr && account->input.requests > 0) {
     return account->input;
   }
-  if (const std::string_view id = InputFileOf(s.request); id.empty()) {
-    input.tokens = static_cast<int64_t>(s.request.PromptBytes() / llm::kQuartersPerToken);
-    input.requests = CountInlinedRequests(s.request.body());
-  } else if (const objects::ObjectPtr file = s.context.snapshot->objects->Find(provider, id); file != nullptr) {
+  if (const std::string_view id = InputFileOf(client.request); id.empty()) {
+    input.tokens = static_cast<int64_t>(client.request.PromptBytes() / llm::kQuartersPerToken);
+    input.requests = CountInlinedRequests(client.request.body());
+  } else if (const objects::ObjectPtr file = client.context().snapshot->objects->Find(provider, id); file != nullptr) {
     if (file->input.requests > 0) {
       return file->input;
     }
@@ -79,73 +79,78 @@ int64_t EpochsOf(std::string_view body) {
   return kUsualEpochs;
 }
 
-model::Charge ChargeInAdvance(State& s, std::string_view name, const model::TokenCounts& tokens,
-                              std::string_view operation) {
-  const model::Catalog& catalog = s.admission.catalog();
-  const std::string_view provider = catalog.providers[s.attempts.target().provider].name;
-  const std::string_view served = s.context.history.ModelOfDeployment(provider, name);
+model::Charge ChargeInAdvance(const ClientSide& client, const Routing& routing, std::string_view name,
+                              const model::TokenCounts& tokens, std::string_view operation) {
+  const model::Catalog& catalog = client.catalog();
+  const std::string_view provider = catalog.providers[routing.attempts.target().provider].name;
+  const std::string_view served = client.context().history.ModelOfDeployment(provider, name);
   return model::ChargeOf(catalog, name.empty() ? nullptr : model::FactsOfRequest(catalog, provider, name, served),
                          {.provider = provider,
                           .model = name,
-                          .began_s = s.record().started_unix_us / 1'000'000,
+                          .began_s = client.record().started_unix_us / 1'000'000,
                           .tokens = &tokens,
                           .operation = operation});
 }
 
 // One average request is priced, because the rates for long inputs depend on its size and not on that of the batch.
-objects::JobEstimate EstimateBatch(State& s, std::string_view name, const model::JobInput& input) {
-  const model::Catalog& catalog = s.admission.catalog();
-  const std::string& provider = catalog.providers[s.attempts.target().provider].name;
+objects::JobEstimate EstimateBatch(const ClientSide& client, const Routing& routing, std::string_view name,
+                                   const model::JobInput& input) {
+  const model::Catalog& catalog = client.catalog();
+  const std::string& provider = catalog.providers[routing.attempts.target().provider].name;
   const auto listed = catalog.model_by_qualified_name.find(provider + "/" + std::string(name));
   const model::Slot slot =
       listed == catalog.model_by_qualified_name.end() ? model::kNoSlot : catalog.models[listed->second].slot;
-  const int64_t mean = s.context.history.OutputOf(slot, provider, name).Mean();
+  const int64_t mean = client.context().history.OutputOf(slot, provider, name).Mean();
 
   const model::TokenCounts one{.input = (input.tokens + input.requests - 1) / input.requests,
                                .output = std::min(mean, input.output_tokens_max / input.requests),
                                .tier = model::ServiceTier::kBatch};
-  const absl::int128 cost = absl::int128(ChargeInAdvance(s, name, one, /*operation=*/"").nano_usd) * input.requests;
+  const absl::int128 cost =
+      absl::int128(ChargeInAdvance(client, routing, name, one, /*operation=*/"").nano_usd) * input.requests;
   return {std::string(name), input.tokens, one.output * input.requests,
           static_cast<int64_t>(std::min<absl::int128>(cost, model::kCostMax))};
 }
 
-std::string_view ModelOfFirstTarget(State& s) {
-  return routing::ModelName(s.admission.catalog(), s.attempts.target(), s.request.model());
+std::string_view ModelOfFirstTarget(const ClientSide& client, const Routing& routing) {
+  return routing::ModelName(client.catalog(), routing.attempts.target(), client.request.model());
 }
 
 }  // namespace
 
-[[gnu::cold]] objects::JobEstimate EstimateJob(State& s) {
-  const model::JobInput input = InputOfJob(s, s.admission.catalog().providers[s.attempts.target().provider].name);
-  if (s.objects->starts_tuning()) {
-    const model::TokenCounts trained{.input = input.tokens * EpochsOf(s.request.body())};
-    const std::string_view name = ModelOfFirstTarget(s);
-    return {std::string(name), trained.input, 0, ChargeInAdvance(s, name, trained, model::kTuningOperation).nano_usd};
+[[gnu::cold]] objects::JobEstimate EstimateJob(const ClientSide& client, const Routing& routing) {
+  const model::JobInput input = InputOfJob(client, client.catalog().providers[routing.attempts.target().provider].name);
+  if (routing.objects->starts_tuning()) {
+    const model::TokenCounts trained{.input = input.tokens * EpochsOf(client.request.body())};
+    const std::string_view name = ModelOfFirstTarget(client, routing);
+    return {std::string(name), trained.input, 0,
+            ChargeInAdvance(client, routing, name, trained, model::kTuningOperation).nano_usd};
   }
 
-  const AccountRequest* const account = s.request.account_request();
+  const AccountRequest* const account = client.request.account_request();
   if (account == nullptr || account->models.empty()) {
-    return EstimateBatch(s, ModelOfFirstTarget(s), input);
+    return EstimateBatch(client, routing, ModelOfFirstTarget(client, routing), input);
   }
   // The share of each model is unknown, so the most expensive one counts.
   objects::JobEstimate highest;
   for (const admission::AccountModel& model : account->models) {
-    if (objects::JobEstimate estimate = EstimateBatch(s, model.listed, input); estimate.nano_usd >= highest.nano_usd) {
+    if (objects::JobEstimate estimate = EstimateBatch(client, routing, model.listed, input);
+        estimate.nano_usd >= highest.nano_usd) {
       highest = std::move(estimate);
     }
   }
   return highest;
 }
 
-[[gnu::cold]] std::optional<int64_t> WholeCostOf(State& s) {
-  if (s.objects != nullptr && s.objects->estimate().nano_usd > 0) {
-    return s.objects->estimate().nano_usd;
+[[gnu::cold]] std::optional<int64_t> WholeCostOf(const ClientSide& client, const Routing& routing) {
+  if (routing.objects != nullptr && routing.objects->estimate().nano_usd > 0) {
+    return routing.objects->estimate().nano_usd;
   }
-  const settlement::Operation* const operation = s.request.operation();
+  const settlement::Operation* const operation = client.request.operation();
   if (operation == nullptr || !operation->unmetered || OrdersVideo(*operation)) {
     return std::nullopt;
   }
-  const model::Charge charge = ChargeInAdvance(s, ModelOfFirstTarget(s), {}, operation->name);
+  const model::Charge charge =
+      ChargeInAdvance(client, routing, ModelOfFirstTarget(client, routing), {}, operation->name);
   return charge.source == model::CostSource::kNone ? std::nullopt : std::optional(charge.nano_usd);
 }
 

@@ -38,7 +38,7 @@ class Approved {
 class OwnMessage {
   friend class ClientResponse;
   friend class SelfService;
-  friend class Dispatch;
+  friend class Translate;
   friend class Handler;
   static Approved Of(std::string_view text) { return Approved(text); }
 };

@@ -1,9 +1,9 @@
-// How a request ends. Each step of an exchange returns an Ended, and one table turns its reason and the progress of the
-// response into what the client sees. Source: docs/internals/request-path.md#how-a-request-ends. Thread: values.
+// How a request ends. A stage that cannot go on returns an Ending, and one table turns its reason and the progress of
+// the response into what the client sees.
+// Source: docs/internals/request-path.md#how-a-request-ends. Thread: values.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 
 #include "dataplane/proxy/admission/rejection.h"
 #include "dataplane/routing/retries/retry.h"
@@ -45,9 +45,8 @@ EndRule RuleOf(EndReason reason, Progress progress);
 struct Ending {
   Ending(EndReason why, const admission::Rejection& with, AttemptFailure of = AttemptFailure::kNone)
       : reason(why), failure(of), rejection(with) {}
-  // Implicit, so that a stage can return either.
-  Ending(EndReason why) : Ending(why, {{}, model::Outcome::kCancelled}) {}          // NOLINT
-  Ending(const admission::Rejection& with) : Ending(EndReason::kRejected, with) {}  // NOLINT
+  explicit Ending(EndReason why) : Ending(why, {{}, model::Outcome::kCancelled}) {}
+  explicit Ending(const admission::Rejection& with) : Ending(EndReason::kRejected, with) {}
 
   EndReason reason;
   AttemptFailure failure;
@@ -57,11 +56,5 @@ struct Ending {
 using admission::Unavailable;
 inline constexpr admission::Rejection kShuttingDown{
     {503, "shutting_down", "This node is shutting down.", ""}, model::Outcome::kCancelled, admission::kRetrySoon};
-
-// Empty: the request goes on.
-struct [[nodiscard]] Ended : std::optional<Ending> {
-  using optional::optional;
-  Ended() : optional(std::nullopt) {}
-};
 
 }  // namespace aurora::exchange

@@ -19,7 +19,6 @@
 #include "dataplane/http/response_writer/answer_writer.h"
 #include "dataplane/proxy/exchange/context.h"
 #include "dataplane/proxy/exchange/outbox.h"
-#include "dataplane/proxy/exchange/phase.h"
 #include "shared/base/time.h"
 #include "shared/http/message.h"
 
@@ -29,7 +28,7 @@ struct Route;  // dataplane/routing/router/route.h
 
 namespace aurora::exchange {
 
-struct State;  // dataplane/proxy/exchange/state.h
+struct Pipeline;  // dataplane/proxy/exchange/exchange.cc
 
 enum class UpstreamFailure : uint8_t { kResolve, kConnect, kTls, kProxy, kReset, kTimeout, kBadResponse, kShutdown };
 
@@ -117,7 +116,7 @@ class Exchange {
   bool finished() const;
   // The state of a running request, for display to operators. It contains nothing of the request's content.
   struct Running {
-    Phase phase = Phase::kIdle;
+    std::string_view phase;  // what it waits for; a constant
     answer::Framing framing = answer::Framing::kNotBegun;
     Duration age;
     uint32_t attempts = 0;
@@ -134,7 +133,7 @@ class Exchange {
   void SetClientBlocked(bool blocked, Outbox& out);
   void SetUpstreamBlocked(bool blocked, Outbox& out);
 
-  std::unique_ptr<State> state_;
+  std::unique_ptr<Pipeline> pipeline_;
 };
 
 }  // namespace aurora::exchange

@@ -8,12 +8,10 @@
 
 #include "dataplane/objects/isolation/upload_ticket.h"
 #include "dataplane/proxy/admission/admission.h"
-#include "dataplane/proxy/exchange/context.h"
+#include "dataplane/proxy/exchange/state/client_side.h"
 #include "shared/http/message.h"
 
 namespace aurora::exchange {
-
-struct State;
 
 // Returns true if a request to routes::kGoogleUpload continues an upload.
 bool IsUploadPart(const http::Head& head);
@@ -21,12 +19,13 @@ bool IsUploadPart(const http::Head& head);
 admission::Rejected AuthenticatePart(const http::Head& head, const Context& context, admission::Admission& admission,
                                      admission::Caller& caller, objects::UploadTicket& ticket);
 // Runs the whole early stage of admission for a part.
-admission::Rejected AdmitPart(State& s, const http::Head& head);
+admission::Rejected AdmitPart(ClientSide& client, const http::Head& head);
 // Notes where the client that begins an upload reaches this gateway.
-void BeginUpload(State& s, const http::Head& head);
+void BeginUpload(ClientSide& client, const http::Head& head);
 // Returns the provider's headers with this gateway's URLs. They are valid as long as `head` and the arena.
-std::unique_ptr<http::Head> WithOwnUploadUrls(State& s, const http::Head& head);
+std::unique_ptr<http::Head> WithOwnUploadUrls(const ClientSide& client, const model::Provider& provider,
+                                              const http::Head& head);
 // Pads a part that a guardrail has changed, because the client has announced its size. A longer one is rejected.
-admission::Rejected KeepPartSize(const State& s, std::string_view& part);
+admission::Rejected KeepPartSize(const ClientSide& client, std::string_view& part);
 
 }  // namespace aurora::exchange

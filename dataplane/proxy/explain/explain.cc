@@ -167,8 +167,8 @@ void Try(const exchange::Context& context, exchange::Exchange& trial, const mode
     if (trial.held_body() != asked.body) {
       out.changed_body = trial.held_body();
     }
-  } else if (outbox.ask != nullptr && outbox.ask->calls != nullptr && trial.running().phase != exchange::Phase::kAsk) {
-    const bool files = trial.running().phase == exchange::Phase::kFetch;
+  } else if (outbox.ask != nullptr && outbox.ask->calls != nullptr && trial.running().phase != "ask") {
+    const bool files = trial.running().phase == "fetch";
     out.result = "sent to provider " + std::string(trial.record().provider.view()) +
                  (files ? ", once the files that it names were fetched" : ", one request for each text");
   } else if (outbox.ask != nullptr && outbox.ask->server == nullptr) {

@@ -4,8 +4,8 @@
 
 #include "dataplane/http/headers/request_id.h"
 #include "dataplane/proxy/admission/body_memory.h"
+#include "dataplane/proxy/admission/malformed.h"
 #include "dataplane/proxy/admission/tags.h"
-#include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/routing/auth/session_token.h"
 
@@ -21,7 +21,7 @@ void Handler::RequestHead(const http::Head& head, Outbox& out) {
     Finish(model::Outcome::kSuccess, out);
     return;
   }
-  if (const admission::Rejected rejected = CheckRoute(head, {&route_, "", ""}, *context_.arena)) {
+  if (const admission::Rejected rejected = admission::CheckRoute(head, {&route_, "", ""}, *context_.arena)) {
     Reject(*rejected, out);
   } else {
     Begin(head, out);

@@ -5,7 +5,7 @@
 #include "dataplane/http/headers/endpoints.h"
 #include "dataplane/http/headers/google_paths.h"
 #include "dataplane/proxy/admission/admission.h"
-#include "dataplane/proxy/exchange/request/client_request.h"
+#include "dataplane/proxy/admission/malformed.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/proxy/exchange/uploads.h"
 #include "dataplane/routing/auth/authenticate.h"
@@ -84,7 +84,7 @@ Caller CallerOf(const http::Head& head, memory::Arena& arena) {
 
 std::optional<Caller> Judge(const http::Head& head, const exchange::Context& context, UnknownKey unknown_key) {
   const heads::Match match = MatchOf(head, *context.arena);
-  if (exchange::CheckRoute(head, match, *context.arena) || match.endpoint->handling == routes::Handling::kSignIn) {
+  if (admission::CheckRoute(head, match, *context.arena) || match.endpoint->handling == routes::Handling::kSignIn) {
     return std::nullopt;
   }
   Caller caller = CallerOf(head, *context.arena);

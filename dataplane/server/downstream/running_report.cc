@@ -41,7 +41,7 @@ std::string RunningReport::EntryOf(const exchange::Exchange& exchange) {
   text("endpoint", loop::RouteName(record.endpoint));
   text("model", record.model.view());
   text("provider", record.provider.view());
-  text("phase", exchange::NameOf(running.phase));
+  text("phase", running.phase);
   text("framing", answer::NameOf(running.framing));
   json += R"(,"attempts":)" + std::to_string(running.attempts);
   return json + R"(,"age_ms":)" + std::to_string(running.age.millis()) + "}";

@@ -56,6 +56,7 @@ class Attempts {
     bool common_route : 1 = false;     // it is repeated on the cloud's common route
     bool route_closed : 1 = false;     // the native route would reject other requests too
     bool preview_version : 1 = false;  // it is repeated with Azure's preview version of the API
+    bool calls_run : 1 = false;        // it is split into several calls, which run at the provider
   };
 
   // `latest` must stay valid while it is selected.

@@ -1,4 +1,4 @@
-// Correcting: the retry after a provider has rejected a parameter. It is a view of the request's State.
+// Correcting: the retry after a provider has rejected a parameter. It is a view of the request.
 // Source: docs/reference/capabilities.md#rejected-parameters. Thread: one loop. Pure. Lifetime: one call.
 // Always: a request has one such retry at each target, which does not count against max_retries. Only a success makes
 // its corrections apply to later requests.
@@ -7,18 +7,25 @@
 #include <string_view>
 
 #include "dataplane/proxy/exchange/attempts/correction_memory.h"
-#include "dataplane/proxy/exchange/state.h"
+#include "dataplane/proxy/exchange/state/client_side.h"
+#include "dataplane/proxy/exchange/state/routing.h"
+#include "dataplane/proxy/exchange/state/upstream.h"
 
 namespace aurora::exchange {
 
 class Correcting {
  public:
-  explicit Correcting(State& state) : s_(state) {}
+  Correcting(ClientSide& client, Routing& routing, const Upstream& upstream)
+      : context_(client.context()),
+        client_(client),
+        routing_(routing),
+        attempts_(routing.attempts),
+        upstream_(upstream) {}
 
   // False: the current target gets the request without corrections.
   bool MayApply() const {
-    const CorrectionMemory* const memory = s_.context.options.corrections.get();
-    return HasRetried() || (memory != nullptr && memory->MayKnow(s_.attempts.latest().target_id, s_.context.now));
+    const CorrectionMemory* const memory = context_.options.corrections.get();
+    return HasRetried() || (memory != nullptr && memory->MayKnow(attempts_.latest().target_id, context_.now));
   }
   void AddTo(translation::Task& task) const;
 
@@ -38,7 +45,7 @@ class Correcting {
 
  private:
   bool HasRetried() const {
-    return s_.attempts.log_ != nullptr && (s_.attempts.log_->corrected & s_.attempts.target_bit()) != 0;
+    return attempts_.log_ != nullptr && (attempts_.log_->corrected & attempts_.target_bit()) != 0;
   }
   bool MayRetry(const http::Head& head) const;
   std::vector<dialect::Correction> Diagnose(std::string_view error) const;
@@ -46,7 +53,11 @@ class Correcting {
   void Remember() const;
   uint64_t Scope() const;
 
-  State& s_;
+  Context& context_;
+  ClientSide& client_;
+  Routing& routing_;
+  Attempts& attempts_;
+  const Upstream& upstream_;
 };
 
 }  // namespace aurora::exchange

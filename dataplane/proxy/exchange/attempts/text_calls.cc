@@ -113,29 +113,30 @@ std::shared_ptr<steps::Job> TextCalls::PrepareJoin(std::string_view model) {
   return nullptr;
 }
 
-TextCalls::Joined TextCalls::Join() {
+const TextCalls::Joined& TextCalls::Join() {
   if (failure_ != AttemptFailure::kNone || head_ == nullptr) {
-    return {.failure = failed_ ? failure_ : AttemptFailure::kConnect, .detail = problem_};
+    joined_ = {.failure = failed_ ? failure_ : AttemptFailure::kConnect, .detail = problem_};
+    return joined_;
   }
 
-  Joined joined{.head = head_->head()};
+  joined_.head = head_->head();
   if (failed_) {
-    joined.body = translation::ShareWithPadding(std::move(problem_));
+    joined_.body = translation::ShareWithPadding(std::move(problem_));
   } else {
     // The other headers describe a single call.
     const std::string_view id_header = provider::InfoOf(provider_.type).request_id_header;
-    joined.head.headers[0] = {"Content-Type", "application/json", http::HeaderId::kContentType};
-    joined.head.header_count = 1;
+    joined_.head.headers[0] = {"Content-Type", "application/json", http::HeaderId::kContentType};
+    joined_.head.header_count = 1;
     if (const http::Header* const id = head_->head().Find(id_header.empty() ? "x-request-id" : id_header)) {
-      joined.head.headers[joined.head.header_count++] = *id;
+      joined_.head.headers[joined_.head.header_count++] = *id;
     }
-    joined.body = std::move(join_->response);
+    joined_.body = std::move(join_->response);
     texts_.OnJoined();
   }
 
-  joined.head.body = http::Head::Body::kLength;
-  joined.head.content_length = joined.body.view.size();
-  return joined;
+  joined_.head.body = http::Head::Body::kLength;
+  joined_.head.content_length = joined_.body.view.size();
+  return joined_;
 }
 
 }  // namespace aurora::exchange

@@ -43,7 +43,7 @@ class TextCalls final : public steps::Calls {
   // Is called after the last reply. `model` is the name that the client has used. If it returns a job, that must
   // run before Join.
   std::shared_ptr<steps::Job> PrepareJoin(std::string_view model);
-  Joined Join();
+  const Joined& Join();
 
  private:
   void OnVectors(size_t id, const Reply& reply);
@@ -59,6 +59,7 @@ class TextCalls final : public steps::Calls {
   std::shared_ptr<translation::JoinEmbeddingsJob> join_;
   std::unique_ptr<http::KeptHead> head_;  // It is that of the first error, or else of the first response.
   std::string problem_;                   // It is the body of that error, or the detail of `failure_`.
+  Joined joined_;
   AttemptFailure failure_ = AttemptFailure::kNone;
   size_t next_ = 0;
   size_t freed_bytes_ = 0;

@@ -12,7 +12,7 @@
 
 namespace aurora::exchange {
 
-// An upload that may be a batch file, and is too large to hold (dataplane/proxy/exchange/batch_upload.cc).
+// An upload that may be a batch file, and is too large to hold. Only the stage BatchUpload uses it.
 struct BatchFile {
   enum class Stage : uint8_t { kProbing, kRouting, kSending, kSent };
 

@@ -22,12 +22,15 @@ using admission::Rejection;
 class DecompressJob;  // dataplane/proxy/exchange/request/body_jobs.h
 
 Rejection BodyTooLarge();
+Rejection BodyTimedOut();
 
 class ReceivedRequest {
  public:
   static constexpr size_t kModelNameMax = 256;
 
   explicit ReceivedRequest(Context& context) : context_(context) {}
+
+  Context& context() const { return context_; }
 
   // Whether receiving the body costs more than the checks that can be made without it.
   bool IsCostly(const http::Head& head) const {
@@ -76,17 +79,22 @@ class ReceivedRequest {
   std::string_view all() const { return buffer_.view(); }
   // A query, or a path with its query, or what follows the model in a path that names it.
   std::string_view target() const { return all().substr(path_model_size_, target_size_ - path_model_size_); }
-  std::string_view headers() const { return all().substr(target_size_, headers_size_); }
-  std::string_view body() const { return all().substr(body_begin(), body_size_); }
+  std::string_view headers() const { return Part(target_size_, headers_size_); }
+  std::string_view body() const { return Part(body_begin(), body_size_); }
   // The name that the client used.
-  std::string_view model() const { return all().substr(body_begin() + body_size_, model_size_); }
+  std::string_view model() const { return Part(body_begin() + body_size_, model_size_); }
   memory::SharedBuffer& buffer() { return buffer_; }
 
  protected:
+  // The connection is kept if the unwanted rest of a body is no longer than this.
+  static constexpr uint32_t kSkipMax = 1U << 20;
+
   enum class Encoding : uint8_t { kIdentity, kGzip, kZstd, kUnknown };
   enum class Stage : uint8_t { kReceived, kMeasured, kDecompressed };
 
   memory::BodyBuffer& Edit() { return buffer_.Edit(*context_.buffers); }
+  // The sizes below add up to that of the buffer, so this needs none of the checks of substr.
+  std::string_view Part(size_t begin, size_t size) const { return {all().data() + begin, size}; }
   size_t body_begin() const { return size_t{target_size_} + headers_size_; }
 
   Context& context_;

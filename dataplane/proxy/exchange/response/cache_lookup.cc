@@ -19,7 +19,7 @@ admission::Rejected CacheLookup::Find(const Context& context, const cache::Finge
   return std::nullopt;
 }
 
-Ended CacheLookup::Respond(ClientResponse& client, Outbox& out) const {
+Ending CacheLookup::Respond(ClientResponse& client, Outbox& out) const {
   const cache::Answer& found = *use_->found();
   if (found.events) {
     client.provisional() ? client.Confirm() : client.BeginStream(found.type, found.lines, out);
@@ -27,9 +27,10 @@ Ended CacheLookup::Respond(ClientResponse& client, Outbox& out) const {
   } else if (!client.provisional()) {
     client.Send(200, found.type, Approved(found.body), found.lines, out);
   } else if (!client.WriteAsEvent(false, true, Approved(found.body), out)) {
-    return Rejection{{502, "provider_error", "The cached response is no stream.", ""}, model::Outcome::kServerError};
+    return Ending(
+        Rejection{{502, "provider_error", "The cached response is no stream.", ""}, model::Outcome::kServerError});
   }
-  return EndReason::kComplete;
+  return Ending(EndReason::kComplete);
 }
 
 void CacheFill::Add(Approved bytes) {

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "dataplane/cache/use.h"
+#include "dataplane/proxy/exchange/ending.h"
 #include "dataplane/proxy/exchange/response/client_response.h"
 #include "dataplane/translate/translator/translation.h"
 
@@ -54,7 +55,7 @@ class CacheLookup {
                            model::UsageRecord& record);
   bool hit() const { return use_ != nullptr && use_->found() != nullptr; }
   // Requires hit().
-  Ended Respond(ClientResponse& client, Outbox& out) const;
+  Ending Respond(ClientResponse& client, Outbox& out) const;
   // The target that the key names will not be asked.
   void SkipFill() {
     if (use_ != nullptr) {

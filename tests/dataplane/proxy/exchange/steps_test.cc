@@ -170,7 +170,7 @@ TEST_CASE("a blocked request reaches no provider") {
 TEST_CASE("a request waits for the reply to a step's question, or for its time to run out") {
   Rig r(Step::kRequest, Step::kRequest);
   CHECK(r.Ask("ASK").empty());
-  CHECK(r.h.exchange->running().phase == Phase::kAsk);
+  CHECK(r.h.exchange->running().phase == "ask");
   r.Reply(200, "fine");
   // The second step also asks a question, which gets no reply.
   CHECK(r.h.TakeLog().empty());
