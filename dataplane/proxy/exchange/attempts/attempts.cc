@@ -96,6 +96,11 @@ std::optional<health::Cause> HealthCauseOf(AttemptFailure failure, int status) {
                                    .detail = std::string(message)});
 }
 
+// A gateway in front of a provider says so if the request may be running there.
+bool MayRunBehindGateway(const Attempts::Latest& attempt) {
+  return attempt.last_here && (attempt.status == 502 || attempt.status == 504);
+}
+
 }  // namespace
 
 void Attempts::StartAt(Choice choice, bool stream) {
@@ -220,7 +225,7 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
   return (maybe_other_account && may_be_elsewhere && Retry(AttemptFailure::kWrongAccount, replayable)) ||
          Retry(latest_->failure == AttemptFailure::kNone ? AttemptFailure::kServerError : latest_->failure,
                ResponseAllowsRetry(head, latest_->failure) && replayable) ||
-         Fallback(*this).Leave(replayable);
+         Fallback(*this).Leave(replayable && !MayRunBehindGateway(*latest_));
 }
 
 // Also passes on the pause that the response asks for: to the credential's model after 429, to the model after 503 and
@@ -246,9 +251,7 @@ bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failur
     return true;  // the header is about the same request again, and the next attempt goes elsewhere
   }
   latest_->last_here = should == "false";
-  // A gateway in front of a provider says so if the request may be running there.
-  const bool may_run = latest_->last_here && (head.status == 502 || head.status == 504);
-  return failure == AttemptFailure::kNone ? should == "true" : !may_run;
+  return failure == AttemptFailure::kNone ? should == "true" : !MayRunBehindGateway(*latest_);
 }
 
 bool Attempts::OnFailure(AttemptFailure failure, bool replayable, std::string_view message) {

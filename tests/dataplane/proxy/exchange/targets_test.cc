@@ -258,8 +258,7 @@ TEST_CASE("a node that lags lets a current peer decide what its policy would rej
   CHECK(rig.Try(Chat("chat")) == "east");
 }
 
-// This fails, against docs/reference/retries.md: the request returns to "east".
-TEST_CASE("a request that may be running behind the gateway of its fallback is not sent again", "[.][known-fault]") {
+TEST_CASE("a request that may be running behind the gateway of its fallback is not sent again") {
   Rig rig;
   REQUIRE(rig.Try(Chat("chat")) == "east");
   REQUIRE(rig.Serve(500) == "west");

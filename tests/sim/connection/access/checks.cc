@@ -63,7 +63,6 @@ class ErrandCheck {
   std::vector<Place> PlacesInReach() const;
   bool LostItsModel(const ProviderCall& call) const;
   bool MayBeRepeated(const ProviderCall& call) const;
-  bool ReturnsAfterGatewayTimeout(size_t index) const;
 
   const AccessHistory& seen_;
   const AccessPlan& plan_;
@@ -219,17 +218,9 @@ bool ErrandCheck::MayBeRepeated(const ProviderCall& call) const {
   return false;
 }
 
-// A known fault of the gateway, which a hidden case of pipeline_test reproduces: after such a 504 of a fallback, the
-// request returns to an earlier target that has retries left.
-bool ErrandCheck::ReturnsAfterGatewayTimeout(size_t index) const {
-  const size_t next = calls_[index + 1]->provider;
-  return calls_[index]->conduct == Conduct::kGatewayTimeout && next != calls_[index]->provider &&
-         std::ranges::contains(std::span(calls_).first(index), next, &ProviderCall::provider);
-}
-
 std::string ErrandCheck::Repetition() const {
   for (size_t i = 0; i + 1 < calls_.size(); ++i) {
-    if (!MayBeRepeated(*calls_[i]) && !ReturnsAfterGatewayTimeout(i)) {
+    if (!MayBeRepeated(*calls_[i])) {
       return Cat("the request was sent again after: ", kConductNames[static_cast<size_t>(calls_[i]->conduct)]);
     }
     const bool is_hedge = hedged() && i == 0 && calls_[1]->began + kUnderWay >= calls_[0]->began + kHedgeAfter;
