@@ -1,9 +1,9 @@
-// Admission: decides whether a caller may do a thing. Every request passes it, on the node that receives it and on the
-// node that serves it. It sees values and no HTTP messages, so any transport can use it.
-//   early stage  with the headers alone: this node's policy is current, and the key is valid
-//   full stage   with the body: provider and model rules, the workflow, rate limits and budgets
+// Admission: a caller with its policy, and the checks of what it may do. Every request has one, on the node that
+// receives it and on the node that serves it. It sees values and no HTTP messages, so any transport can use it.
+// Authenticate needs only the headers. Admit (admit.h) then puts the checks of targets and models in their order, and
+// Reserve charges the limits.
 // Thread: one loop. Pure. Errors: a Rejection that names the rule.
-// Always: both stages use the snapshot that was current at Authenticate; Recheck applies a later one.
+// Always: all checks use the snapshot that was current at Authenticate; Recheck applies a later one.
 #pragma once
 
 #include <cstdint>
@@ -112,16 +112,16 @@ class Admission {
  public:
   explicit Admission(const Environment& environment) : environment_(environment) {}
 
-  // Early stage. `jwt` is null if only API keys are accepted. All other methods require that this one succeeded.
+  // `jwt` is null if only API keys are accepted. All other methods require that this one succeeded.
   Rejected Authenticate(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt, Caller& caller);
   // The same for a credential that may also be a Realtime client secret, whose content `secret` then gets.
   Rejected AuthenticateSocket(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt,
                               Caller& caller, policy::ClientSecret& secret);
-  // Early stage for a token that this gateway has issued in the name of a key. Null: it is invalid or has expired.
+  // The same for a token that this gateway has issued in the name of a key. Null: it is invalid or has expired.
   Rejected AuthenticateIssued(const policy::ClientSecret* secret, Caller& caller);
-  // Early stage for a request that is only replayed, of whose secret only the hash is known.
+  // The same for a request that is only replayed, of whose secret only the hash is known.
   Rejected AuthenticateReplayed(const model::SecretHash& hash);
-  // Early stage for a later part of a session, by the present policy. After a rejection the other methods use the
+  // The same for a later part of a session, by the present policy. After a rejection the other methods use the
   // session's.
   Rejected Resume(const Admission& session);
   // `path`: of the person who was identified when a client secret was made.
@@ -154,7 +154,7 @@ class Admission {
   // The caller has sent a provider credential of its own. Otherwise providers with `client_credential` are skipped.
   void AllowClientCredential() { client_credential_ = true; }
 
-  // Full stage, first the targets. One of these methods fills `route` with those that the key may use. `record` gets
+  // One of these methods fills `route` with those that the key may use. `record` gets
   // the provider that a rejection concerns.
   Rejected RouteByModel(ModelCall& call, routing::Route& route, model::UsageRecord& record) const;
   Rejected RouteToProvider(std::string_view name, routing::Route& route, model::UsageRecord& record) const;

@@ -22,7 +22,7 @@ namespace {
   }
 }
 
-void SelectTargets(const Admission& caller, const RequestFacts& facts, routing::Route& targets,
+void SelectTargets(const Admission& admission, const RequestFacts& facts, routing::Route& targets,
                    model::UsageRecord& record, Verdict& verdict) {
   ModelCall call{.model = facts.names_agent ? std::string_view() : facts.model,
                  .route = facts.by_model,
@@ -30,7 +30,7 @@ void SelectTargets(const Admission& caller, const RequestFacts& facts, routing::
                  .dialect = facts.dialect,
                  .stream = facts.stream,
                  .input_tokens = facts.input_tokens};
-  if (Rejected rejected = caller.RouteByModel(call, targets, record)) {
+  if (Rejected rejected = admission.RouteByModel(call, targets, record)) {
     verdict.rejected = rejected;
   }
   verdict.model = facts.names_agent ? facts.model : call.model;
@@ -38,13 +38,14 @@ void SelectTargets(const Admission& caller, const RequestFacts& facts, routing::
   verdict.had_choice = targets.alias != nullptr || targets.count > 1;
 
   if (facts.document_at.has_value() && !verdict.rejected) [[unlikely]] {
-    FollowDocument(caller.catalog(), *facts.document_at, targets);
+    FollowDocument(admission.catalog(), *facts.document_at, targets);
   }
 }
 
 }  // namespace
 
-Verdict Admit(const Admission& caller, const RequestFacts& facts, routing::Route& targets, model::UsageRecord& record) {
+Verdict Admit(const Admission& admission, const RequestFacts& facts, routing::Route& targets,
+              model::UsageRecord& record) {
   Verdict verdict;
   verdict.model = facts.model;
   const auto fails = [&verdict](Check check, const Rejected& rejected) {
@@ -57,29 +58,30 @@ Verdict Admit(const Admission& caller, const RequestFacts& facts, routing::Route
 
   // The key must be allowed to use the model at each target.
   if (facts.by_model != nullptr) {
-    SelectTargets(caller, facts, targets, record, verdict);
+    SelectTargets(admission, facts, targets, record, verdict);
     if (verdict.rejected) {
       return verdict;
     }
   }
-  if (facts.by_path != nullptr && fails(Check::kNamedModels, caller.CheckModels(targets, *facts.by_path))) {
+  if (facts.by_path != nullptr && fails(Check::kNamedModels, admission.CheckModels(targets, *facts.by_path))) {
     return verdict;
   }
 
-  // The caller's budgets must be able to count what the request costs.
-  const bool needs_price = caller.needs_prices() && facts.may_cost;
-  if (needs_price && fails(Check::kPrices, caller.CheckPrices(targets, facts.body, verdict.model, record,
-                                                              facts.unpriced, facts.unmeasurable_operation))) {
+  // The caller's budgets must be able to count what the request costs: it needs a price, and may run no second model
+  // that has a budget of its own. Whether they have room for it is left to Admission::Reserve.
+  const bool needs_price = admission.needs_prices() && facts.may_cost;
+  if (needs_price && fails(Check::kPrices, admission.CheckPrices(targets, facts.body, verdict.model, record,
+                                                                 facts.unpriced, facts.unmeasurable_operation))) {
     return verdict;
   }
-  const bool has_model_budgets = caller.has_model_budgets() && facts.is_metered;
+  const bool has_model_budgets = admission.has_model_budgets() && facts.is_metered;
   if (has_model_budgets &&
-      fails(Check::kModelBudgets, caller.CheckModelBudgets(targets, facts.body, verdict.model, record))) {
+      fails(Check::kModelBudgets, admission.CheckModelBudgets(targets, facts.body, verdict.model, record))) {
     return verdict;
   }
 
   // The body may name more models, such as those of fallbacks and tools.
-  fails(Check::kOtherModels, caller.CheckOtherModels(targets, facts.body, verdict.model));
+  fails(Check::kOtherModels, admission.CheckOtherModels(targets, facts.body, verdict.model));
   return verdict;
 }
 

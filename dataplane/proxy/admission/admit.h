@@ -54,6 +54,7 @@ struct Verdict {
 
 // Fills `targets` in the order of their turn, or removes those of them that may not serve the request. `record` has the
 // caller's person, session and tags. It gets the requested model, and the provider or rule that a rejection concerns.
-Verdict Admit(const Admission& caller, const RequestFacts& facts, routing::Route& targets, model::UsageRecord& record);
+Verdict Admit(const Admission& admission, const RequestFacts& facts, routing::Route& targets,
+              model::UsageRecord& record);
 
 }  // namespace aurora::admission

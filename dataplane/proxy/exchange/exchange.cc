@@ -1,5 +1,7 @@
 // The life of a request. Each event goes to the stage that waits for it. That stage returns the point that the request
 // has reached, and Pipeline::Follow names the stage that continues from there, until one has to wait again.
+// The events come from the driver, dataplane/server/downstream/client_connection.cc, which has parsed the HTTP. It
+// carries out the Outbox after each, and records the usage row once the request has finished.
 // Source: docs/internals/request-path.md.
 // Always: this is the only file that includes a stage or calls one, which tools/lint checks.
 #include "dataplane/proxy/exchange/exchange.h"
@@ -29,7 +31,7 @@
 #include "dataplane/proxy/exchange/stages/translate.h"
 #include "dataplane/proxy/exchange/stages/workflow.h"
 #include "dataplane/proxy/exchange/tools.h"
-#include "dataplane/proxy/settlement/model_call.h"
+#include "dataplane/proxy/settlement/guardrail_call.h"
 
 namespace aurora::exchange {
 
@@ -88,40 +90,44 @@ struct Pipeline {
   Delivery::Discarding discarding;
 };
 
-// An ordinary call of a model passes the lines with an asterisk, from top to bottom. It waits three times: for its
-// body, for a connection (Exchange::UpstreamReady), and for the response (Exchange::ResponseHead and what follows).
+// Every request begins in Intake::OnHead. An ordinary call of a model then takes the steps with a number, in that
+// order. The steps marked "if" pass it on unchanged, unless it has what they name. A stage that has a response, a
+// rejection or a failure returns kEnded, and one that needs another event returns kWait.
 [[gnu::always_inline]] inline Next Pipeline::Follow(const Next& next, Outbox& out) {
   const bool calls_model = client.request.kind() == RequestKind::kModelCall;
   // clang-format off
   switch (next.point()) {
-    // The body is received, and brought into the form that the rules read.
-    case Next::kHeadAdmitted:  return BeginKind(next.request(), out);                                            // *
+    // The body is received by Intake::OnBody and Intake::OnEnd, and brought into the form that the rules read.
+    case Next::kHeadChecked:   return BeginKind(next.request(), out);                      // 1
     case Next::kBodyExpected:  return intake().BeginBody(next.request(), out);
     case Next::kBodyChanged:   return intake().ContinueBody(out);
-    case Next::kBodyReceived:  return calls_model ? cloud_mode().Unwrap(out) : account_choice().Choose(out);     // *
-    case Next::kBodyPlain:     return intake().PrepareScan(Next::kScannable, out);                               // *
+    case Next::kBodyReceived:  return calls_model ? cloud_mode().UnwrapIfWrapped(out)      // if in a cloud's form
+                                                  : account_choice().Choose(out);
+    case Next::kBodyPlain:     return intake().PrepareScan(Next::kScannable, out);         // if above 1 MiB
 
-    // Admit gives the request its targets. Whenever the body is replaced, it is admitted again.
-    case Next::kScannable:     return calls_model ? model_call().Route(out) : account_operation().Route(out);    // *
-    case Next::kRouted:        return stored_objects().Check(out);                                               // *
+    // Route and Reroute call admission::Admit, which checks the key's rules and returns the targets in order.
+    case Next::kScannable:     return calls_model ? model_call().Route(out)                // 2
+                                                  : account_operation().Route(out);
+    case Next::kRouted:        return stored_objects().Check(out);                         // if it names stored objects
     case Next::kBodyReplaced:  return intake().PrepareScan(Next::kRescannable, out);
     case Next::kRescannable:   return calls_model ? model_call().Reroute() : account_operation().Reroute();
 
     // The filters see the request, and the cache may have its response.
-    case Next::kAdmitted:      return workflow().Run(out);                                                       // *
+    case Next::kAdmitted:      return workflow().Run(out);                                 // if filtered or cached
     case Next::kCacheable:     return cache_search().Search(out);
 
-    // The limits are reserved, and an attempt begins.
-    case Next::kReady:         return dispatch().Start(out);                                                     // *
+    // The limits are reserved, and an attempt begins. Dispatch::OnConnected writes the request.
+    case Next::kAttemptDue:    return dispatch().Start(out);                               // 3
     case Next::kCacheHit:      return cache_search().Respond(out);
     case Next::kOtherWorkflow: return workflow().Switch();
     case Next::kQuotaFull:     return queue().Enter(out);
     case Next::kTranslatable:  return translate().Run(out);
-    case Next::kSendable:      return dispatch().Send(out);                                                      // *
+    case Next::kSendable:      return dispatch().Send(out);                                // 4
     case Next::kSplit:         return split_calls().Run(out);
     case Next::kHeadWritten:   return batch_upload().BeginSending(out);
 
-    // The response comes from another place than the attempt's connection.
+    // The response goes from its connection to Delivery::OnHead, OnBody and OnEnd.        // 5
+    // These three have it from elsewhere.
     case Next::kCallsJoined:   return delivery().OnResponse(next.response(), out);
     case Next::kResumedAtHead: return delivery().OnHead(*next.response().head, out);
     case Next::kResumedAtBody: return delivery().EndPreview(llm::FailureClass::kNone, out);
@@ -130,7 +136,7 @@ struct Pipeline {
     case Next::kRedial:        return dispatch().Dial(out);
     case Next::kRetry:         return dispatch().Retry(next.delay(), out);
     case Next::kLeaving:       return conclusion().HandOver(out);
-    case Next::kEnded:         return conclusion().Conclude(next.ending(), out);                                 // *
+    case Next::kEnded:         return conclusion().Conclude(next.ending(), out);           // 6
     case Next::kWait:          break;
   }
   // clang-format on

@@ -20,7 +20,7 @@ class [[nodiscard]] Next {
   enum Point : uint8_t {
     kWait,  // Nothing happens until the next event.
 
-    kHeadAdmitted,   // The request has passed the checks that need no body. It has a ClientHead.
+    kHeadChecked,    // The request has passed the checks that need no body. It has a ClientHead.
     kBodyExpected,   // It is known how the body is received. It has a ClientHead.
     kBodyChanged,    // The body has another size, and has not been scanned yet.
     kBodyReceived,   // The body is complete and decompressed.
@@ -31,7 +31,7 @@ class [[nodiscard]] Next {
     kRescannable,    // The same as kScannable, for that body.
     kAdmitted,       // The key may send the present body to each target.
     kCacheable,      // The filters have let the request pass, and the cache may have its response.
-    kReady,          // An attempt may begin.
+    kAttemptDue,     // An attempt may begin.
     kCacheHit,       // The limits allow the request, and the cache has its response.
     kOtherWorkflow,  // The chosen target has another workflow than the one that has run.
     kQuotaFull,      // The chosen target has no room.

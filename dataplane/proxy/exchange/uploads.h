@@ -18,7 +18,7 @@ bool IsUploadPart(const http::Head& head);
 // Authenticates a part by its URL, and fills `ticket`.
 admission::Rejected AuthenticatePart(const http::Head& head, const Context& context, admission::Admission& admission,
                                      admission::Caller& caller, objects::UploadTicket& ticket);
-// Runs the whole early stage of admission for a part.
+// Authenticates a part, and pins the provider of its upload.
 admission::Rejected AdmitPart(ClientSide& client, const http::Head& head);
 // Notes where the client that begins an upload reaches this gateway.
 void BeginUpload(ClientSide& client, const http::Head& head);

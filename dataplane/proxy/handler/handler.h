@@ -15,7 +15,7 @@
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/exchange/exchange.h"
 #include "dataplane/proxy/exchange/response/client_response.h"
-#include "dataplane/proxy/settlement/model_call.h"
+#include "dataplane/proxy/settlement/guardrail_call.h"
 #include "dataplane/proxy/settlement/settlement.h"
 
 namespace aurora::exchange {

@@ -42,7 +42,7 @@ Next CacheSearch::Search(Outbox& out) {
   const auto job = std::make_shared<FingerprintJob>(question, context_.cache->rules().readers);
   const auto find = [&client = client_, &cache = routing_.cache, job](Outbox& /*later*/) {
     return Next::Unless(cache.Find(client.context(), job->fingerprint(), client.response, client.record()),
-                        Next::kReady);
+                        Next::kAttemptDue);
   };
   if (context_.options.offloads && question.body.size() > kHashedBytesMax) {
     return waiting_.Offload(client_, job, find, out);

@@ -138,6 +138,7 @@ bool Conclusion::IsDelivered(EndReason reason, EndAction action) const {
   return reason == EndReason::kClientGone && progress() == Progress::kLastEvent && !client_.response.blocked();
 }
 
+// Copies the tokens that the provider has reported into the usage row, and returns what else decides the charge.
 settlement::Ending Conclusion::Summarize(const Ending& ending, bool cancelled) {
   const Attempts::Latest& latest = attempts_.latest();
   settlement::Ending summary =
@@ -197,11 +198,13 @@ void Conclusion::Finish(settlement::Ending summary, Outbox& out) {
     record.skipped_targets = SkippedTargets(client_, routing_, tried);
   }
 
-  // The reservation becomes a charge. A request that never left the queue counts against no limit.
+  // A request that never left the queue counts against no limit.
   const bool has_only_queued = record.queue_cause != model::QueueCause::kNone && !attempts_.any_written();
   if (has_only_queued && client_.settlement.reservation().held()) [[unlikely]] {
     client_.settlement.reservation().Cancel();
   }
+
+  // This prices the tokens, writes the cost and the times into the row, and turns the reservation into that charge.
   client_.settlement.Settle(summary);
   client_.response.TellCost(out);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "dataplane/proxy/admission/body_memory.h"
 #include "dataplane/proxy/exchange/attempts/attempt_end.h"
@@ -66,6 +67,7 @@ Next Delivery::OnHead(const http::Head& head, Outbox& out) {
     return attempts_.FollowRedirect(head, client_.replayable()) ? Next::kRedial : Next(attempts_.RedirectError(head));
   }
 
+  // Most responses need no preview, and their relay begins at once.
   attempts_.latest().has_head = true;
   if (BeginsPreview(head)) {
     return Next::kWait;
@@ -380,7 +382,7 @@ Next Delivery::OnStopped(ResponseRelay::Result result) {
   switch (result.kind) {
     case Result::kRunning:
     case Result::kComplete:
-      break;
+      return EndReason::kComplete;
     case Result::kBlocked:  // A translation blocks a response that reports the provider's own failure.
       if (const AttemptFailure failure = FailureOf(llm::ClassOfStatus(filters.rejection().error.status));
           !filters.blocked_by_policy() && failure != AttemptFailure::kNone) {
@@ -404,7 +406,7 @@ Next Delivery::OnStopped(ResponseRelay::Result result) {
       routing_.without_responses |= attempts_.target_bit();
       return {Next::kRetry, Next::Delay()};
   }
-  return EndReason::kComplete;
+  std::unreachable();
 }
 
 // The provider's connection has failed in the middle of its response. `late` means by a timeout.

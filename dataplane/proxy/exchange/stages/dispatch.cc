@@ -61,8 +61,9 @@ Next Dispatch::Start(Outbox& out) {
     return Next::kCacheHit;
   }
 
-  // Each of these three checks gives the chosen target up again.
   ChooseTarget();
+
+  // If one of these three checks applies, the attempt is not made.
   if (routing_.may_detour && !upstream_.races() && Detour(client_, routing_).BeforeAttempt(out)) [[unlikely]] {
     return Next::kLeaving;
   }
@@ -77,7 +78,7 @@ Next Dispatch::Start(Outbox& out) {
   Attempt& attempt = upstream_.lane->attempt.emplace(client_);
   attempt.permit = std::move(permit);
   RecordTarget(client_, attempts_, &attempt);
-  client_.KeepAlive();
+  client_.EnableStreamKeepAlives();
   if (client_.request.has_uncommon_headers()) [[unlikely]] {
     if (const std::optional<Next> skipped = CheckOmittedHeaders()) {
       return *skipped;
@@ -86,7 +87,7 @@ Next Dispatch::Start(Outbox& out) {
   return MayNeedTranslation() ? Next::kTranslatable : Next::kSendable;
 }
 
-// Takes back what GiveBackMemory has given. A result means that the request waits for it, or ends.
+// Takes back what GiveBackMemory has given. Empty: the attempt may begin. Otherwise the request waits, or ends.
 std::optional<Next> Dispatch::RegainMemory() {
   if (!attempts_.any_written() || routing_.queued != nullptr || upstream_.races()) {
     return std::nullopt;
@@ -101,7 +102,7 @@ std::optional<Next> Dispatch::RegainMemory() {
   return admission::NoBodyMemory(grant);
 }
 
-// Takes an estimate from the rate limits and budgets. A result means that the request waits for it, or ends.
+// Takes an estimate from the rate limits and budgets. Empty: it is granted. Otherwise the request waits, or ends.
 std::optional<Next> Dispatch::Reserve(Outbox& out) {
   admission::Reservation& reservation = client_.settlement.reservation();
   const admission::Demand demand = DemandOf(client_, routing_, routing_.cache.hit());
@@ -120,7 +121,7 @@ std::optional<Next> Dispatch::Reserve(Outbox& out) {
   // A leaf asks a hub. Any other node waits for its peers to confirm their counts.
   if (reservation.awaits_hub()) {
     const auto again = [](int /*status*/, std::string_view /*body*/, Outbox& /*later*/) -> Next {
-      return Next::kReady;
+      return Next::kAttemptDue;
     };
     return waiting_.Ask("await_hub", client_, reservation.AwaitHub(), again, out);
   }
@@ -206,7 +207,7 @@ Next Dispatch::Retry(Next::Delay delay, Outbox& out) {
   }
   RetireAttempt(client_, routing_, upstream_, waiting_, out);
   if (!delay.has_value()) {
-    return Next::kReady;
+    return Next::kAttemptDue;
   }
 
   if (attempts_.latest().requeued) {
@@ -218,7 +219,7 @@ Next Dispatch::Retry(Next::Delay delay, Outbox& out) {
 
 Next Dispatch::OnBackoffOver() {
   if (context_.now < upstream_.TotalDeadline(attempts_)) {
-    return Next::kReady;
+    return Next::kAttemptDue;
   }
   constexpr AttemptFailure kLate = AttemptFailure::kFirstByteTimeout;
   return Ending(EndReason::kRejected, attempts_.ErrorOf(kLate, ""), kLate);
@@ -380,7 +381,8 @@ Next Dispatch::AwaitResponse() {
   return waiting_.Await(Phase::kAwaitHead, deadline);
 }
 
-// Is called directly before a write, because the gate reads the clock.
+// In active_passive, the gate is closed while this node is not the active one. It reads the clock, so this is called
+// directly before a write.
 bool Dispatch::PassesGate() {
   if (context_.gate == nullptr) [[likely]] {
     return true;

@@ -37,7 +37,7 @@ Next Hedging::Begin(Outbox& out) {
     return Next::kWait;
   }
   race().Begin(out);
-  return Next::kReady;
+  return Next::kAttemptDue;
 }
 
 Next Hedging::OnHead(const http::Head& head, Outbox& out) {

@@ -67,7 +67,7 @@ Next Intake::OnHead(const http::Head& head, const heads::Match& match, Outbox& o
   if (Rejected rejected = is_worth_checking ? Precheck(match) : std::nullopt) {
     return *rejected;
   }
-  return {Next::kHeadAdmitted, Next::ClientHead{&head, &match}};
+  return {Next::kHeadChecked, Next::ClientHead{&head, &match}};
 }
 
 Rejected Intake::Authenticate(const http::Head& head, const heads::Match& match) {

@@ -87,7 +87,7 @@ Next Queue::OnDecision(Outbox& out) {
     if (to.stated() && !waiter.options[waiter.granted].spec.stated()) {
       routing_.queued.reset();  // Its model's cooldown is over, so now it needs room at the stated quota.
     }
-    return Next::Unless(revoked, Next::kReady);
+    return Next::Unless(revoked, Next::kAttemptDue);
   }
 
   const bool has_other_choices = waiter.options.size() < queued.choices.size();

@@ -146,7 +146,7 @@ Next Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
     const steps::Request input = FilterInputOf(stage.client_, stage.routing_);
     return stage.OnFiltered(stage.routing_.filters.OnReply(status, reply, input, *stage.context_.arena), later);
   };
-  client_.KeepAlive();
+  client_.EnableStreamKeepAlives();
   return waiting_.Ask(kFilterTopic, client_, std::move(*result.question), then, out);
 }
 
@@ -240,11 +240,11 @@ Next Workflow::Pass() {
   }
 
   if (context_.cache == nullptr || !routing_.filters.features().cache) [[likely]] {
-    return Next::kReady;
+    return Next::kAttemptDue;
   }
   // The cache's key names the first target and its workflow. A client's own account shares no response.
   const bool is_own_account = client_.catalog().providers[attempts_.target().provider].client_credential;
-  return request.by_model() && !routing_.restart.switched() && !is_own_account ? Next::kCacheable : Next::kReady;
+  return request.by_model() && !routing_.restart.switched() && !is_own_account ? Next::kCacheable : Next::kAttemptDue;
 }
 
 }  // namespace aurora::exchange

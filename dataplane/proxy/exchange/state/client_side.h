@@ -24,7 +24,7 @@ struct ClientSide {
   // Whether another attempt could still take the place of the present one.
   bool replayable() const { return request.held() && !response.committed(); }
   // From now on, the client of a stream gets comments while it waits.
-  void KeepAlive() {
+  void EnableStreamKeepAlives() {
     if (request.stream() && response.keepalive_at() == Instant::Never() && !response.old_client()) {
       response.EnableKeepAlive(request.takes_comments());
     }

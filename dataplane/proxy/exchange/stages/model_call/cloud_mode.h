@@ -18,7 +18,9 @@ class CloudMode {
       : context_(client.context()), client_(client), routing_(routing), waiting_(waiting) {}
 
   // Any other call of a model passes unchanged.
-  Next Unwrap(Outbox& out) { return routes::IsCloudMode(client_.request.route()) ? Read(out) : Next::kBodyPlain; }
+  Next UnwrapIfWrapped(Outbox& out) {
+    return routes::IsCloudMode(client_.request.route()) ? Read(out) : Next::kBodyPlain;
+  }
 
  private:
   Next Read(Outbox& out);

@@ -82,6 +82,8 @@ Rejected ModelCall::ScanAndAdmit() {
   return std::nullopt;
 }
 
+// Admit resolves the name or alias to the targets that the key may use, and removes those without a price if a budget
+// needs one. It also checks any other model that the body names. It does not look at what has been spent.
 admission::Verdict ModelCall::AskForTargets(routing::Route& targets) {
   const ClientRequest& request = client_.request;
   admission::RequestFacts facts = FactsOf(client_);

@@ -1,4 +1,4 @@
-#include "dataplane/proxy/settlement/model_call.h"
+#include "dataplane/proxy/settlement/guardrail_call.h"
 
 #include <string>
 
