@@ -208,11 +208,45 @@ void Decider::RouteToTool(const model::AuthKey& key, const Group& group, Decisio
   out.estimated = allowed && !out.rejection.empty();
 }
 
+// A plan does not know what has been spent. But if these requests were served by a later order, and a model budget
+// covers the target at `index`, that budget is taken to be the cause. So the next ones pass the target over too.
+bool Decider::IsPassedOver(const routing::Route& route, uint32_t index, std::string_view asked,
+                           const Group& group) const {
+  const model::SharedLimits* const shared = policy_.snapshot->shared_limits.get();
+  if (!group.served || shared == nullptr || !shared->model_budgets) {
+    return false;
+  }
+
+  const auto provider_at = [&](uint32_t i) -> std::string_view {
+    return catalog_.providers[route.candidates[i].provider].name;
+  };
+  const auto model_at = [&](uint32_t i) { return routing::ModelName(catalog_, route.candidates[i], asked); };
+  uint32_t served_at = 0;
+  while (served_at < route.count && (provider_at(served_at) != group.provider || model_at(served_at) != group.model)) {
+    ++served_at;
+  }
+  if (served_at == route.count || served_at <= index || route.RoleAt(served_at) != model::TargetRole::kRegular) {
+    return false;
+  }
+  const model::AliasTarget* const target = route.AliasTargetAt(index);
+  if (target != nullptr && target->order == route.AliasTargetAt(served_at)->order) {
+    return false;
+  }
+
+  bool has_budget = false;
+  const auto look = [&](const model::CountedLimit& limit, std::string_view /*child*/) {
+    has_budget |= !limit.model_budget().empty() && charges::CountsModel(limit, provider_at(index), model_at(index));
+  };
+  charges::ForEachShared(*shared, record_.auth_key_id.view(), record_.user_path.view(), look);
+  return has_budget;
+}
+
 // The working targets of the lowest order share the first attempts by weight.
 void Decider::ChooseDestinations(const routing::Route& route, std::string_view asked, const Group& group,
                                  Decision& out) {
   const model::AliasTarget* last = nullptr;
   std::string failure;
+  bool passes_over = false;
   double weights = 0;
   for (uint32_t i = 0; i < route.count; ++i) {
     const routing::Candidate& candidate = route.candidates[i];
@@ -223,6 +257,10 @@ void Decider::ChooseDestinations(const routing::Route& route, std::string_view a
     const bool shares = last != nullptr && target != nullptr && target != last && target->order == last->order &&
                         route.alias->strategy != model::Strategy::kCost;
     if (route.RoleAt(i) != model::TargetRole::kRegular || (!out.destinations.empty() && !shares)) {
+      continue;
+    }
+    if (IsPassedOver(route, i, asked, group)) {
+      passes_over = true;
       continue;
     }
     if (std::string why = WhyFailing(one); !why.empty()) {
@@ -238,7 +276,7 @@ void Decider::ChooseDestinations(const routing::Route& route, std::string_view a
   for (Destination& destination : out.destinations) {
     destination.share /= weights;
   }
-  out.estimated = !failure.empty();
+  out.estimated = !failure.empty() || passes_over;
   out.rejection = out.destinations.empty() ? failure : "";
 }
 

@@ -40,7 +40,7 @@ struct Destination {
 // It points into the policy and the group.
 struct Decision {
   std::string rejection;                  // "": the requests are admitted
-  bool estimated = false;                 // it depends on a probe, a trial or a provider's list of models
+  bool estimated = false;                 // it depends on a probe, a trial, a list of models or a spent budget
   bool reaches_recorded_target = false;   // at least as a fallback
   std::vector<Destination> destinations;  // their shares add up to 1
   std::string alias_rule = {};            // the rule that has chosen them, if any
@@ -69,6 +69,7 @@ class Decider {
   void AdmitAtProvider(const admission::Admission& admission, const Group& group, Decision& out);
   void RouteToTool(const model::AuthKey& key, const Group& group, Decision& out) const;
   void ChooseDestinations(const routing::Route& route, std::string_view asked, const Group& group, Decision& out);
+  bool IsPassedOver(const routing::Route& route, uint32_t index, std::string_view asked, const Group& group) const;
   std::string WhyFailing(const Destination& destination) const;
   void AddRules(const model::AuthKey& key, const Group& group, Destination& destination, Decision& out) const;
   void AddLimits(const model::AuthKey& key, bool budgets, Destination& destination) const;

@@ -309,6 +309,25 @@ def test_enforcing_a_monitor_is_planned_from_its_findings(node: Node) -> None:
     assert counts(key_document("other", "/app")) == [0, 0, 0, 0, False]
 
 
+def test_requests_that_a_spent_model_budget_sends_to_a_fallback_are_planned_there(node: Node) -> None:
+    def closed(model: str) -> Json:
+        name = model.split("/")[0]
+        return document("ModelBudget", f"path:/east@{name}", models=[model], limit_usd=0)
+
+    apply(node, provider(f"http://{node.host}:9400/v1"), price(1000), key_document("east", "/east"))
+    apply(node, document("Pricing", "demo/demo", input_per_mtok=1000, output_per_mtok=1000))
+    apply(node, alias("demo/demo", "main/demo"), closed("demo/demo"))
+    until(lambda: node.provider("main")["discovered_models"], "the provider has listed its models")
+    for _ in range(3):
+        assert node.chat(secret_of("east"), "chat").status == 200
+    await_logged(node, 3)
+
+    planned = plan(node, closed("main/demo"))
+    assert planned["harmful"] and planned["traffic"]["newly_rejected"] == 3, planned
+    apply(node, closed("main/demo"))
+    assert node.chat(secret_of("east"), "chat").status == 429
+
+
 def test_a_script_is_stopped_only_by_max_affected(hub: Node) -> None:
     text = json.dumps(document("ModelOverride", "main/", user_paths=["/east"]))
     stopped = ctl(hub, "apply", "-f", "-", "--max-affected", "33", text=text)
