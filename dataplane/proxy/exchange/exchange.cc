@@ -1,7 +1,8 @@
 // The life of a request. Each event goes to the stage that waits for it. That stage returns the point that the request
 // has reached, and Pipeline::Follow names the stage that continues from there, until one has to wait again.
-// The events come from the driver, dataplane/server/downstream/client_connection.cc, which has parsed the HTTP. It
-// carries out the Outbox after each, and records the usage row once the request has finished.
+// The driver (ClientConnection in dataplane/server/downstream) decides nothing about a request. It decodes the bytes of
+// both connections into these events. After the events of one read it carries out the Outbox: it connects and writes.
+// Once the Outbox says `finished`, it puts Exchange::record into the ring of the thread that writes the usage rows.
 // Source: docs/internals/request-path.md.
 // Always: this is the only file that includes a stage or calls one, which tools/lint checks.
 #include "dataplane/proxy/exchange/exchange.h"
@@ -90,9 +91,9 @@ struct Pipeline {
   Delivery::Discarding discarding;
 };
 
-// Every request begins in Intake::OnHead. An ordinary call of a model then takes the steps with a number, in that
-// order. The steps marked "if" pass it on unchanged, unless it has what they name. A stage that has a response, a
-// rejection or a failure returns kEnded, and one that needs another event returns kWait.
+// A request whose headers are valid HTTP begins in Intake::OnHead. An ordinary call of a model then passes the five
+// stages with a number. The steps marked "if" pass it on unchanged, unless it has what they name. A stage that has a
+// response, a rejection or a failure returns kEnded, and one that needs another event returns kWait.
 [[gnu::always_inline]] inline Next Pipeline::Follow(const Next& next, Outbox& out) {
   const bool calls_model = client.request.kind() == RequestKind::kModelCall;
   // clang-format off
@@ -121,12 +122,12 @@ struct Pipeline {
     case Next::kCacheHit:      return cache_search().Respond(out);
     case Next::kOtherWorkflow: return workflow().Switch();
     case Next::kQuotaFull:     return queue().Enter(out);
-    case Next::kTranslatable:  return translate().Run(out);
-    case Next::kSendable:      return dispatch().Send(out);                                // 4
+    case Next::kTranslatable:  return translate().Run(out);                                // if the target needs that
+    case Next::kSendable:      return dispatch().Send(out);                                // 3
     case Next::kSplit:         return split_calls().Run(out);
     case Next::kHeadWritten:   return batch_upload().BeginSending(out);
 
-    // The response goes from its connection to Delivery::OnHead, OnBody and OnEnd.        // 5
+    // The response goes from its connection to Delivery::OnHead, OnBody and OnEnd.        // 4
     // These three have it from elsewhere.
     case Next::kCallsJoined:   return delivery().OnResponse(next.response(), out);
     case Next::kResumedAtHead: return delivery().OnHead(*next.response().head, out);
@@ -136,7 +137,7 @@ struct Pipeline {
     case Next::kRedial:        return dispatch().Dial(out);
     case Next::kRetry:         return dispatch().Retry(next.delay(), out);
     case Next::kLeaving:       return conclusion().HandOver(out);
-    case Next::kEnded:         return conclusion().Conclude(next.ending(), out);           // 6
+    case Next::kEnded:         return conclusion().Conclude(next.ending(), out);           // 5
     case Next::kWait:          break;
   }
   // clang-format on

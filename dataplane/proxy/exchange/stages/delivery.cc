@@ -246,6 +246,7 @@ Next Delivery::Discard(const http::Head& head, Outbox& out) {
   return waiting_.Await(Phase::kDiscard, context_.now + kFailedBodyTimeMax);
 }
 
+// From here on, ResponseRelay forwards the response to the client, and reads the tokens that it reports.
 Next Delivery::BeginRelay(const http::Head& head, Outbox& out) {
   waiting_.Enter(Phase::kRelay);
   client_.record().attempts = static_cast<uint16_t>(attempts_.count());
