@@ -212,6 +212,7 @@ Next Workflow::ReplaceAsJob(const std::shared_ptr<EditJob>& job, Outbox& out) {
     stage.client_.request.EditBody(job->edits(), &job->output);
     return stage.OnEdited(later);
   };
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): the open question owns the function.
   return waiting_.Offload(client_, job, then, out);
 }
 

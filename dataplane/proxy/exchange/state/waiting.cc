@@ -9,7 +9,10 @@ std::string_view Waiting::Name() const {
       std::to_array<std::string_view>({"idle", "read_body", "await_memory", "question", "dial", "await_head", "preview",
                                        "discard", "backoff", "relay", "handed_over", "swallow", "finished"});
   static_assert(static_cast<size_t>(Phase::kFinished) + 1 == kNames.size());
-  return has_question() ? question_->topic : kNames[static_cast<size_t>(phase_)];
+  if (const OpenQuestion* const open = question_.get(); open != nullptr) {
+    return open->topic;
+  }
+  return kNames[static_cast<size_t>(phase_)];
 }
 
 Next Waiting::Ask(std::string_view topic, const ClientSide& client, steps::Question question, Then then, Outbox& out) {
