@@ -34,7 +34,7 @@ TEST_CASE("usage is dated by the node's own clock unless that differs from the a
   constexpr int64_t kUs = 1'000'000;
   const Instant at = Instant::FromMicros(5 * kUs);
   const Instant later = at + Duration::Seconds(10);
-  const int64_t wrong_us = (kRightS + GENERATE(kErrorS, -kErrorS)) * kUs;
+  const int64_t wrong_us = (kRightS + GENERATE(1, -1) * kErrorS) * kUs;
   model::UsageClock clock;
   CHECK(clock.Correct(wrong_us, at) == wrong_us);
 
