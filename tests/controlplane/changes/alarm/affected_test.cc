@@ -177,7 +177,7 @@ TEST_CASE("a new URL is not blamed for failures that it has not caused") {
 TEST_CASE("a limit of the evening stays a suspect until it has been used") {
   Office office;
   office.Change("AuthKey", "team", "rate_limits");
-  office.Sleep(GENERATE(kNight, 4 * kNight));
+  office.Sleep(GENERATE(1, 4) * kNight);
   SECTION("it rejects nearly all, and is accepted after 15 minutes") {
     CHECK(office.RunLimited(640, 1) == 12);
     CHECK_THAT(office.message(), Catch::Contains("Cause: ci changed AuthKey team (rate_limits)"));
