@@ -18,7 +18,6 @@ class SplitCalls {
   SplitCalls(ClientSide& client, Routing& routing, const Upstream& upstream, Waiting& waiting)
       : context_(client.context()),
         client_(client),
-        routing_(routing),
         attempts_(routing.attempts),
         upstream_(upstream),
         waiting_(waiting) {}
@@ -34,7 +33,6 @@ class SplitCalls {
 
   Context& context_;
   ClientSide& client_;
-  Routing& routing_;
   Attempts& attempts_;
   const Upstream& upstream_;
   Waiting& waiting_;
