@@ -442,7 +442,7 @@ void Admission::Spend(const model::UsageRecord& record, bool budgets) const {
 Rejected Admission::ReadLimits(Reservation& reservation, const model::UsageRecord& record) const {
   const bool counts = environment_.charges != nullptr && has_limits() && environment_.trial == nullptr;
   if (!reservation.held() &&
-      (!counts || !reservation.Open(*environment_.charges, *snapshot_, key(), true, PersonOf(record)))) {
+      (!counts || !reservation.Open(*environment_.charges, *snapshot_, key(), /*budgets=*/true, PersonOf(record)))) {
     return std::nullopt;
   }
   // No limit rejects a request that books nothing.

@@ -39,7 +39,7 @@ using dialect::Json;
 constexpr std::string_view kSecret = "explain";  // works only in the snapshot of the trial
 constexpr int64_t kBytesPerToken = 4;            // about, in English text
 
-// Tells the trial whether the cache has an answer, and gives none, so that the request goes on.
+// Tells the trial whether the response is cached, and returns none, so that the request goes on.
 class Peek final : public cache::Answers {
  public:
   Peek(cache::Answers& answers, admission::Trial& trial) : answers_(answers), trial_(trial) {}

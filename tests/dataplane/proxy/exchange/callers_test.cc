@@ -188,17 +188,17 @@ TEST_CASE("the betas in the body of a client for Bedrock take the place of those
 
 TEST_CASE("Bedrock's name of a model means this gateway's, but only Messages gives up its area") {
   Rig rig;
-  rig.AddProvider("maker", model::ProviderType::kAnthropic, model::Dialect::kAnthropic, "", {"claude-opus-4-6"});
+  rig.AddProvider("vendor", model::ProviderType::kAnthropic, model::Dialect::kAnthropic, "", {"claude-opus-4-6"});
   const std::string messages = Post("/v1/messages", R"({"model":"us.anthropic.claude-opus-4-6-v1"})");
-  CHECK(rig.Try(Post("/model/us.anthropic.claude-opus-4-6-v1/invoke", kMessages)) == "maker");
-  CHECK(rig.Try(Chat("anthropic.claude-opus-4-6-v1")) == "maker");
+  CHECK(rig.Try(Post("/model/us.anthropic.claude-opus-4-6-v1/invoke", kMessages)) == "vendor");
+  CHECK(rig.Try(Chat("anthropic.claude-opus-4-6-v1")) == "vendor");
   CHECK(rig.Try(Chat("us.anthropic.claude-opus-4-6-v1")) == "404 model_not_found");
 
   rig.workflows[""].filter = Replacing("{", R"({"max_tokens":5,)");
-  REQUIRE(rig.Try(messages) == "maker");
+  REQUIRE(rig.Try(messages) == "vendor");
   CHECK(Has(rig.Sent(), R"("model":"claude-opus-4-6")"));
   rig.key.denied_models = {"claude-opus-4-6"};
-  CHECK(rig.Try(messages) != "maker");
+  CHECK(rig.Try(messages) != "vendor");
 }
 
 // "east" takes the credential of the client.

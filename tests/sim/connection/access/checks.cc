@@ -97,7 +97,7 @@ std::string ErrandCheck::ForbiddenModels() const {
       const auto allows = [&](size_t model) { return rules.Allows({call->provider, model}); };
       return rules.has_key && rules.closed_provider != call->provider && std::ranges::all_of(models, allows);
     };
-    // A request keeps the rules that were in force when its headers arrived, which lies between these two times.
+    // A request keeps the rules that were in effect when its headers arrived, which lies between these two times.
     const bool by_earlier_rules = request_.sent <= changed_at_ && allows_all(plan_.before);
     const bool by_later_rules = changed_at_ <= call->began && allows_all(plan_.after);
     if (!by_earlier_rules && !by_later_rules) {
