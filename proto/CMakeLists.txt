@@ -5,14 +5,15 @@ add_compile_options(${AURORA_LIGHT_FLAGS})
 set(GEN ${CMAKE_CURRENT_BINARY_DIR})
 set(protos row sync limits kept sums forwarded objects hubs webhooks backup capacity budgets sessions local
            changes failures plan replay reach regions restored revocations enrollment bucket)
-# These two have the options of policy fields, which generate.py turns into the table of shared/fields.
-set(sources ${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/admin.pb.cc)
-set(schema_sources generate.py descriptors.py policy_schema.py aurora/v1/options.proto aurora/v1/policy.proto
-                   aurora/v1/admin.proto)
+# These have or import the options of policy fields, which generate.py turns into the table of shared/fields.
+set(sources ${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/admin.pb.cc ${GEN}/aurora/v1/rest.pb.cc)
+set(schema_sources generate.py descriptors.py policy_schema.py response_types.py aurora/v1/options.proto
+                   aurora/v1/policy.proto aurora/v1/admin.proto aurora/v1/plan.proto aurora/v1/rest.proto)
 list(TRANSFORM schema_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 set(AURORA_SCHEMA_SOURCES ${schema_sources} PARENT_SCOPE)
 add_custom_command(
-  OUTPUT ${sources} ${GEN}/aurora/v1/policy.pb.h ${GEN}/aurora/v1/admin.pb.h ${GEN}/aurora/v1/fields.inc
+  OUTPUT ${sources} ${GEN}/aurora/v1/policy.pb.h ${GEN}/aurora/v1/admin.pb.h ${GEN}/aurora/v1/rest.pb.h
+         ${GEN}/aurora/v1/fields.inc
   COMMAND ${CMAKE_COMMAND} -E env AURORA_PROTOC=$<TARGET_FILE:protobuf::protoc>
           python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/generate.py cpp ${GEN}/aurora/v1
   DEPENDS ${schema_sources})
@@ -32,7 +33,7 @@ set_target_properties(aurora_proto PROPERTIES UNITY_BUILD_MODE GROUP)
 foreach(name limits objects capacity budgets sessions local failures plan replay reach restored revocations)
   set_source_files_properties(${GEN}/aurora/v1/${name}.pb.cc PROPERTIES UNITY_GROUP both_processes)
 endforeach()
-foreach(name sync kept sums forwarded hubs webhooks backup changes bucket enrollment regions)
+foreach(name sync kept sums forwarded hubs webhooks backup changes bucket enrollment regions rest)
   set_source_files_properties(${GEN}/aurora/v1/${name}.pb.cc PROPERTIES UNITY_GROUP control_plane)
 endforeach()
 if(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)  # these are parsed once per row of a policy

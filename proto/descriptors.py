@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 OPTIONS = "aurora/v1/options.proto"
+ADMIN_API = ["aurora/v1/admin.proto", "aurora/v1/rest.proto"]
 SET = "google.protobuf.FileDescriptorSet"
 
 
@@ -59,9 +60,9 @@ def protoc(*arguments: str, stdin: bytes = b"") -> bytes:
 
 
 def read(root: Path) -> Node:
-    """Returns the descriptors of admin.proto and of all that it imports."""
+    """Returns the descriptors of the admin API and of all that it imports."""
     with tempfile.NamedTemporaryFile() as file:
-        protoc(f"-I{root}", "--include_imports", f"--descriptor_set_out={file.name}", "aurora/v1/admin.proto")
+        protoc(f"-I{root}", "--include_imports", f"--descriptor_set_out={file.name}", *ADMIN_API)
         text = protoc(f"-I{root}", f"--decode={SET}", OPTIONS, stdin=file.read()).decode()
     return parse(line.strip() for line in text.splitlines())
 
@@ -86,5 +87,5 @@ def cpp_messages(root: Path, files: Node) -> dict[str, str]:
     with tempfile.TemporaryDirectory() as folder:
         plain = Path(folder, "plain")
         plain.write_bytes(protoc(f"-I{root}", f"--encode={SET}", OPTIONS, stdin=without_options(files).encode()))
-        protoc(f"--descriptor_set_in={plain}", f"--cpp_out={folder}", "aurora/v1/policy.proto", "aurora/v1/admin.proto")
+        protoc(f"--descriptor_set_in={plain}", f"--cpp_out={folder}", "aurora/v1/policy.proto", *ADMIN_API)
         return {path.name: path.read_text() for path in Path(folder, "aurora/v1").iterdir()}

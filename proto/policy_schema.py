@@ -127,13 +127,18 @@ def field_errors(field: Rule, message: Rule, schema: Schema) -> Iterator[str]:
             yield "needs a `key` that names a string of its rows"
 
 
-def collect(files: Node) -> Schema:
-    types = {
+def types_of(files: Node) -> dict[str, Node]:
+    """Returns Aurora's messages and enums by name."""
+    return {
         each.get("name"): each
         for file in files.all("file")
         if file.get("package") == "aurora.v1"
         for each in file.all("message_type") + file.all("enum_type")
     }
+
+
+def collect(files: Node) -> Schema:
+    types = types_of(files)
     schema: Schema = {}
     for name, node in types.items():
         if "kind" in options_of(node, "policy"):

@@ -106,9 +106,8 @@ def check_dashboard(root: str, files: list[str]) -> Iterable[bool]:
     import build  # type: ignore[import-not-found]
 
     work = f"{root}/build/dashboard-lint"
-    shutil.rmtree(work, ignore_errors=True)
-    shutil.copytree(home, work, ignore=shutil.ignore_patterns("node_modules", "__pycache__"))
-    build.write_schema(work, build.schema())
+    build.copy_sources(work)
+    shutil.copy(f"{home}/eslint.config.js", work)
     cache = build.cache_dir(work)
     with open(f"{cache}/lock", "w", encoding="utf-8") as lock:  # a build may be installing the same packages
         fcntl.flock(lock, fcntl.LOCK_EX)

@@ -2,7 +2,7 @@
 """Builds the dashboard and packs its files into one blob for .incbin; a step of the CMake build.
 
 npm ci runs only if the packages of package-lock.json are not installed yet. A blob made earlier from the same sources is
-taken from the cache ($XDG_CACHE_HOME/aurora, else ~/.cache/aurora, else the work directory), so that not every preset
+taken from the cache ($XDG_CACHE_HOME/aurora, else ~/.cache/aurora, else beside the work directory), so that not every preset
 builds it again. In mode AUTO, a page that says so replaces the dashboard if packages cannot be fetched. An error in our
 own sources ends the build in every mode.
 """
@@ -40,24 +40,24 @@ class NoPackages(Exception):
     pass
 
 
-def sources():
-    found = [os.path.join(HERE, name) for name in ROOT_FILES]
-    for directory, _, names in os.walk(os.path.join(HERE, "src")):
-        found += [os.path.join(directory, name) for name in names]
+def sources(root):
+    found = list(ROOT_FILES)
+    for directory, _, names in os.walk(os.path.join(root, "src")):
+        found += [os.path.relpath(os.path.join(directory, name), root) for name in names]
     return sorted(found)
 
 
-def digest_of(paths, *more):
-    h = hashlib.sha256("\0".join(more).encode())
+def digest_of(root, paths):
+    h = hashlib.sha256()
     for path in paths:
-        with open(path, "rb") as f:
-            h.update(os.path.relpath(path, HERE).encode() + b"\0" + hashlib.sha256(f.read()).digest())
+        with open(os.path.join(root, path), "rb") as f:
+            h.update(path.encode() + b"\0" + hashlib.sha256(f.read()).digest())
     return h.hexdigest()[:24]
 
 
 def cache_dir(work):
     home = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
-    for candidate in (os.path.join(home, "aurora", "dashboard"), os.path.join(work, "cache")):
+    for candidate in (os.path.join(home, "aurora", "dashboard"), work + "-cache"):
         try:
             os.makedirs(candidate, exist_ok=True)
             if os.access(candidate, os.W_OK):
@@ -69,7 +69,7 @@ def cache_dir(work):
 
 def packages(cache, npm):
     """node_modules for this lock, installed once."""
-    place = os.path.join(cache, "npm-" + digest_of([os.path.join(HERE, n) for n in ("package.json", "package-lock.json")]))
+    place = os.path.join(cache, "npm-" + digest_of(HERE, ["package.json", "package-lock.json"]))
     if not os.path.exists(os.path.join(place, "installed")):
         shutil.rmtree(place, ignore_errors=True)
         os.makedirs(place)
@@ -83,24 +83,17 @@ def packages(cache, npm):
     return os.path.join(place, "node_modules")
 
 
-def schema() -> str:
-    """Returns the types and form fields that follow from policy.proto."""
-    command = [sys.executable, "-B", os.path.join(HERE, "../../proto/generate.py"), "typescript"]
-    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
-
-
-def write_schema(work: str, source: str) -> None:
-    with open(os.path.join(work, "src/policy/schema.gen.ts"), "w") as f:
-        f.write(source)
-
-
-def run_vite(work, modules, node, generated):
+def copy_sources(work: str) -> None:
+    """Makes `work` a copy of the sources, with the types and form fields that follow from the .proto files."""
     shutil.rmtree(work, ignore_errors=True)
-    os.makedirs(work)
+    shutil.copytree(os.path.join(HERE, "src"), os.path.join(work, "src"))
     for name in ROOT_FILES:
         shutil.copy(os.path.join(HERE, name), work)
-    shutil.copytree(os.path.join(HERE, "src"), os.path.join(work, "src"))
-    write_schema(work, generated)
+    generate = os.path.join(HERE, "../../proto/generate.py")
+    subprocess.run([sys.executable, "-B", generate, "typescript", os.path.join(work, "src")], check=True)
+
+
+def run_vite(work, modules, node):
     os.symlink(modules, os.path.join(work, "node_modules"))
     # tools/lint --new checks the types.
     if subprocess.run([node, "node_modules/vite/bin/vite.js", "build", "--logLevel", "warn"], cwd=work).returncode != 0:
@@ -132,13 +125,13 @@ def pack(files):
 
 def built(args, cache):
     node, npm = os.environ["AURORA_NODE"], os.environ["AURORA_NPM"]
-    generated = schema()
-    blob = os.path.join(cache, "blob-" + digest_of(sources() + [os.path.abspath(__file__)], generated))
+    copy_sources(args.work)
+    blob = os.path.join(cache, "blob-" + digest_of(args.work, sources(args.work)) + digest_of(HERE, ["build.py"]))
     if os.path.exists(blob):
         os.utime(blob)
         with open(blob, "rb") as f:
             return f.read()
-    data = pack(run_vite(args.work, packages(cache, npm), node, generated))
+    data = pack(run_vite(args.work, packages(cache, npm), node))
     with open(blob + ".new", "wb") as f:
         f.write(data)
     os.replace(blob + ".new", blob)

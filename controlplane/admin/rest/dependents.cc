@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "aurora/v1/rest.pb.h"
 #include "controlplane/admin/rest/entity_walk.h"
 #include "controlplane/admin/rest/routes.h"
 #include "shared/json/parse.h"
@@ -39,11 +40,14 @@ void ListDependents(Call call) {
   }
   FindDependents(call, kinds->front(), call.query["name"],
                  [call](const absl::Status& status, const policyfile::Dependents& dependents) {
-                   Json list = Json::array();
+                   v1::ListDependentsResponse list;
                    for (const policyfile::Dependent& one : dependents.List()) {
-                     list.push_back({{"kind", one.kind}, {"name", one.name}, {"field", one.field}});
+                     v1::DependentEntity& entity = *list.add_dependents();
+                     entity.set_kind(one.kind);
+                     entity.set_name(one.name);
+                     entity.set_field(one.field);
                    }
-                   call.finish(status.ok() ? JsonResponse(200, {{"dependents", list}}) : call.error(status));
+                   call.finish(status.ok() ? JsonResponse(200, protojson::ToJson(list)) : call.error(status));
                  });
 }
 

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "aurora/v1/rest.pb.h"
 #include "controlplane/admin/rest/routes.h"
 #include "shared/config/encoding/text_file.h"
 #include "shared/litellm/summary.h"
@@ -32,15 +33,14 @@ void PutSecrets(const litellm::Environment& secrets, policyfile::Document& docum
   }
 }
 
-Json NotesJson(const std::vector<litellm::Note>& notes) {
-  Json out = Json::array();
+void AddNotes(const std::vector<litellm::Note>& notes, google::protobuf::RepeatedPtrField<v1::ImportNote>& out) {
   for (const litellm::Note& note : notes) {
-    out.push_back({{"line", note.line},
-                   {"field", note.field},
-                   {"text", note.text},
-                   {"severity", litellm::NameOf(note.severity)}});
+    v1::ImportNote& added = *out.Add();
+    added.set_line(note.line);
+    added.set_field(note.field);
+    added.set_text(note.text);
+    added.set_severity(std::string(litellm::NameOf(note.severity)));
   }
-  return out;
 }
 
 absl::StatusOr<Json> ReadLiteLlm(const std::string& body) {
@@ -52,9 +52,12 @@ absl::StatusOr<Json> ReadLiteLlm(const std::string& body) {
     PutSecrets(imported.secrets, document);
     documents.push_back(policyfile::ToJson(document));
   }
-  return Json{{"file", policyfile::FileOf(documents)},
-              {"notes", NotesJson(imported.notes)},
-              {"summary", NotesJson(litellm::Fold(imported.notes))}};
+
+  v1::ImportLiteLlmResponse response;
+  response.set_file(policyfile::FileOf(documents));
+  AddNotes(imported.notes, *response.mutable_notes());
+  AddNotes(litellm::Fold(imported.notes), *response.mutable_summary());
+  return protojson::ToJson(response);
 }
 
 void ImportLiteLlm(Call call) {  // NOLINT(performance-unnecessary-value-param): the signature of the table

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "aurora/v1/rest.pb.h"
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/rest/routes.h"
 #include "shared/schema/kinds.h"
@@ -13,9 +14,7 @@
 namespace aurora::admin::rest {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-absl::Status ReadFileEntities(const Caller& caller, store::Reader& reader, Json& entities) {
+absl::Status ReadFileEntities(const Caller& caller, store::Reader& reader, v1::ListSettingsFileEntitiesResponse& list) {
   const absl::StatusOr<store::Entry> stored = reader.Get(schema::kApplySet, schema::kSettingsOwner);
   if (!stored.ok()) {
     return absl::IsNotFound(stored.status()) ? absl::OkStatus() : stored.status();
@@ -31,18 +30,20 @@ absl::Status ReadFileEntities(const Caller& caller, store::Reader& reader, Json&
     const absl::StatusOr<store::Entry> entry = reader.Get(kind, row.id());
     const bool is_stored = entry.ok() && entry->resolved.has_value();
     if (is_stored && !row.pruned() && team::MayRead(caller, reader, *entry)) {
-      entities.push_back({{"kind", row.kind()}, {"name", row.id()}});
+      v1::SettingsFileEntity& entity = *list.add_entities();
+      entity.set_kind(row.kind());
+      entity.set_name(row.id());
     }
   }
   return absl::OkStatus();
 }
 
 void RespondWithFileEntities(const Call& call) {
-  const auto entities = std::make_shared<Json>(Json::array());
+  const auto entities = std::make_shared<v1::ListSettingsFileEntitiesResponse>();
   call.handlers->deps().store->Read(
       [caller = call.caller, entities](store::Reader& reader) { return ReadFileEntities(caller, reader, *entities); },
       [call, entities](const absl::Status& status) {
-        call.finish(status.ok() ? JsonResponse(200, {{"entities", *entities}}) : call.error(status));
+        call.finish(status.ok() ? JsonResponse(200, protojson::ToJson(*entities)) : call.error(status));
       });
 }
 

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/match.h"
+#include "aurora/v1/rest.pb.h"
 #include "controlplane/admin/handlers/access/token_book.h"
 #include "controlplane/admin/rest/reverse_proxy.h"
 #include "controlplane/admin/rest/routes.h"
@@ -101,28 +102,28 @@ Admission RestSessions::Admit(const httpd::Request& request, int64_t now) const 
 }
 
 httpd::Response RestSessions::Show(const Session* session, const Caller* caller) const {
-  nlohmann::ordered_json body;
-  body["signed_in"] = session != nullptr;
-  body["token_accepted"] = token_->enabled();
+  v1::SessionState state;
+  state.set_signed_in(session != nullptr);
+  state.set_token_accepted(token_->enabled());
   if (issuer_ != nullptr) {
-    body["issuer"] = issuer_->settings().issuer;
+    state.set_issuer(issuer_->settings().issuer);
   }
   if (session != nullptr) {
-    body["expires_at"] = protojson::FormatTime(session->expires(), 0);
-    body["csrf_token"] = session->csrf;
+    state.mutable_expires_at()->set_seconds(session->expires());
+    state.set_csrf_token(session->csrf);
   }
   if (caller != nullptr) {
-    const std::string role = caller->role.empty() ? std::string(access::kAdmin) : caller->role;
-    body["name"] = caller->actor.empty() ? "dashboard" : caller->actor;
-    body["role"] = role;
+    state.set_name(caller->actor.empty() ? "dashboard" : caller->actor);
+    state.set_role(caller->role.empty() ? std::string(access::kAdmin) : caller->role);
     const std::vector<std::string> paths = access::TeamPaths(caller->user_path);
-    body["user_path"] = paths.front();
-    if (role == access::kTeam) {
-      body["user_paths"] = paths;
+    state.set_user_path(paths.front());
+    if (state.role() == access::kTeam) {
+      state.mutable_user_paths()->mutable_values()->Assign(paths.begin(), paths.end());
     }
-    body["rights"] = access::RightsOf(role);
+    const std::vector<std::string> rights = access::RightsOf(state.role());
+    state.mutable_rights()->mutable_values()->Assign(rights.begin(), rights.end());
   }
-  return JsonResponse(200, body);
+  return JsonResponse(200, protojson::ToJson(state));
 }
 
 absl::StatusOr<httpd::Response> RestSessions::SignIn(const httpd::Request& request, int64_t now) const {

@@ -3,8 +3,8 @@ import { useQueryClient } from "@tanstack/react-query";
 import { createContext, useCallback, useContext, useEffect, useMemo, useRef, useState, type ReactNode } from "react";
 
 import { ApiError, call, get, setCsrfToken, whenSignedOut } from "./api/client";
+import type { SessionState } from "./api/responses.gen";
 import { offerTeams, shownTeam } from "./api/team";
-import type { Session } from "./api/types";
 import { rememberKey } from "./keys/remembered";
 
 type State =
@@ -27,7 +27,7 @@ export function SessionProvider({ children }: { children: ReactNode }) {
   const queries = useQueryClient();
   const issuer = useRef("");
 
-  const take = useCallback((session: Session) => {
+  const take = useCallback((session: SessionState) => {
     setCsrfToken(session.csrf_token ?? "");
     offerTeams(session.user_paths ?? []);
     issuer.current = session.issuer ?? "";
@@ -48,7 +48,7 @@ export function SessionProvider({ children }: { children: ReactNode }) {
 
   const ask = useCallback(async () => {
     try {
-      take((await get<Session>("session")).data);
+      take((await get<SessionState>("session")).data);
     } catch (error) {
       setState({ kind: "unreachable", error: error as ApiError });
     }
@@ -68,9 +68,9 @@ export function SessionProvider({ children }: { children: ReactNode }) {
     () => ({
       state,
       ask,
-      signIn: async (token) => take((await call<Session>("POST", "session", { token })).data),
+      signIn: async (token) => take((await call<SessionState>("POST", "session", { token })).data),
       signOut: async () => {
-        const answer = await call<Session>("DELETE", "session");
+        const answer = await call<SessionState>("DELETE", "session");
         queries.clear();
         rememberKey("");
         take(answer.data);

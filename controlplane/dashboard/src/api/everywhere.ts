@@ -4,7 +4,7 @@ import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useParam } from "../router";
 import { get, type Answer, type ApiError } from "./client";
 import { kOnce, useClusterNodes, type Refresh } from "./hooks";
-import type { ClusterNode } from "./types";
+import type { ClusterNode, ListNodesResponse } from "./responses.gen";
 
 const kNodeAnswersWithinMs = 5000;
 
@@ -43,7 +43,7 @@ async function ask<T>(path: string, node: ClusterNode, signal: AbortSignal): Pro
 }
 
 async function askAll<T>(path: string, signal: AbortSignal): Promise<Answer<Part<T>[]>> {
-  const list = await get<{ nodes: ClusterNode[] }>("cluster/nodes", signal);
+  const list = await get<ListNodesResponse>("cluster/nodes", signal);
   const members = membersOf(list.data.nodes);
   if (members.length === 0) {
     const { data, node, at } = await get<T>(path, signal);

@@ -2,7 +2,8 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 
 import { ApiError, get, type Answer } from "./client";
-import type { ClusterNode, ClusterStatus, ConfigValue, FailoverStatus, NodeEvent, NodeStatus } from "./types";
+import type { GetEffectiveConfigResponse, GetNodeStatusResponse, ListEventsResponse, ListNodesResponse } from "./responses.gen";
+import type { ClusterStatus, FailoverStatus } from "./types";
 
 export interface Refresh {
   seconds: number;
@@ -28,17 +29,17 @@ export const useClusterStatus = (refresh: Refresh, enabled = true) =>
   usePolled<ClusterStatus>(["cluster", "status"], "cluster/status", refresh, enabled);
 
 export const useClusterNodes = (refresh: Refresh, enabled: boolean) =>
-  usePolled<{ nodes: ClusterNode[] }>(["cluster", "nodes"], "cluster/nodes", refresh, enabled);
+  usePolled<ListNodesResponse>(["cluster", "nodes"], "cluster/nodes", refresh, enabled);
 
 // 404: this version of the node has no switchover.
 export const useFailoverStatus = (refresh: Refresh, enabled: boolean) =>
   usePolled<FailoverStatus>(["cluster", "failover"], "failover/status", refresh, enabled);
 
 export const useNodeStatus = (refresh: Refresh | null, enabled = true) =>
-  usePolled<NodeStatus>(["node", "status"], "node/status", refresh, enabled);
+  usePolled<GetNodeStatusResponse>(["node", "status"], "node/status", refresh, enabled);
 
 export const useConfig = (on: string, enabled: boolean) =>
-  useQuery<Answer<{ values: ConfigValue[] }>, ApiError>({ queryKey: ["config", on], queryFn: ({ signal }) => get("config", signal, on), enabled });
+  useQuery<Answer<GetEffectiveConfigResponse>, ApiError>({ queryKey: ["config", on], queryFn: ({ signal }) => get("config", signal, on), enabled });
 
 async function readAll(path: string, signal: AbortSignal): Promise<Answer<Record<string, unknown>>> {
   const read = (token: string) => get<Record<string, unknown>>(`${path}?page_size=1000${token === "" ? "" : `&page_token=${encodeURIComponent(token)}`}`, signal);
@@ -55,4 +56,4 @@ export const usePolicy = (path: "aliases" | "providers" | "capacities") =>
   useQuery<Answer<Record<string, unknown>>, ApiError>({ queryKey: ["policy", path], queryFn: ({ signal }) => readAll(path, signal) });
 
 // The last events of the node that answers, oldest first.
-export const useEvents = (refresh: Refresh) => usePolled<{ events: NodeEvent[] }>(["events"], "events?last=1000", refresh);
+export const useEvents = (refresh: Refresh) => usePolled<ListEventsResponse>(["events"], "events?last=1000", refresh);

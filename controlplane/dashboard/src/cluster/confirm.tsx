@@ -3,7 +3,7 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type FormEvent, type ReactNode } from "react";
 
 import { call, type Answer, type ApiError } from "../api/client";
-import type { Transferred } from "../api/types";
+import type { TransferLeadershipResponse } from "../api/responses.gen";
 import { Dialog, Field, Trouble } from "../components/basics";
 import { millis } from "../format";
 
@@ -77,7 +77,7 @@ export function ConfirmDialog<T>({ title, word, action, path, method = "POST", b
 
 export function SwitchoverDialog({ target, leader, onClose }: { target: string; leader: string; onClose: () => void }) {
   return (
-    <ConfirmDialog<Transferred>
+    <ConfirmDialog<TransferLeadershipResponse>
       title={target === "" ? "Switch over" : `Make ${target} the leader`}
       word={target === "" ? "switch over" : target}
       action="Switch over"

@@ -2,7 +2,7 @@
 import type { ReactNode } from "react";
 
 import { useEvents, type Refresh } from "../api/hooks";
-import type { ClusterNode } from "../api/types";
+import type { ClusterNode } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Badge, Chip, Copy, Dialog, Sentence, Skeleton, Time, Trouble } from "../components/basics";
 import { millis } from "../format";

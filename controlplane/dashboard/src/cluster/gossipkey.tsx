@@ -3,6 +3,7 @@ import { useMutation } from "@tanstack/react-query";
 import { useState, type FormEvent } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
+import type { InstallGossipKeyResponse } from "../api/responses.gen";
 import { Copy, Dialog, Field, Trouble } from "../components/basics";
 import { Actions } from "../keys/result";
 import { Finished } from "./confirm";
@@ -15,7 +16,7 @@ function newKey(): string {
 
 export function GossipKeyDialog({ onClose }: { onClose: () => void }) {
   const [key, setKey] = useState(newKey);
-  const run = useMutation<Answer<{ key: { fingerprint: string } }>, ApiError>({ mutationFn: () => post("cluster/gossip-keys", { key: key.trim() }), gcTime: 0 });
+  const run = useMutation<Answer<InstallGossipKeyResponse>, ApiError>({ mutationFn: () => post("cluster/gossip-keys", { key: key.trim() }), gcTime: 0 });
   const submit = (event: FormEvent) => {
     event.preventDefault();
     run.mutate();

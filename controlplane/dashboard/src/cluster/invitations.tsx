@@ -2,23 +2,14 @@
 import { useState } from "react";
 
 import { kOnce, usePolled, type Refresh } from "../api/hooks";
+import type { ListInvitationsResponse } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Badge, Sentence, Time, Trouble } from "../components/basics";
 import { ConfirmDialog } from "./confirm";
 
-export interface Invitation {
-  id: string;
-  state: string;
-  issuer: string;
-  created_by: string;
-  created_at: string | null;
-  expires_at: string | null;
-  used_by: string;
-}
-
 const kEnded: Record<string, string> = { used: "Used", expired: "Expired", revoked: "Revoked" };
 
-export const useInvitations = (refresh: Refresh) => usePolled<{ invitations: Invitation[]; warnings: string[] }>(["cluster", "invitations"], "cluster/invitations", refresh);
+export const useInvitations = (refresh: Refresh) => usePolled<ListInvitationsResponse>(["cluster", "invitations"], "cluster/invitations", refresh);
 
 export function Invitations() {
   const list = useInvitations(kOnce);

@@ -4,20 +4,13 @@ import { useState } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
 import { useClusterNodes, type Refresh } from "../api/hooks";
+import type { CreateInvitationResponse, InvitationInfo } from "../api/responses.gen";
 import { Badge, Copy, Dialog, Field, Sentence, Time, Trouble } from "../components/basics";
 import { Actions } from "../keys/result";
-import { useInvitations, type Invitation } from "./invitations";
+import { useInvitations } from "./invitations";
 import { healthOf } from "./nodes";
 
 const kWhileWaiting: Refresh = { seconds: 2, paused: false };
-
-interface Invited {
-  invitation?: Invitation | null; // A cluster without its own CA has none, and its steps list what the node needs.
-  command: string;
-  service_command: string;
-  steps: string[];
-  warnings: string[];
-}
 
 // The button that had the focus is gone, and the one at the end would scroll past the first steps.
 const focus = (element: HTMLElement | null) => element?.focus();
@@ -33,7 +26,7 @@ function Command({ text, label, id }: { text: string; label: string; id: string 
   );
 }
 
-function Progress({ of }: { of: Invitation }) {
+function Progress({ of }: { of: InvitationInfo }) {
   const { state, used_by } = useInvitations(kWhileWaiting).data?.data.invitations.find(({ id }) => id === of.id) ?? of;
   const node = useClusterNodes(kWhileWaiting, state === "used").data?.data.nodes.find(({ node_id }) => node_id === used_by);
   if (state === "expired" || state === "revoked") return <Badge tone="bad">The invitation is {state}</Badge>;
@@ -41,7 +34,7 @@ function Progress({ of }: { of: Invitation }) {
   return node !== undefined && healthOf(node).tone === "ok" ? <Badge tone="ok">{used_by} has joined</Badge> : <Badge tone="info">{used_by} is starting</Badge>;
 }
 
-function Instructions({ invited, onClose }: { invited: Invited; onClose: () => void }) {
+function Instructions({ invited, onClose }: { invited: CreateInvitationResponse; onClose: () => void }) {
   const { invitation, command, service_command, steps, warnings } = invited;
   return (
     <div className="fields">
@@ -86,7 +79,7 @@ function Instructions({ invited, onClose }: { invited: Invited; onClose: () => v
 
 export function JoinDialog({ onClose }: { onClose: () => void }) {
   const [address, setAddress] = useState("");
-  const invite = useMutation<Answer<Invited>, ApiError>({ mutationFn: () => post<Invited>("cluster/invitations", { address: address.trim() }), gcTime: 0 });
+  const invite = useMutation<Answer<CreateInvitationResponse>, ApiError>({ mutationFn: () => post<CreateInvitationResponse>("cluster/invitations", { address: address.trim() }), gcTime: 0 });
   return (
     <Dialog title="Add a node" onClose={onClose} sticky={invite.isSuccess}>
       {invite.isSuccess ? (

@@ -1,6 +1,6 @@
 // Turns the states of a node into a colour and a sentence for the page. Pure.
+import type { ClusterNode, GetClusterStatusResponse } from "../api/responses.gen";
 import type { Tone } from "../components/basics";
-import type { ClusterNode, ClusterOn } from "../api/types";
 
 export interface Health {
   tone: Tone;
@@ -26,7 +26,7 @@ export function healthOf(node: ClusterNode): Health {
 // "local" is the default of the setting, not a name that somebody chose.
 export const nameOf = (node: ClusterNode) => (node.node_name === "" || node.node_name === "local" ? node.node_id : node.node_name);
 
-export function stateOf(status: ClusterOn): { tone: Tone; text: string } {
+export function stateOf(status: GetClusterStatusResponse): { tone: Tone; text: string } {
   switch (status.state) {
     case "healthy":
       return { tone: "ok", text: "Healthy" };

@@ -3,14 +3,13 @@ import { useState, type CSSProperties } from "react";
 
 import { membersOf } from "../api/everywhere";
 import { usePolled, type Refresh } from "../api/hooks";
-import type { ClusterNode } from "../api/types";
+import type { ClusterNode, GetProviderStatusResponse, ProviderStatus } from "../api/responses.gen";
 import { Badge, Chip } from "../components/basics";
 import { Link } from "../components/shell";
 import { compact } from "../format";
-import type { ProviderState } from "../traffic/api";
 import { stateOfProvider } from "../traffic/health";
 import { healthOf, nameOf } from "./nodes";
-import { flowOf, groupedBy, lostBy, providersShown, rateOf, withTraffic, type Flow, type MappedNode, type NodeTraffic } from "./topology";
+import { flowOf, groupedBy, lostBy, providersShown, rateOf, withTraffic, type Flow, type MappedNode } from "./topology";
 import { Wires } from "./wires";
 
 const kCardsMax = 8; // In a larger cluster a node is a square, and the curves begin at its zone.
@@ -112,7 +111,7 @@ function reachOf({ known, reached, unreachable }: Flow): string {
 }
 
 // `state` is undefined for a provider that only other nodes have.
-function ProviderCard({ name, state, flow, view }: { name: string; state: ProviderState | undefined; flow: Flow; view: View }) {
+function ProviderCard({ name, state, flow, view }: { name: string; state: ProviderStatus | undefined; flow: Flow; view: View }) {
   const badge = state && stateOfProvider(state);
   return (
     <li className="map-box" data-map-provider={name} {...asEnd(name, view)}>
@@ -127,7 +126,7 @@ function ProviderCard({ name, state, flow, view }: { name: string; state: Provid
 }
 
 export function Picture({ nodes, refresh, open }: { nodes: ClusterNode[]; refresh: Refresh; open: (id: string) => void }) {
-  const traffic = usePolled<{ providers: ProviderState[]; by_node?: NodeTraffic[] }>(["cluster", "traffic"], "providers/status?cluster=true&by_node=true", refresh);
+  const traffic = usePolled<GetProviderStatusResponse>(["cluster", "traffic"], "providers/status?cluster=true&by_node=true", refresh);
   const [pointed, point] = useState("");
   const { providers = [], by_node = [] } = traffic.data?.data ?? {};
   const mapped = withTraffic(membersOf(nodes), by_node);

@@ -12,7 +12,7 @@ import {
 } from "@tanstack/react-table";
 import { Fragment, useMemo, useState } from "react";
 
-import type { ClusterNode } from "../api/types";
+import type { ClusterNode } from "../api/responses.gen";
 import { Badge, Chip, Empty, Time } from "../components/basics";
 import { kSorting } from "../components/table";
 import { millis } from "../format";

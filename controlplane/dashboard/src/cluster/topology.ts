@@ -1,22 +1,9 @@
 // Arranges the nodes by region and zone, and adds up their traffic to each provider. Pure.
-import type { ClusterNode } from "../api/types";
-import type { ProviderState } from "../traffic/api";
-
-export interface ProviderLink {
-  provider: string;
-  state: "reached" | "unreachable" | "untested";
-  requests_per_minute: number;
-}
-
-export interface NodeTraffic {
-  node_id: string;
-  requests_per_minute?: number | null;
-  providers: ProviderLink[];
-}
+import type { ClusterNode, NodeTraffic, NodeTrafficLink, ProviderStatus } from "../api/responses.gen";
 
 export interface MappedNode extends ClusterNode {
   rate: number | null;
-  links: ProviderLink[];
+  links: NodeTrafficLink[];
 }
 
 // What some nodes report about one provider. The first three count nodes.
@@ -56,7 +43,7 @@ export function flowOf(nodes: MappedNode[], provider: string): Flow {
 }
 
 // Chooses those with a problem and then the busiest. They are sorted by name, so that a refresh does not move them.
-export function providersShown(nodes: MappedNode[], states: ProviderState[], most: number): { names: string[]; omitted: number } {
+export function providersShown(nodes: MappedNode[], states: ProviderStatus[], most: number): { names: string[]; omitted: number } {
   const all = [...new Set(nodes.flatMap(({ links }) => links.map(({ provider }) => provider)))].map((name) => {
     const { unreachable, rate } = flowOf(nodes, name);
     return { name, rate, troubled: unreachable > 0 || states.some((state) => state.name === name && Boolean(state.cause)) };

@@ -3,7 +3,7 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type FormEvent } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
-import type { ClusterNode, Voter } from "../api/types";
+import type { AddVotersResponse, ClusterNode, Voter } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Dialog, Field, Trouble } from "../components/basics";
 import { Actions } from "../keys/result";
@@ -12,7 +12,7 @@ import { ConfirmDialog, Finished } from "./confirm";
 function PairDialog({ add, from, onClose }: { add: boolean; from: string[]; onClose: () => void }) {
   const queries = useQueryClient();
   const [pair, setPair] = useState(from.slice(0, 2));
-  const run = useMutation<Answer<{ voters: Voter[] }>, ApiError>({
+  const run = useMutation<Answer<AddVotersResponse>, ApiError>({
     mutationFn: () => post(`voters/${add ? "add" : "remove"}`, { node_ids: pair }),
     onSuccess: () => queries.invalidateQueries({ queryKey: ["cluster"] }),
   });

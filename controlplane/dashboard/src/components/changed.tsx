@@ -1,11 +1,5 @@
-// The fields that a change touches, with what was there before and after.
-export interface ChangedField {
-  field: string;
-  before: unknown;
-  after: unknown;
-}
-
 const shown = (value: unknown) => (value === undefined || value === null ? "–" : typeof value === "string" ? value : JSON.stringify(value));
+import type { ChangedField } from "../api/types";
 
 export function ChangedFields({ of }: { of: ChangedField[] }) {
   return (

@@ -3,28 +3,15 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 
 import { kDeclined, type ApiError } from "../api/client";
-import type { Propagation } from "../api/types";
+import type { RestoreBackupResponse } from "../api/responses.gen";
 import { Sentence, Trouble } from "../components/basics";
 import { compact, count } from "../format";
 import { PropagationResult } from "../keys/written";
 import { writeReviewed } from "../plans/review";
-import type { PolicyChange } from "./api";
-
-export interface Restored {
-  changed: number;
-  usage_requests_added: number;
-  audit_entries_added: number;
-  // A node of 0.6.0 sends none of these.
-  kept?: PolicyChange["entities"];
-  kept_count?: number;
-  revertible?: number;
-  reverted?: number;
-  propagation?: Propagation | null;
-}
 
 const kKeptShown = 50;
 
-function Kept({ of: { kept = [], kept_count: total = 0 } }: { of: Restored }) {
+function Kept({ of: { kept = [], kept_count: total = 0 } }: { of: RestoreBackupResponse }) {
   if (total === 0) return null;
   return (
     <>
@@ -47,12 +34,12 @@ function Kept({ of: { kept = [], kept_count: total = 0 } }: { of: Restored }) {
 }
 
 // `path` and `on`: those of the restore.
-export function RestoreResult({ merged, path, on }: { merged: Restored; path: string; on: string }) {
+export function RestoreResult({ merged, path, on }: { merged: RestoreBackupResponse; path: string; on: string }) {
   const queries = useQueryClient();
   const [secrets, setSecrets] = useState(false);
   const [result, setResult] = useState(merged);
-  const exact = useMutation<Restored, ApiError>({
-    mutationFn: async () => (await writeReviewed<Restored>({ method: "POST", path, body: { exact: true, restore_secrets: secrets }, on, preview: true, listed: true })).data,
+  const exact = useMutation<RestoreBackupResponse, ApiError>({
+    mutationFn: async () => (await writeReviewed<RestoreBackupResponse>({ method: "POST", path, body: { exact: true, restore_secrets: secrets }, on, preview: true, listed: true })).data,
     onSuccess: (restored) => {
       setResult(restored);
       void queries.invalidateQueries();

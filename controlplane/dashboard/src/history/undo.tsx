@@ -2,20 +2,12 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 
 import { kDeclined, type ApiError } from "../api/client";
-import type { Propagation } from "../api/types";
+import type { UndoChangeResponse } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Trouble } from "../components/basics";
 import { toast } from "../components/toast";
 import { toastWritten } from "../keys/written";
 import { writeReviewed } from "../plans/review";
-import type { PolicyChange } from "./api";
-
-interface Undone {
-  undone: PolicyChange;
-  warnings: string[];
-  keys_left_disabled: number;
-  propagation: Propagation | null;
-}
 
 // `changes`: their ids, the oldest first. `partial`: skip the entities that cannot be restored.
 // `enableKeys`: also enable the keys that a larger change has disabled.
@@ -24,7 +16,7 @@ export function UndoButton({ changes, partial = false, enableKeys = false }: { c
   const run = useMutation<void, ApiError>({
     mutationFn: async () => {
       for (const id of [...changes].reverse()) {
-        const { data } = await writeReviewed<Undone>({ method: "POST", path: `changes/${encodeURIComponent(id)}/undo?partial=${partial}&wait=all&timeout_ms=3000`, body: enableKeys ? { enable_keys: true } : {} });
+        const { data } = await writeReviewed<UndoChangeResponse>({ method: "POST", path: `changes/${encodeURIComponent(id)}/undo?partial=${partial}&wait=all&timeout_ms=3000`, body: enableKeys ? { enable_keys: true } : {} });
         toastWritten(`Undone: ${data.undone.summary}`, data, data.keys_left_disabled > 0 && <UndoButton changes={[id]} partial={partial} enableKeys />);
       }
     },

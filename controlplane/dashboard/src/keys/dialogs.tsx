@@ -4,7 +4,7 @@ import { useState, type FormEvent } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
 import { shownTeam } from "../api/team";
-import type { AuthKey, WrittenKey } from "../api/types";
+import type { AuthKey, Written, WrittenKey } from "../api/types";
 import { writeIfAbsent, writeIfUnchanged } from "../api/unchanged";
 import { Dialog, Field, Trouble } from "../components/basics";
 import { OverlapField } from "../components/overlap";
@@ -12,7 +12,7 @@ import { PreviewButton, writeReviewed } from "../plans/review";
 import { InFileNotice } from "../policy/infile";
 import { editable, labelsOf } from "../policy/rules";
 import { changesOf, draftOf, KeyFields, type Budget, type KeyDraft } from "./form";
-import { Actions, Done, type Written } from "./result";
+import { Actions, Done } from "./result";
 
 const kWait = "wait=all&timeout_ms=3000";
 

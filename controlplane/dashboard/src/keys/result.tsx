@@ -1,7 +1,7 @@
 // The end of a dialog that writes: its buttons, and the secret that is shown once.
 import { useEffect, type ReactNode } from "react";
 
-import type { Propagation } from "../api/types";
+import type { Written } from "../api/types";
 import { Copy } from "../components/basics";
 import { UndoButton } from "../history/undo";
 import { kBase, navigate } from "../router";
@@ -27,12 +27,6 @@ export function Secret({ value }: { value: string }) {
       </div>
     </div>
   );
-}
-
-export interface Written {
-  value?: string;
-  warnings?: string[];
-  propagation: Propagation;
 }
 
 // The end of a dialog that has written something. Only a secret keeps it open; otherwise a toast says `what` was done.

@@ -2,8 +2,9 @@
 import { useMutation } from "@tanstack/react-query";
 
 import { call, type ApiError } from "../api/client";
+import type { Written } from "../api/types";
 import { Dialog, Trouble } from "../components/basics";
-import { Actions, Done, type Written } from "./result";
+import { Actions, Done } from "./result";
 
 export function SignOutDialog({ path, onClose }: { path: string; onClose: () => void }) {
   const person = path.slice(path.lastIndexOf("/") + 1);

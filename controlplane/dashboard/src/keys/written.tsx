@@ -2,7 +2,7 @@
 import type { ReactNode } from "react";
 
 import { kOnce, useClusterNodes } from "../api/hooks";
-import type { Propagation } from "../api/types";
+import type { Propagation } from "../api/responses.gen";
 import { Badge } from "../components/basics";
 import { toast } from "../components/toast";
 

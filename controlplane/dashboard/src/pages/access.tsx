@@ -3,8 +3,9 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type FormEvent } from "react";
 
 import { call, type Answer, type ApiError } from "../api/client";
-import { useList, type Listed } from "../api/list";
-import type { Propagation } from "../api/types";
+import { useList } from "../api/list";
+import type { AdminToken, ListAdminTokensResponse } from "../api/responses.gen";
+import type { Written } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Badge, Dialog, Field, Time, Trouble } from "../components/basics";
 import { Menu } from "../components/menu";
@@ -13,20 +14,6 @@ import { PageHead } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
 import { Actions, Done } from "../keys/result";
 import { useSession } from "../session";
-
-interface AdminToken {
-  id: string;
-  name: string;
-  role: string;
-  user_path: string;
-  expires_at: string | null;
-  redacted_value: string;
-}
-
-interface Written {
-  value?: string;
-  propagation: Propagation;
-}
 
 type Opened = { action: "create" } | { action: "rotate" | "revoke"; of: AdminToken } | null;
 
@@ -140,7 +127,7 @@ const kColumns: Column<AdminToken>[] = [
 export default function Access() {
   const { state } = useSession();
   const [opened, setOpened] = useState<Opened>(null);
-  const list = useList<Listed & { admin_tokens: AdminToken[] }>("admin-tokens", { key: ["admin-tokens"], sort: "name" });
+  const list = useList<ListAdminTokensResponse>("admin-tokens", { key: ["admin-tokens"], sort: "name" });
   const menuOf = (of: AdminToken) => (
     <Menu
       of={of.name}

@@ -4,6 +4,7 @@ import { useState } from "react";
 
 import { call, get, type Answer, type ApiError } from "../api/client";
 import { useNode } from "../api/everywhere";
+import type { Backup, ListBackupsResponse, RestoreBackupResponse } from "../api/responses.gen";
 import { ConfirmDialog } from "../cluster/confirm";
 import { ClusterTabs } from "../cluster/tabs";
 import { ActionButton } from "../components/action";
@@ -11,19 +12,7 @@ import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { NodeChoice } from "../components/nodechoice";
 import { PageHead } from "../components/shell";
 import { compact, size } from "../format";
-import { RestoreResult, type Restored } from "../history/restored";
-
-interface Backup {
-  name: string;
-  created_at: string | null;
-  bytes: number;
-  rows: number;
-  problem: string;
-  usage_requests: number;
-  audit_entries: number;
-  lacks: string[];
-  bucket_url?: string;
-}
+import { RestoreResult } from "../history/restored";
 
 function Lacks({ of }: { of: Backup }) {
   return (
@@ -82,7 +71,7 @@ export default function Backups() {
   const [opened, setOpened] = useState<Opened>(null);
   const choice = useNode();
   const on = choice.node;
-  const list = useQuery<Answer<{ backups: Backup[] }>, ApiError>({
+  const list = useQuery<Answer<ListBackupsResponse>, ApiError>({
     queryKey: ["backups", on],
     queryFn: ({ signal }) => get("backups", signal, on),
     enabled: choice.ready,
@@ -131,7 +120,7 @@ export default function Backups() {
         </div>
       )}
       {opened?.action === "restore" && (
-        <ConfirmDialog<Restored>
+        <ConfirmDialog<RestoreBackupResponse>
           title={`Restore ${opened.of.name}`}
           word="restore"
           action="Restore"

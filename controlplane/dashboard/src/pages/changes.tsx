@@ -4,15 +4,17 @@ import { useEffect, useState } from "react";
 import { get, type ApiError, type Answer } from "../api/client";
 import { useSettled } from "../api/list";
 import { boundsOf } from "../api/range";
+import type { AuditRecord, ListAuditResponse, VerifyAuditResponse } from "../api/responses.gen";
+import type { AuditDetails, ChangedField } from "../api/types";
 import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
-import { ChangedFields, type ChangedField } from "../components/changed";
+import { ChangedFields } from "../components/changed";
 import { RangeChoice, useRange } from "../components/range";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { PageHead } from "../components/shell";
 import { Search } from "../components/table";
 import { count } from "../format";
 import { useParam } from "../router";
-import { useChanges, type Change } from "../traffic/api";
+import { useChanges } from "../traffic/api";
 import { CsvButton, readLog, scopeOf } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
 import { ChangeTabs } from "../traffic/tabs";
@@ -20,11 +22,6 @@ import { ChangeTabs } from "../traffic/tabs";
 const kKeys = [["audit"]];
 const kShown = 50;
 const kColumns = ["seq", "at", "actor", "action", "kind", "id", "address", "detail", "node_id"];
-
-interface Details {
-  before: unknown;
-  after: unknown;
-}
 
 const isObject = (value: unknown): value is Record<string, unknown> => typeof value === "object" && value !== null && !Array.isArray(value);
 
@@ -37,11 +34,11 @@ function differences(path: string, before: unknown, after: unknown): ChangedFiel
   return names.flatMap((name) => differences(path === "" ? name : `${path}.${name}`, was[name], is[name]));
 }
 
-function ChangeDetails({ change }: { change: Change }) {
-  const details = useQuery<Answer<Details>, ApiError>({
+function ChangeDetails({ change }: { change: AuditRecord }) {
+  const details = useQuery<Answer<AuditDetails>, ApiError>({
     queryKey: ["audit", change.node_id, change.seq, change.at],
     queryFn: async ({ signal }) => {
-      const read = (node: string) => get<Details & { entry: { at: string } }>(`audit/log/${change.seq}?node_id=${encodeURIComponent(node)}`, signal);
+      const read = (node: string) => get<AuditDetails>(`audit/log/${change.seq}?node_id=${encodeURIComponent(node)}`, signal);
       // An earlier disk of the node has used the same numbers.
       const newest = await read(change.node_id);
       return newest.data.entry.at === change.at ? newest : read(`${change.node_id}@${change.at}`);
@@ -56,7 +53,7 @@ function ChangeDetails({ change }: { change: Change }) {
 }
 
 // Asks for the details once they are opened.
-function WhatChanged({ change }: { change: Change }) {
+function WhatChanged({ change }: { change: AuditRecord }) {
   const [open, setOpen] = useState(false);
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>
@@ -70,13 +67,13 @@ function WhatChanged({ change }: { change: Change }) {
 const kKindsInWords: Record<string, string> = { WorkflowScope: "the active workflow of", PersonBlock: "person", SignOut: "person", PersonalKeys: "personal keys of", PlaceholderKey: "the key for placeholders", AppliedFile: "the record of the settings file" };
 const kApplied = /^(applied [^;]*)(?:; |$)/;
 
-function inWords({ action, kind, id, detail }: Change) {
+function inWords({ action, kind, id, detail }: AuditRecord) {
   if (kind !== "ApplySet") return { action, what: kKindsInWords[kind] ?? kind, id, detail };
   // An undo also writes this record, and the entries of 0.6.0 do not have the number.
   return { action: kApplied.exec(detail)?.[1] ?? "changed the list of documents", what: "of the owner", id, detail: detail.replace(kApplied, "") };
 }
 
-function Entry({ change }: { change: Change }) {
+function Entry({ change }: { change: AuditRecord }) {
   const { action, what, id, detail } = inWords(change);
   return (
     <li>
@@ -98,15 +95,9 @@ function Entry({ change }: { change: Change }) {
   );
 }
 
-interface Verified {
-  good: boolean;
-  complete: boolean;
-  logs: { node_id: string; entries: number; wrong: number }[];
-}
-
 // Each entry has a hash over the one before it, so a changed or missing one is found.
 function Check() {
-  const check = useMutation<Answer<Verified>, ApiError>({ mutationFn: () => get<Verified>("audit/verify") });
+  const check = useMutation<Answer<VerifyAuditResponse>, ApiError>({ mutationFn: () => get<VerifyAuditResponse>("audit/verify") });
   const found = check.data?.data;
   const wrong = found?.logs.filter((log) => log.wrong > 0).map((log) => log.node_id) ?? [];
   const entries = found?.logs.reduce((sum, log) => sum + log.entries, 0) ?? 0;
@@ -164,7 +155,7 @@ export default function Changes() {
           <RangeChoice of={time} />
         </div>
         <div className="toolbar">
-          <CsvButton key={asked} name="changes" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readLog("audit/log", { ...filter, ...boundsOf(time.range) }, (entries: Change[]) => entries)} />
+          <CsvButton key={asked} name="changes" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readLog<ListAuditResponse>("audit/log", { ...filter, ...boundsOf(time.range) }, (entries: AuditRecord[]) => entries)} />
           <Check />
         </div>
       </div>

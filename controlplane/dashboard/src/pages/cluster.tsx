@@ -1,7 +1,8 @@
 import { useCallback, useEffect, useRef, useState } from "react";
 
 import { useClusterNodes, useClusterStatus, useFailoverStatus, useNodeStatus, type Refresh } from "../api/hooks";
-import type { ClusterNode, ClusterOn, FailoverStatus } from "../api/types";
+import type { ClusterNode, GetClusterStatusResponse } from "../api/responses.gen";
+import type { FailoverStatus } from "../api/types";
 import { DrainDialog, RemoveDialog, SwitchoverDialog, UndrainDialog } from "../cluster/confirm";
 import { NodeDrawer } from "../cluster/drawer";
 import { JoinDialog } from "../cluster/join";
@@ -39,7 +40,7 @@ function Notice({ title, tone, texts }: { title: string; tone: Tone; texts: stri
   );
 }
 
-function Tiles({ status }: { status: ClusterOn }) {
+function Tiles({ status }: { status: GetClusterStatusResponse }) {
   const state = stateOf(status);
   const away = status.node_count - status.healthy_count;
   const withoutLeader = status.stand_in_id ? `${status.stand_in_id} stands in` : "None is elected";
@@ -65,7 +66,7 @@ function Tiles({ status }: { status: ClusterOn }) {
 }
 
 // Announces changes to users who cannot see the badge change.
-function Announce({ status }: { status: ClusterOn }) {
+function Announce({ status }: { status: GetClusterStatusResponse }) {
   const text = `Cluster ${status.state}: ${status.healthy_count} of ${status.node_count} nodes healthy`;
   const [said, setSaid] = useState("");
   const first = useRef(true);
@@ -185,7 +186,7 @@ function Failover({ status, nodes, cluster, node, whyNot, onSwitch }: FailoverPr
   );
 }
 
-function On({ status, nodes, refresh }: { status: ClusterOn; nodes: ClusterNode[]; refresh: Refresh }) {
+function On({ status, nodes, refresh }: { status: GetClusterStatusResponse; nodes: ClusterNode[]; refresh: Refresh }) {
   const [opened, setOpened] = useParam("node", "");
   const [switching, setSwitching] = useState<string | null>(null);
   const [draining, setDraining] = useState<string | null>(null);

@@ -1,6 +1,6 @@
 import { useEverywhere, type Part } from "../api/everywhere";
 import { useSettled } from "../api/list";
-import type { NodeEvent } from "../api/types";
+import type { Event, ListEventsResponse } from "../api/responses.gen";
 import { ClusterTabs } from "../cluster/tabs";
 import { Badge, Empty, Sentence, Skeleton, Time, Trouble, type Tone } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
@@ -15,12 +15,12 @@ const kTones: Record<string, Tone> = { info: "info", warning: "warn", critical: 
 
 const kSameWithinMs = 10_000;
 
-interface Seen extends NodeEvent {
+interface Seen extends Event {
   by: string[];
 }
 
 // The latest first. What several nodes say of the same thing is one event.
-function joined(parts: Part<{ events: NodeEvent[] }>[]): Seen[] {
+function joined(parts: Part<ListEventsResponse>[]): Seen[] {
   const all = parts.flatMap((part) => (part.said?.events ?? []).map((event) => ({ ...event, by: [part.node_id] })));
   all.sort((a, b) => b.at.localeCompare(a.at));
   const out: Seen[] = [];
@@ -41,7 +41,7 @@ export default function Events() {
   const refresh = useRefresh();
   const [severity, setSeverity] = useParam("severity", "");
   const [filter, setFilter] = useParam("q", "");
-  const events = useEverywhere<{ events: NodeEvent[] }>(`events?${queryOf({ last: String(kShown), severity, search: useSettled(filter).trim() })}`, refresh);
+  const events = useEverywhere<ListEventsResponse>(`events?${queryOf({ last: String(kShown), severity, search: useSettled(filter).trim() })}`, refresh);
   const parts = events.data?.data ?? [];
   const all = joined(parts);
   const shown = all.slice(0, kShown);

@@ -3,34 +3,21 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type ChangeEvent } from "react";
 
 import { ApiError, call, type Answer } from "../api/client";
-import type { Propagation } from "../api/types";
+import type { ImportLiteLlmResponse, PlanChangeResponse } from "../api/responses.gen";
+import type { Applied, ApplyResult } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Badge, Field, Trouble, type Tone } from "../components/basics";
-import { ChangedFields, type ChangedField } from "../components/changed";
+import { ChangedFields } from "../components/changed";
 import { PageHead } from "../components/shell";
 import { UndoButton } from "../history/undo";
 import { PropagationResult, Warnings } from "../keys/written";
 import { kAdminPath } from "../paths";
-import { planOf, type Plan } from "../plans/api";
+import { planOf } from "../plans/api";
 import { writeReviewed } from "../plans/review";
 import { PlanView } from "../plans/view";
 import { kFileKinds } from "../policy/kinds";
 import { ChangeTabs } from "../traffic/tabs";
 import { queryOf } from "../traffic/api";
-
-interface Applied {
-  kind: string;
-  name: string;
-  result: string;
-  adopted?: boolean;
-  warnings: string[];
-  changes: ChangedField[];
-}
-
-interface Result {
-  documents: Applied[];
-  propagation: Propagation | null;
-}
 
 const kTones: Record<string, Tone> = { created: "ok", changed: "info", deleted: "bad", disabled: "warn" };
 const kOfLiteLlm = /^[\s{]*"?model_list"?\s*:/m;
@@ -75,13 +62,8 @@ function Differences({ of }: { of: Applied[] }) {
   );
 }
 
-interface Converted {
-  file: string;
-  summary: { line: number; field: string; text: string; severity: string }[];
-}
-
 // What of another gateway's configuration has no place here.
-function Notes({ of }: { of: Converted["summary"] }) {
+function Notes({ of }: { of: ImportLiteLlmResponse["summary"] }) {
   return (
     <div className="notice" role="status">
       <div>
@@ -106,16 +88,16 @@ function Apply() {
   const [owner, setOwner] = useState("");
   const [prune, setPrune] = useState(false);
   const read = useMutation<string, ApiError, File>({ mutationFn: textOf, onSuccess: (read) => change(() => setText(read)) });
-  const run = useMutation<Answer<Result> & { plan?: Plan }, ApiError, boolean>({
+  const run = useMutation<Answer<ApplyResult> & { plan?: PlanChangeResponse }, ApiError, boolean>({
     mutationFn: async (dry) => {
       const path = `apply?${queryOf({ dry_run: String(dry), owner, prune: prune ? "true" : "", wait: dry ? "" : "all", timeout_ms: dry ? "" : "3000" })}`;
       const request = { method: "POST", path, body: text };
-      return dry ? { ...(await call<Result>("POST", path, text)), plan: await planOf(request).catch(() => undefined) } : writeReviewed<Result>(request);
+      return dry ? { ...(await call<ApplyResult>("POST", path, text)), plan: await planOf(request).catch(() => undefined) } : writeReviewed<ApplyResult>(request);
     },
     onSuccess: (_, dry) => (dry ? undefined : queries.invalidateQueries()),
   });
-  const convert = useMutation<Answer<Converted>, ApiError>({
-    mutationFn: () => call<Converted>("POST", "import/litellm", text),
+  const convert = useMutation<Answer<ImportLiteLlmResponse>, ApiError>({
+    mutationFn: () => call<ImportLiteLlmResponse>("POST", "import/litellm", text),
     onSuccess: ({ data }) => change(() => setText(data.file)),
     gcTime: 0,
   });

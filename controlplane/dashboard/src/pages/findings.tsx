@@ -3,7 +3,9 @@ import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 
 import { get } from "../api/client";
-import { useList, type Listed } from "../api/list";
+import { useList } from "../api/list";
+import type { FindingGroup, ListFindingsResponse } from "../api/responses.gen";
+import type { ListOf } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Time } from "../components/basics";
 import { RangeChoice, useRange } from "../components/range";
@@ -15,29 +17,16 @@ import { sectionOf, type Entity } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { useParam } from "../router";
 import { useSession } from "../session";
-import { queryOf, type Finding, type NodePart } from "../traffic/api";
+import { queryOf } from "../traffic/api";
 import { Effect, effectOf } from "../traffic/findings";
 import { Missing } from "../traffic/missing";
 import { TeamRequestTabs } from "../traffic/tabs";
 
-interface Group extends Omit<Finding, "position"> {
-  user_path: string;
-  requests: number;
-  last_seen_at: string;
-}
+const totalText = (total: FindingGroup): string => `${count(total.requests)} ${total.requests === 1 ? "request" : "requests"} ${effectOf(total)}`;
 
-interface Report extends Listed {
-  findings: Group[];
-  guardrails: Group[];
-  nodes: NodePart[];
-  complete_since: string | null;
-}
-
-const totalText = (total: Group): string => `${count(total.requests)} ${total.requests === 1 ? "request" : "requests"} ${effectOf(total)}`;
-
-function Monitors({ totals, path }: { totals: Group[]; path: string }) {
+function Monitors({ totals, path }: { totals: FindingGroup[]; path: string }) {
   const [opened, setOpened] = useState<Entity | null>(null);
-  const stored = useQuery({ queryKey: ["policy", "guardrails", "all"], queryFn: ({ signal }) => get<{ guardrails: Entity[] }>("guardrails?page_size=1000", signal) });
+  const stored = useQuery({ queryKey: ["policy", "guardrails", "all"], queryFn: ({ signal }) => get<ListOf<"guardrails", Entity>>("guardrails?page_size=1000", signal) });
   const monitors = stored.data?.data.guardrails.filter(({ action, enabled }) => action === "monitor" && enabled !== false) ?? [];
   const outcomeOf = ({ name }: Entity): string => totals.filter((total) => total.guardrail === name && total.monitored).map(totalText).join(", ") || "no findings";
   return (
@@ -63,11 +52,11 @@ export default function Findings() {
   const time = useRange("24h");
   const [path, setPath] = useParam("path", "");
   const [group, setGroup] = useParam("group", "team");
-  const list = useList<Report>("usage/findings", { key: ["findings"], sort: "-requests", parameters: { user_path: path, group_by: group }, range: time.range });
+  const list = useList<ListFindingsResponse>("usage/findings", { key: ["findings"], sort: "-requests", parameters: { user_path: path, group_by: group }, range: time.range });
   const report = list.query.data?.data;
-  const requestsOf = ({ guardrail, rule, effect, user_path }: Group): string =>
+  const requestsOf = ({ guardrail, rule, effect, user_path }: FindingGroup): string =>
     `/requests?${queryOf({ guardrail, rule, effect, path: user_path.startsWith("/") ? user_path : path, range: time.chosen, since: time.range.since, until: time.range.until })}`;
-  const teamOf = ({ user_path }: Group) =>
+  const teamOf = ({ user_path }: FindingGroup) =>
     user_path.startsWith("/") && user_path !== path ? (
       <button type="button" className="link" onClick={() => setPath(user_path, true)}>
         <Cut text={user_path} />
@@ -75,7 +64,7 @@ export default function Findings() {
     ) : (
       <Cut text={user_path} />
     );
-  const columns: Column<Group>[] = [
+  const columns: Column<FindingGroup>[] = [
     { title: "Guardrail", sort: "guardrail", cell: (row) => <Cut text={row.guardrail} /> },
     { title: "Rule", sort: "rule", cell: (row) => <Cut text={row.rule} /> },
     ...(group === "rule" ? [] : [{ title: "Team or user", sort: "user_path", cell: teamOf }]),

@@ -1,17 +1,18 @@
 import { useState } from "react";
 
+import type { Change } from "../api/responses.gen";
 import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { PageHead } from "../components/shell";
 import { absolute, count } from "../format";
-import { useHistory, type PolicyChange } from "../history/api";
+import { useHistory } from "../history/api";
 import { UndoButton } from "../history/undo";
 
 const kKeys = [["history"]];
 const kShownFirst = 50;
 const kShownMax = 1000;
 
-function State({ of }: { of: PolicyChange }) {
+function State({ of }: { of: Change }) {
   if (of.state === "undone") return <Badge tone="idle">Undone</Badge>;
   if (of.state === "permanent") return <Badge tone="idle">Permanent</Badge>;
   return (
@@ -23,7 +24,7 @@ function State({ of }: { of: PolicyChange }) {
   );
 }
 
-function Entities({ of }: { of: PolicyChange }) {
+function Entities({ of }: { of: Change }) {
   return (
     <details className="small-text">
       <summary>{count(of.entity_count)} entities</summary>
@@ -39,7 +40,7 @@ function Entities({ of }: { of: PolicyChange }) {
   );
 }
 
-function Row({ of }: { of: PolicyChange }) {
+function Row({ of }: { of: Change }) {
   const notes = [of.undoes && `undoes ${of.undoes}`, of.undone_by && `undone by ${of.undone_by}`, of.entity_count === 1 && of.entities[0]?.permanent];
   return (
     <li>

@@ -4,6 +4,7 @@ import { useState } from "react";
 
 import { get, post, type Answer, type ApiError } from "../api/client";
 import { kOnce, useClusterNodes, usePolicy } from "../api/hooks";
+import type { ListGossipKeysResponse } from "../api/responses.gen";
 import { ConfirmDialog } from "../cluster/confirm";
 import { GossipKeyDialog } from "../cluster/gossipkey";
 import { Invitations } from "../cluster/invitations";
@@ -13,13 +14,6 @@ import { ActionButton } from "../components/action";
 import { Badge, Empty, Skeleton, Trouble } from "../components/basics";
 import { PageHead } from "../components/shell";
 
-interface GossipKey {
-  fingerprint: string;
-  primary: boolean;
-  source: string;
-  missing_on: string[];
-}
-
 type Opened = { action: "join" | "key" } | { action: "use" | "remove"; id: string } | null;
 
 function useList<T>(path: string) {
@@ -27,7 +21,7 @@ function useList<T>(path: string) {
 }
 
 function GossipKeys({ open }: { open: (opened: Opened) => void }) {
-  const list = useList<{ keys: GossipKey[] }>("cluster/gossip-keys");
+  const list = useList<ListGossipKeysResponse>("cluster/gossip-keys");
   if (list.data === undefined) return list.error === null ? <Skeleton label="Loading gossip keys" rows={3} /> : <Trouble error={list.error} retry={() => void list.refetch()} />;
   const { keys } = list.data.data;
   if (keys.length === 0) {

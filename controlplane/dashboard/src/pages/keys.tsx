@@ -2,8 +2,9 @@ import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 
 import { get, type ApiError } from "../api/client";
-import { useList, type Listed } from "../api/list";
-import type { AuthKey } from "../api/types";
+import { useList } from "../api/list";
+import type { KeyUsage, ListKeyUsageResponse } from "../api/responses.gen";
+import type { AuthKey, ListOf } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Time, Trouble } from "../components/basics";
 import { Menu, type MenuItem } from "../components/menu";
@@ -12,24 +13,19 @@ import { Cut, ListTable, Search, type Column } from "../components/table";
 import { compact } from "../format";
 import { ChangeDialog, CreateDialog, RevokeDialog, RotateDialog } from "../keys/dialogs";
 import type { Budget } from "../keys/form";
-import { badgeOf, kStates, type Key } from "../keys/listed";
+import { badgeOf, kStates } from "../keys/listed";
 import { useNarrow } from "../media";
 import { pageOf } from "../people/api";
 import { InFileMark } from "../policy/infile";
 import { PolicyWarnings } from "../policy/warnings";
 import { useParam } from "../router";
-import { queryOf, type NodePart } from "../traffic/api";
+import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
 import { BudgetCell, spendCell } from "../usage/budget";
 
-interface Keys extends Listed {
-  keys: Key[];
-  nodes: NodePart[];
-}
+type Opened = { kind: "create" } | { kind: "rotate" | "revoke"; key: KeyUsage } | { kind: "change"; key: AuthKey; budget: Budget | undefined } | null;
 
-type Opened = { kind: "create" } | { kind: "rotate" | "revoke"; key: Key } | { kind: "change"; key: AuthKey; budget: Budget | undefined } | null;
-
-const columnsOf = (narrow: boolean): Column<Key>[] => [
+const columnsOf = (narrow: boolean): Column<KeyUsage>[] => [
   {
     title: "Name",
     sort: "name",
@@ -79,14 +75,14 @@ const columnsOf = (narrow: boolean): Column<Key>[] => [
 ];
 
 // A budget below the key's path is that of one person.
-function hasTeamBudget({ budget, user_path }: Key): boolean {
+function hasTeamBudget({ budget, user_path }: KeyUsage): boolean {
   return budget?.auth_key_id === "" && budget.user_path.replace(/\/\*$/, "").length <= user_path.length;
 }
 
 // The list has only a part of each key, and the form needs all of it.
-async function readForChange({ id }: Key): Promise<Opened> {
+async function readForChange({ id }: KeyUsage): Promise<Opened> {
   const scope = `key:${id}`;
-  const [key, found] = await Promise.all([get<AuthKey>(`auth-keys/${encodeURIComponent(id)}`), get<{ budgets: Budget[] }>(`budgets?${queryOf({ search: scope, page_size: "1000" })}`)]);
+  const [key, found] = await Promise.all([get<AuthKey>(`auth-keys/${encodeURIComponent(id)}`), get<ListOf<"budgets", Budget>>(`budgets?${queryOf({ search: scope, page_size: "1000" })}`)]);
   return { kind: "change", key: key.data, budget: found.data.budgets.find((budget) => budget.scope === scope) };
 }
 
@@ -95,10 +91,10 @@ export default function KeysPage() {
   const [path, setPath] = useParam("path", "");
   const [opened, setOpened] = useState<Opened>(null);
   const narrow = useNarrow();
-  const list = useList<Keys>("usage/keys", { key: ["keys"], sort: "-created_at", parameters: { state: show in kStates ? show : "", user_path: path } });
-  const change = useMutation<Opened, ApiError, Key>({ mutationFn: readForChange, onSuccess: setOpened });
+  const list = useList<ListKeyUsageResponse>("usage/keys", { key: ["keys"], sort: "-created_at", parameters: { state: show in kStates ? show : "", user_path: path } });
+  const change = useMutation<Opened, ApiError, KeyUsage>({ mutationFn: readForChange, onSuccess: setOpened });
   const close = () => setOpened(null);
-  const itemsOf = (key: Key): MenuItem[] => {
+  const itemsOf = (key: KeyUsage): MenuItem[] => {
     const id = encodeURIComponent(key.id);
     const write = { needs: "write", team: true } as const;
     const links = [

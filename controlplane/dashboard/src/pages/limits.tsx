@@ -1,7 +1,8 @@
 // Budgets and rate limits with what is left of them, over all nodes.
 import { useState, type FormEvent } from "react";
 
-import { useList, type Listed } from "../api/list";
+import { useList } from "../api/list";
+import type { LimitState, ListLimitsResponse } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Badge } from "../components/basics";
 import { Menu } from "../components/menu";
@@ -13,7 +14,7 @@ import { EditDialog } from "../policy/dialogs";
 import { addOf, kKinds, sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { useParam } from "../router";
-import { queryOf, type LimitState } from "../traffic/api";
+import { queryOf } from "../traffic/api";
 import { amountOf, isPerPerson, isRejecting, resetOf, stateOfLimit, UsedBar, whoseOf } from "../usage/budget";
 
 const kKeys = [["limits"]];
@@ -104,7 +105,7 @@ export default function Limits() {
   const [key, setKey] = useParam("key", "");
   const [typed, setTyped] = useState(key);
   const [adding, setAdding] = useState(false);
-  const list = useList<Listed & { limits: LimitState[] }>("limits", { key: ["limits"], sort: "-used", parameters: { auth_key: key, people: "true" }, refresh });
+  const list = useList<ListLimitsResponse>("limits", { key: ["limits"], sort: "-used", parameters: { auth_key: key, people: "true" }, refresh });
   const submit = (event: FormEvent) => {
     event.preventDefault();
     setKey(typed.trim(), true);

@@ -1,5 +1,6 @@
 // The models that clients can request, whether stored, configured or discovered.
-import { useList, type Listed } from "../api/list";
+import { useList } from "../api/list";
+import type { ListServedModelsResponse, ServedModel } from "../api/responses.gen";
 import { Badge } from "../components/basics";
 import { Menu } from "../components/menu";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
@@ -8,23 +9,9 @@ import { Cut, ListTable, Search, type Column } from "../components/table";
 import { compact, usd } from "../format";
 import { sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
-import { queryOf, type NodePart } from "../traffic/api";
+import { queryOf } from "../traffic/api";
 import { healthOf } from "../traffic/health";
 import { Missing } from "../traffic/missing";
-
-interface Model {
-  id: string;
-  provider: string;
-  model: string;
-  aliases: string[];
-  context_window: number;
-  input_per_mtok?: number;
-  output_per_mtok?: number;
-  cost_source: string;
-  health: string;
-  attempts: number;
-  failed_attempts: number;
-}
 
 const kKeys = [["providers"]];
 
@@ -33,7 +20,7 @@ function priceOf(perMillion: number | undefined, source: string) {
   return source === "estimate" ? `${usd(perMillion)} (estimated)` : usd(perMillion);
 }
 
-const kColumns: Column<Model>[] = [
+const kColumns: Column<ServedModel>[] = [
   {
     title: "Model",
     sort: "model",
@@ -52,7 +39,7 @@ const kColumns: Column<Model>[] = [
   { title: "Aliases", roomy: true, cell: (model) => <Cut text={model.aliases.join(", ")} /> },
 ];
 
-const menuOf = ({ id, provider, model }: Model) => (
+const menuOf = ({ id, provider, model }: ServedModel) => (
   <Menu
     of={id}
     items={[
@@ -65,7 +52,7 @@ const menuOf = ({ id, provider, model }: Model) => (
 
 export default function Models() {
   const refresh = useRefresh();
-  const list = useList<Listed & { models: Model[]; nodes: NodePart[] }>("served-models", { key: ["providers", "served"], sort: "provider", refresh });
+  const list = useList<ListServedModelsResponse>("served-models", { key: ["providers", "served"], sort: "provider", refresh });
   return (
     <>
       <SectionHead section={sectionOf("aliases")} current="">

@@ -2,6 +2,7 @@ import { useState } from "react";
 
 import { kOnce, type Refresh } from "../api/hooks";
 import { lastHours, type Range } from "../api/range";
+import type { GetUsageSummaryResponse, UsageGroup } from "../api/responses.gen";
 import { Skeleton, Tile, Trouble, type Tone } from "../components/basics";
 import { onDemand } from "../components/ondemand";
 import { RangeChoice, useRange } from "../components/range";
@@ -15,7 +16,7 @@ import { useTeam } from "../session";
 import { useRequests } from "../traffic/api";
 import { CsvButton, scopeOf } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
-import { readSheet, sheetColumns, useUsage, type UsageGroup, type UsageQuery, type UsageSummary } from "../usage/api";
+import { readSheet, sheetColumns, useUsage, type UsageQuery } from "../usage/api";
 import { Attention } from "../usage/attention";
 import { requestsOf } from "../usage/behind";
 import { PromptCacheTile } from "../usage/promptcache";
@@ -37,10 +38,10 @@ function costNote(total: UsageGroup): string {
 }
 
 // A request for the list of models succeeds without any provider.
-const hasServed = ({ total }: UsageSummary) => total.requests > total.errors && total.attempts > total.failed_attempts;
+const hasServed = ({ total }: GetUsageSummaryResponse) => total.requests > total.errors && total.attempts > total.failed_attempts;
 
 // `recent` is the usage that the page shows. The steps stay after the first response, so that it can be read.
-function useFirstRun(recent: UsageSummary | undefined) {
+function useFirstRun(recent: GetUsageSummaryResponse | undefined) {
   const [shown, setShown] = useState(false);
   const quiet = useTeam() === "" && recent !== undefined && !hasServed(recent);
   const history = useUsage({ group_by: "month" }, lastHours(kHistoryHours), kOnce, quiet);

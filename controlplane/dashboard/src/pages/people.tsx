@@ -2,6 +2,7 @@
 import { useState } from "react";
 
 import { useList } from "../api/list";
+import type { ListPeopleResponse, Person } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Time } from "../components/basics";
 import { Menu } from "../components/menu";
@@ -10,7 +11,7 @@ import { Link, PageHead } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
 import { compact, count } from "../format";
 import { useNarrow } from "../media";
-import { pageOf, type People, type Person } from "../people/api";
+import { pageOf } from "../people/api";
 import { BlockDialog } from "../people/block";
 import { kPersonStates, PersonState } from "../people/state";
 import { useParam } from "../router";
@@ -50,7 +51,7 @@ export default function PeoplePage() {
   const [state, setState] = useParam("state", "");
   const [period, setPeriod] = useParam("period", "this_month");
   const [blocking, setBlocking] = useState("");
-  const list = useList<People>("people", { key: ["people"], sort: "-cost_nano_usd", parameters: { user_path: path, state, period }, refresh });
+  const list = useList<ListPeopleResponse>("people", { key: ["people"], sort: "-cost_nano_usd", parameters: { user_path: path, state, period }, refresh });
   const data = list.query.data?.data;
   const menuOf = ({ name }: Person) => (
     <Menu

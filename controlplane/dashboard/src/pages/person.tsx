@@ -3,21 +3,21 @@ import { useState, type ReactNode } from "react";
 
 import { usePolled, type Refresh } from "../api/hooks";
 import type { Range } from "../api/range";
+import type { GetPersonResponse, KeyUsage, LimitState, Person, PersonBlockSpec } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Chip, Skeleton, Tile, Time, Trouble } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
 import { Cut, Table, type Column } from "../components/table";
 import { compact, spentNano } from "../format";
-import { badgeOf, type Key } from "../keys/listed";
-import type { Block, Person } from "../people/api";
+import { badgeOf } from "../keys/listed";
 import { BlockDialog, UnblockDialog, whereOf } from "../people/block";
 import { PersonState } from "../people/state";
 import { EditDialog } from "../policy/dialogs";
 import { kKinds } from "../policy/kinds";
 import { kBase, navigate, useParam } from "../router";
 import { useTeam } from "../session";
-import { queryOf, type LimitState, type NodePart } from "../traffic/api";
+import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
 import { RequestDrawer } from "../traffic/request";
 import { RequestCard } from "../traffic/requestcard";
@@ -30,13 +30,6 @@ const kKeys = [["people"], ["requests"], ["usage"]];
 const kRequestsShown = 10;
 const kCredits = kKinds.find((kind) => kind.path === "credits")!;
 const kUnsorted = { sort: "", setSort: () => {} };
-
-interface Details {
-  person: Person;
-  keys: Key[];
-  budgets: LimitState[];
-  nodes: NodePart[];
-}
 
 type Opened = { action: "block" } | { action: "unblock"; path: string } | { action: "credit"; of: LimitState } | null;
 
@@ -53,7 +46,7 @@ const kBudgetColumns: Column<LimitState>[] = [
   },
 ];
 
-const kKeyColumns: Column<Key>[] = [
+const kKeyColumns: Column<KeyUsage>[] = [
   {
     title: "Name",
     cell: (key) => (
@@ -81,7 +74,7 @@ function Panel({ title, action, children }: { title: string; action?: ReactNode;
   );
 }
 
-function BlockNotice({ of, onLift }: { of: Block; onLift: () => void }) {
+function BlockNotice({ of, onLift }: { of: PersonBlockSpec; onLift: () => void }) {
   const mayLift = useTeam() === "" || of.user_path !== "";
   return (
     <div className="notice tone-bad">
@@ -144,7 +137,7 @@ export default function PersonPage({ name }: { name: string }) {
   const refresh = useRefresh();
   const [period, setPeriod] = useParam("period", "this_month");
   const [opened, setOpened] = useState<Opened>(null);
-  const query = usePolled<Details>(["people", "one", name, period], `people/${encodeURIComponent(name)}?${queryOf({ period })}`, refresh);
+  const query = usePolled<GetPersonResponse>(["people", "one", name, period], `people/${encodeURIComponent(name)}?${queryOf({ period })}`, refresh);
   const { person, keys = [], budgets = [], nodes = [] } = query.data?.data ?? {};
   const blocks = person?.blocks.filter(({ active }) => active) ?? [];
   const range = rangeOf(period);

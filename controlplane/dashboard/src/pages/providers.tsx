@@ -5,6 +5,7 @@ import { post, type Answer, type ApiError } from "../api/client";
 import { useEverywhere } from "../api/everywhere";
 import { useClusterStatus, usePolicy } from "../api/hooks";
 import { lastHours } from "../api/range";
+import type { GetProviderStatusResponse, TestProviderResponse, TestedKey, UsageGroup } from "../api/responses.gen";
 import { providerFaults } from "../cluster/faults";
 import { ActionButton } from "../components/action";
 import { Badge, Empty, Skeleton, Trouble, type Tone } from "../components/basics";
@@ -20,11 +21,11 @@ import { InFileMark } from "../policy/infile";
 import { kKinds, type Entity } from "../policy/kinds";
 import { PolicyWarnings } from "../policy/warnings";
 import { useParam } from "../router";
-import { useProviderHealth, type ProviderState } from "../traffic/api";
+import { useProviderHealth } from "../traffic/api";
 import { seenBy, stateOfProvider, type SeenProvider } from "../traffic/health";
 import { Missing } from "../traffic/missing";
 import { Whereto } from "../traffic/whereto";
-import { useUsage, type UsageGroup } from "../usage/api";
+import { useUsage } from "../usage/api";
 
 const kKeys = [["providers"], ["usage"], ["cluster"]];
 const kHours = 24;
@@ -91,14 +92,6 @@ const kColumns: Column<Row>[] = [
   { title: "Type", roomy: true, cell: ({ stored }) => <Cut text={stored === undefined ? "from settings" : String(stored.type)} /> },
 ];
 
-interface TestedKey {
-  id: string;
-  problem: string;
-  models: number;
-  took_ms: number;
-  untested?: boolean;
-}
-
 function Tested({ keys }: { keys: TestedKey[] }) {
   return (
     <div className="small-text">
@@ -119,7 +112,7 @@ function Tested({ keys }: { keys: TestedKey[] }) {
 
 export default function Providers() {
   const refresh = useRefresh();
-  const status = useEverywhere<{ providers: ProviderState[] }>("providers/status", refresh);
+  const status = useEverywhere<GetProviderStatusResponse>("providers/status", refresh);
   const usage = useUsage({ group_by: "provider", with_attempts: "true" }, lastHours(kHours), refresh);
   const faults = providerFaults(useClusterStatus(refresh).data?.data);
   const health = useProviderHealth(refresh).data?.data.providers ?? [];
@@ -143,7 +136,7 @@ export default function Providers() {
     };
   });
   const rows = providers.filter((row) => `${row.name} ${String(row.stored?.type ?? "")} ${stateOfProvider(row).text}`.toLowerCase().includes(search.trim().toLowerCase()));
-  const test = useMutation<Answer<{ keys: TestedKey[] }>, ApiError, string>({
+  const test = useMutation<Answer<TestProviderResponse>, ApiError, string>({
     mutationFn: (name) => post(`providers/${encodeURIComponent(name)}/test`),
     onMutate: (name) => toast(`Testing ${name}…`, null, true),
     onSuccess: ({ data }, name) => toast(`Tested ${name}`, <Tested keys={data.keys} />, true),

@@ -1,35 +1,27 @@
 // The single points of failure: what the loss of each provider, node, zone and region would do to recent requests.
 // Source: docs/reference/rehearsals.md.
 import { kOnce, usePolled } from "../api/hooks";
+import type { Outage, RehearseOutageResponse } from "../api/responses.gen";
 import { ClusterTabs } from "../cluster/tabs";
 import { Badge, Dialog, Empty, Skeleton, Trouble } from "../components/basics";
 import { PageHead } from "../components/shell";
 import { Table, type Column } from "../components/table";
 import { absolute, count, percent, usd } from "../format";
-import { costChange, nameOf, OutageView, remedyOf, stopsAllNodes, Unknown, type Outage } from "../plans/outage";
+import { costChange, nameOf, OutageView, remedyOf, stopsAllNodes, Unknown } from "../plans/outage";
 import { useParam } from "../router";
-
-interface Rehearsed {
-  since: string;
-  requests: number;
-  failed_anyway: number;
-  cost_usd: number;
-  outages: Outage[];
-  unknown: string[];
-}
 
 const idOf = ({ kind, name }: Outage): string => `${kind}:${name}`;
 
-const servedIn = (hour: Rehearsed): number => hour.requests - hour.failed_anyway;
+const servedIn = (hour: RehearseOutageResponse): number => hour.requests - hour.failed_anyway;
 
-function Failed({ of, hour }: { of: Outage; hour: Rehearsed }) {
+function Failed({ of, hour }: { of: Outage; hour: RehearseOutageResponse }) {
   const served = servedIn(hour);
   if (of.failed > 0) return <Badge tone="bad">{`${percent(of.failed, served)} fail`}</Badge>;
   if (stopsAllNodes(of)) return <Badge tone="bad">All fail</Badge>;
   return served === 0 ? <Badge tone="idle">Unknown</Badge> : <Badge tone="ok">None fail</Badge>;
 }
 
-function Outages({ of }: { of: Rehearsed }) {
+function Outages({ of }: { of: RehearseOutageResponse }) {
   const [opened, setOpened] = useParam("outage", "");
   const [sort, setSort] = useParam("sort", "");
   const columns: Column<Outage>[] = [
@@ -75,7 +67,7 @@ function Outages({ of }: { of: Rehearsed }) {
 }
 
 export default function Rehearsal() {
-  const query = usePolled<Rehearsed>(["rehearsal"], "rehearsal", kOnce);
+  const query = usePolled<RehearseOutageResponse>(["rehearsal"], "rehearsal", kOnce);
   return (
     <>
       <PageHead title="Cluster" about="What each single failure would do to recent requests, the worst first. A rehearsal changes nothing and calls no model.">

@@ -2,6 +2,7 @@ import { useState } from "react";
 
 import { useSettled } from "../api/list";
 import { boundsOf } from "../api/range";
+import type { ListUsageResponse, UsageEntry } from "../api/responses.gen";
 import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { NodeFilter } from "../components/nodechoice";
 import { RangeChoice, useRange } from "../components/range";
@@ -12,7 +13,6 @@ import { count, millis } from "../format";
 import { useNarrow } from "../media";
 import { pushParams, useParam } from "../router";
 import { useSession } from "../session";
-import type { LoggedRequest } from "../traffic/api";
 import { CsvButton, readLog, scopeOf } from "../traffic/csv";
 import { findingText } from "../traffic/findings";
 import { Missing } from "../traffic/missing";
@@ -43,9 +43,9 @@ const kOutcomes: Record<string, string> = {
 
 const kUnknownCost = { cost_nano_usd: "", prompt_cache_savings_nano_usd: "" };
 
-const rowsOf = (entries: LoggedRequest[]) => entries.map((entry) => ({ ...entry, ...(unpriced(entry) && kUnknownCost), unpriced: unpriced(entry), tags: entry.tags?.join(","), findings: (entry.findings ?? []).map(findingText).join("; ") }));
+const rowsOf = (entries: UsageEntry[]) => entries.map((entry) => ({ ...entry, ...(unpriced(entry) && kUnknownCost), unpriced: unpriced(entry), tags: entry.tags?.join(","), findings: (entry.findings ?? []).map(findingText).join("; ") }));
 
-function Row({ of, open }: { of: LoggedRequest; open: () => void }) {
+function Row({ of, open }: { of: UsageEntry; open: () => void }) {
   return (
     <tr className="row" data-request={of.request_id}>
       <th scope="row" className="nowrap">
@@ -169,7 +169,7 @@ export default function Requests() {
             </button>
           )}
         </div>
-        <CsvButton key={asked} name="requests" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readLog("usage/log", { ...filter, ...boundsOf(time.range) }, rowsOf)} />
+        <CsvButton key={asked} name="requests" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readLog<ListUsageResponse>("usage/log", { ...filter, ...boundsOf(time.range) }, rowsOf)} />
       </div>
       {!grouped && <Missing nodes={page?.nodes ?? []} what="Those requests are not listed here." />}
       {!grouped && <SearchProgress page={page} />}

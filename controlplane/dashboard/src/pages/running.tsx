@@ -1,5 +1,6 @@
 // The requests that the nodes are serving now.
 import { useEverywhere } from "../api/everywhere";
+import type { ListExchangesResponse } from "../api/responses.gen";
 import { Empty, Skeleton, Trouble } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { PageHead } from "../components/shell";
@@ -7,17 +8,6 @@ import { count, millis } from "../format";
 import { KeyName } from "../keys/name";
 import { Missing } from "../traffic/missing";
 import { RequestTabs } from "../traffic/tabs";
-
-interface Exchange {
-  request_id: string;
-  key_id: string;
-  endpoint: string;
-  model: string;
-  provider: string;
-  phase: string;
-  attempts: number;
-  age_ms: number;
-}
 
 const kKeys = [["exchanges"]];
 const kPhases: Record<string, string> = {
@@ -32,7 +22,7 @@ const kPhases: Record<string, string> = {
 
 export default function Running() {
   const refresh = useRefresh();
-  const query = useEverywhere<{ total: number; exchanges: Exchange[] }>("exchanges", refresh);
+  const query = useEverywhere<ListExchangesResponse>("exchanges", refresh);
   const parts = query.data?.data ?? [];
   const total = parts.reduce((sum, part) => sum + (part.said?.total ?? 0), 0);
   const running = parts

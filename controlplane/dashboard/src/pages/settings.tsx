@@ -1,6 +1,6 @@
 import { useNode } from "../api/everywhere";
 import { useConfig } from "../api/hooks";
-import type { ConfigValue } from "../api/types";
+import type { ConfigValue } from "../api/responses.gen";
 import { Chip, Empty, Field, Skeleton, Time, Trouble } from "../components/basics";
 import { NodeChoice } from "../components/nodechoice";
 import { Link, PageHead } from "../components/shell";

@@ -3,7 +3,9 @@ import { useMutation } from "@tanstack/react-query";
 
 import { post, type Answer, type ApiError } from "../api/client";
 import { useEverywhere, type Part } from "../api/everywhere";
-import { useList, type Listed } from "../api/list";
+import { useList } from "../api/list";
+import type { ListSyncConflictsResponse, SyncPeer, VerifiedNode, VerifySyncResponse } from "../api/responses.gen";
+import type { SyncStatus } from "../api/types";
 import { ClusterTabs } from "../cluster/tabs";
 import { ActionButton } from "../components/action";
 import { Badge, Empty, Skeleton, Time, Trouble, type Tone } from "../components/basics";
@@ -12,52 +14,17 @@ import { PageHead } from "../components/shell";
 import { Pager, Search } from "../components/table";
 import { count, millis } from "../format";
 
-interface Peer {
-  node_id: string;
-  streaming: boolean;
-  synced: boolean;
-  lag_ms: number;
-  lag_entries: number;
-  parked: number;
-  trouble: string;
-}
-
-interface SyncState {
-  enabled: boolean;
-  caught_up?: boolean;
-  peers?: Peer[];
-}
-
-interface Conflict {
-  kind: string;
-  id: string;
-  values: { node_uid: string; at: string | null; deleted: boolean; newest: boolean; value: string }[];
-}
-
-interface VerifiedNode {
-  node_id: string;
-  check: { rows: number; wrong: number; repaired: number; unreadable: number } | null;
-  different: number;
-  trouble: string;
-}
-
-interface Verified {
-  good: boolean;
-  complete: boolean;
-  nodes: VerifiedNode[];
-}
-
 const kKeys = [["sync"], ["conflicts"]];
 const kVerifyWithinMs = 15_000;
 
-function stateOf(peer: Peer): { tone: Tone; text: string } {
+function stateOf(peer: SyncPeer): { tone: Tone; text: string } {
   if (!peer.streaming) return { tone: "bad", text: peer.trouble || "No connection" };
   if (peer.parked > 0) return { tone: "warn", text: `${count(peer.parked)} rows are not enforced there` };
   if (!peer.synced) return { tone: "warn", text: `Reads ${count(peer.lag_entries)} changes, ${millis(peer.lag_ms)} behind` };
   return { tone: "ok", text: "Up to date" };
 }
 
-function Nodes({ parts }: { parts: Part<SyncState>[] }) {
+function Nodes({ parts }: { parts: Part<SyncStatus>[] }) {
   return (
     <ul className="cards">
       {parts.map(({ node_id, trouble, said }) => (
@@ -92,7 +59,7 @@ function sentenceOf(node: VerifiedNode): string {
 }
 
 function Compare() {
-  const run = useMutation<Answer<Verified>, ApiError, boolean>({ mutationFn: (repair) => post<Verified>("sync/verify", { repair, timeout_ms: kVerifyWithinMs }) });
+  const run = useMutation<Answer<VerifySyncResponse>, ApiError, boolean>({ mutationFn: (repair) => post<VerifySyncResponse>("sync/verify", { repair, timeout_ms: kVerifyWithinMs }) });
   const found = run.data?.data;
   return (
     <section className="card padded fields" aria-labelledby="compare">
@@ -132,7 +99,7 @@ function Compare() {
 }
 
 function Conflicts() {
-  const list = useList<Listed & { conflicts: Conflict[] }>("sync/conflicts", { key: ["conflicts"], sort: "id" });
+  const list = useList<ListSyncConflictsResponse>("sync/conflicts", { key: ["conflicts"], sort: "id" });
   const { error, data, isPlaceholderData, refetch } = list.query;
   const conflicts = data?.data.conflicts ?? [];
   if (error !== null) return <Trouble error={error} retry={() => void refetch()} />;
@@ -171,7 +138,7 @@ function Conflicts() {
 
 export default function Sync() {
   const refresh = useRefresh();
-  const states = useEverywhere<SyncState>("sync/status", refresh);
+  const states = useEverywhere<SyncStatus>("sync/status", refresh);
   const parts = states.data?.data ?? [];
   const alone = parts.length === 1 && parts[0]!.said?.enabled === false;
   return (

@@ -3,7 +3,8 @@ import { useMutation, useQueries } from "@tanstack/react-query";
 import { Fragment, useState } from "react";
 
 import { get, type ApiError } from "../api/client";
-import { useList, type Listed } from "../api/list";
+import { useList } from "../api/list";
+import type { LimitState, ListTeamsResponse, Team } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Tile, Time, Trouble } from "../components/basics";
 import { Menu, type MenuItem } from "../components/menu";
@@ -21,38 +22,13 @@ import { kKinds, sectionOf, type Entity } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { kBase, navigate, useParam } from "../router";
 import { useTeam } from "../session";
-import { queryOf, type LimitState, type NodePart } from "../traffic/api";
+import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
 import { amountOf, BudgetCell, BudgetTiles, isRejecting, periodOf, runsOutOf, spendCell } from "../usage/budget";
 import { MonthExport, Periods, rangeOf } from "../usage/month";
-import { kPromptCacheColumn, PromptCacheTile, type PromptCacheUse } from "../usage/promptcache";
+import { kPromptCacheColumn, PromptCacheTile } from "../usage/promptcache";
 import { CostChart, stepOf, useSplit } from "../usage/timeline";
 import { Top } from "../usage/top";
-
-interface Team extends PromptCacheUse {
-  user_path: string;
-  display_name?: string;
-  declared?: boolean;
-  person?: string; // "" unless the path is a person
-  person_budget?: LimitState | null;
-  children: number;
-  keys: number;
-  people: number;
-  models: string[];
-  requests: number;
-  total_tokens: number;
-  cost_nano_usd: number;
-  unpriced: number;
-  estimated?: number;
-  budget: LimitState | null;
-  last_used_at: string | null;
-}
-
-interface Teams extends Listed {
-  teams: Team[];
-  parent: Team;
-  nodes: NodePart[];
-}
 
 interface Edited {
   path: string;
@@ -139,11 +115,11 @@ export default function TeamsPage() {
   const [keyPath, setKeyPath] = useState("");
   const [edited, setEdited] = useState<Edited | null>(null);
   const edit = useMutation<Edited, ApiError, Team>({ mutationFn: readForEdit, onSuccess: setEdited });
-  const list = useList<Teams>("usage/teams", { key: ["teams"], sort: "-cost_nano_usd", parameters: { user_path: path, period, recursive: searched === "" ? "" : "true" }, refresh });
+  const list = useList<ListTeamsResponse>("usage/teams", { key: ["teams"], sort: "-cost_nano_usd", parameters: { user_path: path, period, recursive: searched === "" ? "" : "true" }, refresh });
   const below = useQueries({
     queries: opened.map((user_path) => ({
       queryKey: ["teams", "below", user_path, period, list.sort],
-      queryFn: () => get<Teams>(`usage/teams?${queryOf({ user_path, period, sort: list.sort, page_size: String(kChildrenShown) })}`),
+      queryFn: () => get<ListTeamsResponse>(`usage/teams?${queryOf({ user_path, period, sort: list.sort, page_size: String(kChildrenShown) })}`),
     })),
   });
   const flatten = (teams: Team[], depth: number, total: number): Row[] =>

@@ -3,6 +3,7 @@ import { useState } from "react";
 
 import { kOnce, usePolled } from "../api/hooks";
 import { kPageSize } from "../api/list";
+import type { ListMcpToolsResponse, McpServerState, McpTool } from "../api/responses.gen";
 import { Badge, Empty, Skeleton, Trouble, type Tone } from "../components/basics";
 import { Menu } from "../components/menu";
 import { Link } from "../components/shell";
@@ -11,23 +12,7 @@ import { sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { queryOf } from "../traffic/api";
 
-interface Tool {
-  name: string;
-  merged_name: string;
-  description: string;
-  state: string;
-}
-
-interface Server {
-  name: string;
-  protocol_version: string;
-  error: string;
-  tools: Tool[];
-  warnings: string[];
-  took_ms: number;
-}
-
-type ToolRow = Tool & { server: string };
+type ToolRow = McpTool & { server: string };
 
 const kStates: Record<string, [Tone, string]> = {
   approved: ["ok", "Approved"],
@@ -35,7 +20,7 @@ const kStates: Record<string, [Tone, string]> = {
   changed: ["bad", "Changed, hidden"],
 };
 
-const kServerColumns: Column<Server>[] = [
+const kServerColumns: Column<McpServerState>[] = [
   { title: "Server", cell: (server) => <Cut text={server.name} /> },
   { title: "Health", cell: ({ error }) => <Badge tone={error === "" ? "ok" : "bad"}>{error === "" ? "Working" : "Failing"}</Badge> },
   { title: "Tools", number: true, cell: (server) => server.tools.length },
@@ -61,7 +46,7 @@ function arranged(all: ToolRow[], search: string, sort: string): ToolRow[] {
   return all.filter((tool) => words.every((word) => textOf(tool).includes(word))).sort((a, b) => (sort.startsWith("-") ? -1 : 1) * order.compare(keyOf(a), keyOf(b)));
 }
 
-function Listing({ servers }: { servers: Server[] }) {
+function Listing({ servers }: { servers: McpServerState[] }) {
   const [{ search, sort, page: turnedTo }, setView] = useState({ search: "", sort: "name", page: 0 });
   const setSort = (by: string) => setView({ search, sort: by, page: 0 });
   const all = servers.flatMap((server) => server.tools.map((tool) => ({ ...tool, server: server.name })));
@@ -89,7 +74,7 @@ function Listing({ servers }: { servers: Server[] }) {
 }
 
 export default function Tools() {
-  const query = usePolled<{ servers: Server[] }>(["policy", "mcp-servers", "tools"], "mcp-tools", kOnce);
+  const query = usePolled<ListMcpToolsResponse>(["policy", "mcp-servers", "tools"], "mcp-tools", kOnce);
   const servers = query.data?.data.servers;
   return (
     <>

@@ -3,18 +3,13 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type FormEvent } from "react";
 
 import { call, type ApiError } from "../api/client";
+import type { BlockPersonResponse } from "../api/responses.gen";
+import type { Written } from "../api/types";
 import { Dialog, Field, Sentence, Trouble } from "../components/basics";
-import { Actions, Done, type Written } from "../keys/result";
+import { Actions, Done } from "../keys/result";
 import { PropagationResult, Warnings } from "../keys/written";
 import { useTeam } from "../session";
 import { queryOf } from "../traffic/api";
-
-interface Blocked extends Written {
-  person: string;
-  user_paths: string[];
-  ended: string[];
-  left_alone: string[];
-}
 
 export const whereOf = (paths: string[]) => (paths.some(Boolean) ? `under ${paths.join(", ")}` : "everywhere");
 
@@ -47,7 +42,7 @@ function Sentences({ title, of }: { title: string; of: string[] }) {
   );
 }
 
-function Result({ of, onClose }: { of: Blocked; onClose: () => void }) {
+function Result({ of, onClose }: { of: BlockPersonResponse; onClose: () => void }) {
   const { person, user_paths, ended, left_alone, warnings = [], propagation } = of;
   return (
     <div className="fields">
@@ -70,7 +65,7 @@ function Result({ of, onClose }: { of: Blocked; onClose: () => void }) {
 export function BlockDialog({ name, onClose }: { name: string; onClose: () => void }) {
   const team = useTeam();
   const [reason, setReason] = useState("");
-  const { run, submit } = useBlockCall<Blocked>("PUT", name, {}, { reason: reason.trim(), user_path: team });
+  const { run, submit } = useBlockCall<BlockPersonResponse>("PUT", name, {}, { reason: reason.trim(), user_path: team });
   return (
     <Dialog title="Block a person" onClose={onClose} sticky={run.isPending}>
       {run.isSuccess ? (

@@ -1,9 +1,10 @@
 // Whether people can make requests.
 import { usePolled, type Refresh } from "../api/hooks";
+import type { ListPeopleResponse } from "../api/responses.gen";
 import { Badge, type Tone } from "../components/basics";
 import { Link } from "../components/shell";
 import { queryOf } from "../traffic/api";
-import { pageOf, type People } from "./api";
+import { pageOf } from "./api";
 
 const kNamed = 5;
 
@@ -20,7 +21,7 @@ export const PersonState = ({ state }: { state: string }) => <Badge tone={kPerso
 // Names the people of a team who have used most or all of their own budgets.
 export function PeopleAtLimit({ path, refresh }: { path: string; refresh: Refresh }) {
   const query = queryOf({ user_path: path, sort: "-budget.used", page_size: "100" });
-  const people = usePolled<People>(["people", "at limit", query], `people?${query}`, refresh).data?.data.people ?? [];
+  const people = usePolled<ListPeopleResponse>(["people", "at limit", query], `people?${query}`, refresh).data?.data.people ?? [];
   const rows = ["over_budget", "near_limit"].map((state) => ({ state, named: people.filter((person) => person.state === state) })).filter(({ named }) => named.length > 0);
   if (rows.length === 0) return null;
   return (

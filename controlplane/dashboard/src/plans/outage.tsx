@@ -1,46 +1,9 @@
 // One rehearsed outage: what the nodes do, the requests that fail or move, and what is not known.
+import type { Outage, OutageFinding, OutageNodes } from "../api/responses.gen";
 import { Badge } from "../components/basics";
 import { Link } from "../components/shell";
 import { count, percent, usd } from "../format";
 import { queryOf } from "../traffic/api";
-
-interface Finding {
-  type: string;
-  alias: string;
-  reason: string;
-  remedy: string;
-  requests: number;
-  estimated: boolean;
-  extra_cost_usd: number;
-  teams: { team: string; requests: number; extra_cost_usd: number }[];
-  total_teams: number;
-  callers: { auth_key_name: string; requests: number }[];
-  total_callers: number;
-}
-
-interface Nodes {
-  serving: number;
-  summary: string;
-  remedy: string;
-  interrupted_requests: number;
-  limits_percent: number;
-  limits_seconds: number;
-}
-
-export interface Outage {
-  kind: string;
-  name: string;
-  similar: number;
-  failed: number;
-  rerouted: number;
-  extra_cost_usd: number;
-  lost_cache_usd: number;
-  extra_cost_without_caches_usd: number;
-  nodes: Nodes | null;
-  findings: Finding[];
-  total_findings: number;
-  unknown: string[];
-}
 
 export const nameOf = ({ kind, name, similar }: Outage): string => `${kind} ${name}${similar > 0 ? ` (one of ${count(similar + 1)} leaves)` : ""}`;
 export const stopsAllNodes = ({ nodes }: Outage): boolean => nodes !== null && nodes.serving === 0;
@@ -59,7 +22,7 @@ export function Unknown({ texts }: { texts: string[] }) {
   );
 }
 
-function NodesView({ of }: { of: Nodes }) {
+function NodesView({ of }: { of: OutageNodes }) {
   const until = of.limits_seconds < 0 ? "until the nodes return or are removed" : `for ${count(of.limits_seconds)} s`;
   return (
     <div className={`notice${of.remedy === "" ? "" : " tone-bad"}`}>
@@ -73,7 +36,7 @@ function NodesView({ of }: { of: Nodes }) {
   );
 }
 
-function FindingRow({ of }: { of: Finding }) {
+function FindingRow({ of }: { of: OutageFinding }) {
   const rerouted = of.type === "rerouted";
   const moreTeams = of.total_teams - of.teams.length;
   const moreKeys = of.total_callers - of.callers.length;

@@ -2,8 +2,9 @@
 import { useEffect, useState } from "react";
 
 import { ApiError, call, kDeclined, type Answer } from "../api/client";
+import type { PlanChangeResponse } from "../api/responses.gen";
 import { Dialog } from "../components/basics";
-import { ineffectiveOf, planOf, type Plan, type WriteRequest } from "./api";
+import { ineffectiveOf, planOf, type WriteRequest } from "./api";
 import { PlannedEntities, PlanView } from "./view";
 
 export interface ReviewedRequest extends WriteRequest {
@@ -13,7 +14,7 @@ export interface ReviewedRequest extends WriteRequest {
 }
 
 interface Question {
-  plan: Plan;
+  plan: PlanChangeResponse;
   listed: boolean;
   answer: (confirmed: boolean) => void;
 }

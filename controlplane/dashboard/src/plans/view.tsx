@@ -1,7 +1,7 @@
 // A plan: its problems, the requests that it affects, and what it does not know.
+import type { PlanChangeResponse, PlanEffect, PlanTraffic } from "../api/responses.gen";
 import { Badge, Sentence, type Tone } from "../components/basics";
 import { count, percent, usd } from "../format";
-import type { Effect, Plan, PlannedTraffic } from "./api";
 
 const kTypes: Record<string, [Tone, string]> = {
   newly_rejected: ["bad", "newly rejected"],
@@ -13,7 +13,7 @@ const kTypes: Record<string, [Tone, string]> = {
   gains_budget: ["ok", "gain a budget"],
 };
 
-function EffectRow({ of }: { of: Effect }) {
+function EffectRow({ of }: { of: PlanEffect }) {
   const [tone, label] = kTypes[of.type] ?? ["info", of.type];
   const more = of.total_callers - of.callers.length;
   return (
@@ -27,7 +27,7 @@ function EffectRow({ of }: { of: Effect }) {
   );
 }
 
-function Traffic({ of }: { of: PlannedTraffic }) {
+function Traffic({ of }: { of: PlanTraffic }) {
   if (of.requests === 0) return <p>There were no requests in the last hour.</p>;
   return (
     <>
@@ -48,7 +48,7 @@ function Traffic({ of }: { of: PlannedTraffic }) {
 
 const kEntitiesShown = 50;
 
-export function PlannedEntities({ of: { entities } }: { of: Plan }) {
+export function PlannedEntities({ of: { entities } }: { of: PlanChangeResponse }) {
   return (
     <ul className="plain wrap-any" aria-label="Changed entities">
       {entities.slice(0, kEntitiesShown).map(({ kind, name, result }) => (
@@ -59,7 +59,7 @@ export function PlannedEntities({ of: { entities } }: { of: Plan }) {
   );
 }
 
-export function PlanView({ of }: { of: Plan }) {
+export function PlanView({ of }: { of: PlanChangeResponse }) {
   const fields = [...new Set(of.entities.flatMap((entity) => (entity.result === "deleted" ? [] : entity.not_evaluated)))];
   return (
     <section className="fields" aria-label="Effect on traffic">

@@ -3,9 +3,10 @@ import { useQuery } from "@tanstack/react-query";
 
 import { get } from "../api/client";
 import { boundsOf, lastHours } from "../api/range";
+import type { ListUsageResponse } from "../api/responses.gen";
 import { Link } from "../components/shell";
 import { millis } from "../format";
-import { queryOf, type LoggedRequest, type LogPage } from "../traffic/api";
+import { queryOf } from "../traffic/api";
 import { costOf } from "../traffic/request";
 import { Markdown } from "./markdown";
 import type { ModelResponse } from "./rounds";
@@ -18,7 +19,7 @@ function Cost({ requestId }: { requestId: string }) {
   const entry = useQuery({
     queryKey: ["playground", requestId],
     queryFn: async ({ signal }) => {
-      const [found] = (await get<LogPage<LoggedRequest>>(`usage/log?${queryOf({ request_id: requestId, page_size: "1", ...boundsOf(lastHours(1)) })}`, signal)).data.entries;
+      const [found] = (await get<ListUsageResponse>(`usage/log?${queryOf({ request_id: requestId, page_size: "1", ...boundsOf(lastHours(1)) })}`, signal)).data.entries;
       if (found === undefined) throw new Error("The request is not logged.");
       return found;
     },

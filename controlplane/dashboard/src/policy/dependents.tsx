@@ -2,20 +2,17 @@
 import { useQuery } from "@tanstack/react-query";
 
 import { get, type Answer, type ApiError } from "../api/client";
+import type { ListDependentsResponse } from "../api/responses.gen";
 import type { Kind } from "./kinds";
-
-interface Listed {
-  dependents: { kind: string; name: string; field: string }[];
-}
 
 const kShown = 20;
 const kUsable: Record<string, string> = { providers: "Provider", models: "Model", aliases: "Alias", guardrails: "Guardrail" };
 
 export function useDependents(kind: Kind, name: string) {
   const usable = kUsable[kind.path];
-  return useQuery<Answer<Listed>, ApiError>({
+  return useQuery<Answer<ListDependentsResponse>, ApiError>({
     queryKey: ["dependents", usable, name],
-    queryFn: ({ signal }) => get<Listed>(`dependents?kind=${usable}&name=${encodeURIComponent(name)}`, signal),
+    queryFn: ({ signal }) => get<ListDependentsResponse>(`dependents?kind=${usable}&name=${encodeURIComponent(name)}`, signal),
     enabled: usable !== undefined,
     gcTime: 0,
     retry: false,

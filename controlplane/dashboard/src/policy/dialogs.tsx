@@ -4,9 +4,10 @@ import { useState, type FormEvent } from "react";
 
 import { ApiError, type Answer } from "../api/client";
 import { parseJson } from "../api/json";
+import type { Written } from "../api/types";
 import { writeIfAbsent, writeIfUnchanged } from "../api/unchanged";
 import { Dialog, Field, Trouble } from "../components/basics";
-import { Actions, Done, type Written } from "../keys/result";
+import { Actions, Done } from "../keys/result";
 import { PreviewButton, writeReviewed, type ReviewedRequest } from "../plans/review";
 import { Dependents, useDependents } from "./dependents";
 import { checkRenamedHeaders, complete, draftOf, withMarkedHeaders } from "./edits";

@@ -3,15 +3,12 @@ import { useQuery } from "@tanstack/react-query";
 import { useState, type FormEvent } from "react";
 
 import { get, type Answer, type ApiError } from "../api/client";
+import type { ListGuardrailTypesResponse } from "../api/responses.gen";
 import { Dialog, Field, Trouble } from "../components/basics";
 import { Actions, Done } from "../keys/result";
 import { save, useWrite } from "./dialogs";
 import { kKinds, type Entity } from "./kinds";
 import { editable } from "./rules";
-
-interface Types {
-  types: { type: string; actions?: string[] }[];
-}
 
 const kGuardrails = kKinds.find((kind) => kind.path === "guardrails")!;
 const kActions: Record<string, string> = {
@@ -21,7 +18,7 @@ const kActions: Record<string, string> = {
 };
 
 export function EnforceDialog({ of, onClose }: { of: Entity; onClose: () => void }) {
-  const types = useQuery<Answer<Types>, ApiError>({ queryKey: ["guardrail-types"], queryFn: ({ signal }) => get<Types>("guardrails/types", signal) });
+  const types = useQuery<Answer<ListGuardrailTypesResponse>, ApiError>({ queryKey: ["guardrail-types"], queryFn: ({ signal }) => get<ListGuardrailTypesResponse>("guardrails/types", signal) });
   const actions = types.data?.data.types.find(({ type }) => type === of.type)?.actions?.filter((each) => each !== "monitor") ?? [];
   const [chosen, setChosen] = useState<string>();
   const action = chosen ?? actions[0];

@@ -3,34 +3,25 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 
 import { get, type Answer, type ApiError } from "../api/client";
+import type { ListSettingsFileEntitiesResponse, SettingsFileEntity } from "../api/responses.gen";
 import { Chip } from "../components/basics";
 import type { Entity, Kind } from "./kinds";
 
-// An entity by the names that policy files use.
-interface Named {
-  kind: string;
-  name: string;
-}
-
-interface Listed {
-  entities: Named[];
-}
-
 // A file names a workflow by its scope, and so describes only the active version.
-export function namedInFiles(kind: Kind, entity: Entity): Named {
+export function namedInFiles(kind: Kind, entity: Entity): SettingsFileEntity {
   const isActiveWorkflow = kind.path === "workflows" && entity.active === true;
   return { kind: kind.message.replace(/Spec$/, ""), name: isActiveWorkflow ? String(entity.scope) : kind.name(entity) };
 }
 
-const keyOf = ({ kind, name }: Named): string => `${kind} ${name}`;
+const keyOf = ({ kind, name }: SettingsFileEntity): string => `${kind} ${name}`;
 
 async function readNames(signal: AbortSignal): Promise<Set<string>> {
-  const response: Answer<Listed> = await get<Listed>("settings-file", signal);
+  const response: Answer<ListSettingsFileEntitiesResponse> = await get<ListSettingsFileEntitiesResponse>("settings-file", signal);
   return new Set(response.data.entities.map(keyOf));
 }
 
 // All rows of a page share one request.
-function useIsInFile(entity: Named): boolean {
+function useIsInFile(entity: SettingsFileEntity): boolean {
   const names = useQuery<Set<string>, ApiError>({
     queryKey: ["settings-file"],
     queryFn: ({ signal }) => readNames(signal),
@@ -41,11 +32,11 @@ function useIsInFile(entity: Named): boolean {
   return names.data?.has(keyOf(entity)) ?? false;
 }
 
-export function InFileMark(entity: Named): ReactNode {
+export function InFileMark(entity: SettingsFileEntity): ReactNode {
   return useIsInFile(entity) && <Chip title="The settings file of a node describes it">In file</Chip>;
 }
 
-export function InFileNotice(entity: Named): ReactNode {
+export function InFileNotice(entity: SettingsFileEntity): ReactNode {
   return (
     useIsInFile(entity) && (
       <div className="notice" role="note">

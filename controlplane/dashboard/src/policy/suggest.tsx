@@ -3,7 +3,7 @@ import { useId, useState, type ComponentProps } from "react";
 
 import { kOnce, usePolled } from "../api/hooks";
 import { useSettled } from "../api/list";
-import type { People } from "../people/api";
+import type { ListPeopleResponse, ListTeamsResponse } from "../api/responses.gen";
 import { useTeam } from "../session";
 import { queryOf } from "../traffic/api";
 import { useModelNames } from "../traffic/models";
@@ -30,7 +30,7 @@ function Options({ id, before, values }: OfferProps & { values: string[] }) {
 
 function usePathsBelow(user_path: string, enabled: boolean) {
   const query = queryOf({ user_path, sort: "user_path", page_size: kTeamsRead });
-  const { data } = usePolled<{ teams: { user_path: string }[]; next_page_token: string }>(["teams", "offered", query], `usage/teams?${query}`, kOnce, enabled).data ?? {};
+  const { data } = usePolled<ListTeamsResponse>(["teams", "offered", query], `usage/teams?${query}`, kOnce, enabled).data ?? {};
   return { paths: data?.teams.map((team) => team.user_path) ?? [], complete: data?.next_page_token === "" };
 }
 
@@ -58,7 +58,7 @@ function Paths(props: OfferProps) {
 
 function Owners(props: OfferProps) {
   const query = queryOf({ search: useSettled(props.typed), sort: "name", page_size: kPeopleOffered });
-  const people = usePolled<People>(["people", "offered", query], `people?${query}`, kOnce).data?.data.people ?? [];
+  const people = usePolled<ListPeopleResponse>(["people", "offered", query], `people?${query}`, kOnce).data?.data.people ?? [];
   return <Options {...props} values={people.map(({ name }) => name)} />;
 }
 

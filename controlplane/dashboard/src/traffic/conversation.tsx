@@ -2,9 +2,10 @@
 import { useMutation } from "@tanstack/react-query";
 
 import type { Answer, ApiError } from "../api/client";
+import type { ExplainResponse } from "../api/responses.gen";
 import { Copy, Trouble } from "../components/basics";
 import { count } from "../format";
-import { explain, type Explained } from "./api";
+import { explain } from "./api";
 import { readRequest, readResponse, type Message, type Part } from "./messages";
 
 // An agent's instructions and tool results are long, and would hide what the person has typed.
@@ -49,7 +50,7 @@ function Messages({ label, of }: { label: string; of: Message[] }) {
 
 // Each read leaves an audit entry, so only a click causes one.
 export function Conversation({ requestId }: { requestId: string }) {
-  const read = useMutation<Answer<Explained>, ApiError>({ mutationFn: () => explain({ request_id: requestId }), gcTime: 0 });
+  const read = useMutation<Answer<ExplainResponse>, ApiError>({ mutationFn: () => explain({ request_id: requestId }), gcTime: 0 });
   if (!read.isSuccess) {
     return (
       <>

@@ -3,8 +3,9 @@ import { useMutation } from "@tanstack/react-query";
 
 import { get, type ApiError } from "../api/client";
 import { boundsOf, type Range } from "../api/range";
+import type { ListAuditResponse, ListUsageResponse, NodePart } from "../api/responses.gen";
 import { count } from "../format";
-import { queryOf, type LogPage, type NodePart } from "./api";
+import { queryOf } from "./api";
 
 export interface Sheet {
   rows: object[];
@@ -38,12 +39,12 @@ function save(name: string, columns: string[], rows: object[]): void {
 }
 
 // Reads a log from its latest entry on, as far as a page's memory should hold it. `pick` makes rows of the entries.
-export async function readLog<Entry>(path: string, query: Record<string, string>, pick: (entries: Entry[]) => object[]): Promise<Sheet> {
-  const entries: Entry[] = [];
+export async function readLog<Page extends ListUsageResponse | ListAuditResponse>(path: string, query: Record<string, string>, pick: (entries: Page["entries"][number][]) => object[]): Promise<Sheet> {
+  const entries: Page["entries"][number][] = [];
   const nodes: NodePart[] = [];
   let token = "";
   do {
-    const { data } = await get<LogPage<Entry>>(`${path}?${queryOf({ ...query, page_size: kPageSize, page_token: token })}`);
+    const { data } = await get<Page>(`${path}?${queryOf({ ...query, page_size: kPageSize, page_token: token })}`);
     entries.push(...data.entries);
     nodes.push(...data.nodes);
     token = data.next_page_token;

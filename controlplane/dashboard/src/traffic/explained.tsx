@@ -1,13 +1,13 @@
 // The rules behind one request, as `aurora-ctl explain` shows them.
+import type { ExplainResponse } from "../api/responses.gen";
 import { count } from "../format";
-import type { Explained } from "./api";
 import { FindingList } from "./findings";
 
 const kUnits: Record<string, string> = { micro_usd: "USD", running: "concurrent requests" };
 
 const amount = (unit: string, value: number) => (unit === "micro_usd" ? (value / 1e6).toFixed(2) : count(value));
 
-export function Rules({ of }: { of: Explained }) {
+export function Rules({ of }: { of: ExplainResponse }) {
   return (
     <>
       {of.targets.length > 0 && (

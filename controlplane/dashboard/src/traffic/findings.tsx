@@ -1,6 +1,6 @@
 // What guardrails have found in one request. The values are not recorded.
+import type { Finding } from "../api/responses.gen";
 import { Badge, type Tone } from "../components/basics";
-import type { Finding } from "./api";
 
 type Outcome = Pick<Finding, "effect" | "monitored"> & { rule?: string };
 

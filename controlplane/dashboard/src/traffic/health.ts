@@ -1,7 +1,7 @@
 // How the providers do, as all nodes find them together. Pure.
 import type { Part } from "../api/everywhere";
+import type { GetProviderStatusResponse, ProviderStatus } from "../api/responses.gen";
 import type { Tone } from "../components/basics";
-import type { ProviderState } from "./api";
 
 const kHealth: Record<string, { tone: Tone; text: string }> = {
   failing: { tone: "bad", text: "Failing" },
@@ -25,19 +25,19 @@ const kCauses: Record<string, string> = {
   no_credit: "No credit",
 };
 
-export function stateOfProvider({ enabled, cause = "", health = "", discovery_error }: ProviderState): { tone: Tone; text: string } {
+export function stateOfProvider({ enabled, cause = "", health = "", discovery_error }: ProviderStatus): { tone: Tone; text: string } {
   if (!enabled) return healthOf("disabled");
   if (cause !== "") return { tone: cause === "rate_limited" ? "warn" : "bad", text: kCauses[cause] ?? "Failing" };
   if (discovery_error !== "" && health !== "failing" && health !== "degraded") return { tone: "warn", text: "No list of models" };
   return healthOf(health);
 }
 
-export interface SeenProvider extends ProviderState {
+export interface SeenProvider extends ProviderStatus {
   only_on: string; // the names of nodes; "" = it is on all of them
 }
 
 // The worst that a node says of each provider counts.
-export function seenBy(parts: Part<{ providers: ProviderState[] }>[]): SeenProvider[] {
+export function seenBy(parts: Part<GetProviderStatusResponse>[]): SeenProvider[] {
   const answered = parts.filter((part) => part.said !== undefined);
   const names = [...new Set(answered.flatMap((part) => part.said!.providers.map((provider) => provider.name)))].sort();
   return names.map((name) => {

@@ -1,8 +1,10 @@
+import type { NodePart } from "../api/responses.gen";
 import { Time } from "../components/basics";
-import type { NodePart } from "./api";
+
+type Reported = Pick<NodePart, "node_id" | "trouble"> & Partial<NodePart>;
 
 // Says which nodes an answer about the whole cluster lacks, and of which it has only an earlier state.
-export function Missing({ nodes, what = "What these nodes have served is not counted here." }: { nodes: NodePart[]; what?: string }) {
+export function Missing({ nodes, what = "What these nodes have served is not counted here." }: { nodes: Reported[]; what?: string }) {
   const missing = nodes.filter((node) => node.trouble !== "");
   const earlier = nodes.filter((node) => typeof node.as_of === "string");
   if (missing.length === 0) {

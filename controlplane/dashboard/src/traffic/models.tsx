@@ -3,17 +3,17 @@ import { useQuery } from "@tanstack/react-query";
 
 import { get, type Answer, type ApiError } from "../api/client";
 import { usePolicy } from "../api/hooks";
+import type { GetProviderStatusResponse } from "../api/responses.gen";
 import { useSession } from "../session";
-import type { ProviderState } from "./api";
 
 export const kModelNames = "model-names";
 
 export function useModelNames(): string[] {
   const { state } = useSession();
   const aliases = usePolicy("aliases");
-  const providers = useQuery<Answer<{ providers: ProviderState[] }>, ApiError>({
+  const providers = useQuery<Answer<GetProviderStatusResponse>, ApiError>({
     queryKey: ["providers", "models"],
-    queryFn: ({ signal }) => get<{ providers: ProviderState[] }>("providers/status?models=true", signal),
+    queryFn: ({ signal }) => get<GetProviderStatusResponse>("providers/status?models=true", signal),
     staleTime: 60_000,
     enabled: state.kind === "in" && state.role !== "team", // a team may not read the providers; it types the names
   });

@@ -3,19 +3,15 @@ import { useQuery } from "@tanstack/react-query";
 import { useState, type FormEvent } from "react";
 
 import { get, type Answer, type ApiError } from "../api/client";
+import type { GetCatalogModelResponse } from "../api/responses.gen";
 import { Trouble } from "../components/basics";
 import { usd } from "../format";
 
-interface Match {
-  service: string;
-  model: { id: string; prices: { effective_from?: string | null; input_per_mtok: number; output_per_mtok: number }[] };
-}
-
 export function CatalogPrice() {
   const [name, setName] = useState("");
-  const found = useQuery<Answer<{ matches: Match[] }>, ApiError>({
+  const found = useQuery<Answer<GetCatalogModelResponse>, ApiError>({
     queryKey: ["catalog", name],
-    queryFn: ({ signal }) => get<{ matches: Match[] }>(`catalog-models?name=${encodeURIComponent(name)}`, signal),
+    queryFn: ({ signal }) => get<GetCatalogModelResponse>(`catalog-models?name=${encodeURIComponent(name)}`, signal),
     enabled: name !== "",
   });
   const submit = (event: FormEvent<HTMLFormElement>) => {
@@ -37,7 +33,7 @@ export function CatalogPrice() {
             return (
               <li key={service}>
                 <strong>{`${service}/${model.id}`}</strong>:{" "}
-                {price === undefined ? "no price is known" : `${usd(price.input_per_mtok)} for a million tokens in, ${usd(price.output_per_mtok)} out`}
+                {price === undefined ? "no price is known" : `${usd(price.input_per_mtok ?? 0)} for a million tokens in, ${usd(price.output_per_mtok ?? 0)} out`}
               </li>
             );
           })}

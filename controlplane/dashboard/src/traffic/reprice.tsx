@@ -4,30 +4,22 @@ import { useState, type FormEvent } from "react";
 
 import { call, type ApiError } from "../api/client";
 import { kOnce, useClusterNodes } from "../api/hooks";
+import type { RepriceUsageResponse } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Trouble } from "../components/basics";
 import { count, usd } from "../format";
 
-interface Part {
-  requests: number;
-  changed: number;
-  without_price: number;
-  before_nano_usd: number;
-  after_nano_usd: number;
-  next_page_token: string;
-}
-
 const kDayMs = 86_400_000;
 const kSpans: Record<string, number> = { "Last 24 hours": 1, "Last 7 days": 7, "Last 30 days": 30, "Last year": 365 };
 
-async function reprice(nodes: string[], days: number): Promise<Part> {
+async function reprice(nodes: string[], days: number): Promise<RepriceUsageResponse> {
   const since = new Date(Date.now() - days * kDayMs).toISOString();
   const until = new Date().toISOString();
-  const sum: Part = { requests: 0, changed: 0, without_price: 0, before_nano_usd: 0, after_nano_usd: 0, next_page_token: "" };
+  const sum: RepriceUsageResponse = { requests: 0, changed: 0, without_price: 0, before_nano_usd: 0, after_nano_usd: 0, next_page_token: "" };
   for (const node of nodes) {
     let next = "";
     do {
-      const { data } = await call<Part>("POST", "usage/reprice", { since, until, page_token: next }, undefined, node);
+      const { data } = await call<RepriceUsageResponse>("POST", "usage/reprice", { since, until, page_token: next }, undefined, node);
       for (const name of ["requests", "changed", "without_price", "before_nano_usd", "after_nano_usd"] as const) sum[name] += data[name];
       next = data.next_page_token;
     } while (next !== "");
@@ -36,7 +28,7 @@ async function reprice(nodes: string[], days: number): Promise<Part> {
 }
 
 // A sum of 0 is not shown: its requests may have had no price, and then their cost was not known.
-function amounts({ before_nano_usd: before, after_nano_usd: after }: Part): string {
+function amounts({ before_nano_usd: before, after_nano_usd: after }: RepriceUsageResponse): string {
   if (before > 0) return `: ${usd(before / 1e9)} became ${usd(after / 1e9)}`;
   return after > 0 ? `: ${usd(after / 1e9)} together` : "";
 }
@@ -46,7 +38,7 @@ export function Reprice() {
   const list = useClusterNodes(kOnce, true).data?.data.nodes ?? [];
   const nodes = list.filter((node) => node.status === "alive" && node.role !== "guest" && node.role !== "witness").map((node) => node.node_id);
   const [span, setSpan] = useState("Last 30 days");
-  const run = useMutation<Part, ApiError>({
+  const run = useMutation<RepriceUsageResponse, ApiError>({
     mutationFn: () => reprice(nodes.length === 0 ? [""] : nodes, kSpans[span] ?? 1),
     onSuccess: () => queries.invalidateQueries({ queryKey: ["usage"] }),
   });

@@ -1,20 +1,21 @@
 // One request that some node has served: who sent it, what became of it, and by which rules.
 import { Fragment, type ReactNode } from "react";
 
+import type { UsageEntry } from "../api/responses.gen";
 import { Copy, Dialog, Skeleton, Trouble } from "../components/basics";
 import { Link } from "../components/shell";
 import { absolute, count, millis, usd } from "../format";
 import { pageOf } from "../people/api";
 import { savingsOf } from "../usage/promptcache";
-import { useServed, type LoggedRequest } from "./api";
+import { useServed } from "./api";
 import { Conversation } from "./conversation";
 import { FindingList } from "./findings";
 
 // A request with tokens and without a price has no known cost, which is not the same as none.
-export const unpriced = (request: LoggedRequest) =>
+export const unpriced = (request: UsageEntry) =>
   (request.partly_priced === true && request.cost_nano_usd === 0) || (request.cost_source === "" && !request.cache_hit && request.input_tokens + request.output_tokens > 0);
 
-export function costOf(request: LoggedRequest): string {
+export function costOf(request: UsageEntry): string {
   if (unpriced(request)) return "unpriced";
   const cost = usd(request.cost_nano_usd / 1e9);
   if (request.cost_source === "estimate") return `${cost} (estimated price)`;
@@ -22,7 +23,7 @@ export function costOf(request: LoggedRequest): string {
   return request.cost_nano_usd === 0 ? "unknown" : `${cost} (estimated)`;
 }
 
-export const failed = (request: LoggedRequest) => request.status >= 400 || request.outcome !== "success";
+export const failed = (request: UsageEntry) => request.status >= 400 || request.outcome !== "success";
 
 const kQueueCauses: Record<string, string> = {
   requests: "the provider's request quota",
@@ -34,9 +35,9 @@ const kQueueCauses: Record<string, string> = {
   cooldown: "a cooldown after a 429",
 };
 
-const queueOf = ({ queue_ms = 0, queue_cause = "" }: LoggedRequest) => (queue_cause === "" ? "none" : `${millis(queue_ms)}, limited by ${kQueueCauses[queue_cause] ?? queue_cause}`);
+const queueOf = ({ queue_ms = 0, queue_cause = "" }: UsageEntry) => (queue_cause === "" ? "none" : `${millis(queue_ms)}, limited by ${kQueueCauses[queue_cause] ?? queue_cause}`);
 
-function Attempts({ of }: { of: LoggedRequest }) {
+function Attempts({ of }: { of: UsageEntry }) {
   if (of.attempts < 2) return <>{of.attempts}</>;
   return (
     <ol className="steps">
@@ -56,7 +57,7 @@ function Attempts({ of }: { of: LoggedRequest }) {
 const kRescues: Record<string, string> = { retry: "a retry", fallback: "a fallback", node: "this node, because the first one could not reach the provider" };
 
 // Only a request that has met a failure has these.
-function causesOf({ rescued_by = "", decided_by = "", skipped_targets = [] }: LoggedRequest): [string, ReactNode][] {
+function causesOf({ rescued_by = "", decided_by = "", skipped_targets = [] }: UsageEntry): [string, ReactNode][] {
   const skipped = skipped_targets.map(({ target, reason }, i) => (
     <div key={i}>
       {target}: <span className="muted">{reason}</span>
@@ -65,7 +66,7 @@ function causesOf({ rescued_by = "", decided_by = "", skipped_targets = [] }: Lo
   return Object.entries({ "Rescued by": kRescues[rescued_by] ?? rescued_by, "Decided by": decided_by, "Skipped targets": skipped }).filter(([, value]) => value.length > 0);
 }
 
-function Facts({ of }: { of: LoggedRequest }) {
+function Facts({ of }: { of: UsageEntry }) {
   const facts: [string, ReactNode][] = [
     [
       "Request",
@@ -111,7 +112,7 @@ function Facts({ of }: { of: LoggedRequest }) {
 }
 
 // What to do about it, as far as the outcome tells.
-function Advice({ of }: { of: LoggedRequest }) {
+function Advice({ of }: { of: UsageEntry }) {
   const key = encodeURIComponent(of.auth_key_id);
   if (of.status === 429 && of.queue_cause) return <>The provider had no capacity left. <Link to="/policy?kind=capacities">See its quota usage</Link></>;
   if (of.outcome === "rate_limited" && of.provider === "") return <>A budget or limit is used up. <Link to={`/limits?key=${key}`}>See budget usage</Link></>;
@@ -129,7 +130,7 @@ function Advice({ of }: { of: LoggedRequest }) {
 export function RequestDrawer({ id, onClose }: { id: string; onClose: () => void }) {
   const query = useServed(id);
   const explained = query.data?.data;
-  const served = explained?.served;
+  const served = explained?.served ?? undefined;
   return (
     <Dialog drawer title="Request" onClose={onClose}>
       {query.error !== null ? <Trouble error={query.error} retry={() => void query.refetch()} /> : served === undefined ? <Skeleton label="Loading the request" rows={8} /> : (

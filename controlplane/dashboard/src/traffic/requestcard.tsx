@@ -1,10 +1,10 @@
 // A request in a list that has no room for a table.
+import type { UsageEntry } from "../api/responses.gen";
 import { Badge, Time } from "../components/basics";
 import { count, millis } from "../format";
-import type { LoggedRequest } from "./api";
 import { costOf, failed } from "./request";
 
-export function RequestCard({ of, open }: { of: LoggedRequest; open: () => void }) {
+export function RequestCard({ of, open }: { of: UsageEntry; open: () => void }) {
   return (
     <li data-request={of.request_id}>
       <div className="card-top">

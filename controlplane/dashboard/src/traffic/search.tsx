@@ -5,11 +5,12 @@ import { useState } from "react";
 import { get, type Answer, type ApiError } from "../api/client";
 import type { Refresh } from "../api/hooks";
 import { boundsOf, type Range } from "../api/range";
+import type { ListUsageResponse } from "../api/responses.gen";
 import { Time } from "../components/basics";
 import { count } from "../format";
-import { queryOf, type LoggedRequest, type LogPage } from "./api";
+import { queryOf } from "./api";
 
-type Page = LogPage<LoggedRequest>;
+type Page = ListUsageResponse;
 type Searched = Answer<Page> & { calls: number };
 
 const kPageSize = 50;
@@ -30,7 +31,7 @@ function getPage(query: Record<string, string>, signal: AbortSignal): Promise<An
 }
 
 async function search(query: Record<string, string>, signal: AbortSignal, onProgress: (page: Page) => void): Promise<Searched> {
-  let page: Page = { entries: [], nodes: [], next_page_token: query.page_token ?? "" };
+  let page: Page = { entries: [], nodes: [], searched_back_to: null, next_page_token: query.page_token ?? "" };
   for (let calls = 1; ; calls++) {
     const rest = { page_size: String(kPageSize - page.entries.length), page_token: page.next_page_token };
     const answer = await getPage({ ...query, ...rest }, signal);

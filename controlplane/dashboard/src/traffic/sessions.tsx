@@ -1,11 +1,12 @@
 // The request log, grouped by agent session.
 import type { Refresh } from "../api/hooks";
 import type { Range } from "../api/range";
+import type { GetUsageSummaryResponse } from "../api/responses.gen";
 import { Empty, Skeleton, Trouble } from "../components/basics";
 import { Link } from "../components/shell";
 import { Cut } from "../components/table";
 import { count, usd } from "../format";
-import { useUsage, type UsageQuery, type UsageSummary } from "../usage/api";
+import { useUsage, type UsageQuery } from "../usage/api";
 import { Missing } from "./missing";
 
 const kSessionsMax = "100";
@@ -25,7 +26,7 @@ export function Sessions({ filter, range, refresh, open }: { filter: UsageQuery;
   );
 }
 
-function SessionTable({ summary: { groups, total_groups }, open }: { summary: UsageSummary; open: (session: string) => void }) {
+function SessionTable({ summary: { groups, total_groups }, open }: { summary: GetUsageSummaryResponse; open: (session: string) => void }) {
   if (groups.length === 0) {
     return (
       <Empty title="No sessions">

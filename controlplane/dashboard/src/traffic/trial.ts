@@ -2,10 +2,11 @@
 import { useState } from "react";
 
 import type { ApiError } from "../api/client";
-import { explain, type Explained } from "./api";
+import type { ExplainResponse } from "../api/responses.gen";
+import { explain } from "./api";
 
 export function useTrial() {
-  const [found, setFound] = useState<Explained | null>(null);
+  const [found, setFound] = useState<ExplainResponse | null>(null);
   const [error, setError] = useState<ApiError | null>(null);
   const [busy, setBusy] = useState(false);
   const ask = (key: string, model: string, text: string) => {

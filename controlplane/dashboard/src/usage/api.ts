@@ -4,46 +4,9 @@ import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { get, type Answer, type ApiError } from "../api/client";
 import type { Refresh } from "../api/hooks";
 import { boundsOf, type Range } from "../api/range";
-import { queryOf, type NodePart } from "../traffic/api";
+import type { GetUsageSummaryResponse } from "../api/responses.gen";
+import { queryOf } from "../traffic/api";
 import type { Sheet } from "../traffic/csv";
-import type { PromptCacheUse } from "./promptcache";
-
-export interface UsageGroup extends PromptCacheUse {
-  group: string;
-  values: string[];
-  name?: string;
-  requests: number;
-  errors: number;
-  rejected: number; // by a limit, a budget or a rule
-  provider_errors: number;
-  attempts: number;
-  failed_attempts: number;
-  rescued_by_retry?: number;
-  rescued_by_fallback?: number;
-  rescued_by_node?: number;
-  input_tokens: number;
-  cached_input_tokens: number;
-  output_tokens: number;
-  total_tokens: number;
-  cost_usd: number;
-  cost_nano_usd: number;
-  prompt_cache_savings_usd?: number;
-  unpriced: number; // requests whose cost is not known
-  estimated?: number; // requests whose price or usage is an estimate
-  estimated_cost_nano_usd?: number;
-  latency_p50_ms: number;
-  latency_p95_ms: number;
-}
-
-export interface UsageSummary {
-  since: string;
-  until: string;
-  total: UsageGroup;
-  groups: UsageGroup[];
-  total_groups: number;
-  next_page_token: string;
-  nodes: NodePart[];
-}
 
 // Parameters of usage/summary. Empty values are left out.
 export type UsageQuery = Record<string, string>;
@@ -51,11 +14,11 @@ export type UsageQuery = Record<string, string>;
 const kGroupsMax = 200_000;
 
 // With a page_size one page, otherwise all of them.
-async function getUsage(query: UsageQuery, range: Range, signal?: AbortSignal): Promise<Answer<UsageSummary>> {
-  const first = await get<UsageSummary>(`usage/summary?${queryOf({ ...query, ...boundsOf(range) })}`, signal);
+async function getUsage(query: UsageQuery, range: Range, signal?: AbortSignal): Promise<Answer<GetUsageSummaryResponse>> {
+  const first = await get<GetUsageSummaryResponse>(`usage/summary?${queryOf({ ...query, ...boundsOf(range) })}`, signal);
   const all = first.data;
   while (query.page_size === undefined && all.next_page_token !== "" && all.groups.length < kGroupsMax) {
-    const { data } = await get<UsageSummary>(`usage/summary?${queryOf({ ...query, since: all.since, until: all.until, page_token: all.next_page_token })}`, signal);
+    const { data } = await get<GetUsageSummaryResponse>(`usage/summary?${queryOf({ ...query, since: all.since, until: all.until, page_token: all.next_page_token })}`, signal);
     all.groups.push(...data.groups);
     all.next_page_token = data.next_page_token;
   }
@@ -63,7 +26,7 @@ async function getUsage(query: UsageQuery, range: Range, signal?: AbortSignal): 
 }
 
 export const useUsage = (query: UsageQuery, range: Range, refresh: Refresh, enabled = true) =>
-  useQuery<Answer<UsageSummary>, ApiError>({
+  useQuery<Answer<GetUsageSummaryResponse>, ApiError>({
     queryKey: ["usage", query, range],
     queryFn: ({ signal }) => getUsage(query, range, signal),
     refetchInterval: refresh.paused ? false : refresh.seconds * 1000,

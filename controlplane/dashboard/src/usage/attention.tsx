@@ -3,17 +3,16 @@ import type { ReactNode } from "react";
 
 import { useClusterNodes, useClusterStatus, useNodeStatus, usePolled, type Refresh } from "../api/hooks";
 import { lastHours } from "../api/range";
-import type { ClusterNode } from "../api/types";
+import type { ClusterNode, LimitState, ListLimitsResponse, ListPeopleResponse, ProviderStatus, UsageEntry, UsageGroup } from "../api/responses.gen";
 import { providerFaults } from "../cluster/faults";
 import { Badge, Sentence, type Tone } from "../components/basics";
 import { Link } from "../components/shell";
 import { compact, count } from "../format";
 import { UndoButton } from "../history/undo";
-import type { People } from "../people/api";
 import { useTeam } from "../session";
-import { useProviderHealth, useRequests, type LimitState, type LoggedRequest, type ProviderState } from "../traffic/api";
+import { useProviderHealth, useRequests } from "../traffic/api";
 import { stateOfProvider } from "../traffic/health";
-import { useUsage, type UsageGroup } from "./api";
+import { useUsage } from "./api";
 import { requestsOf } from "./behind";
 import { runsOutOf, whoseOf } from "./budget";
 import { useOutages } from "./outages";
@@ -33,7 +32,7 @@ interface Finding {
   action: string;
 }
 
-function attemptsOf(provider: ProviderState): string {
+function attemptsOf(provider: ProviderStatus): string {
   const { name, cause = "", attempts = 0, failed_attempts = 0, unreachable_from = [] } = provider;
   const nodes = unreachable_from.length > kNamed ? `${unreachable_from.length} nodes` : unreachable_from.join(", ");
   const facts = [
@@ -45,9 +44,9 @@ function attemptsOf(provider: ProviderState): string {
 }
 
 // A key that was rejected a moment ago has not yet lowered the provider's health.
-const isFailing = (provider: ProviderState) => provider.health === "failing" || stateOfProvider(provider).tone === "bad";
+const isFailing = (provider: ProviderStatus) => provider.health === "failing" || stateOfProvider(provider).tone === "bad";
 
-function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: ClusterNode[], models: UsageGroup[], team: boolean): Finding[] {
+function findingsOf(providers: ProviderStatus[], limits: LimitState[], nodes: ClusterNode[], models: UsageGroup[], team: boolean): Finding[] {
   const budgets = limits.filter((limit) => limit.unit === "micro_usd");
   const down = nodes.filter((node) => node.status === "failed" || node.status === "suspect" || (node.status === "alive" && node.data_plane === "down" && node.role !== "witness" && node.role !== "guest"));
   const pricing = team ? { to: requestsOf({}, lastHours(24)), action: "See requests" } : { to: "/policy?kind=model-pricing", action: "Set a price" };
@@ -72,7 +71,7 @@ function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: Clu
 }
 
 // No alarm covers sparse failures without a change, or what a team sees.
-function recentFailures(latest: LoggedRequest[]): Finding[] {
+function recentFailures(latest: UsageEntry[]): Finding[] {
   const failed = latest.filter(({ status, outcome }) => status >= 400 && outcome !== "cancelled");
   if (failed.length < Math.max(kFailuresMin, latest.length / 2)) return [];
   const names = [`${failed.length} of the latest ${latest.length} requests failed, the last with: ${failed[0]?.error || `HTTP ${failed[0]?.status}`}`];
@@ -97,9 +96,9 @@ export function Attention({ refresh, unused }: { refresh: Refresh; unused: boole
   const providers = useProviderHealth(refresh, !team);
   const nodes = useClusterNodes(refresh, !team);
   const cluster = useClusterStatus(refresh, !team);
-  const limits = usePolled<{ limits: LimitState[] }>(["limits", "most used"], `limits?search=micro_usd&sort=-used&page_size=${kBudgetsRead}`, refresh);
+  const limits = usePolled<ListLimitsResponse>(["limits", "most used"], `limits?search=micro_usd&sort=-used&page_size=${kBudgetsRead}`, refresh);
   // For a whole company this would be the page's most expensive call, and somebody would always be listed.
-  const people = usePolled<People>(["limits", "people"], `people?state=over_budget&page_size=${kBudgetsRead}`, refresh, team);
+  const people = usePolled<ListPeopleResponse>(["limits", "people"], `people?state=over_budget&page_size=${kBudgetsRead}`, refresh, team);
   const models = useUsage({ group_by: "provider,model", sort: "-unpriced", page_size: "200" }, lastHours(24), refresh);
   const status = useNodeStatus(refresh, !team);
   const requests = useRequests({ page_size: String(kLatestRead) }, lastHours(0.25), refresh);

@@ -1,7 +1,7 @@
 // How much of a budget or limit is used.
+import type { LimitState } from "../api/responses.gen";
 import { Tile, type Tone } from "../components/basics";
 import { count, spentNano, usd } from "../format";
-import type { LimitState } from "../traffic/api";
 
 export const isRejecting = ({ state }: LimitState) => state === "exhausted" || state === "rejecting";
 

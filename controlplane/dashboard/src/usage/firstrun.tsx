@@ -4,6 +4,7 @@ import { useState, type ReactNode } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
 import { usePolicy, usePolled, type Refresh } from "../api/hooks";
+import type { ListServedModelsResponse, ProviderStatus, ServedModel } from "../api/responses.gen";
 import type { WrittenKey } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Badge, Trouble } from "../components/basics";
@@ -12,7 +13,7 @@ import { rememberedKey, rememberKey } from "../keys/remembered";
 import { Secret } from "../keys/result";
 import { EditDialog } from "../policy/dialogs";
 import { kKinds, type Entity } from "../policy/kinds";
-import { useProviderHealth, type ProviderState } from "../traffic/api";
+import { useProviderHealth } from "../traffic/api";
 import { stateOfProvider } from "../traffic/health";
 import { CodeSample } from "../traffic/sample";
 import { chat, type Reply } from "../traffic/stream";
@@ -22,13 +23,6 @@ const kResponseWithinMs = 120_000;
 const kChatContextMin = 100_000;
 const kPrompt = "Say hello in one sentence.";
 const kProviderKind = kKinds.find((kind) => kind.path === "providers")!;
-
-interface ServedModel {
-  id: string;
-  health: string;
-  context_window: number;
-  output_per_mtok?: number | null;
-}
 
 // A provider's list also has models for images, speech and embeddings. Those lack an output price or a large context.
 function cheapChatModel(models: ServedModel[]): string {
@@ -50,7 +44,7 @@ function Step({ number, title, done, children }: { number: number; title: string
   );
 }
 
-function ProviderStep({ providers }: { providers: ProviderState[] }) {
+function ProviderStep({ providers }: { providers: ProviderStatus[] }) {
   const stored = ((usePolicy("providers").data?.data.providers ?? []) as Entity[]).filter(({ source }) => source !== "environment");
   const [editing, setEditing] = useState<{ of: Entity | null } | null>(null);
   const troubled = providers.filter(({ cause, discovery_error }) => cause || discovery_error);
@@ -108,7 +102,7 @@ function KeyStep({ secret, onChange, isNext }: { secret: string; onChange: (secr
 
 function RequestStep({ secret }: { secret: string }) {
   const queries = useQueryClient();
-  const served = usePolled<{ models: ServedModel[] }>(["providers", "first models"], "served-models?page_size=1000", kWhileWaiting);
+  const served = usePolled<ListServedModelsResponse>(["providers", "first models"], "served-models?page_size=1000", kWhileWaiting);
   const models = (served.data?.data.models ?? []).filter(({ health }) => health !== "disabled");
   const [typed, setTyped] = useState<string | null>(null);
   const [response, setResponse] = useState("");

@@ -1,7 +1,8 @@
 // The choice of a calendar month, and its export for finance.
 import { monthRange } from "../api/range";
+import type { UsageGroup } from "../api/responses.gen";
 import { CsvButton, type Sheet } from "../traffic/csv";
-import { readSheet, type UsageGroup, type UsageQuery } from "./api";
+import { readSheet, type UsageQuery } from "./api";
 
 const kMonthsOffered = 25;
 const kColumns = ["month", "team", "person", "model", "requests", "input_tokens", "output_tokens", "cost_usd", "unpriced_requests", "estimated_requests", "estimated_cost_usd"];

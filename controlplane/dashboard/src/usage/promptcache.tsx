@@ -1,14 +1,12 @@
 // What the providers' prompt caches have served and saved. Aurora's own response cache has no part in these figures.
 import type { ReactElement } from "react";
 
+import type { UsageGroup } from "../api/responses.gen";
 import { Tile } from "../components/basics";
 import type { Column } from "../components/table";
 import { percent, usd } from "../format";
 
-export interface PromptCacheUse {
-  prompt_cache_hit_rate?: number;
-  prompt_cache_savings_nano_usd?: number;
-}
+type PromptCacheUse = Partial<Pick<UsageGroup, "prompt_cache_hit_rate" | "prompt_cache_savings_nano_usd">>;
 
 export const hitRateOf = ({ prompt_cache_hit_rate: rate }: PromptCacheUse): string => (rate === undefined ? "–" : percent(rate, 1));
 

@@ -1,12 +1,14 @@
 // Charts of the last hour's usage against each rate of a Capacity, with a series for each provider and model.
 import { usePolicy } from "../api/hooks";
 import { lastHours } from "../api/range";
+import type { UsageGroup } from "../api/responses.gen";
 import { Trouble } from "../components/basics";
 import { Chart, kColours, type Series } from "../components/chart";
 import { useRefresh } from "../components/refresh";
 import { compact, percent } from "../format";
+import type { CapacitySpec, Provider } from "../policy/schema.gen";
 import { Missing } from "../traffic/missing";
-import { useUsage, type UsageGroup } from "./api";
+import { useUsage } from "./api";
 import { slotsOf, type Slot } from "./timeline";
 
 const kRates = { requests_per_minute: "requests", tokens_per_minute: "tokens", input_tokens_per_minute: "input tokens", output_tokens_per_minute: "output tokens" };
@@ -16,31 +18,17 @@ const kFreeCacheReads = ["anthropic", "bedrock"];
 
 type Rate = keyof typeof kRates;
 
-interface Capacity extends Record<Rate, number | null> {
-  name: string;
-  models: string[];
-  enabled: boolean;
-  per_credential?: boolean;
-  output_weight?: number;
-}
-
-interface Provider {
-  name: string;
-  type: string;
-  credentials: unknown[];
-}
-
 const modelOf = ({ values }: UsageGroup) => `${values[1]}/${values[2]}`;
 const sum = (numbers: number[]) => numbers.reduce((a, b) => a + b, 0);
 
 // The rule of Catalog::FindCapacity in the data plane. `capacities` are sorted by name.
-function capacityOf(model: string, capacities: Capacity[]): Capacity | undefined {
+function capacityOf(model: string, capacities: CapacitySpec[]): CapacitySpec | undefined {
   const specificity = (pattern: string) => (pattern === model ? Infinity : pattern.endsWith("*") && model.startsWith(pattern.slice(0, -1)) ? pattern.length : 0);
   const scores = capacities.map(({ models }) => Math.max(...models.map(specificity)));
   return capacities[scores.indexOf(Math.max(1, ...scores))];
 }
 
-function QuotaChart({ capacity, rate, slots, providers }: { capacity: Capacity; rate: Rate; slots: Slot[]; providers: Provider[] }) {
+function QuotaChart({ capacity, rate, slots, providers }: { capacity: CapacitySpec; rate: Rate; slots: Slot[]; providers: Provider[] }) {
   const used = (group: UsageGroup) => {
     const free = providers.some(({ name, type }) => name === group.values[1] && kFreeCacheReads.includes(type));
     const input = group.input_tokens - (free ? group.cached_input_tokens : 0);
@@ -61,13 +49,13 @@ function QuotaChart({ capacity, rate, slots, providers }: { capacity: Capacity; 
 // `names`: the capacities that the page lists.
 export function QuotaCharts({ names }: { names: string[] }) {
   const usage = useUsage({ group_by: "minute,provider,model", with_attempts: "true", sort: "group" }, lastHours(1), useRefresh());
-  const enabled = ((usePolicy("capacities").data?.data.capacities ?? []) as Capacity[]).filter((capacity) => capacity.enabled);
+  const enabled = ((usePolicy("capacities").data?.data.capacities ?? []) as CapacitySpec[]).filter((capacity) => capacity.enabled);
   const providers = (usePolicy("providers").data?.data.providers ?? []) as Provider[];
   if (usage.data === undefined) return usage.error === null ? null : <Trouble error={usage.error} retry={() => void usage.refetch()} />;
   const summary = usage.data.data;
   const owners = new Map([...new Set(summary.groups.map(modelOf))].map((model) => [model, capacityOf(model, enabled)]));
   const listed = enabled.filter(({ name }) => names.includes(name));
-  const chartsOf = (capacity: Capacity) => {
+  const chartsOf = (capacity: CapacitySpec) => {
     const slots = slotsOf({ ...summary, groups: summary.groups.filter((group) => owners.get(modelOf(group)) === capacity) }, "minute");
     const named = providers.filter(({ name }) => capacity.models.some((pattern) => pattern.startsWith(`${name}/`)));
     const stated = (Object.keys(kRates) as Rate[]).filter((rate) => (capacity[rate] ?? 0) > 0);

@@ -1,10 +1,10 @@
 // Charts of usage over time, in all or with a series for each model, team or provider.
 import type { Refresh } from "../api/hooks";
 import type { Range } from "../api/range";
+import type { Change, GetUsageSummaryResponse, UsageGroup } from "../api/responses.gen";
 import { Chart, kColours, type Point, type Series } from "../components/chart";
 import { compact, count, millis, spent, usd } from "../format";
-import type { PolicyChange } from "../history/api";
-import { useUsage, type UsageGroup, type UsageQuery, type UsageSummary } from "./api";
+import { useUsage, type UsageQuery } from "./api";
 import { requestsOf } from "./behind";
 
 export type Step = "minute" | "hour" | "day";
@@ -29,7 +29,7 @@ export interface Slot {
 }
 
 // One for each step of the range, also for those without requests.
-export function slotsOf(summary: UsageSummary, step: Step, changes: PolicyChange[] = []): Slot[] {
+export function slotsOf(summary: GetUsageSummaryResponse, step: Step, changes: Change[] = []): Slot[] {
   const size = kStepMs[step];
   const found = new Map<number, UsageGroup[]>();
   for (const group of summary.groups) {
@@ -113,11 +113,11 @@ const latency = (slots: Slot[]) =>
 export const useSplit = (split: string, filter: UsageQuery, range: Range, refresh: Refresh) =>
   useUsage({ ...filter, group_by: `${stepOf(range)},${split}`, top: String(kColours.length), sort: "-cost_nano_usd" }, range, refresh, split !== "");
 
-export function CostChart({ split, step, title, changes, links }: { split: UsageSummary; step: Step; title: string; changes?: PolicyChange[]; links?: string[] }) {
+export function CostChart({ split, step, title, changes, links }: { split: GetUsageSummaryResponse; step: Step; title: string; changes?: Change[]; links?: string[] }) {
   return <Chart links={links} title={title} {...ofValues(slotsOf(split, step, changes), (group) => group.cost_usd)} show={usd} note={split.total.unpriced > 0 ? withoutUnpriced(split.total) : undefined} least={0.0002} />;
 }
 
-export function Timeline({ all, split, step, changes, filter }: { all: UsageSummary; split: UsageSummary | undefined; step: Step; changes: PolicyChange[]; filter: UsageQuery }) {
+export function Timeline({ all, split, step, changes, filter }: { all: GetUsageSummaryResponse; split: GetUsageSummaryResponse | undefined; step: Step; changes: Change[]; filter: UsageQuery }) {
   const slots = slotsOf(all, step, changes);
   const parts = split && slotsOf(split, step, changes);
   const linksOf = (some: Slot[]) => some.map(({ range }) => requestsOf(filter, range));

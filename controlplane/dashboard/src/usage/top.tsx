@@ -3,12 +3,13 @@ import { useState } from "react";
 
 import type { Refresh } from "../api/hooks";
 import type { Range } from "../api/range";
+import type { UsageGroup } from "../api/responses.gen";
 import { Empty, Skeleton, Trouble } from "../components/basics";
 import { Link } from "../components/shell";
 import { Table, type Column } from "../components/table";
 import { compact, count, percent, spent } from "../format";
 import { CsvButton, scopeOf } from "../traffic/csv";
-import { readSheet, sheetColumns, useUsage, type UsageGroup, type UsageQuery } from "./api";
+import { readSheet, sheetColumns, useUsage, type UsageQuery } from "./api";
 import { requestsOf } from "./behind";
 import { hitRateOf, savingsOf } from "./promptcache";
 import { partlyPriced } from "./timeline";
