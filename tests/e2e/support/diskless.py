@@ -123,6 +123,8 @@ def await_one_cluster(*tasks: Task) -> None:
 
     await_ready(*tasks)
     until(is_one, lambda: [task.status() for task in tasks], 60)
+    # A node that was ready in a cluster of its own is a member of the new one before it has the policy.
+    await_ready(*tasks)
 
 
 def kill(*tasks: Task) -> None:
