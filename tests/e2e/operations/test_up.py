@@ -1,5 +1,5 @@
 """tools/up and tools/down: what they print works, and up.json is enough to start a killed process again."""
-import json, os, pathlib, re, shutil, socket, subprocess, tempfile
+import contextlib, json, os, pathlib, re, shutil, socket, subprocess, tempfile
 
 import pytest
 
@@ -12,16 +12,10 @@ NET = f"127.78.{os.getpid() % 250}"
 PROXIED = {"http_proxy": "http://127.0.0.1:1", "HTTP_PROXY": "http://127.0.0.1:1"}
 
 
-@pytest.fixture(scope="module")
-def up():
-    with socket.socket() as s:
-        s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
-            s.bind(("127.0.0.1", 9400))  # tools/up has the demo provider there and nowhere else
-        except OSError:
-            pytest.skip("127.0.0.1:9400 is taken: a local cluster runs")
+@contextlib.contextmanager
+def cluster(net, *flags):
     home = tempfile.mkdtemp(prefix="aurora-up-")
-    command = [f"{ROOT}/tools/up", "--home", home, "--net", NET, "--bin", BIN, "--no-install", "--detach"]
+    command = [f"{ROOT}/tools/up", "--home", home, "--net", net, "--bin", BIN, "--no-install", "--detach", *flags]
     r = subprocess.run(command, env={**os.environ, **PROXIED}, capture_output=True, text=True, timeout=120)
     try:
         assert r.returncode == 0, r.stdout + r.stderr
@@ -32,7 +26,23 @@ def up():
     assert down.returncode == 0, down.stdout + down.stderr
     with socket.socket() as s:
         s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        s.bind(("127.0.0.1", 9400))  # nothing was left behind
+        s.bind((f"{net}.1", 9400))  # nothing was left behind
+
+
+@pytest.fixture(scope="module")
+def up():
+    with cluster(NET) as started:
+        yield started
+
+
+def test_a_second_cluster_runs_beside_the_first_with_its_own_demo_provider(up):
+    net = NET.replace("127.78.", "127.77.")
+    with cluster(net, "--nodes", "1") as (home, _):
+        spec = json.load(open(f"{home}/up.json"))
+        assert spec["demo_provider"] == f"http://{net}.1:9400"
+        chat = {"model": "demo", "messages": [{"role": "user", "content": "hello"}]}
+        assert request((f"{net}.1", 8080), "POST", "/v1/chat/completions", chat, {"authorization": f"Bearer {spec['api_key']}"}, timeout=30).status == 200
+        assert b"chat/completions" in request((f"{net}.1", 9400), "GET", "/arrivals?since=0", timeout=30).body
 
 
 def test_the_printed_curl_answers(up):
