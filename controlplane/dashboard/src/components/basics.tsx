@@ -6,6 +6,8 @@ import { absolute, ago } from "../format";
 import { kBase, navigate } from "../router";
 import { useNow } from "../time";
 
+export { Dialog } from "./dialog";
+
 export type Tone = "ok" | "warn" | "bad" | "idle" | "info";
 
 const kMarks: Record<Tone, string> = {
@@ -143,11 +145,19 @@ function inWordsOfForm(text: string, labels: Labels): string {
 }
 
 export function Trouble({ error, retry, labels = {} }: { error: ApiError; retry?: () => void; labels?: Labels }) {
+  const ref = useRef<HTMLDivElement>(null);
+  // In a long form, the error of a submission may lie outside the window. One that can be retried is that of a query.
+  const isOfSubmission = retry === undefined;
+  useEffect(() => {
+    if (!isOfSubmission || !ref.current?.closest("form, .fields")) return;
+    ref.current.focus({ preventScroll: true });
+    ref.current.scrollIntoView({ block: "center" });
+  }, [error, isOfSubmission]);
   if (error.code === kDeclined) return null;
   const [title, said] = explain(error);
   const text = inWordsOfForm(said, labels);
   return (
-    <div className="notice tone-bad" role="alert">
+    <div ref={ref} className="notice tone-bad" role="alert" tabIndex={-1}>
       <div>
         <strong>{title}.</strong> {text}
         <div className="muted small-text">
@@ -176,52 +186,5 @@ export function Field({ label, hint, children }: { label: string; hint?: ReactNo
         </div>
       )}
     </div>
-  );
-}
-
-// Uses the browser's modal dialog, which keeps the focus inside, restores it afterwards, and closes on Escape.
-export function Dialog(props: { title: string; onClose: () => void; drawer?: boolean; sticky?: boolean; children: ReactNode }) {
-  const { title, onClose, drawer = false, sticky = false, children } = props;
-  const ref = useRef<HTMLDialogElement>(null);
-  const pressedOn = useRef<EventTarget | null>(null);
-  const id = useId();
-  useEffect(() => {
-    const dialog = ref.current;
-    const before = document.activeElement;
-    if (dialog !== null && !dialog.open) {
-      dialog.showModal();
-      dialog.querySelector<HTMLElement>("form input, form select, form textarea")?.focus();
-    }
-    return () => {
-      dialog?.close();
-      if (before instanceof HTMLElement && before.isConnected) before.focus();
-    };
-  }, []);
-  return (
-    <dialog
-      ref={ref}
-      className={drawer ? "drawer" : "modal"}
-      aria-labelledby={id}
-      onCancel={(event) => {
-        event.preventDefault();
-        if (!sticky) onClose();
-      }}
-      onMouseDown={(event) => (pressedOn.current = event.target)}
-      onClick={(event) => {
-        if (!sticky && event.target === ref.current && pressedOn.current === ref.current) onClose();
-      }}
-    >
-      <div className="dialog-body">
-        <header>
-          <h2 id={id}>{title}</h2>
-          <button type="button" className="ghost icon" onClick={onClose} aria-label="Close">
-            <svg viewBox="0 0 16 16" width="16" height="16" aria-hidden="true">
-              <path d="M4 4l8 8M12 4l-8 8" stroke="currentColor" strokeWidth="1.8" strokeLinecap="round" />
-            </svg>
-          </button>
-        </header>
-        {children}
-      </div>
-    </dialog>
   );
 }

@@ -3,6 +3,7 @@ import { useEffect, type ReactNode } from "react";
 
 import type { Written } from "../api/types";
 import { Copy } from "../components/basics";
+import { CancelButton } from "../components/dialog";
 import { UndoButton } from "../history/undo";
 import { kBase, navigate } from "../router";
 import { rememberKey } from "./remembered";
@@ -21,7 +22,7 @@ export function Secret({ value }: { value: string }) {
           <strong>Copy the key now.</strong> It is shown only once; only its hash is kept.
         </div>
       </div>
-      <div className="secret">
+      <div className="secret" data-shown-once>
         <code data-testid="secret">{value}</code>
         <Copy text={value} label="the key" />
       </div>
@@ -58,7 +59,7 @@ export function Done({ written, changes, what = "Saved", onClose }: { written: W
 }
 
 interface ActionsProps {
-  onClose: () => void;
+  onClose?: () => void;
   busy: boolean;
   disabled?: boolean;
   action: string;
@@ -66,13 +67,11 @@ interface ActionsProps {
   children?: ReactNode; // further buttons, on the other side
 }
 
-export function Actions({ onClose, busy, disabled, action, danger, children }: ActionsProps) {
+export function Actions({ busy, disabled, action, danger, children }: ActionsProps) {
   return (
     <div className="dialog-actions">
       {children !== undefined && <span className="apart">{children}</span>}
-      <button type="button" onClick={onClose}>
-        Cancel
-      </button>
+      <CancelButton />
       <button type="submit" className={danger === true ? "danger" : "primary"} disabled={busy || disabled}>
         {busy ? "Waiting for the nodes…" : action}
       </button>

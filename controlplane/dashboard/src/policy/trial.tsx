@@ -20,7 +20,7 @@ export function GuardrailTrial({ onClose }: { onClose: () => void }) {
     ask(String(form.get("key")).trim(), String(form.get("model")).trim(), String(form.get("text")));
   };
   return (
-    <Dialog title="Try the guardrails" onClose={onClose}>
+    <Dialog title="Try the guardrails" onClose={onClose} edited={false}>
       <form className="fields" onSubmit={submit}>
         <Field label="Text of a request">{(id) => <textarea id={id} name="text" rows={4} required />}</Field>
         <div className="pair">

@@ -14,7 +14,7 @@ export function Whereto({ onClose }: { onClose: () => void }) {
     ask(String(form.get("key")).trim(), String(form.get("model")).trim(), "hi");
   };
   return (
-    <Dialog title="Where would a request go?" onClose={onClose}>
+    <Dialog title="Where would a request go?" onClose={onClose} edited={false}>
       <form className="fields" onSubmit={submit}>
         <ModelNames />
         <Field label="Model or alias">{(id) => <input id={id} name="model" required autoComplete="off" placeholder="openai/gpt-4o" list={kModelNames} />}</Field>
