@@ -62,7 +62,7 @@ template <size_t kIndex>
   }
 }
 
-// It begins at the end, where client_address is, which most rows have.
+// It begins at the end, where client_program is, which most rows have.
 template <size_t... kIndexes>
 [[gnu::always_inline]] inline bool HasRareField(const UsageRow& row, std::index_sequence<kIndexes...>) {
   return ((ExtentOfField<std::size(kUsageFields) - 1 - kIndexes>(row) != 0) || ...);

@@ -69,6 +69,8 @@ struct UsageRow {
   int64_t media = 0;                 // shared/base/request_features.h; only for an alias or several targets
   std::string_view omitted_headers;  // names, separated by commas
   int64_t us_only = 0;               // as in TokenCounts; only for repricing
+  std::string_view client_program;
+  std::string_view server;
 };
 
 enum class UsageForm : uint8_t {
@@ -165,6 +167,8 @@ inline constexpr UsageField kUsageFields[] = {
     {"media", &UsageRow::media, UsageForm::kNumber, Shown::kNowhere},
     {"omitted_headers", &UsageRow::omitted_headers, UsageForm::kText, Shown::kNowhere},
     {"us_only", &UsageRow::us_only, UsageForm::kNumber, Shown::kNowhere},
+    {"client_program", &UsageRow::client_program, UsageForm::kName, Shown::kEverywhere},
+    {"server", &UsageRow::server, UsageForm::kName, Shown::kEverywhere},
 };
 
 // A stored row ends before this field if it and all later ones are 0 or "".

@@ -17,6 +17,8 @@ enum class TextTable : uint8_t {
   kModels,  // that a provider has named, and that the catalog has a price for
   kOperations,
   kHeaderNames,  // Clients choose them, and a full table only leaves them out of the request log.
+  kClientPrograms,  // The same holds for these.
+  kPoolServers,
   kCount,
 };
 

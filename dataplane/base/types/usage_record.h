@@ -149,7 +149,7 @@ struct UsageRecord {
   FixedString<174> error;
   FixedString<94> requested_model;  // the name in the request, if that has chosen the provider
   // The attempts that were followed by another one, as many as fit (shared/schema/usage_attempts.h).
-  FixedString<222> earlier_attempts;
+  FixedString<218> earlier_attempts;
   FixedString<62> session;  // the id of its agent session
   Findings findings;
   Slot provider_slot = kNoSlot;
@@ -181,6 +181,8 @@ struct UsageRecord {
   InternedText<TextTable::kModels> response_model;           // that has priced a deployment (deployments.h)
   InternedText<TextTable::kOperations> operation;            // as in Bill
   InternedText<TextTable::kHeaderNames> omitted_headers;     // as in schema::UsageRow
+  InternedText<TextTable::kClientPrograms> client_program;
+  InternedText<TextTable::kPoolServers> server;  // of the last attempt, if its provider is a pool
   uint32_t queue_ms = 0;  // all of its waits for capacity; a part of latency_us
   uint64_t term = 0;  // the leader's term when the request was admitted; 0 = the cluster has no leader
   int64_t started_unix_us = 0;

@@ -427,8 +427,7 @@ std::string_view Exchange::held_body() const {
 }
 
 std::string_view Exchange::server_address() const {
-  const pool::Lease* const lease = pipeline_->routing.attempts.latest().server.get();
-  return lease == nullptr ? std::string_view() : lease->server()->address();
+  return pipeline_->routing.attempts.server_address();
 }
 
 std::string Exchange::service_host() const {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "dataplane/http/headers/client_program.h"
 #include "dataplane/http/headers/request_id.h"
 #include "dataplane/proxy/admission/body_memory.h"
 #include "dataplane/proxy/admission/malformed.h"
@@ -119,6 +120,7 @@ admission::Rejected Handler::Authenticate(const http::Head& head, std::string_vi
   } else {
     rejected = admission_.IdentifyPerson(caller, head.all(), usage());
   }
+  usage().client_program = heads::ClientProgram(head.Value(http::HeaderId::kUserAgent));
   admission::AddClientTags(head.all(), usage().tags);
   admission_.IdentifySession(head.all(), usage());
   if (!rejected && admission_.awaits_person()) {  // these requests have no `user` in their body

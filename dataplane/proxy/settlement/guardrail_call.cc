@@ -31,6 +31,7 @@ model::UsageRecord ChargeModelCall(const Payer& payer, const steps::Call& call, 
   record.user_path = payer.request.user_path;
   record.names_person = payer.request.names_person;
   record.session = payer.request.session;
+  record.client_program = payer.request.client_program;
   record.tags = payer.request.tags;
   record.term = payer.request.term;
 

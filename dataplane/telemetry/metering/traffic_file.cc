@@ -167,6 +167,8 @@ absl::Status TrafficFile::Add(std::span<const ClientUsage* const> records, std::
     row.rescue = static_cast<int64_t>(r.rescue);
     row.response_model = r.response_model.view();
     row.omitted_headers = r.omitted_headers.view();
+    row.client_program = r.client_program.view();
+    row.server = r.server.view();
     row.queue_ms = r.queue_ms;
     row.queue_cause = model::kQueueCauseNames[static_cast<size_t>(r.queue_cause)];
     row.session = r.session.view();

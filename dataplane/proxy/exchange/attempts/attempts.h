@@ -80,6 +80,10 @@ class Attempts {
   void StartAt(Choice choice, bool stream);
   // Of a pool. `load`: the request's estimated tokens.
   void ChooseServer(std::string_view conversation, int64_t load);
+  // Returns "" unless a server of a pool was chosen.
+  std::string_view server_address() const {
+    return latest_->server == nullptr ? std::string_view() : latest_->server->server()->address();
+  }
   // While two attempts run, all other methods concern the selected one.
   void Select(Latest& latest);
   // Notes an attempt that is not the last one.

@@ -20,6 +20,7 @@ void RecordTarget(ClientSide& client, const Attempts& attempts, const Attempt* a
   record.provider = provider.name;
   record.provider_slot = provider.slot;
   record.credential_id = attempt == nullptr ? "" : attempts.credential_id();
+  record.server = attempt == nullptr ? std::string_view() : attempts.server_address();
 
   if (const model::Model* const listed = attempts.model(); listed != nullptr) {
     record.model = listed->id;

@@ -229,6 +229,7 @@ Next Dispatch::Send(Outbox& out) {
   if (attempts_.provider()->pool) [[unlikely]] {
     constexpr int64_t kUsualOutput = 256;
     attempts_.ChooseServer(client_.request.conversation(), client_.settlement.prompt_tokens() + kUsualOutput);
+    client_.record().server = attempts_.server_address();
   }
   if (client_.tracer.active()) [[unlikely]] {
     const Destination to = DestinationOf(client_, attempts_);

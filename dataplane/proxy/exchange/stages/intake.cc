@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "dataplane/http/headers/client_program.h"
 #include "dataplane/http/headers/forwarded.h"
 #include "dataplane/http/headers/request_id.h"
 #include "dataplane/proxy/admission/body_memory.h"
@@ -113,6 +114,7 @@ Rejected Intake::Authenticate(const http::Head& head, const heads::Match& match)
 
 // Finds the tags, the person and the session for which the request counts.
 Rejected Intake::IdentifyCaller(const admission::Caller& caller, const http::Head& head) {
+  client_.record().client_program = heads::ClientProgram(head.Value(http::HeaderId::kUserAgent));
   admission::AddClientTags(head.all(), client_.record().tags);
   if (caller.by_claim || caller.key->MayHavePerson()) [[unlikely]] {
     if (Rejected unnamed = client_.admission.IdentifyPerson(caller, head.all(), client_.record())) {

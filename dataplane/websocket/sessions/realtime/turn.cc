@@ -64,6 +64,7 @@ admission::Rejected Turn::Begin(const admission::Admission& session, const model
   own.requested_model = record.requested_model;
   own.by_alias = record.by_alias;
   own.session = record.session;
+  own.client_program = record.client_program;
   own.tags = record.tags;
   own.endpoint = record.endpoint;
   own.term = record.term;

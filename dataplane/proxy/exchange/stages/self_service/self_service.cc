@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::string_view kJsonType = "application/json";
 constexpr std::string_view kNotStored = "Cache-Control: no-store\r\n";
+constexpr std::string_view kQueryOfKeyPage = "for=key-page";
 constexpr std::string_view kReportTopic = "report";
 
 }  // namespace
@@ -32,6 +33,9 @@ Next SelfService::Serve(const Next::ClientHead& request, Outbox& out) {
   const http::Head& head = *request.head;
   const routes::Handling handling = client_.request.route().handling;
   if (handling == routes::Handling::kModels) {
+    if (http::QueryOf(head.target) == kQueryOfKeyPage) {
+      client_.record().metered = false;  // A visit to that page is no request.
+    }
     return ListModels(request.match->path, out);
   }
 
