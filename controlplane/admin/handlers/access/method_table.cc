@@ -18,7 +18,8 @@ constexpr bool kArrangesItself =
     std::is_same_v<Request, v1::GetUsageSummaryRequest> || std::is_same_v<Request, v1::ListLimitsRequest> ||
     std::is_same_v<Request, v1::ListKeyUsageRequest> || std::is_same_v<Request, v1::ListTeamsRequest> ||
     std::is_same_v<Request, v1::ListServedModelsRequest> || std::is_same_v<Request, v1::ListFindingsRequest> ||
-    std::is_same_v<Request, v1::ListPeopleRequest> || std::is_same_v<Request, v1::ListAuthKeysRequest>;
+    std::is_same_v<Request, v1::ListPeopleRequest> || std::is_same_v<Request, v1::ListAuthKeysRequest> ||
+    std::is_same_v<Request, v1::ListUsageRequest>;
 
 template <class Request, class Response>
 class TypedMethod {
