@@ -30,6 +30,7 @@ const Keys = onDemand(() => import("./pages/keys"));
 const Policy = onDemand(() => import("./pages/policy"));
 const Requests = onDemand(() => import("./pages/requests"));
 const Providers = onDemand(() => import("./pages/providers"));
+const Objects = onDemand(() => import("./pages/objects"));
 const Limits = onDemand(() => import("./pages/limits"));
 const Playground = onDemand(() => import("./pages/playground"));
 const Running = onDemand(() => import("./pages/running"));
@@ -83,6 +84,7 @@ function Page() {
   if (path === "/policy") return kind === "providers" ? <Providers /> : <Policy key={kind} />;
   if (path === "/requests") return <Requests />;
   if (path === "/providers") return <Providers />;
+  if (path === "/objects") return <Objects />;
   if (path === "/limits") return <Limits />;
   if (path === "/playground") return <Playground />;
   if (path === "/access") return <Access />;

@@ -70,9 +70,9 @@ export function SessionProvider({ children }: { children: ReactNode }) {
       ask,
       signIn: async (token) => take((await call<SessionState>("POST", "session", { token })).data),
       signOut: async () => {
+        rememberKey("");
         const answer = await call<SessionState>("DELETE", "session");
         queries.clear();
-        rememberKey("");
         take(answer.data);
       },
     }),

@@ -74,14 +74,25 @@ export function Copy({ text, label }: { text: string; label: string }) {
   );
 }
 
-export function Link({ to, children, className, current, label }: { to: string; children?: ReactNode; className?: string; current?: boolean; label?: string }) {
+interface LinkProps {
+  to: string;
+  children?: ReactNode;
+  className?: string;
+  current?: boolean;
+  label?: string;
+  role?: "menuitem";
+  onFollow?: () => void;
+}
+
+export function Link({ to, children, className, current, label, role, onFollow }: LinkProps) {
   const follow = (event: MouseEvent) => {
     if (event.metaKey || event.ctrlKey || event.shiftKey || event.button !== 0) return;
     event.preventDefault();
+    onFollow?.();
     navigate(kBase + to);
   };
   return (
-    <a href={kBase + to} onClick={follow} className={className} aria-label={label} aria-current={current === true ? "page" : undefined}>
+    <a href={kBase + to} onClick={follow} className={className} role={role} aria-label={label} aria-current={current === true ? "page" : undefined}>
       {children}
     </a>
   );

@@ -1,14 +1,21 @@
 // The actions of a row, behind one button. The browser's popover closes it on Escape and on a click elsewhere.
 import { useEffect, useRef, useState, type KeyboardEvent } from "react";
 
-import { kBase, navigate } from "../router";
 import { ActionButton, type Permission } from "./action";
+import { Link } from "./basics";
+import { useMayOpen } from "./reach";
 
 export type MenuItem = { label: string } & ({ to: string } | { run: () => void; needs: Permission; team?: boolean; danger?: boolean });
 
-function moveFocus(event: KeyboardEvent<HTMLElement>): void {
-  const items = [...event.currentTarget.querySelectorAll<HTMLElement>("button:enabled")];
+const kUsable = "a, button:enabled";
+
+function onKey(event: KeyboardEvent<HTMLElement>): void {
+  const items = [...event.currentTarget.querySelectorAll<HTMLElement>(kUsable)];
   const at = items.indexOf(document.activeElement as HTMLElement);
+  if (event.key === " " && items[at] instanceof HTMLAnchorElement) {
+    event.preventDefault();
+    items[at].click();
+  }
   const to = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: -1 }[event.key];
   if (to === undefined) return;
   event.preventDefault();
@@ -16,6 +23,7 @@ function moveFocus(event: KeyboardEvent<HTMLElement>): void {
 }
 
 export function Menu({ of, items }: { of: string; items: MenuItem[] }) {
+  const mayOpen = useMayOpen();
   const [open, setOpen] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
   const menu = useRef<HTMLDivElement>(null);
@@ -27,15 +35,19 @@ export function Menu({ of, items }: { of: string; items: MenuItem[] }) {
     const fits = bottom + popover.offsetHeight < window.innerHeight;
     popover.style.left = `${Math.max(4, right - popover.offsetWidth) + window.scrollX}px`;
     popover.style.top = `${(fits ? bottom : top - popover.offsetHeight) + window.scrollY}px`;
-    popover.querySelector<HTMLElement>("button:enabled")?.focus({ preventScroll: true });
+    popover.querySelector<HTMLElement>(kUsable)?.focus({ preventScroll: true });
   }, [open]);
   // A dialog gives the focus back to where it was, so that must not be an item.
-  const choose = (run: () => void) => () => {
+  const close = () => {
     setOpen(false);
     button.current?.focus();
+  };
+  const choose = (run: () => void) => () => {
+    close();
     run();
   };
-  if (items.length === 0) return null;
+  const offered = items.filter((item) => !("to" in item) || mayOpen(item.to));
+  if (offered.length === 0) return null;
   return (
     <>
       <button ref={button} type="button" className="ghost icon" aria-label={`Actions for ${of}`} aria-haspopup="menu" aria-expanded={open} onClick={() => setOpen(!open)}>
@@ -44,12 +56,12 @@ export function Menu({ of, items }: { of: string; items: MenuItem[] }) {
         </svg>
       </button>
       {open && (
-        <div ref={menu} popover="auto" role="menu" aria-label={`Actions for ${of}`} className="popup" onKeyDown={moveFocus} onToggle={(event) => event.newState === "closed" && setOpen(false)}>
-          {items.map((item) =>
+        <div ref={menu} popover="auto" role="menu" aria-label={`Actions for ${of}`} className="popup" onKeyDown={onKey} onToggle={(event) => event.newState === "closed" && setOpen(false)}>
+          {offered.map((item) =>
             "to" in item ? (
-              <button key={item.label} type="button" role="menuitem" onClick={choose(() => navigate(kBase + item.to))}>
+              <Link key={item.label} to={item.to} role="menuitem" onFollow={close}>
                 {item.label}
-              </button>
+              </Link>
             ) : (
               <ActionButton key={item.label} role="menuitem" needs={item.needs} team={item.team} data-danger={item.danger} onClick={choose(item.run)}>
                 {item.label}

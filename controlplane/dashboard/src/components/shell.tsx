@@ -1,14 +1,16 @@
 // The frame around every page: navigation, theme, signing out.
 import { useEffect, useState, type ReactNode } from "react";
 
+import type { ApiError } from "../api/client";
 import { switchTeam } from "../api/team";
 import { PlanQuestion } from "../plans/review";
 import { sectionOf } from "../policy/kinds";
 import { setPrefs, usePrefs, type Theme } from "../prefs";
 import { useParam, usePath } from "../router";
 import { useSession } from "../session";
-import { Link } from "./basics";
-import { Toasts } from "./toast";
+import { Link, Trouble } from "./basics";
+import { useMayOpen } from "./reach";
+import { dismissToast, toast, Toasts } from "./toast";
 
 interface Page {
   path: string;
@@ -29,7 +31,7 @@ const kPagesByTask: Record<string, Page[]> = {
     { path: "/limits", label: "Budgets and limits", icon: "M3.5 13.5a6.5 6.5 0 1 1 11 0M9 11.5l3-4", also: sectionOf("budgets").kinds },
   ],
   Connect: [
-    { path: "/providers", label: "Providers", icon: "M3 4h12v4H3zM3 10h12v4H3zM5.5 6h.1M5.5 12h.1", also: ["providers"] },
+    { path: "/providers", label: "Providers", icon: "M3 4h12v4H3zM3 10h12v4H3zM5.5 6h.1M5.5 12h.1", also: ["providers", "/objects"] },
     { path: "/models", label: "Models", icon: "M9 2.5l6 3.2v6.6l-6 3.2-6-3.2V5.7zM3 5.7l6 3.2 6-3.2M9 8.9v6.6", also: sectionOf("aliases").kinds },
     { path: "/tools", label: "MCP", icon: "M6.5 2.5V6M11.5 2.5V6M4.5 6h9v2.5a4.5 4.5 0 0 1-9 0zM9 13v2.5", also: sectionOf("mcp-servers").kinds },
     { path: "/playground", label: "Playground", icon: "M3 4h12v8H8.5L5.5 15v-3H3z" },
@@ -47,9 +49,6 @@ const kPagesByTask: Record<string, Page[]> = {
   ],
 };
 const kPages = Object.values(kPagesByTask).flat();
-
-// What a team may read; other roles read everything.
-const kOfTeams = ["/overview", "/teams", "/people", "/requests", "/keys", "/limits", "/playground", "/history"];
 
 // The page of the navigation to which the present one belongs.
 function usePage(): Page | undefined {
@@ -94,6 +93,17 @@ function TeamChoice() {
   );
 }
 
+// Only a node can delete the session's cookie, so a failure leaves the person signed in.
+function SignOutButton() {
+  const { signOut } = useSession();
+  const leave = (): Promise<void> => signOut().then(dismissToast, (error: ApiError) => toast("You are still signed in", <Trouble error={error} retry={() => void leave()} />, true));
+  return (
+    <button type="button" className="small" onClick={() => void leave()}>
+      Sign out
+    </button>
+  );
+}
+
 function Task({ name, pages, current }: { name: string; pages: Page[]; current: Page | undefined }) {
   if (pages.length === 0) return null;
   return (
@@ -111,10 +121,9 @@ function Task({ name, pages, current }: { name: string; pages: Page[]; current: 
 }
 
 export function Shell({ children }: { children: ReactNode }) {
-  const { signOut, state } = useSession();
   const [menu, setMenu] = useState(false); // on narrow screens
   const page = usePage();
-  const mayRead = ({ path }: Page) => state.kind !== "in" || state.role !== "team" || kOfTeams.includes(path);
+  const mayOpen = useMayOpen();
   useEffect(() => {
     document.title = `${page?.label ?? "Not found"} · Aurora`;
   }, [page]);
@@ -133,15 +142,13 @@ export function Shell({ children }: { children: ReactNode }) {
         </button>
         <nav aria-label="Pages" id="pages" data-open={menu} onClick={() => setMenu(false)}>
           {Object.entries(kPagesByTask).map(([task, pages]) => (
-            <Task key={task} name={task} pages={pages.filter(mayRead)} current={page} />
+            <Task key={task} name={task} pages={pages.filter(({ path }) => mayOpen(path))} current={page} />
           ))}
         </nav>
         <div className="side-foot" data-open={menu}>
           <TeamChoice />
           <ThemeChoice />
-          <button type="button" className="small" onClick={() => void signOut()}>
-            Sign out
-          </button>
+          <SignOutButton />
         </div>
       </header>
       <main id="main" tabIndex={-1}>
@@ -167,9 +174,10 @@ export function PageHead({ title, about, children }: { title: string; about?: Re
 
 // The pages that stand together under one title.
 export function Tabs({ of, label }: { of: readonly { to: string; label: string; current: boolean }[]; label: string }) {
+  const mayOpen = useMayOpen();
   return (
     <nav className="tabs" aria-label={label}>
-      {of.map((tab) => (
+      {of.filter(({ to }) => mayOpen(to)).map((tab) => (
         <Link key={tab.to} to={tab.to} current={tab.current}>
           {tab.label}
         </Link>

@@ -1,49 +1,52 @@
-// Backups of the cluster on the disk of a node.
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
-import { useState } from "react";
+// The backups on the disks of all nodes and in the bucket.
+import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useState, type ReactNode } from "react";
 
-import { call, get, type Answer, type ApiError } from "../api/client";
-import { useNode } from "../api/everywhere";
-import type { Backup, ListBackupsResponse, RestoreBackupResponse } from "../api/responses.gen";
+import type { ApiError } from "../api/client";
+import { membersOf } from "../api/everywhere";
+import { kOnce, useClusterNodes } from "../api/hooks";
+import { useList } from "../api/list";
+import type { Backup, ListBackupsResponse } from "../api/responses.gen";
+import { download, nodeOf, pathOf, postToNode } from "../backups/api";
+import { Lacks, RestoreDialog } from "../backups/restore";
 import { ConfirmDialog } from "../cluster/confirm";
 import { ClusterTabs } from "../cluster/tabs";
 import { ActionButton } from "../components/action";
 import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
-import { NodeChoice } from "../components/nodechoice";
+import { saveFile } from "../components/download";
 import { PageHead } from "../components/shell";
+import { Pager } from "../components/table";
+import { toast } from "../components/toast";
 import { compact, size } from "../format";
-import { RestoreResult } from "../history/restored";
-
-function Lacks({ of }: { of: Backup }) {
-  return (
-    <>
-      {of.lacks.map((lack) => (
-        <p key={lack} className="wrap-any">
-          This backup lacks {lack}.
-        </p>
-      ))}
-    </>
-  );
-}
 
 type Opened = { action: "restore" | "delete"; of: Backup } | null;
 
-function Row({ of, on, open }: { of: Backup; on: string; open: (opened: Opened) => void }) {
-  const check = useMutation<Answer<unknown>, ApiError>({ mutationFn: () => call("POST", `backups/${encodeURIComponent(of.name)}/verify`, {}, undefined, on) });
+function Row({ of, open }: { of: Backup; open: (opened: Opened) => void }): ReactNode {
+  const [share, setShare] = useState(0);
+  const check = useMutation<Backup, ApiError>({ mutationFn: () => postToNode(`${pathOf(of)}/verify`, {}, nodeOf(of)) });
+  const save = useMutation<void, ApiError>({
+    mutationFn: async () => saveFile(`${of.name}.backup`, await download(of, setShare)),
+    onMutate: () => setShare(0),
+  });
+  const isUsable = of.problem === "" && check.error?.code !== "backup_damaged";
   return (
     <li data-backup={of.name}>
       <div className="card-top">
         <span className="names">
           <strong className="wrap-any">{of.name}</strong>
-          {(of.problem !== "" || check.isSuccess) && <Badge tone={of.problem === "" ? "ok" : "bad"}>{of.problem || "Intact"}</Badge>}
+          {(!isUsable || check.isSuccess) && <Badge tone={isUsable ? "ok" : "bad"}>{isUsable ? "Intact" : of.problem || "Damaged"}</Badge>}
           {of.lacks.length > 0 && <Badge tone="warn">Incomplete</Badge>}
           {of.bucket_url !== undefined && <Badge tone="idle">In the bucket</Badge>}
+          {isUsable && of.needs_new_cluster === true && <Badge tone="info">Of another cluster</Badge>}
         </span>
-        <span className="row-actions">
-          <ActionButton needs="operate" className="small" disabled={check.isPending} onClick={() => check.mutate()} aria-label={`Check ${of.name}`}>
+        <span className="row-actions wrapping">
+          <ActionButton needs="operate" className="small" onClick={() => check.isPending || check.mutate()} aria-label={`Check ${of.name}`}>
             {check.isPending ? "Reading…" : "Check"}
           </ActionButton>
-          <ActionButton needs="access" className="small" onClick={() => open({ action: "restore", of })} aria-label={`Restore ${of.name}`}>
+          <ActionButton needs="access" className="small" onClick={() => save.isPending || save.mutate()} aria-label={`Download ${of.name}`}>
+            {save.isPending ? `${Math.floor(100 * share)}%` : "Download"}
+          </ActionButton>
+          <ActionButton needs="access" className="small" disabled={!isUsable} onClick={() => open({ action: "restore", of })} aria-label={`Restore ${of.name}`}>
             Restore…
           </ActionButton>
           <ActionButton needs="write" className="small" onClick={() => open({ action: "delete", of })} aria-label={`Delete ${of.name}`}>
@@ -55,6 +58,7 @@ function Row({ of, on, open }: { of: Backup; on: string; open: (opened: Opened) 
         <span>
           Created <Time at={of.created_at} />
         </span>
+        {nodeOf(of) !== "" && <span>On {nodeOf(of)}</span>}
         <span>{compact(of.rows)} rows</span>
         <span>{compact(of.usage_requests)} requests</span>
         <span>{compact(of.audit_entries)} audit entries</span>
@@ -62,81 +66,93 @@ function Row({ of, on, open }: { of: Backup; on: string; open: (opened: Opened) 
       </div>
       <Lacks of={of} />
       {check.error !== null && <Trouble error={check.error} />}
+      {save.error !== null && <Trouble error={save.error} />}
     </li>
   );
 }
 
-export default function Backups() {
+function BackUp(): ReactNode {
+  const queries = useQueryClient();
+  const [chosen, setChosen] = useState("");
+  const nodes = membersOf(useClusterNodes(kOnce, true).data?.data.nodes ?? []).flatMap((node) => (node.status === "alive" ? [node.node_id] : []));
+  const on = nodes.includes(chosen) ? chosen : (nodes[0] ?? "");
+  const make = useMutation<Backup, ApiError>({
+    mutationFn: () => postToNode("backups", {}, on),
+    onSuccess: ({ name, problem }) => toast(`${name} is created`, problem !== "" && <p className="lacking wrap-any">However, {problem}.</p>, problem !== ""),
+    onError: (error) => toast("No backup was created", <Trouble error={error} />, true),
+    onSettled: () => queries.invalidateQueries({ queryKey: ["backups"] }),
+  });
+  return (
+    <span className="toolbar">
+      <ActionButton needs="operate" className="primary" onClick={() => make.isPending || make.mutate()}>
+        {make.isPending ? "Copying…" : "Back up now"}
+      </ActionButton>
+      {nodes.length > 1 && (
+        <select aria-label="Node that stores the new backup" value={on} onChange={(event) => setChosen(event.target.value)}>
+          {nodes.map((node) => (
+            <option key={node} value={node}>
+              on {node}
+            </option>
+          ))}
+        </select>
+      )}
+    </span>
+  );
+}
+
+export default function Backups(): ReactNode {
   const queries = useQueryClient();
   const [opened, setOpened] = useState<Opened>(null);
-  const choice = useNode();
-  const on = choice.node;
-  const list = useQuery<Answer<ListBackupsResponse>, ApiError>({
-    queryKey: ["backups", on],
-    queryFn: ({ signal }) => get("backups", signal, on),
-    enabled: choice.ready,
-  });
-  const make = useMutation<Answer<unknown>, ApiError>({
-    mutationFn: () => call("POST", "backups", {}, undefined, on),
-    onSuccess: () => queries.invalidateQueries({ queryKey: ["backups"] }),
-  });
-  const backups = list.data?.data.backups ?? [];
-  const path = `backups/${encodeURIComponent(opened?.of.name ?? "")}`;
-  const close = () => {
+  const list = useList<ListBackupsResponse>("backups", { key: ["backups"], sort: "-created_at" });
+  const { data, error, refetch } = list.query;
+  const { backups = [], warning, total = 0 } = data?.data ?? {};
+  const close = (): void => {
     setOpened(null);
     void queries.invalidateQueries({ queryKey: ["backups"] });
   };
   return (
     <>
-      <PageHead title="Cluster" about="Backups of the whole cluster, on the disk of the node that made them.">
-        <span className="toolbar">
-          <NodeChoice of={choice} />
-          <ActionButton needs="operate" className="primary" disabled={make.isPending} onClick={() => make.mutate()}>
-            {make.isPending ? "Copying…" : "Back up now"}
-          </ActionButton>
-        </span>
+      <PageHead title="Cluster" about="Backups of the whole cluster, on the disks of all nodes and in the bucket.">
+        <BackUp />
       </PageHead>
       <ClusterTabs current="/backups" />
-      {make.error !== null && <Trouble error={make.error} />}
-      {list.data === undefined ? (
-        list.error === null ? (
-          <Skeleton label="Loading backups" rows={4} />
-        ) : (
-          <Trouble error={list.error} retry={() => void list.refetch()} />
-        )
-      ) : (
+      {warning !== undefined && (
+        <div className="notice tone-warn" role="status">
+          <div className="wrap-any">
+            <strong>This list is incomplete:</strong> {warning}.
+          </div>
+        </div>
+      )}
+      {error !== null && <Trouble error={error} retry={() => void refetch()} />}
+      {data === undefined && error === null && <Skeleton label="Loading backups" rows={4} />}
+      {data !== undefined && (
         <div className="card">
-          {backups.length === 0 ? (
-            <Empty title={`No backup${on === "" ? "" : ` on ${on}`} yet`}>
+          {total === 0 ? (
+            <Empty title={warning === undefined ? "No backup yet" : "No backup was found"}>
               <p>A backup has the policy, spent budgets, usage totals and the audit log. The node keeps serving during a backup.</p>
+              <p>
+                To restore a downloaded file, first run <code>aurora-ctl backup import</code> on a node.
+              </p>
             </Empty>
           ) : (
-            <ul className="cards">
-              {backups.map((backup) => (
-                <Row key={backup.name} of={backup} on={on} open={setOpened} />
-              ))}
-            </ul>
+            <>
+              <ul className="cards">
+                {backups.map((backup) => (
+                  <Row key={`${nodeOf(backup)} ${backup.name} ${backup.sha256}`} of={backup} open={setOpened} />
+                ))}
+              </ul>
+              <Pager list={list} total={total} label="Backups" />
+            </>
           )}
         </div>
       )}
-      {opened?.action === "restore" && (
-        <ConfirmDialog<RestoreBackupResponse>
-          title={`Restore ${opened.of.name}`}
-          word="restore"
-          action="Restore"
-          path={`${path}/restore`}
-          body={{}}
-          on={on}
-          done={(merged) => <RestoreResult merged={merged} path={`${path}/restore`} on={on} />}
-          onClose={close}
-        >
-          <p>The backup is merged into all nodes. Newer changes and all revocations are kept, and nothing counts twice. You then see what differs from the backup, and can make the policy equal to it.</p>
-          <Lacks of={opened.of} />
-        </ConfirmDialog>
-      )}
+      {opened?.action === "restore" && <RestoreDialog of={opened.of} onClose={close} />}
       {opened?.action === "delete" && (
-        <ConfirmDialog<unknown> title={`Delete ${opened.of.name}`} word="delete" action="Delete" method="DELETE" path={path} on={on} done={() => "It is deleted."} onClose={close}>
-          <p>The file is deleted permanently.</p>
+        <ConfirmDialog<unknown> title={`Delete ${opened.of.name}`} word="delete" action="Delete" method="DELETE" path={pathOf(opened.of)} on={nodeOf(opened.of)} done={() => "It is deleted."} onClose={close}>
+          <p>
+            The backup is deleted permanently{nodeOf(opened.of) !== "" && ` on ${nodeOf(opened.of)}`}
+            {opened.of.bucket_url !== undefined && ", including its copy in the bucket"}.
+          </p>
         </ConfirmDialog>
       )}
     </>

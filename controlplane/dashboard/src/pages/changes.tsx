@@ -15,13 +15,13 @@ import { Search } from "../components/table";
 import { count } from "../format";
 import { useParam } from "../router";
 import { useChanges } from "../traffic/api";
-import { CsvButton, readLog, scopeOf } from "../traffic/csv";
+import { CsvButton, readLog, scopeOf, type Sheet } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
 import { ChangeTabs } from "../traffic/tabs";
 
 const kKeys = [["audit"]];
 const kShown = 50;
-const kColumns = ["seq", "at", "actor", "action", "kind", "id", "address", "detail", "node_id"];
+const kColumns = ["seq", "at", "actor", "action", "kind", "id", "address", "detail", "node_id", "auth_key_name", "change"];
 
 const isObject = (value: unknown): value is Record<string, unknown> => typeof value === "object" && value !== null && !Array.isArray(value);
 
@@ -67,7 +67,8 @@ function WhatChanged({ change }: { change: AuditRecord }) {
 const kKindsInWords: Record<string, string> = { WorkflowScope: "the active workflow of", PersonBlock: "person", SignOut: "person", PersonalKeys: "personal keys of", PlaceholderKey: "the key for placeholders", AppliedFile: "the record of the settings file" };
 const kApplied = /^(applied [^;]*)(?:; |$)/;
 
-function inWords({ action, kind, id, detail }: AuditRecord) {
+function inWords({ action, kind, id, detail, auth_key_name }: AuditRecord) {
+  if (auth_key_name) return { action, what: `${kind} of the key ${auth_key_name}`, id, detail };
   if (kind !== "ApplySet") return { action, what: kKindsInWords[kind] ?? kind, id, detail };
   // An undo also writes this record, and the entries of 0.6.0 do not have the number.
   return { action: kApplied.exec(detail)?.[1] ?? "changed the list of documents", what: "of the owner", id, detail: detail.replace(kApplied, "") };
@@ -118,6 +119,12 @@ function Check() {
   );
 }
 
+function readChanges(query: Record<string, string>): Promise<Sheet> {
+  const read = (with_changes: string) => readLog<ListAuditResponse>("audit/log", { ...query, with_changes }, (entries) => entries);
+  // During an upgrade, the call may reach a node of 0.6.0, which rejects the parameter.
+  return read("true").catch((error: ApiError) => (error.message.includes("with_changes") ? read("") : Promise.reject(error)));
+}
+
 export default function Changes() {
   const refresh = useRefresh();
   const time = useRange("all");
@@ -155,7 +162,7 @@ export default function Changes() {
           <RangeChoice of={time} />
         </div>
         <div className="toolbar">
-          <CsvButton key={asked} name="changes" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readLog<ListAuditResponse>("audit/log", { ...filter, ...boundsOf(time.range) }, (entries: AuditRecord[]) => entries)} />
+          <CsvButton key={asked} name="changes" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readChanges({ ...filter, ...boundsOf(time.range) })} />
           <Check />
         </div>
       </div>

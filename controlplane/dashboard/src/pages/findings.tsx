@@ -17,10 +17,12 @@ import { sectionOf, type Entity } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { useParam } from "../router";
 import { useSession } from "../session";
-import { queryOf } from "../traffic/api";
 import { Effect, effectOf } from "../traffic/findings";
 import { Missing } from "../traffic/missing";
 import { TeamRequestTabs } from "../traffic/tabs";
+import { filterOfPath, requestsOf } from "../usage/behind";
+
+const kOther = "(other)"; // the paths that did not fit into the report
 
 const totalText = (total: FindingGroup): string => `${count(total.requests)} ${total.requests === 1 ? "request" : "requests"} ${effectOf(total)}`;
 
@@ -54,8 +56,12 @@ export default function Findings() {
   const [group, setGroup] = useParam("group", "team");
   const list = useList<ListFindingsResponse>("usage/findings", { key: ["findings"], sort: "-requests", parameters: { user_path: path, group_by: group }, range: time.range });
   const report = list.query.data?.data;
-  const requestsOf = ({ guardrail, rule, effect, user_path }: FindingGroup): string =>
-    `/requests?${queryOf({ guardrail, rule, effect, path: user_path.startsWith("/") ? user_path : path, range: time.chosen, since: time.range.since, until: time.range.until })}`;
+  const top = path || (state.kind === "in" && team ? state.userPath : "");
+  const requestsCell = ({ guardrail, rule, effect, user_path, requests }: FindingGroup) => {
+    if (user_path === kOther) return count(requests);
+    const whose = group === "rule" ? { user_path: path } : filterOfPath(user_path, group === "team" ? top : user_path);
+    return <Link to={requestsOf({ guardrail, rule, effect, ...whose }, time.range)}>{count(requests)}</Link>;
+  };
   const teamOf = ({ user_path }: FindingGroup) =>
     user_path.startsWith("/") && user_path !== path ? (
       <button type="button" className="link" onClick={() => setPath(user_path, true)}>
@@ -69,7 +75,7 @@ export default function Findings() {
     { title: "Rule", sort: "rule", cell: (row) => <Cut text={row.rule} /> },
     ...(group === "rule" ? [] : [{ title: "Team or user", sort: "user_path", cell: teamOf }]),
     { title: "Effect", sort: "effect", cell: (row) => <Effect of={row} /> },
-    { title: "Requests", sort: "requests", number: true, cell: (row) => <Link to={requestsOf(row)}>{count(row.requests)}</Link> },
+    { title: "Requests", sort: "requests", number: true, cell: requestsCell },
     { title: "Last seen", sort: "last_seen_at", latestFirst: true, roomy: true, cell: (row) => <Time at={row.last_seen_at} /> },
   ];
   return (

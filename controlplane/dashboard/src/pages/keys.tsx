@@ -3,6 +3,7 @@ import { useState } from "react";
 
 import { get, type ApiError } from "../api/client";
 import { useList } from "../api/list";
+import { monthRange } from "../api/range";
 import type { KeyUsage, ListKeyUsageResponse } from "../api/responses.gen";
 import type { AuthKey, ListOf } from "../api/types";
 import { ActionButton } from "../components/action";
@@ -12,15 +13,17 @@ import { Link, PageHead } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
 import { compact } from "../format";
 import { ChangeDialog, CreateDialog, RevokeDialog, RotateDialog } from "../keys/dialogs";
+import { FindDialog, isSecret } from "../keys/find";
 import type { Budget } from "../keys/form";
 import { badgeOf, kStates } from "../keys/listed";
 import { useNarrow } from "../media";
 import { pageOf } from "../people/api";
 import { InFileMark } from "../policy/infile";
 import { PolicyWarnings } from "../policy/warnings";
-import { useParam } from "../router";
+import { pushParams, useParam } from "../router";
 import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
+import { chartsOf, requestsOf } from "../usage/behind";
 import { BudgetCell, spendCell } from "../usage/budget";
 
 type Opened = { kind: "create" } | { kind: "rotate" | "revoke"; key: KeyUsage } | { kind: "change"; key: AuthKey; budget: Budget | undefined } | null;
@@ -90,16 +93,18 @@ export default function KeysPage() {
   const [show, setShow] = useParam("show", "all");
   const [path, setPath] = useParam("path", "");
   const [opened, setOpened] = useState<Opened>(null);
+  const [finding, setFinding] = useState<string | null>(null);
   const narrow = useNarrow();
-  const list = useList<ListKeyUsageResponse>("usage/keys", { key: ["keys"], sort: "-created_at", parameters: { state: show in kStates ? show : "", user_path: path } });
+  const list = useList<ListKeyUsageResponse>("usage/keys", { key: ["keys"], sort: "-created_at", parameters: { state: show in kStates || show === "not_revoked" ? show : "", user_path: path } });
   const change = useMutation<Opened, ApiError, KeyUsage>({ mutationFn: readForChange, onSuccess: setOpened });
   const close = () => setOpened(null);
   const itemsOf = (key: KeyUsage): MenuItem[] => {
     const id = encodeURIComponent(key.id);
     const write = { needs: "write", team: true } as const;
+    const counted = { auth_key_id: key.id, user_path: path }; // On the path of a person, the row has only their share.
     const links = [
-      { label: "Spend", to: `/overview?key=${id}&range=this_month` },
-      { label: "Requests", to: `/requests?key=${id}` },
+      { label: "Spend", to: chartsOf(counted, monthRange(0)) },
+      { label: "Requests", to: requestsOf(counted, monthRange(0)) },
     ];
     if (key.state === "revoked") return links;
     return [
@@ -119,9 +124,10 @@ export default function KeysPage() {
       </PageHead>
       <div className="section-head">
         <div className="toolbar">
-          <Search label="Search keys" of={list} />
+          <Search label="Search keys" of={{ search: list.search, setSearch: (text) => (isSecret(text) ? setFinding(text.trim()) : list.setSearch(text)) }} />
           <select aria-label="Show" value={show} onChange={(event) => setShow(event.target.value)}>
             <option value="all">All states</option>
+            <option value="not_revoked">Not revoked</option>
             {Object.entries(kStates).map(([state, { text }]) => (
               <option key={state} value={state}>
                 {text}
@@ -134,6 +140,9 @@ export default function KeysPage() {
             </button>
           )}
         </div>
+        <button type="button" onClick={() => setFinding("")}>
+          Find by secret…
+        </button>
       </div>
       <PolicyWarnings />
       <Missing nodes={list.query.data?.data.nodes ?? []} />
@@ -149,6 +158,7 @@ export default function KeysPage() {
         empty={show === "all" && path === "" ? { title: "No keys yet", text: "Create one, and clients can call this gateway with it." } : { title: "No matching keys", text: "Change the filter to see the others." }}
       />
       {opened?.kind === "create" && <CreateDialog path={path} onClose={close} />}
+      {finding !== null && <FindDialog secret={finding} onFound={(id) => pushParams({ q: id, show: "", path: "" })} onClose={() => setFinding(null)} />}
       {opened?.kind === "rotate" && <RotateDialog of={opened.key} onClose={close} />}
       {opened?.kind === "change" && <ChangeDialog of={opened.key} budget={opened.budget} onClose={close} />}
       {opened?.kind === "revoke" && <RevokeDialog of={opened.key} onClose={close} />}

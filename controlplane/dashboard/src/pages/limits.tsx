@@ -15,6 +15,7 @@ import { addOf, kKinds, sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { useParam } from "../router";
 import { queryOf } from "../traffic/api";
+import { chartsOf, countedBy, requestsOf } from "../usage/behind";
 import { amountOf, isPerPerson, isRejecting, resetOf, stateOfLimit, UsedBar, whoseOf } from "../usage/budget";
 
 const kKeys = [["limits"]];
@@ -93,8 +94,8 @@ function menuOf(limit: LimitState) {
       of={whoseOf(limit)}
       items={[
         { label: "Settings", to: stored },
-        { label: "Spend", to: `/overview?${queryOf({ key, path, range: "this_month" })}` },
-        { label: "Requests", to: `/requests?${queryOf({ key, path })}` },
+        // No filter selects the models of a model budget.
+        ...(limit.model_budget ? [] : [{ label: "Spend", to: chartsOf(...countedBy(limit)) }, { label: "Requests", to: requestsOf(...countedBy(limit)) }]),
       ]}
     />
   );

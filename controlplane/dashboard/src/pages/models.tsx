@@ -1,5 +1,6 @@
 // The models that clients can request, whether stored, configured or discovered.
 import { useList } from "../api/list";
+import { monthRange } from "../api/range";
 import type { ListServedModelsResponse, ServedModel } from "../api/responses.gen";
 import { Badge } from "../components/basics";
 import { Menu } from "../components/menu";
@@ -12,6 +13,7 @@ import { SectionHead } from "../policy/section";
 import { queryOf } from "../traffic/api";
 import { healthOf } from "../traffic/health";
 import { Missing } from "../traffic/missing";
+import { chartsOf, requestsOf } from "../usage/behind";
 
 const kKeys = [["providers"]];
 
@@ -44,8 +46,8 @@ const menuOf = ({ id, provider, model }: ServedModel) => (
     of={id}
     items={[
       { label: "Try it", to: `/playground?${queryOf({ model: id })}` },
-      { label: "Spend", to: `/overview?${queryOf({ provider, model })}` },
-      { label: "Requests", to: `/requests?${queryOf({ provider, model })}` },
+      { label: "Spend", to: chartsOf({ provider, model }, monthRange(0)) },
+      { label: "Requests", to: requestsOf({ provider, model }, monthRange(0)) },
     ]}
   />
 );

@@ -15,10 +15,10 @@ import { pageOf } from "../people/api";
 import { BlockDialog } from "../people/block";
 import { kPersonStates, PersonState } from "../people/state";
 import { useParam } from "../router";
-import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
+import { requestsOf } from "../usage/behind";
 import { BudgetCell, spendCell } from "../usage/budget";
-import { MonthExport, Periods } from "../usage/month";
+import { MonthExport, Periods, rangeOf } from "../usage/month";
 
 const kKeys = [["people"]];
 
@@ -57,7 +57,7 @@ export default function PeoplePage() {
     <Menu
       of={name}
       items={[
-        { label: "Requests", to: `/requests?${queryOf({ person: name })}` },
+        { label: "Requests", to: requestsOf({ person: name, user_path: path }, rangeOf(period)) },
         { label: "Block…", needs: "write", team: true, danger: true, run: () => setBlocking(name) },
       ]}
     />
@@ -86,7 +86,7 @@ export default function PeoplePage() {
             </button>
           )}
         </div>
-        <MonthExport period={period} filter={{ user_path: path }} />
+        <MonthExport period={period} filter={{ user_path: path }} of={{ list: "people", parameters: { search: list.search.trim(), state } }} />
       </div>
       <Missing nodes={data?.nodes ?? []} />
       <ListTable

@@ -11,6 +11,7 @@ import { Link, PageHead } from "../components/shell";
 import { Cut, Table, type Column } from "../components/table";
 import { compact, spentNano } from "../format";
 import { badgeOf } from "../keys/listed";
+import { teamOf } from "../people/api";
 import { BlockDialog, UnblockDialog, whereOf } from "../people/block";
 import { PersonState } from "../people/state";
 import { EditDialog } from "../policy/dialogs";
@@ -22,6 +23,7 @@ import { Missing } from "../traffic/missing";
 import { RequestDrawer } from "../traffic/request";
 import { RequestCard } from "../traffic/requestcard";
 import { SearchProgress, useRequestSearch } from "../traffic/search";
+import { requestsOf } from "../usage/behind";
 import { BudgetCell, BudgetTiles, spendCell, stateOfLimit, whoseOf } from "../usage/budget";
 import { MonthExport, Periods, rangeOf } from "../usage/month";
 import { Top } from "../usage/top";
@@ -92,7 +94,7 @@ function BlockNotice({ of, onLift }: { of: PersonBlockSpec; onLift: () => void }
   );
 }
 
-function Tiles({ of }: { of: Person }) {
+function Tiles({ of, range }: { of: Person; range: Range }) {
   return (
     <dl className="tiles">
       <Tile label="State" note={<>Last request: <Time at={of.last_used_at} missing="none" /></>}>
@@ -102,7 +104,7 @@ function Tiles({ of }: { of: Person }) {
         {spentNano(of)}
       </Tile>
       {of.budget !== null && <BudgetTiles of={of.budget} />}
-      <Tile label="Requests" note={<Link to={`/requests?${queryOf({ person: of.name, errors: "true" })}`}>{compact(of.errors)} failed</Link>}>
+      <Tile label="Requests" note={<Link to={requestsOf({ person: of.name }, range, "failed")}>{compact(of.errors)} failed</Link>}>
         {compact(of.requests)}
       </Tile>
     </dl>
@@ -113,7 +115,7 @@ function RecentRequests({ name, range, refresh }: { name: string; range: Range; 
   const [opened, setOpened] = useParam("id", "");
   const { log, page } = useRequestSearch({ person: name, page_token: "" }, range, refresh);
   return (
-    <Panel title="Recent requests" action={<Link to={`/requests?${queryOf({ person: name })}`}>See all</Link>}>
+    <Panel title="Recent requests" action={<Link to={requestsOf({ person: name }, range)}>See all</Link>}>
       {log.error !== null && <Trouble error={log.error} retry={() => void log.refetch()} />}
       {log.isPending && <Skeleton label="Loading requests" />}
       <SearchProgress page={page} />
@@ -165,7 +167,7 @@ export default function PersonPage({ name }: { name: string }) {
         <span className="names">
           {Boolean(person?.teams.length) && <span className="muted">In</span>}
           {person?.teams.map((path) => (
-            <Link key={path} to={`/teams?${queryOf({ path })}`}>
+            <Link key={path} to={teamOf(path, period)}>
               {path}
             </Link>
           ))}
@@ -180,14 +182,14 @@ export default function PersonPage({ name }: { name: string }) {
       {person === undefined && query.error !== null && <Trouble error={query.error} retry={() => void query.refetch()} />}
       {person !== undefined && (
         <>
-          <Tiles of={person} />
+          <Tiles of={person} range={range} />
           <section className="two" aria-label="Details">
             <div className="stack">
               <Panel title="Budgets that apply" action={credit}>
                 {budgets.length > 0 && <Table label="Budgets" columns={kBudgetColumns} rows={budgets} id={(limit) => `${limit.auth_key_id} ${whoseOf(limit)} ${limit.window}`} {...kUnsorted} />}
               </Panel>
               <Panel title="Keys">{keys.length > 0 && <Table label="Keys" columns={kKeyColumns} rows={keys} id={({ id }) => id} mark={(key) => ({ "data-key": key.name })} {...kUnsorted} />}</Panel>
-              <Top what="model" groupBy="model" none="none resolved" filter={{ person: name }} range={range} refresh={refresh} choose={(model) => navigate(`${kBase}/requests?${queryOf({ person: name, model })}`)} />
+              <Top what="model" groupBy="model" none="none resolved" filter={{ person: name }} range={range} refresh={refresh} choose={(model) => navigate(kBase + requestsOf({ person: name, model }, range))} />
             </div>
             <RecentRequests name={name} range={range} refresh={refresh} />
           </section>

@@ -62,13 +62,17 @@ export default function Playground() {
   const { rounds, busy, send, stop, clear } = useRounds(key.trim(), bodyOf);
   const changeKey = (typed: string) => {
     setKey(typed);
-    rememberKey(typed.trim());
+    // An admin token or the master key may be pasted here by mistake, so another text is stored only once it has worked.
+    rememberKey(typed.trim().startsWith("sk_aur_") ? typed.trim() : "");
   };
 
   const submit = (event: FormEvent) => {
     event.preventDefault();
     setText("");
-    void send(text, contenders).then((responded) => responded || setText((typed) => typed || text));
+    void send(text, contenders).then((responded) => {
+      if (responded) rememberKey(key.trim());
+      else setText((typed) => typed || text);
+    });
   };
 
   return (

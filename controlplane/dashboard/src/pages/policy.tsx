@@ -15,6 +15,7 @@ import { SectionHead } from "../policy/section";
 import { isFallbackChain } from "../policy/targets";
 import { PolicyWarnings } from "../policy/warnings";
 import { GuardrailTrial } from "../policy/trial";
+import { testWebhook } from "../policy/webhooktest";
 import { useParam } from "../router";
 import { CatalogPrice } from "../traffic/prices";
 import { Reprice } from "../traffic/reprice";
@@ -98,6 +99,7 @@ export default function Policy() {
       <Menu
         of={labelOf(kind, of)}
         items={[
+          ...(kind.path === "webhooks" ? [{ label: "Send a test event", needs: "operate" as const, run: () => void testWebhook(kind.name(of)) }] : []),
           { label: "Edit…", needs: "write", team: kind.scoped, run: () => setOpened({ action: "edit", of }) },
           { label: "Delete…", needs: "write", team: kind.scoped, danger: true, run: () => setOpened({ action: "delete", of }) },
         ]}

@@ -24,8 +24,10 @@ import { useParam } from "../router";
 import { useProviderHealth } from "../traffic/api";
 import { seenBy, stateOfProvider, type SeenProvider } from "../traffic/health";
 import { Missing } from "../traffic/missing";
+import { ProviderTabs } from "../traffic/tabs";
 import { Whereto } from "../traffic/whereto";
 import { useUsage } from "../usage/api";
+import { requestsOf } from "../usage/behind";
 
 const kKeys = [["providers"], ["usage"], ["cluster"]];
 const kHours = 24;
@@ -146,8 +148,8 @@ export default function Providers() {
     ...(enabled ? [{ label: "Test", needs: "operate" as const, run: () => test.mutate(name) }] : []),
     ...(of === undefined ? [] : [{ label: "Edit…", needs: "write" as const, run: () => setOpened({ action: "edit", of }) }]),
     { label: "Models", to: `/models?q=${encodeURIComponent(`${name}/`)}` },
-    { label: "Requests", to: `/requests?provider=${encodeURIComponent(name)}` },
-    { label: "Failed requests", to: `/requests?errors=true&provider=${encodeURIComponent(name)}` },
+    { label: "Requests", to: requestsOf({ provider: name }, lastHours(kHours)) },
+    { label: "Failed requests", to: requestsOf({ provider: name }, lastHours(kHours), "failed") },
     ...(of === undefined ? [] : [{ label: "Delete…", needs: "write" as const, danger: true, run: () => setOpened({ action: "delete", of }) }]),
   ];
   const close = () => setOpened(null);
@@ -156,6 +158,7 @@ export default function Providers() {
       <PageHead title="Providers" about="Health on all nodes now, and attempts of the last 24 hours, including retries and fallbacks.">
         <RefreshBar refresh={refresh} query={status} keys={kKeys} />
       </PageHead>
+      <ProviderTabs current="/providers" />
       <StaleNotice refresh={refresh} query={status} />
       <div className="section-head">
         <div className="toolbar">

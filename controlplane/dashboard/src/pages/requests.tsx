@@ -21,6 +21,7 @@ import { RequestCard } from "../traffic/requestcard";
 import { SearchProgress, useRequestSearch } from "../traffic/search";
 import { Sessions } from "../traffic/sessions";
 import { RequestTabs, TeamRequestTabs } from "../traffic/tabs";
+import { useWhose, WhoseChoices } from "../traffic/whose";
 
 const kKeys = [["requests"], ["usage"]];
 // Those of `aurora-ctl requests list -o csv`, and whether an empty cost means that there was no price.
@@ -40,6 +41,8 @@ const kOutcomes: Record<string, string> = {
   rescued: "Rescued",
   unpriced: "Unpriced",
 };
+
+const kWithout: Record<string, string> = { subpath: "Without the paths below", auth_key: "Without a key", provider: "Without a provider", alias: "Without an alias", tag: "Without a tag" };
 
 const kUnknownCost = { cost_nano_usd: "", prompt_cache_savings_nano_usd: "" };
 
@@ -99,10 +102,13 @@ export default function Requests() {
   const [search, setSearch] = useParam("q", "");
   const [group, setGroup] = useParam("group", "");
   const [session, setSession] = useParam("session", "");
+  const [without, setWithout] = useParam("without", "");
+  const whose = useWhose(useSettled(path).trim(), time.range);
   const finding = { guardrail: useParam("guardrail", "")[0], rule: useParam("rule", "")[0], effect: useParam("effect", "")[0] };
   const found = Object.values(finding).filter(Boolean).join(", ");
-  const grouped = group === "session" && session === "" && found === "" && status === "";
-  const filter = { ...finding, errors, status, alias, person, session, search: useSettled(search).trim(), provider: useSettled(provider), model: useSettled(model), user_path: useSettled(path), tag: useSettled(tag).trim(), auth_key_id: key, node_id: node };
+  const canGroup = found === "" && status === "" && without === ""; // Totals do not have these filters.
+  const grouped = group === "session" && session === "" && canGroup;
+  const filter = { ...finding, errors, status, without, alias, session, ...whose.filter, person: person || (whose.filter.person ?? ""), search: useSettled(search).trim(), provider: useSettled(provider), model: useSettled(model), tag: useSettled(tag).trim(), auth_key_id: key, node_id: node };
   // Pages belong to the filter under which they were turned. Another filter begins with the latest requests.
   const asked = JSON.stringify([filter, time.range]);
   const [turned, setTurned] = useState({ asked, tokens: [""] });
@@ -135,12 +141,12 @@ export default function Requests() {
           </select>
           {text("Provider", provider, setProvider)}
           {text("Model", model, setModel)}
-          {text("Team or user", path, setPath)}
+          <input type="search" className="short" placeholder="Team or user" aria-label="Team or user" value={path} onChange={(event) => setPath(event.target.value)} />
           <input type="search" className="short" placeholder="Tag" aria-label="Tag" value={tag} onChange={(event) => setTag(event.target.value)} />
           <NodeFilter node={node} choose={setNode} answered={page?.nodes.filter((part) => !part.gone) ?? []} mayList={!team} />
           <RangeChoice of={time} />
           {session === "" ? (
-            <button type="button" aria-pressed={grouped} disabled={found !== "" || status !== ""} onClick={() => setGroup(grouped ? "" : "session")}>
+            <button type="button" aria-pressed={grouped} disabled={!canGroup} onClick={() => setGroup(grouped ? "" : "session")}>
               {grouped ? "By session ✕" : "By session"}
             </button>
           ) : (
@@ -151,6 +157,11 @@ export default function Requests() {
           {found !== "" && (
             <button type="button" onClick={() => pushParams({ guardrail: "", rule: "", effect: "" })}>
               Finding: {found} ✕
+            </button>
+          )}
+          {without !== "" && (
+            <button type="button" onClick={() => setWithout("")}>
+              {kWithout[without] ?? without} ✕
             </button>
           )}
           {alias !== "" && (
@@ -171,11 +182,12 @@ export default function Requests() {
         </div>
         <CsvButton key={asked} name="requests" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readLog<ListUsageResponse>("usage/log", { ...filter, ...boundsOf(time.range) }, rowsOf)} />
       </div>
+      <WhoseChoices of={whose} choose={setPath} />
       {!grouped && <Missing nodes={page?.nodes ?? []} what="Those requests are not listed here." />}
       {!grouped && <SearchProgress page={page} />}
       {grouped ? (
         <Sessions filter={filter} range={time.range} refresh={refresh} open={(id) => setSession(id, true)} />
-      ) : page === undefined || (page.searched_back_to && entries.length === 0) ? (
+      ) : page === undefined || whose.pending || (page.searched_back_to && entries.length === 0) ? (
         log.error === null ? (
           <Skeleton label="Loading requests" rows={8} />
         ) : (

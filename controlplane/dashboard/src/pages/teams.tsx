@@ -14,7 +14,7 @@ import { Cut, ListTable, Search, type Column } from "../components/table";
 import { compact, count, spentNano } from "../format";
 import { CreateDialog } from "../keys/dialogs";
 import { SignOutDialog } from "../keys/signout";
-import { pageOf } from "../people/api";
+import { pageOf, peopleOf, teamOf } from "../people/api";
 import { PeopleAtLimit } from "../people/state";
 import { EditDialog } from "../policy/dialogs";
 import { InFileMark } from "../policy/infile";
@@ -24,6 +24,7 @@ import { kBase, navigate, useParam } from "../router";
 import { useTeam } from "../session";
 import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
+import { chartsOf, requestsOf } from "../usage/behind";
 import { amountOf, BudgetCell, BudgetTiles, isRejecting, periodOf, runsOutOf, spendCell } from "../usage/budget";
 import { MonthExport, Periods, rangeOf } from "../usage/month";
 import { kPromptCacheColumn, PromptCacheTile } from "../usage/promptcache";
@@ -42,7 +43,7 @@ const kTeams = kKinds.find((kind) => kind.path === "teams")!;
 const kBudgets = kKinds.find((kind) => kind.path === "budgets")!;
 const kChildrenShown = 10;
 
-const linkOf = (path: string, period: string) => `/teams?${queryOf({ path, period: period === "this_month" ? "" : period })}`;
+const keysOf = (path: string) => `/keys?${queryOf({ path: path === "/" ? "" : path, show: "not_revoked" })}`;
 
 // `root`: the highest path that the user may see.
 function Crumbs({ path, root, period }: { path: string; root: string; period: string }) {
@@ -53,7 +54,7 @@ function Crumbs({ path, root, period }: { path: string; root: string; period: st
       {(root === "/" ? ["/", ...paths] : paths).map((each, i) => (
         <Fragment key={each}>
           {i > 0 && <span aria-hidden="true">›</span>}
-          <Link to={linkOf(each, period)} current={each === path}>
+          <Link to={teamOf(each, period)} current={each === path}>
             {each === "/" ? "All teams" : i === 0 ? each : each.slice(each.lastIndexOf("/") + 1)}
           </Link>
         </Fragment>
@@ -62,7 +63,7 @@ function Crumbs({ path, root, period }: { path: string; root: string; period: st
   );
 }
 
-function Tiles({ of: team }: { of: Team }) {
+function Tiles({ of: team, period }: { of: Team; period: string }) {
   const { budget, person_budget: each } = team;
   return (
     <dl className="tiles">
@@ -79,10 +80,10 @@ function Tiles({ of: team }: { of: Team }) {
         {compact(team.requests)}
       </Tile>
       <PromptCacheTile of={team} />
-      <Tile label="Keys" note={<Link to={`/keys?${queryOf({ path: team.user_path === "/" ? "" : team.user_path })}`}>See the keys</Link>}>
+      <Tile label="Keys" note={<Link to={keysOf(team.user_path)}>See the keys</Link>}>
         {count(team.keys)}
       </Tile>
-      <Tile label="People" note={<Link to={`/people?${queryOf({ path: team.user_path === "/" ? "" : team.user_path })}`}>{each ? `${amountOf(each, each.max)} each ${periodOf(each)}` : "See the people"}</Link>}>
+      <Tile label="People" note={<Link to={peopleOf(team.user_path, period)}>{each ? `${amountOf(each, each.max)} each ${periodOf(each)}` : "See the people"}</Link>}>
         {count(team.people)}
       </Tile>
     </dl>
@@ -147,11 +148,11 @@ export default function TeamsPage() {
           ) : (
             <span className="leaf" />
           )}
-          <Link to={person ? pageOf(person, period) : linkOf(user_path, period)} className="cell-cut name">
+          <Link to={person ? pageOf(person, period) : teamOf(user_path, period)} className="cell-cut name">
             {display_name ? `${display_name} (${user_path})` : (searched === "" && person) || user_path}
           </Link>
           <InFileMark kind="Team" name={user_path} />
-          {rest > 0 && <Link to={linkOf(user_path.slice(0, user_path.lastIndexOf("/")), period)}>and {count(rest)} more</Link>}
+          {rest > 0 && <Link to={teamOf(user_path.slice(0, user_path.lastIndexOf("/")), period)}>and {count(rest)} more</Link>}
         </span>
       ),
     },
@@ -169,9 +170,9 @@ export default function TeamsPage() {
     const items: (MenuItem | false)[] = [
       !person && { label: "Edit…", needs: "write", team: true, run: () => edit.mutate(team) },
       !person && { label: "Create a key…", needs: "write", team: true, run: () => setKeyPath(user_path) },
-      { label: "Keys", to: `/keys?${queryOf({ path: user_path })}` },
-      { label: "Requests", to: `/requests?${queryOf({ path: user_path })}` },
-      { label: "Charts", to: `/overview?${queryOf({ path: user_path, range: "this_month" })}` },
+      { label: "Keys", to: keysOf(user_path) },
+      { label: "Requests", to: requestsOf({ user_path }, range) },
+      { label: "Charts", to: chartsOf({ user_path }, range) },
       // Also beside a budget, which may be the default of the parent.
       { label: "Set a budget…", needs: "write", team: true, run: () => setBudgeting(user_path) },
       budget !== null && { label: "Budgets", to: `/policy?${queryOf({ kind: "budgets", q: `path:${user_path}` })}` },
@@ -196,12 +197,12 @@ export default function TeamsPage() {
         <div className="toolbar">
           <Search label="Search teams and people" of={list} />
           <Periods period={period} choose={setPeriod} />
-          <MonthExport period={period} filter={filter} />
+          <MonthExport period={period} filter={filter} of={{ list: "usage/teams", parameters: { search: searched.trim() } }} />
         </div>
       </div>
       <Missing nodes={data?.nodes ?? []} />
       {period === "this_month" && <PeopleAtLimit path={path} refresh={refresh} />}
-      {data !== undefined && <Tiles of={data.parent} />}
+      {data !== undefined && <Tiles of={data.parent} period={period} />}
       <section aria-label="Paths">
         <ListTable
           list={list}
@@ -216,7 +217,7 @@ export default function TeamsPage() {
       </section>
       <section className="two" aria-label="Models">
         {byModel !== undefined && <CostChart split={byModel} step={stepOf(range)} title="Cost by day" />}
-        <Top what="model" groupBy="model" none="none resolved" filter={filter} range={range} refresh={refresh} choose={(model) => navigate(`${kBase}/overview?${queryOf({ path, model, ...range, hours: "" })}`)} />
+        <Top what="model" groupBy="model" none="none resolved" filter={filter} range={range} refresh={refresh} choose={(model) => navigate(kBase + chartsOf({ ...filter, model }, range))} />
       </section>
       {edited !== null && <EditDialog kind={{ ...kTeams, sample: { ...kTeams.sample, path: edited.path } }} of={edited.of} onClose={() => setEdited(null)} />}
       {keyPath !== "" && <CreateDialog path={keyPath} onClose={() => setKeyPath("")} />}

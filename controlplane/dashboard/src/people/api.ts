@@ -2,4 +2,9 @@
 import { queryOf } from "../traffic/api";
 
 export const personOf = (path: string) => path.slice(path.lastIndexOf("/") + 1);
-export const pageOf = (name: string, period = "this_month") => `/people?${queryOf({ name, period: period === "this_month" ? "" : period })}`;
+
+const inAddress = (period: string) => (period === "this_month" ? "" : period);
+
+export const peopleOf = (path: string, period: string) => `/people?${queryOf({ path: path === "/" ? "" : path, period: inAddress(period) })}`;
+export const teamOf = (path: string, period: string) => `/teams?${queryOf({ path, period: inAddress(period) })}`;
+export const pageOf = (name: string, period = "this_month") => `/people?${queryOf({ name, period: inAddress(period) })}`;

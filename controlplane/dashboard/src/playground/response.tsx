@@ -31,12 +31,46 @@ function Cost({ requestId }: { requestId: string }) {
   return <strong>{costOf(entry.data)}</strong>;
 }
 
+const kEndings: Record<string, string> = {
+  length: "The response reached the limit of tokens. Raise Max tokens to get more.",
+  content_filter: "The provider's content filter ended the response.",
+  tool_calls: "The model has called a tool, which the playground does not run.",
+};
+
+function Ending({ of, reason }: { of: ModelResponse; reason: string }) {
+  const isEmpty = of.content === "" && of.refusal === "" && of.toolCalls === "";
+  const what = isEmpty && (of.reasoning === "" ? "The model returned no text." : "The model returned only reasoning.");
+  const isUsual = reason === "stop" || reason === "";
+  const why = isUsual ? isEmpty && reason !== "" && "It ended the response itself." : (kEndings[reason] ?? `The response ended with the reason "${reason}".`);
+  if (!what && !why) return null;
+  return (
+    <div className="notice tone-warn" role="status">
+      <div>{[what, why].filter(Boolean).join(" ")}</div>
+    </div>
+  );
+}
+
 export function ResponseView({ of }: { of: ModelResponse }) {
-  const { model, content, firstMs, wholeMs, reply, error } = of;
+  const { model, content, reasoning, refusal, toolCalls, firstMs, wholeMs, reply, error } = of;
   return (
     <div className="turn assistant">
       <div className="speaker">{model}</div>
+      {reasoning !== "" && (
+        <details open={content === ""}>
+          <summary className="small-text">Reasoning</summary>
+          <div className="said muted">{reasoning}</div>
+        </details>
+      )}
       <Markdown text={content} />
+      {toolCalls !== "" && <div className="said mono">{toolCalls.trim()}</div>}
+      {refusal !== "" && (
+        <div className="notice tone-warn" role="status">
+          <div>
+            <strong>The model refused.</strong> {refusal}
+          </div>
+        </div>
+      )}
+      {reply !== undefined && <Ending of={of} reason={reply.finishReason} />}
       {reply === undefined && error === undefined && <div className="muted">{wholeMs === undefined ? "…" : "Stopped"}</div>}
       {error !== undefined && (
         <div className="notice tone-bad" role="alert">

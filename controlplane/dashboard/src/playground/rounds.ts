@@ -2,15 +2,14 @@
 import { useEffect, useRef, useState } from "react";
 
 import { ApiError } from "../api/client";
-import { chat, type ChatMessage, type Reply } from "../traffic/stream";
+import { chat, type ChatMessage, type Part, type Reply } from "../traffic/stream";
 
 export interface Contender {
   column: number; // identifies its conversation, also after another column is removed
   model: string;
 }
 
-export interface ModelResponse extends Contender {
-  content: string;
+export interface ModelResponse extends Contender, Record<Part, string> {
   firstMs?: number;
   wholeMs?: number;
   reply?: Reply;
@@ -21,6 +20,9 @@ export interface Round {
   message: string;
   responses: ModelResponse[];
 }
+
+// A response without text is billed too, so it stays on the page.
+const hasResponded = ({ firstMs, reply }: ModelResponse): boolean => firstMs !== undefined || reply !== undefined;
 
 // A model sees only its own responses. A rejected message is left out, or every later request would be rejected too.
 function historyOf(rounds: Round[], column: number): ChatMessage[] {
@@ -43,15 +45,14 @@ export function useRounds(key: string, bodyOf: (model: string, messages: ChatMes
   // Resolves to false if no model has responded.
   async function send(message: string, contenders: Contender[]): Promise<boolean> {
     const { signal } = (running.current = new AbortController());
-    const earlier = rounds.filter((round) => round.responses.some(({ content }) => content !== ""));
-    const responses: ModelResponse[] = contenders.map((contender) => ({ ...contender, content: "" }));
+    const earlier = rounds.filter((round) => round.responses.some(hasResponded));
+    const responses: ModelResponse[] = contenders.map((contender) => ({ ...contender, content: "", reasoning: "", refusal: "", toolCalls: "" }));
     const show = () => setRounds([...earlier, { message, responses: responses.map((response) => ({ ...response })) }]);
     const began = performance.now();
 
     async function call(response: ModelResponse) {
-      const append = (piece: string) => {
-        if (piece === "") return;
-        response.content += piece;
+      const append = (piece: string, part: Part) => {
+        response[part] += piece;
         response.firstMs ??= performance.now() - began;
         show();
       };
@@ -68,7 +69,7 @@ export function useRounds(key: string, bodyOf: (model: string, messages: ChatMes
     show();
     await Promise.all(responses.map(call));
     setBusy(false);
-    return responses.some(({ content }) => content !== "");
+    return responses.some(hasResponded);
   }
 
   return { rounds, busy, send, stop: () => running.current?.abort(), clear: () => setRounds([]) };

@@ -4,6 +4,7 @@ import { useMutation } from "@tanstack/react-query";
 import { get, type ApiError } from "../api/client";
 import { boundsOf, type Range } from "../api/range";
 import type { ListAuditResponse, ListUsageResponse, NodePart } from "../api/responses.gen";
+import { saveFile } from "../components/download";
 import { count } from "../format";
 import { queryOf } from "./api";
 
@@ -28,14 +29,9 @@ function cell(value: unknown, column: number): string {
 
 function save(name: string, columns: string[], rows: object[]): void {
   const lines = [columns, ...rows.map((row) => columns.map((column) => (row as Record<string, unknown>)[column]))];
-  const link = document.createElement("a");
   // Without the byte order mark, Excel misreads names that are not ASCII. Scripts know the other files without it.
   const mark = columns[0] === "month" && columns.includes("person") ? "\ufeff" : "";
-  link.href = URL.createObjectURL(new Blob([mark, ...lines.map((line) => `${line.map(cell).join(",")}\r\n`)], { type: "text/csv;charset=utf-8" }));
-  link.download = name;
-  link.click();
-  // Some browsers read the file only after the click has returned.
-  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+  saveFile(name, new Blob([mark, ...lines.map((line) => `${line.map(cell).join(",")}\r\n`)], { type: "text/csv;charset=utf-8" }));
 }
 
 // Reads a log from its latest entry on, as far as a page's memory should hold it. `pick` makes rows of the entries.

@@ -3,9 +3,11 @@ import { Fragment, type ReactNode } from "react";
 
 import type { UsageEntry } from "../api/responses.gen";
 import { Copy, Dialog, Skeleton, Trouble } from "../components/basics";
+import { useMayOpen } from "../components/reach";
 import { Link } from "../components/shell";
 import { absolute, count, millis, usd } from "../format";
 import { pageOf } from "../people/api";
+import { periodAt } from "../usage/month";
 import { savingsOf } from "../usage/promptcache";
 import { useServed } from "./api";
 import { Conversation } from "./conversation";
@@ -77,7 +79,7 @@ function Facts({ of }: { of: UsageEntry }) {
     ["Time", absolute(of.started_at)],
     ["Key", of.auth_key_name || of.auth_key_id || "none"],
     ["User path", of.user_path || "none"],
-    ["Person", of.person ? <Link to={pageOf(of.person)}>{of.person}</Link> : "none"],
+    ["Person", of.person ? <Link to={pageOf(of.person, periodAt(of.started_at))}>{of.person}</Link> : "none"],
     ["Client address", of.client_address || "none recorded"],
     ["Endpoint", of.endpoint],
     ["Alias", of.alias || "none"],
@@ -112,19 +114,27 @@ function Facts({ of }: { of: UsageEntry }) {
 }
 
 // What to do about it, as far as the outcome tells.
+function adviceOf({ status, outcome, provider, queue_cause, auth_key_id }: UsageEntry): [text: string, action?: string, to?: string] {
+  if (status === 429 && queue_cause) return ["The provider had no capacity left.", "See its quota usage", "/policy?kind=capacities"];
+  if (outcome === "rate_limited" && provider === "") return ["A budget or limit is used up.", "See budget usage", `/limits?key=${encodeURIComponent(auth_key_id)}`];
+  if (outcome === "rate_limited") return ["The provider's key is rate limited, or has no credit.", "See its keys", "/providers"];
+  if (outcome === "connect_error" || outcome === "timeout") return ["The provider did not respond.", "Test it", "/providers"];
+  if (outcome === "server_error") return ["The provider returned a server error. An alias with a fallback model would hide such errors from clients.", "See the aliases", "/policy?kind=aliases"];
+  if (status === 401 && outcome === "rejected") return ["The client needs a key that works.", "See the keys", "/keys"];
+  if (status === 401 && outcome === "client_error") return ["The provider rejected its own key, not the client's API key.", "See its keys", "/providers"];
+  if (status === 402 && outcome === "client_error") return ["The provider's account has no credit.", "See its keys", "/providers"];
+  if (status === 404) return ["No provider has this model.", "See the providers", "/providers"];
+  return [outcome === "client_error" ? "The provider rejected the request." : ""];
+}
+
 function Advice({ of }: { of: UsageEntry }) {
-  const key = encodeURIComponent(of.auth_key_id);
-  if (of.status === 429 && of.queue_cause) return <>The provider had no capacity left. <Link to="/policy?kind=capacities">See its quota usage</Link></>;
-  if (of.outcome === "rate_limited" && of.provider === "") return <>A budget or limit is used up. <Link to={`/limits?key=${key}`}>See budget usage</Link></>;
-  if (of.outcome === "rate_limited") return <>The provider's key is rate limited, or has no credit. <Link to="/providers">See its keys</Link></>;
-  if (of.outcome === "connect_error" || of.outcome === "timeout") return <>The provider did not respond. <Link to="/providers">Test it</Link></>;
-  if (of.outcome === "server_error") return <>The provider returned a server error. An <Link to="/policy?kind=aliases">alias</Link> with a fallback model would hide such errors from clients.</>;
-  if (of.status === 401 && of.outcome === "rejected") return <>The client needs a key that works. <Link to="/keys">See the keys</Link></>;
-  if (of.status === 401 && of.outcome === "client_error") return <>The provider rejected its own key, not the client's API key. <Link to="/providers">See its keys</Link></>;
-  if (of.status === 402 && of.outcome === "client_error") return <>The provider's account has no credit. <Link to="/providers">See its keys</Link></>;
-  if (of.status === 404) return <>No provider has this model. <Link to="/providers">See the providers</Link></>;
-  if (of.outcome === "client_error") return <>The provider rejected the request.</>;
-  return null;
+  const mayOpen = useMayOpen();
+  const [text, action, to] = adviceOf(of);
+  return (
+    <>
+      {text} {to !== undefined && mayOpen(to) && <Link to={to}>{action}</Link>}
+    </>
+  );
 }
 
 export function RequestDrawer({ id, onClose }: { id: string; onClose: () => void }) {

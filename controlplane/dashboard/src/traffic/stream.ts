@@ -1,5 +1,6 @@
 // Reads the answer to a chat completion as it comes.
 import { ApiError, send } from "../api/client";
+import { checkWholeKey } from "../keys/whole";
 
 export interface ChatMessage {
   role: "system" | "user" | "assistant";
@@ -9,12 +10,33 @@ export interface ChatMessage {
 export interface Reply {
   requestId: string;
   tokens: number | null; // of the answer, if the provider tells
+  finishReason: string; // "" if the provider reports none
+}
+
+export type Part = "content" | "reasoning" | "refusal" | "toolCalls";
+
+interface Delta {
+  content?: string | null;
+  reasoning_content?: string | null;
+  reasoning?: string | null;
+  refusal?: string | null;
+  tool_calls?: { function?: { name?: string | null; arguments?: string | null } }[] | null;
 }
 
 interface Chunk {
-  choices?: { delta?: { content?: string | null } }[];
+  choices?: { delta?: Delta | null; finish_reason?: string | null }[];
   usage?: { completion_tokens?: number } | null;
   error?: { message?: string };
+}
+
+function partsOf({ content, reasoning_content, reasoning, refusal, tool_calls }: Delta): [Part, unknown][] {
+  const calls = tool_calls?.map(({ function: called }) => `${called?.name ? `\n${called.name} ` : ""}${called?.arguments ?? ""}`).join("");
+  return [
+    ["reasoning", reasoning_content || reasoning],
+    ["content", content],
+    ["refusal", refusal],
+    ["toolCalls", calls],
+  ];
 }
 
 // The data of the whole events in `text`, and what is left of it.
@@ -31,9 +53,10 @@ export function events(text: string): { data: string[]; rest: string } {
   return { data: data.filter((each) => each !== ""), rest };
 }
 
-export async function chat(key: string, body: Record<string, unknown>, onText: (text: string) => void, signal: AbortSignal): Promise<Reply> {
+export async function chat(key: string, body: Record<string, unknown>, onText: (text: string, part: Part) => void, signal: AbortSignal): Promise<Reply> {
+  checkWholeKey(key);
   const response = await send("playground", { ...body, stream: true, stream_options: { include_usage: true } }, { "x-aurora-playground-key": key }, signal);
-  const reply: Reply = { requestId: response.headers.get("x-request-id") ?? "", tokens: null };
+  const reply: Reply = { requestId: response.headers.get("x-request-id") ?? "", tokens: null, finishReason: "" };
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let text = "";
   let done = false;
@@ -47,7 +70,9 @@ export async function chat(key: string, body: Record<string, unknown>, onText: (
       if (each === "[DONE]") continue;
       const chunk = JSON.parse(each) as Chunk;
       if (chunk.error !== undefined) throw new ApiError(502, "", chunk.error.message ?? "The response is incomplete.", "");
-      onText(chunk.choices?.[0]?.delta?.content ?? "");
+      const [choice] = chunk.choices ?? [];
+      for (const [part, piece] of partsOf(choice?.delta ?? {})) if (typeof piece === "string" && piece !== "") onText(piece, part);
+      reply.finishReason = choice?.finish_reason ?? reply.finishReason;
       reply.tokens = chunk.usage?.completion_tokens ?? reply.tokens;
     }
   }

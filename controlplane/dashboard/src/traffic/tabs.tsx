@@ -14,6 +14,15 @@ export const ChangeTabs = ({ current }: { current: (typeof kOfChanges)[number]["
   <Tabs label="Audit log" of={kOfChanges.map((tab) => ({ ...tab, current: tab.to === current }))} />
 );
 
+const kOfProviders = [
+  { to: "/providers", label: "Health" },
+  { to: "/objects", label: "Stored objects" },
+] as const;
+
+export const ProviderTabs = ({ current }: { current: (typeof kOfProviders)[number]["to"] }) => (
+  <Tabs label="Providers" of={kOfProviders.map((tab) => ({ ...tab, current: tab.to === current }))} />
+);
+
 // A team may see neither running requests nor the guardrails.
 const kOfTeams = [kTabs[0], { to: "/findings", label: "Guardrail findings" }] as const;
 

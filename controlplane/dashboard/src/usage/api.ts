@@ -4,7 +4,7 @@ import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { get, type Answer, type ApiError } from "../api/client";
 import type { Refresh } from "../api/hooks";
 import { boundsOf, type Range } from "../api/range";
-import type { GetUsageSummaryResponse } from "../api/responses.gen";
+import type { GetUsageSummaryResponse, UsageGroup } from "../api/responses.gen";
 import { queryOf } from "../traffic/api";
 import type { Sheet } from "../traffic/csv";
 
@@ -42,12 +42,13 @@ export const sheetColumns = (groupBy: string) => [
   ...["prompt_cache_hit_rate", "prompt_cache_savings_usd", "estimated", "estimated_cost_nano_usd"],
 ];
 
-export async function readSheet(groupBy: string, range: Range, filter: UsageQuery): Promise<Sheet> {
+// `pick` chooses the groups that become rows.
+export async function readSheet(groupBy: string, range: Range, filter: UsageQuery, pick = (groups: UsageGroup[]) => groups): Promise<Sheet> {
   // New requests do not change this order between two pages.
   const { groups, nodes, next_page_token } = (await getUsage({ ...filter, group_by: groupBy, sort: "group" }, range)).data;
   const names = groupBy.split(",");
   // Without toFixed a small cost would get an exponent.
-  const rows = groups.map((group) => ({
+  const rows = pick(groups).map((group) => ({
     ...group,
     ...Object.fromEntries(names.map((name, i) => [name, group.values[i]])),
     cost_usd: group.cost_usd.toFixed(9),

@@ -110,7 +110,7 @@ function RequestStep({ secret }: { secret: string }) {
   const body = { model: model.trim(), messages: [{ role: "user", content: kPrompt }] };
 
   const send = useMutation<Reply, ApiError>({
-    mutationFn: () => chat(secret, body, (piece) => setResponse((text) => text + piece), AbortSignal.timeout(kResponseWithinMs)),
+    mutationFn: () => chat(secret, body, (piece, part) => part !== "reasoning" && setResponse((text) => text + piece), AbortSignal.timeout(kResponseWithinMs)),
     onMutate: () => setResponse(""),
     onSettled: () => void queries.invalidateQueries({ queryKey: ["providers"] }),
   });

@@ -1,10 +1,14 @@
 // The choice of a calendar month, and its export for finance.
+import { get } from "../api/client";
 import { monthRange } from "../api/range";
-import type { UsageGroup } from "../api/responses.gen";
+import type { ListPeopleResponse, ListTeamsResponse, UsageGroup } from "../api/responses.gen";
+import { queryOf } from "../traffic/api";
 import { CsvButton, type Sheet } from "../traffic/csv";
 import { readSheet, type UsageQuery } from "./api";
 
 const kMonthsOffered = 25;
+const kGrouping = "nearest_team,person,model";
+const kSummed = ["requests", "input_tokens", "output_tokens", "cost_usd", "cost_nano_usd", "unpriced", "estimated", "estimated_cost_nano_usd"] as const;
 const kColumns = ["month", "team", "person", "model", "requests", "input_tokens", "output_tokens", "cost_usd", "unpriced_requests", "estimated_requests", "estimated_cost_usd"];
 
 export function Periods({ period, choose }: { period: string; choose: (period: string) => void }) {
@@ -30,11 +34,56 @@ function monthsAgo(period: string): number {
 
 export const rangeOf = (period: string) => monthRange(monthsAgo(period));
 
-export function MonthExport({ period, filter }: { period: string; filter: UsageQuery }) {
+export const periodAt = (time: string | null): string => (time === null || Date.parse(time) >= Date.parse(monthRange(0).since) ? "this_month" : time.slice(0, 7));
+
+// The list on the page that its search or state has narrowed, with its parameters.
+interface Narrowed {
+  list: "usage/teams" | "people";
+  parameters: Record<string, string>;
+}
+
+// Returns the paths or the names on all pages of the list.
+async function readListed({ list, parameters }: Narrowed, period: string, filter: UsageQuery): Promise<Set<string>> {
+  const found = new Set<string>();
+  const ofList = list === "people" ? { sort: "name", recursive: "" } : { sort: "user_path", recursive: "true" };
+  let page_token = "";
+  do {
+    const { data } = await get<Partial<ListTeamsResponse & ListPeopleResponse>>(`${list}?${queryOf({ ...filter, ...parameters, ...ofList, period, page_size: "1000", page_token })}`);
+    for (const team of data.teams ?? []) found.add(team.user_path);
+    for (const person of data.people ?? []) found.add(person.name);
+    page_token = data.next_page_token ?? "";
+  } while (page_token !== "");
+  return found;
+}
+
+// A team's figures include the paths below it. Several of those may have one row in the file.
+function sumBelow(paths: Set<string>, groups: UsageGroup[]): UsageGroup[] {
+  const rows = new Map<string, UsageGroup>();
+  for (const group of groups) {
+    const segments = (group.values[3] ?? "").split("/");
+    if (!segments.some((_, i) => paths.has(segments.slice(0, i + 1).join("/")))) continue;
+    const id = JSON.stringify(group.values.slice(0, 3));
+    const row = rows.get(id);
+    if (row === undefined) rows.set(id, { ...group });
+    else for (const field of kSummed) row[field] = (row[field] ?? 0) + (group[field] ?? 0);
+  }
+  return [...rows.values()];
+}
+
+async function readMonth(period: string, filter: UsageQuery, narrowed: Narrowed | undefined): Promise<Sheet> {
+  if (narrowed === undefined) return readSheet(kGrouping, rangeOf(period), filter);
+  const listed = await readListed(narrowed, period, filter);
+  if (narrowed.list === "people") return readSheet(kGrouping, rangeOf(period), filter, (groups) => groups.filter(({ values }) => listed.has(values[1] ?? "")));
+  return readSheet(`${kGrouping},user_path`, rangeOf(period), filter, (groups) => sumBelow(listed, groups));
+}
+
+// The file has the requests of the rows that the page lists.
+export function MonthExport({ period, filter, of }: { period: string; filter: UsageQuery; of?: Narrowed }) {
   const month = rangeOf(period).since.slice(0, 7);
-  const scope = [month, ...Object.values(filter)].join("-");
+  const words = Object.values(of?.parameters ?? {}).filter(Boolean);
+  const scope = [month, ...Object.values(filter), ...words].join("-");
   const read = async (): Promise<Sheet> => {
-    const sheet = await readSheet("nearest_team,person,model", rangeOf(period), filter);
+    const sheet = await readMonth(period, filter, words.length === 0 ? undefined : of);
     const rows = (sheet.rows as UsageGroup[]).map((row) => ({ ...row, month, team: row.values[0], unpriced_requests: row.unpriced, estimated_requests: row.estimated, estimated_cost_usd: (row.estimated_cost_nano_usd ?? 0) / 1e9 }));
     return { ...sheet, rows };
   };

@@ -45,7 +45,8 @@ export function slotsOf(summary: GetUsageSummaryResponse, step: Step, changes: C
   const slots: Slot[] = [];
   for (let at = from; at < to && slots.length < kSlotsMax; at += size) {
     const made = changes.filter((change) => Math.floor(Date.parse(change.at) / size) * size === at).map((change) => `${change.actor} ${change.summary}`);
-    const range = { hours: 0, since: new Date(at).toISOString(), until: new Date(at + size).toISOString() };
+    // The first and the last step may lie partly outside the range.
+    const range = { hours: 0, since: new Date(Math.max(at, Date.parse(summary.since))).toISOString(), until: new Date(Math.min(at + size, Date.parse(summary.until))).toISOString() };
     slots.push({ range, label: label.format(at), title: `${title.format(at)}${step === "day" ? " UTC" : ""}`, groups: found.get(at) ?? [], changes: made });
   }
   return slots;

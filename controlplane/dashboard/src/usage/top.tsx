@@ -8,15 +8,23 @@ import { Empty, Skeleton, Trouble } from "../components/basics";
 import { Link } from "../components/shell";
 import { Table, type Column } from "../components/table";
 import { compact, count, percent, spent } from "../format";
+import { useTeam } from "../session";
 import { CsvButton, scopeOf } from "../traffic/csv";
 import { readSheet, sheetColumns, useUsage, type UsageQuery } from "./api";
-import { requestsOf } from "./behind";
+import { filterOfPath, requestsOf } from "./behind";
 import { hitRateOf, savingsOf } from "./promptcache";
 import { partlyPriced } from "./timeline";
 
 const kRowsAtFirst = 8;
 const kRowsMax = 100;
-const kFilterOfGrouping: Record<string, string> = { subteam: "user_path", auth_key: "auth_key_id" };
+
+// Returns the filter that selects exactly the requests of a group. `top`: the path that the report is about.
+function filterOfGroup(groupBy: string, group: string, top: string): UsageQuery | undefined {
+  if (groupBy === "subteam") return filterOfPath(group, top);
+  if (group !== "") return { [groupBy === "auth_key" ? "auth_key_id" : groupBy]: group };
+  // The log has the name that the client has sent, whether or not it is a model.
+  return groupBy === "model" ? undefined : { without: groupBy };
+}
 
 interface View {
   title: string;
@@ -71,23 +79,26 @@ interface Props {
 }
 
 export function Top({ view = kSpend, optional = false, what, groupBy, none, filter, range, refresh, choose }: Props) {
+  const team = useTeam();
   const [more, setMore] = useState(false);
   const [sort, setSort] = useState(`-${view.measure}`);
   const title = `${view.title} by ${what}`;
   const query = useUsage({ ...filter, group_by: groupBy, sort, page_size: String(more ? kRowsMax : kRowsAtFirst) }, range, refresh);
   const summary = query.data?.data;
   const most = Math.max(1, ...(summary?.groups ?? []).map((group) => group[view.measure]));
-  // No filter selects the group without a value, so it leads to a wider list, and its link says so.
-  const behind = (group: UsageGroup, failed: boolean) =>
-    requestsOf({ ...filter, ...(group.group !== "" && { [kFilterOfGrouping[groupBy] ?? groupBy]: group.group }) }, range, failed || (group.group === "" && group.errors === group.requests) ? "failed" : "");
+  const top = filter.user_path || team;
   const linked = (column: Column<UsageGroup>): Column<UsageGroup> => ({
     ...column,
-    cell: (group) => (
-      <>
-        {column.cell(group)}
-        <Link to={behind(group, column.sort === "errors")} className="figure" label={`${column.title} of ${group.name || group.group || none}: see ${group.group === "" ? "them among the other requests" : "the requests"}`} />
-      </>
-    ),
+    cell: (group) => {
+      const selected = filterOfGroup(groupBy, group.group, top);
+      const to = selected && requestsOf({ ...filter, ...selected }, range, column.sort === "errors" ? "failed" : "");
+      return (
+        <>
+          {column.cell(group)}
+          {to && <Link to={to} className="figure" label={`${column.title} of ${group.name || group.group || none}: see the requests`} />}
+        </>
+      );
+    },
   });
   const columns: Column<UsageGroup>[] = [
     {
