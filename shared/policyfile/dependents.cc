@@ -42,8 +42,11 @@ constexpr std::array kReferences = {
     Reference{schema::kModelOverride, "selector", Names::kModelOrAlias},
     Reference{schema::kAuthKey, "allowed_providers", Names::kProvider},
     Reference{schema::kAuthKey, "allowed_models", Names::kModelOrAlias},
+    Reference{schema::kAuthKey, "denied_models", Names::kModelOrAlias},
     Reference{schema::kTeam, "allowed_providers", Names::kProvider},
     Reference{schema::kTeam, "allowed_models", Names::kModelOrAlias},
+    Reference{schema::kTeam, "denied_models", Names::kModelOrAlias},
+    Reference{schema::kModelBudget, "models", Names::kModel},
     Reference{schema::kCapacity, "models", Names::kModel},
     Reference{schema::kPricing, "selector", Names::kModel},
 };

@@ -53,6 +53,9 @@ int Session::PrintWrite(nlohmann::ordered_json body, const v1::Propagation& prop
 
 int Session::CheckEnforced(const v1::Propagation& propagation, const WriteFlags& write, bool all_by_default) const {
   int code = kOk;
+  if (propagation.has_overwritten()) {
+    Fail(kOk, "warning: " + propagation.overwritten());
+  }
   if (propagation.has_not_in_bucket()) {
     code = Fail(
         write.strict ? kPartial : kOk,

@@ -209,6 +209,22 @@ Reply<v1::ApplyResponse> BudgetReconciler::AfterApply(Reply<v1::ApplyResponse> r
   };
 }
 
+Reply<v1::SaveEditsResponse> BudgetReconciler::AfterEdits(std::vector<std::string> budgets,
+                                                          Reply<v1::SaveEditsResponse> reply) {
+  return [this, budgets = std::move(budgets), reply = std::move(reply)](absl::StatusOr<v1::SaveEditsResponse> saved) {
+    if (!saved.ok()) {
+      reply(std::move(saved));
+      return;
+    }
+    Reconcile(budgets, [budgets, reply, response = *std::move(saved)](BudgetWarnings warnings) mutable {
+      for (const std::string& budget : budgets) {
+        response.mutable_warnings()->Add(warnings[budget].begin(), warnings[budget].end());
+      }
+      reply(std::move(response));
+    });
+  };
+}
+
 Reply<v1::RepriceUsageResponse> BudgetReconciler::AfterReprice(Reply<v1::RepriceUsageResponse> reply) {
   return [this, reply = std::move(reply)](absl::StatusOr<v1::RepriceUsageResponse> page) mutable {
     if (!page.ok() || !page->next_page_token().empty()) {

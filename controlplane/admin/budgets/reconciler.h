@@ -34,6 +34,7 @@ class BudgetReconciler final : public service::Service {
   // These return a reply that first reconciles the budgets which the call has changed.
   Reply<v1::PutEntityResponse> AfterPut(Reply<v1::PutEntityResponse> reply);
   Reply<v1::ApplyResponse> AfterApply(Reply<v1::ApplyResponse> reply);
+  Reply<v1::SaveEditsResponse> AfterEdits(std::vector<std::string> budgets, Reply<v1::SaveEditsResponse> reply);
   Reply<v1::RepriceUsageResponse> AfterReprice(Reply<v1::RepriceUsageResponse> reply);
   // Another zone gives budgets other counters, which lack the usage of their periods.
   template <class Response>

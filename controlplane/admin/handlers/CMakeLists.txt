@@ -9,6 +9,8 @@ aurora_module(admin_handlers PCH messages
        people/block.cc people/block_effects.cc people/lists.cc people/names.cc people/named_usage.cc people/roster.cc
        changes/calls.cc changes/recorder.cc changes/repricer.cc
        changes/undo.cc changes/view.cc changes/revival.cc changes/written_fields.cc backup/exact.cc
+       changes/overwrites.cc edits/calls.cc edits/conflict.cc edits/edit.cc edits/moves.cc edits/writer.cc
+       policy/dated_rows.cc
        handlers.cc handlers_backup.cc
        handlers_catalog.cc handlers_cluster.cc handlers_entities.cc handlers_failover.cc handlers_guardrails.cc
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc

@@ -80,6 +80,7 @@ class PolicyCalls {
   void Handle(const Caller& c, const v1::DeleteEntityRequest& r, Reply<v1::DeleteEntityResponse> reply);
   void Handle(const Caller& c, const v1::ListGuardrailTypesRequest& r, Reply<v1::ListGuardrailTypesResponse> reply);
   void Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::ApplyResponse> reply);
+  void Handle(const Caller& c, const v1::SaveEditsRequest& r, const Reply<v1::SaveEditsResponse>& reply);
 
  private:
   const Deps& deps_;

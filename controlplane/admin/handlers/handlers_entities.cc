@@ -8,6 +8,7 @@
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/metadata_filter.h"
 #include "controlplane/admin/handlers/policy/checked_write.h"
+#include "controlplane/admin/handlers/policy/dated_rows.h"
 #include "controlplane/admin/handlers/policy/new_guardrails.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/placeholder_key.h"
@@ -74,44 +75,6 @@ MaybeWrite ReplaceEdit(const store::EditContext& ctx, PutState& state, const cry
   return WriteOf(*state.entity);
 }
 
-// The rows "name@time", sorted by time.
-absl::StatusOr<std::vector<store::Entry>> ListDated(store::Reader& reader, const Kind& kind,
-                                                    std::string_view name) {
-  const std::string prefix = std::string(name) + "@";
-  const size_t size = prefix.size() + kinds::TimeText(0).size();
-  std::vector<store::Entry> out;
-  std::string after = prefix;
-  while (true) {
-    AURORA_ASSIGN_OR_RETURN(auto page, reader.List(kind.name, after, kPageMax));
-    for (store::Entry& entry : page) {
-      if (!entry.id.starts_with(prefix)) {
-        return out;
-      }
-      if (entry.id.size() == size) {  // otherwise the '@' belongs to a longer name
-        out.push_back(entry);
-      }
-    }
-    if (page.size() < kPageMax) {
-      return out;
-    }
-    after = page.back().id;
-  }
-}
-
-// The row "name@time" that is in force at `now_s`.
-absl::StatusOr<std::optional<store::Entry>> InForce(store::Reader& reader, const Kind& kind,
-                                                    std::string_view name, int64_t now_s) {
-  AURORA_ASSIGN_OR_RETURN(auto dated, ListDated(reader, kind, name));
-  const std::string now = std::string(name) + "@" + kinds::TimeText(now_s);
-  std::optional<store::Entry> best;
-  for (store::Entry& entry : dated) {
-    if (entry.id <= now) {
-      best = std::move(entry);
-    }
-  }
-  return best;
-}
-
 // True if the entity differs from the stored one in nothing but its times.
 bool SameButForTimes(const Message& old, std::string_view stored, const Message& entity) {
   const Entity x(old.New());
@@ -139,7 +102,7 @@ absl::Status KeepCustomRates(const store::EditContext& ctx, const Kind& kind, v1
     return absl::OkStatus();
   }
   AURORA_ASSIGN_OR_RETURN(const std::optional<store::Entry> in_force,
-                          InForce(ctx.reader, kind, price.selector(), price.effective_from().seconds()));
+                          FindInEffect(ctx.reader, kind.name, price.selector(), price.effective_from().seconds()));
   if (!in_force) {
     return absl::OkStatus();
   }
@@ -169,8 +132,8 @@ MaybeWrite OnceEdit(const store::EditContext& ctx, PutState& state, OwnProviders
                            " is immutable; write one with a later effective_from, or delete it first");
     }
   } else if (undated) {
-    const std::string_view name = std::string_view(ctx.current.id).substr(0, ctx.current.id.rfind('@'));
-    AURORA_ASSIGN_OR_RETURN(state.same, InForce(ctx.reader, *state.kind, name, now_ms / 1000));
+    const std::string_view name = NameOfDated(ctx.current.id);
+    AURORA_ASSIGN_OR_RETURN(state.same, FindInEffect(ctx.reader, state.kind->name, name, now_ms / 1000));
     if (state.same) {
       AURORA_ASSIGN_OR_RETURN(const Entity old, DecodeEntity(*state.kind, *state.same->resolved));
       if (SameButForTimes(*old, *state.same->resolved, *state.entity)) {
@@ -198,6 +161,20 @@ absl::StatusOr<std::string> JsonOf(store::Reader& reader, const Kind& kind, cons
   return EntityJson(*entity);
 }
 
+// The versions of a name follow each other in a list, so each name is looked up once.
+absl::Status NoteVersionInEffect(store::Reader& reader, const store::Entry& version, int64_t now_s,
+                                 v1::ListEntitiesResponse& out) {
+  const std::string_view name = NameOfDated(version.id);
+  if (!out.in_force().empty() && NameOfDated(*out.in_force().rbegin()) == name) {
+    return absl::OkStatus();
+  }
+  AURORA_ASSIGN_OR_RETURN(const std::optional<store::Entry> current, FindInEffect(reader, version.kind, name, now_s));
+  if (current.has_value()) {
+    out.add_in_force(current->id);
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<MetadataFilter> FilterOfEntities(const v1::ListEntitiesRequest& request) {
   if (!request.metadata().empty() && request.kind() != schema::kTeam) {
     return kinds::Bad("metadata", "only keys and teams have it");
@@ -222,7 +199,7 @@ absl::StatusOr<store::Entry> FindEntity(store::Reader& reader, const Kind& kind,
   }
   absl::StatusOr<store::Entry> entry = GetLive(reader, kind.name, name);
   if (kind.writes == Writes::kOnce && absl::IsNotFound(entry.status())) {
-    AURORA_ASSIGN_OR_RETURN(auto in_force, InForce(reader, kind, name, now_s));
+    AURORA_ASSIGN_OR_RETURN(auto in_force, FindInEffect(reader, kind.name, name, now_s));
     if (in_force) {
       return *std::move(in_force);
     }
@@ -237,7 +214,7 @@ absl::StatusOr<std::string> IdToDelete(store::Reader& reader, const Kind& kind, 
     AURORA_RETURN_IF_ERROR(entry.status());
     return name;
   }
-  AURORA_ASSIGN_OR_RETURN(const auto dated, ListDated(reader, kind, name));
+  AURORA_ASSIGN_OR_RETURN(const auto dated, ListDated(reader, kind.name, name));
   if (dated.size() > 1) {
     return InvalidArgument("name: " + name + " has " + std::to_string(dated.size()) +
                            " versions; name one of them, such as " + dated.back().id);
@@ -424,13 +401,14 @@ void PolicyCalls::Handle(const Caller& c, const v1::ListEntitiesRequest& r, Repl
   using Response = v1::ListEntitiesResponse;
   ReplyFromStore<Response>(
       *deps_.store, std::move(reply),
-      [kind = *kind, page = *page, filter = *filter, c](store::Reader& reader, Response* out) -> absl::Status {
+      [kind = *kind, page = *page, filter = *filter, c, now_s = deps_.unix_ms() / 1000](
+          store::Reader& reader, Response* out) -> absl::Status {
         out->set_explicit_zero(true);
         return ListInto(
             reader, kind->name, page, out,
-            [&reader, kind](const store::Entry& entry, Response* o) -> absl::Status {
+            [&reader, kind, now_s](const store::Entry& entry, Response* o) -> absl::Status {
               AURORA_ASSIGN_OR_RETURN(*o->add_entities(), JsonOf(reader, *kind, entry));
-              return absl::OkStatus();
+              return kind->writes == Writes::kOnce ? NoteVersionInEffect(reader, entry, now_s, *o) : absl::OkStatus();
             },
             [&](const store::Entry& entry) { return team::MayRead(c, reader, entry) && TeamMatches(filter, entry); });
       });

@@ -113,6 +113,27 @@ MaybeKeyWrite UpdateEdit(const store::EditContext& ctx, const v1::AuthKey& in,
   return write;
 }
 
+v1::AuthKeySpec WithFirstSecret(v1::AuthKeySpec spec, const v1::KeySecret& secret, const Caller& caller,
+                                int64_t now_ms) {
+  *spec.add_secrets() = secret;
+  spec.set_self_service(caller.role == access::kTeam);
+  SetMillis(now_ms, spec.mutable_created_at());
+  *spec.mutable_updated_at() = spec.created_at();
+  return spec;
+}
+
+MaybeKeyWrite CreateEdit(const store::EditContext& ctx, const v1::AuthKey& in, const v1::AuthKeySpec& spec) {
+  if (!ctx.current.row.empty()) {
+    return AlreadyExists("id \"" + ctx.current.id + "\" was used before; an id is never used again");
+  }
+  replication::Write write;
+  write.spec = spec.SerializeAsString();
+  if (in.has_enabled() && !in.enabled()) {
+    SetEnabled(/*enabled=*/false, ctx, &write);
+  }
+  return write;
+}
+
 struct KeyOwner {
   std::string name;
   bool enables_own_keys = false;
@@ -242,6 +263,38 @@ absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
               ProposedKey(key.id(), spec).value};
 }
 
+absl::StatusOr<Plan> PlanEditedKey(const DocumentIn& in, std::string& secret) {
+  v1::AuthKey key;
+  AURORA_RETURN_IF_ERROR(protojson::FromWrittenText(in.spec, &key, in.caller.explicit_zero).status());
+  AURORA_RETURN_IF_ERROR(kinds::TakeName("id", in.name, key.mutable_id()));
+  if (key.id().empty()) {
+    return kinds::Bad("id", "is required, so that a repeated call creates no second key; give a random UUID");
+  }
+  AURORA_RETURN_IF_ERROR(kinds::CheckSegment("id", key.id()));
+  if (!key.value().empty() || key.has_sha256()) {
+    return kinds::Bad(key.has_sha256() ? "sha256" : "value", "cannot be set by an edit; the node generates the secret");
+  }
+  if (in.caller.role == access::kTeam) {
+    team::BoundKey(in.caller, &key);
+  }
+  v1::AuthKeySpec spec;
+  AURORA_RETURN_IF_ERROR(ApplyFields(key, EveryField(), &spec));
+  AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
+
+  NewSecret first = MakeSecret(kKeyPrefix);
+  secret = std::move(first.value);
+  store::Edit edit = [key, created = WithFirstSecret(spec, first.stored, in.caller, in.now_ms),
+                      now = in.now_ms](const store::EditContext& ctx) {
+    SecretsInUse in_use;
+    return ctx.current.resolved.has_value() ? UpdateEdit(ctx, key, EveryField(), now, in_use)
+                                            : CreateEdit(ctx, key, created);
+  };
+  edit = Guarded(in.deps, in.caller, std::move(edit));
+  return Plan{std::string(schema::kAuthKey), key.id(),
+              Request(in.caller, in.name.empty() ? "create" : "update", key.id(), std::move(edit)), nullptr,
+              ProposedKey(key.id(), spec).value};
+}
+
 absl::StatusOr<std::string> ShowKey(const store::Entry& entry) {
   v1::AuthKey key;
   AURORA_RETURN_IF_ERROR(ToKeyView(entry, &key));
@@ -302,30 +355,13 @@ void AccessCalls::Handle(const Caller& c, const v1::CreateAuthKeyRequest& r, Rep
     return;
   }
   NewSecret secret = MakeSecret(kKeyPrefix);
-  *spec.add_secrets() = secret.stored;
-  spec.set_self_service(c.role == "team");
-  SetMillis(deps_.unix_ms(), spec.mutable_created_at());
-  *spec.mutable_updated_at() = spec.created_at();
-  const bool enabled = !r.auth_key().has_enabled() || r.auth_key().enabled();
+  spec = WithFirstSecret(std::move(spec), secret.stored, c, deps_.unix_ms());
   const std::string id = r.auth_key().id().empty() ? crypto::UuidV4() : r.auth_key().id();
   if (status = kinds::CheckSegment("id", id); !status.ok()) {
     reply(status);
     return;
   }
-  store::Edit edit =
-      [spec, enabled](
-          const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
-    if (!ctx.current.row.empty()) {
-      return AlreadyExists("id \"" + ctx.current.id +
-                           "\" was used before; an id is never used again");
-    }
-    replication::Write write;
-    write.spec = spec.SerializeAsString();
-    if (!enabled) {
-      SetEnabled(false, ctx, &write);
-    }
-    return write;
-  };
+  store::Edit edit = [spec, in = r.auth_key()](const store::EditContext& ctx) { return CreateEdit(ctx, in, spec); };
   edit = Guarded(deps_, c, std::move(edit));
   WriteUnlessWidening(deps_, c, ProposedKey(id, spec), reply, [=, this, options = r.options()] {
     ReplyToWrite<v1::CreateAuthKeyResponse>(deps_, c, Request(c, "create", id, edit), options, v1::WAIT_FOR_LOCAL,
@@ -393,11 +429,12 @@ void AccessCalls::Handle(const Caller& c, const v1::RotateAuthKeyRequest& r, Rep
   }
   NewSecret secret = MakeSecret(kKeyPrefix);
   store::Edit edit =
-      [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000, now = deps_.unix_ms()](
+      [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000, now = deps_.unix_ms(), seen = r.replaces()](
           const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
     AURORA_RETURN_IF_ERROR(RefuseEnded(resolved));
     v1::AuthKeySpec spec = resolved.spec();
+    AURORA_RETURN_IF_ERROR(CheckReplacedSecret(spec, seen));
     replication::Write write;
     ReplaceSecret(stored, overlap_ms, now, &spec, &write.facts);
     write.spec = spec.SerializeAsString();

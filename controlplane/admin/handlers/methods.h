@@ -20,5 +20,5 @@
   X(ListKeyUsage) X(ListTeams) X(ListFindings) X(ListServedModels) \
   X(ListPeople) X(GetPerson) X(BlockPerson) X(UnblockPerson) X(ListObjects) X(AssignObjects) \
   X(CordonNode) X(UncordonNode) X(SwitchRegion) X(CreateInvitation) X(ListInvitations) X(RevokeInvitation) \
-  X(ContactNode) X(WhoAmI) X(FindAuthKey) X(RehearseOutage)
+  X(ContactNode) X(WhoAmI) X(FindAuthKey) X(SaveEdits) X(RehearseOutage)
 // clang-format on

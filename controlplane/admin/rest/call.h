@@ -68,6 +68,7 @@ std::span<const Route> LogRoutes();
 std::span<const Route> SyncRoutes();
 std::span<const Route> GossipKeyRoutes();
 std::span<const Route> ApplyRoutes();
+std::span<const Route> EditRoutes();
 std::span<const Route> ExportRoutes();
 std::span<const Route> ImportRoutes();
 std::span<const Route> TokenRoutes();

@@ -26,7 +26,11 @@ void UndoOneChange(Call call) {
 // NOLINTEND(performance-unnecessary-value-param)
 
 constexpr std::array kChangeRoutes = {
-    Route{http::Method::kGet, "changes", "since page_size page_token", Query<v1::ListChangesRequest>, {"ListChanges"}},
+    Route{http::Method::kGet,
+          "changes",
+          "since overwritten page_size page_token",
+          Query<v1::ListChangesRequest>,
+          {"ListChanges"}},
     Route{http::Method::kGet, "changes/:id", "", ShowOneChange, {"ListChanges"}},
     Route{http::Method::kPost,
           "changes/:id/undo",

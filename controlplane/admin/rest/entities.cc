@@ -39,13 +39,16 @@ void ListEntities(Call call) {
     return;
   }
   using Response = v1::ListEntitiesResponse;
-  Run<v1::ListEntitiesRequest, Response>(call, request, [list = std::string(call.kind->list)](const Response& r) {
+  Run<v1::ListEntitiesRequest, Response>(call, request, [&kind = *call.kind](const Response& r) {
     Json rows = Json::array();
     for (const std::string& entity : r.entities()) {
       rows.push_back(EntityOf(entity));
     }
     Json body;
-    body[list] = std::move(rows);
+    body[std::string(kind.list)] = std::move(rows);
+    if (kind.writes == kinds::Writes::kOnce) {
+      body["in_force"] = std::vector<std::string>(r.in_force().begin(), r.in_force().end());
+    }
     body["next_page_token"] = r.next_page_token();
     if (r.has_total()) {
       body["total"] = r.total();

@@ -64,6 +64,8 @@ constexpr std::string_view kEmbeddedJson = R"({
       "properties": {"field": {"type": "string"}, "before": {}, "after": {}}}}}},
   "GetAuditResponse": {"properties": {
     "before": {"type": ["object", "string", "null"]}, "after": {"type": ["object", "string", "null"]}}},
+  "EntityEditInput": {"required": ["kind"], "properties": {
+    "before": {"type": ["object", "null"]}, "after": {"type": ["object", "null"]}}},
   "ApplyDocumentInput": {"required": ["kind", "spec"], "properties": {
     "spec": {"type": "object", "description": "See policy.schema.json"}}}
 })";
@@ -270,7 +272,12 @@ class Operation {
     const std::string member(route_.kind->list);
     schema["properties"].erase("entities");
     schema["properties"][member] = {{"type", "array"}, {"items", schemas_.Ref(Entity(), Use::kOutput)}};
-    std::replace(schema["required"].begin(), schema["required"].end(), Json("entities"), Json(member));
+    Json& required = schema["required"];
+    std::replace(required.begin(), required.end(), Json("entities"), Json(member));
+    if (route_.kind->writes != kinds::Writes::kOnce) {
+      schema["properties"].erase("in_force");
+      required.erase(std::remove(required.begin(), required.end(), Json("in_force")), required.end());
+    }
     return schemas_.Define(Name() + "Response", std::move(schema));
   }
 

@@ -226,9 +226,8 @@ void RotateKey(Call call) {
     const auto fields = protojson::FromJsonText(call.body, &request);
     status = fields.status();
     for (size_t i = 0; status.ok() && i < fields->size(); ++i) {
-      if ((*fields)[i] != "overlap_seconds") {
-        status =
-            InvalidArgument((*fields)[i] + ": not a field of this body; it takes overlap_seconds");
+      if ((*fields)[i] != "overlap_seconds" && (*fields)[i] != "replaces") {
+        status = InvalidArgument((*fields)[i] + ": not a field of this body; it takes overlap_seconds and replaces");
       }
     }
   }
@@ -494,7 +493,7 @@ absl::Status ReadQuery(const Call& call, google::protobuf::Message* request) {
 std::vector<std::span<const Route>> Tables(const EntityRoutes& kinds) {
   return {Routes(),       LogRoutes(),   BackupRoutes(),       SyncRoutes(),      ApplyRoutes(),     ExportRoutes(),
           ImportRoutes(), TokenRoutes(), AuditRoutes(),        GossipKeyRoutes(), DependentRoutes(), ChangeRoutes(),
-          PeopleRoutes(), PlanRoutes(),  SettingsFileRoutes(), ObjectRoutes(),    kinds.routes()};
+          PeopleRoutes(), PlanRoutes(),  SettingsFileRoutes(), ObjectRoutes(),    EditRoutes(),      kinds.routes()};
 }
 
 std::span<const Route> Routes() {

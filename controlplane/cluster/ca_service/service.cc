@@ -21,6 +21,8 @@ using admin::Reply;
 
 // A hub receives the CA's key a moment after it has joined. An invitation waits for it, with one retry per second.
 constexpr int kInviteRetries = 6;
+constexpr size_t kRequestIdBytesMax = 128;
+constexpr size_t kRequestIdsKept = 256;
 
 absl::StatusOr<std::unique_ptr<Keeper>> OpenKeeper(const config::Config& config, int64_t now_s) {
   if (!config::HasOwnCa(config)) {
@@ -171,8 +173,12 @@ void Service::Invite(const std::string& actor, const v1::CreateInvitationRequest
     reply(valid_s.status());
     return;
   }
+  if (request.request_id().size() > kRequestIdBytesMax) {
+    reply(InvalidArgument("request_id: is longer than " + std::to_string(kRequestIdBytesMax) + " bytes"));
+    return;
+  }
 
-  TryInvite({actor, request.address(), *valid_s, AddingWarnings(std::move(reply))});
+  TryInvite({actor, request.address(), request.request_id(), *valid_s, AddingWarnings(std::move(reply))});
 }
 
 void Service::TryInvite(const InviteCall& call) {
@@ -196,6 +202,13 @@ void Service::TryInvite(const InviteCall& call) {
 }
 
 absl::StatusOr<v1::CreateInvitationResponse> Service::InviteHere(View view, const InviteCall& call) {
+  for (const auto& [request_id, invitation] : invited_) {
+    if (request_id == call.request_id) {
+      return AlreadyExists("this request has already created the invitation " + invitation +
+                           ", whose text is shown only once; revoke it, and create another");
+    }
+  }
+
   view.local_ips = ReachableIps(config_.cluster.sync_bind_addr);
   AURORA_ASSIGN_OR_RETURN(const v1::InvitationToken token,
                           keeper().Invite(view, call.actor, call.valid_s, call.address));
@@ -203,6 +216,11 @@ absl::StatusOr<v1::CreateInvitationResponse> Service::InviteHere(View view, cons
   v1::CreateInvitationResponse response = ResponseWith(InstructionsWithInvitation(config_, text));
   response.set_token(text);
   *response.mutable_invitation() = InfoOf(*keeper().record().invitations().rbegin());
+
+  if (!call.request_id.empty()) {
+    invited_.emplace_front(call.request_id, response.invitation().id());
+    invited_.resize(std::min(invited_.size(), kRequestIdsKept));
+  }
   return response;
 }
 

@@ -5,10 +5,12 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "controlplane/admin/handlers/deps.h"
@@ -45,6 +47,7 @@ class Service final : public admin::EnrollmentApi {
   struct InviteCall {
     std::string actor;
     std::string address;
+    std::string request_id;
     int64_t valid_s = 0;
     admin::Reply<v1::CreateInvitationResponse> reply;
     int retries = 0;
@@ -82,6 +85,8 @@ class Service final : public admin::EnrollmentApi {
   JoinPort port_;
   uv::Timer second_;
   std::vector<InviteCall> awaiting_ca_key_;
+  // The latest request ids with their invitations. Only the keeper's thread uses them.
+  std::deque<std::pair<std::string, std::string>> invited_;
   bool is_member_ = false;
   int64_t last_rejection_s_ = 0;
   std::atomic<bool> stopped_ = false;

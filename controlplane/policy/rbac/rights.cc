@@ -49,6 +49,7 @@ constexpr std::array kCalls = {
     CallRule{"DeleteEntity", kWrite, true},
     CallRule{"ListGuardrailTypes", kRead},
     CallRule{"Apply", kWrite, true},
+    CallRule{"SaveEdits", kWrite, true},
 
     CallRule{"ListChanges", kRead, true},
     CallRule{"UndoChange", kWrite, true},

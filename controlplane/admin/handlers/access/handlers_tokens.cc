@@ -192,12 +192,13 @@ void AccessCalls::Handle(const Caller& c, const v1::RotateAdminTokenRequest& r,
   using Response = v1::RotateAdminTokenResponse;
   WithTokenId<Response>(deps_, r.id(), std::move(reply), [this, c, r](const std::string& id, Reply<Response> done) {
     NewSecret secret = MakeSecret(kAdminTokenPrefix);
-    store::Edit edit = [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000,
+    store::Edit edit = [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000, seen = r.replaces(),
                         now = deps_.unix_ms()](const store::EditContext& ctx) -> MaybeTokenWrite {
       if (!ctx.current.resolved.has_value()) {
         return NotFound("this admin token was revoked");
       }
       AURORA_ASSIGN_OR_RETURN(auto spec, DecodeStored<v1::AdminTokenSpec>(*ctx.current.resolved));
+      AURORA_RETURN_IF_ERROR(CheckReplacedSecret(spec, seen));
       replication::Write write;
       ReplaceSecret(stored, overlap_ms, now, &spec, &write.facts);
       write.spec = spec.SerializeAsString();

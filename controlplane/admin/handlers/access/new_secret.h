@@ -64,4 +64,14 @@ std::string RedactedOf(const Spec& spec) {
   return out;
 }
 
+// A second rotation would end a secret that its holder has just received, or the overlap of the one before it.
+template <class Spec>
+absl::Status CheckReplacedSecret(const Spec& spec, const std::string& seen) {
+  const std::string present = RedactedOf(spec);
+  if (seen.empty() || seen == present) {
+    return absl::OkStatus();
+  }
+  return absl::AbortedError("replaces: the secret was already rotated and is now " + present + ", so nothing was changed");
+}
+
 }  // namespace aurora::admin

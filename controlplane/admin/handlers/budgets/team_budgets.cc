@@ -85,6 +85,19 @@ void ShowTeamBudgets(store::Reader& reader, v1::TeamSpec& team) {
   }
 }
 
+std::vector<store::Entry> FindTeamBudgets(store::Reader& reader, const std::string& path) {
+  v1::TeamSpec team;
+  team.set_path(path);
+  std::vector<store::Entry> budgets;
+  for (const bool per_person : {false, true}) {
+    const std::string id = BudgetIdOfTeam(team, per_person);
+    if (auto row = reader.Get(schema::kBudget, id); row.ok() && LimitOfBudget(reader, id).has_value()) {
+      budgets.push_back(*std::move(row));
+    }
+  }
+  return budgets;
+}
+
 void PutTeamWithBudgets(PolicyCalls& calls, const Caller& caller, const v1::PutEntityRequest& put,
                         const Reply<v1::PutEntityResponse>& reply) {
   v1::ApplyRequest apply;

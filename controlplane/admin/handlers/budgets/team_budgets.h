@@ -13,6 +13,8 @@ namespace aurora::admin {
 absl::StatusOr<std::vector<Plan>> SplitOffBudgets(const DocumentIn& in, const Plan& plan);
 // Fills in the amounts of a stored team.
 void ShowTeamBudgets(store::Reader& reader, v1::TeamSpec& team);
+// Returns the rows of those amounts.
+std::vector<store::Entry> FindTeamBudgets(store::Reader& reader, const std::string& path);
 // Handles the put of a team as an apply, which writes the team and its budgets, or nothing.
 void PutTeamWithBudgets(PolicyCalls& calls, const Caller& caller, const v1::PutEntityRequest& put,
                         const Reply<v1::PutEntityResponse>& reply);

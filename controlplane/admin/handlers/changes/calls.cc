@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "controlplane/admin/budgets/reconciler.h"
+#include "controlplane/admin/handlers/changes/overwrites.h"
 #include "controlplane/admin/handlers/changes/repricer.h"
 #include "controlplane/admin/handlers/changes/undo.h"
 #include "controlplane/admin/handlers/changes/view.h"
@@ -21,18 +22,25 @@ namespace {
 
 constexpr int kListedEntitiesMax = 20;
 
-absl::Status AddChange(changes::History& history, const ChangeView& view, v1::ChangeRecord record,
-                       v1::ListChangesResponse* out) {
+absl::Status AddChange(changes::History& history, const ChangeView& view, const Overwrites& overwrites,
+                       v1::ChangeRecord record, v1::ListChangesResponse* out) {
   AURORA_ASSIGN_OR_RETURN(const v1::ChangeRecord undo, history.UndoOf(record.id()));
-  *out->add_changes() = view.Show(std::move(record), undo);
+  std::string lost = overwrites.Describe(view.caller, record);
+  v1::Change& change = *out->add_changes();
+  change = view.Show(std::move(record), undo);
+  if (!lost.empty()) {
+    change.set_overwritten(std::move(lost));
+  }
   return absl::OkStatus();
 }
 
-absl::Status ReadChanges(changes::History history, ChangeView view, const v1::ListChangesRequest& r,
+absl::Status ReadChanges(store::Reader& reader, ChangeView view, const v1::ListChangesRequest& r,
                          v1::ListChangesResponse* out) {
+  changes::History history(reader.db());
+  AURORA_ASSIGN_OR_RETURN(const Overwrites overwrites, Overwrites::Read(reader));
   if (!r.id().empty()) {
     AURORA_ASSIGN_OR_RETURN(v1::ChangeRecord record, FindChange(history, view.caller, r.id()));
-    return AddChange(history, view, std::move(record), out);
+    return AddChange(history, view, overwrites, std::move(record), out);
   }
   AURORA_ASSIGN_OR_RETURN(const Page page, PageOf(r.page_size(), r.page_token()));
   changes::History::Filter filter{.since_ms = std::clamp<int64_t>(r.since().seconds(), 0, UINT32_MAX) * 1000};
@@ -43,11 +51,17 @@ absl::Status ReadChanges(changes::History history, ChangeView view, const v1::Li
     }
     filter.before_id = parts.second;
   }
+  if (r.overwritten()) {
+    if (overwrites.empty()) {
+      return absl::OkStatus();
+    }
+    filter.author = changes::AuthorOf(view.caller.actor, view.caller.token_id);
+  }
   view.entities_max = kListedEntitiesMax;
   absl::Status added;
   std::string token;
   AURORA_RETURN_IF_ERROR(history.Scan(filter, [&](v1::ChangeRecord& record) {
-    if (!MaySeeAny(view.caller, record)) {
+    if (!MaySeeAny(view.caller, record) || (r.overwritten() && overwrites.Describe(view.caller, record).empty())) {
       return true;
     }
     if (static_cast<size_t>(out->changes_size()) == page.size) {
@@ -55,7 +69,7 @@ absl::Status ReadChanges(changes::History history, ChangeView view, const v1::Li
       return false;
     }
     token = std::to_string(record.at_ms()) + "-" + record.id();
-    added = AddChange(history, view, std::move(record), out);
+    added = AddChange(history, view, overwrites, std::move(record), out);
     return added.ok();
   }));
   return added;
@@ -118,7 +132,7 @@ void ChangeCalls::Handle(const Caller& c, const v1::ListChangesRequest& r,
                          const Reply<v1::ListChangesResponse>& reply) {
   deps_.changes->Fetch([this, c, r, reply](const ChangeKeeper::Hubs& /*hubs*/) {
     ReplyFromStore(*deps_.store, reply, [this, c, r](store::Reader& reader, v1::ListChangesResponse* out) {
-      return ReadChanges(changes::History(reader.db()), {c, deps_.unix_ms()}, r, out);
+      return ReadChanges(reader, {c, deps_.unix_ms()}, r, out);
     });
   });
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controlplane/admin/handlers/access/team.h"
+#include "controlplane/admin/handlers/changes/overwrites.h"
 #include "controlplane/admin/handlers/changes/written_fields.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/admin/handlers/policy/unreadable_secrets.h"
@@ -94,6 +95,29 @@ absl::Status RefuseRevertedValues(changes::History& history, const v1::ChangeRec
   };
   AURORA_RETURN_IF_ERROR(history.Scan({.automatic = true, .since_ms = record.at_ms() - kRefusedForMs}, check));
   return refusal;
+}
+
+// A write that has waited for the other nodes has usually received what they wrote meanwhile. ListChanges reports a
+// conflict that shows only later.
+Reply<AnyResponse> TellingIfOverwritten(const Deps& deps, const Caller& caller,
+                                        std::shared_ptr<ChangeRecorder> recorder, Reply<AnyResponse> reply) {
+  return
+      [&deps, caller, recorder = std::move(recorder), reply = std::move(reply)](absl::StatusOr<AnyResponse> response) {
+        v1::Propagation* const propagation = response.ok() ? fields::PropagationIn(**response) : nullptr;
+        if (propagation == nullptr || propagation->enforced() < 2 || !recorder->committed()) {
+          reply(std::move(response));
+          return;
+        }
+        const auto look = [caller, recorder, propagation](store::Reader& reader) -> absl::Status {
+          AURORA_ASSIGN_OR_RETURN(const Overwrites overwrites, Overwrites::Read(reader));
+          if (std::string lost = overwrites.Describe(caller, recorder->record()); !lost.empty()) {
+            propagation->set_overwritten(std::move(lost));
+          }
+          return absl::OkStatus();
+        };
+        deps.store->Read(look, [reply, kept = std::make_shared<AnyResponse>(*std::move(response))](
+                                   const absl::Status&) { reply(std::move(*kept)); });
+      };
 }
 
 }  // namespace
@@ -231,6 +255,7 @@ void ChangeRecorder::DescribeSecrets(const Written& written, v1::ChangedRow& row
 Reply<AnyResponse> RecordChange(const Deps& deps, const v1::WriteOptions& options, Caller& caller,
                                 Reply<AnyResponse> reply) {
   const auto recorder = std::make_shared<ChangeRecorder>(deps, caller, options);
+  reply = TellingIfOverwritten(deps, caller, recorder, std::move(reply));
   caller.journal = recorder;
   return [&deps, recorder, reply = std::move(reply)](absl::StatusOr<AnyResponse> response) {
     if (!response.ok() || !recorder->committed()) {

@@ -136,6 +136,20 @@ v1::BlockPersonResponse DescribeBlock(const Deps& deps, const BlockTarget& targe
   return out;
 }
 
+// A second block replaces the reason of the first, which its author may not have seen.
+void WarnOfEarlierBlocks(const BlockTarget& target, const people::Directory& directory, const std::string& reason,
+                         v1::BlockPersonResponse& out) {
+  const std::vector<std::string> paths = access::TeamPaths(target.paths);
+  for (auto [at, end] = directory.blocks().equal_range(target.person); at != end; ++at) {
+    const v1::PersonBlockSpec& earlier = at->second;
+    const bool loses_reason = !earlier.reason().empty() && earlier.reason() != reason;
+    if (earlier.active() && loses_reason && std::ranges::contains(paths, earlier.user_path())) {
+      out.add_warnings(earlier.actor() + " had already blocked them; this replaces the reason " +
+                       kinds::Quote(earlier.reason()));
+    }
+  }
+}
+
 // Returns the writes that lift the blocks within the target, and warns of what still stops the person there.
 absl::StatusOr<std::vector<store::WriteRequest>> WritesOfUnblock(const Caller& caller, const BlockTarget& target,
                                                                  const people::Directory& directory,
@@ -190,8 +204,9 @@ void AccessCalls::Handle(const Caller& c, const v1::BlockPersonRequest& r, Reply
       return;
     }
     const BlockEffects effects = EffectsOfBlock(**directory, target->person, target->covered());
-    CommitAndAwait(deps_, WritesOfBlock(c, *target, effects, block), r.options(),
-                   DescribeBlock(deps_, *target, effects), reply);
+    v1::BlockPersonResponse response = DescribeBlock(deps_, *target, effects);
+    WarnOfEarlierBlocks(*target, **directory, r.reason(), response);
+    CommitAndAwait(deps_, WritesOfBlock(c, *target, effects, block), r.options(), response, reply);
   });
 }
 

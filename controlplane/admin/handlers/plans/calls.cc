@@ -10,6 +10,7 @@
 #include "controlplane/admin/handlers/backup/exact.h"
 #include "controlplane/admin/handlers/budgets/periods.h"
 #include "controlplane/admin/handlers/changes/undo.h"
+#include "controlplane/admin/handlers/edits/moves.h"
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/plans/entities.h"
 #include "controlplane/admin/handlers/plans/node_traffic.h"
@@ -41,9 +42,11 @@ void Propose(const RehearsedRow& row, v1::ReplayRequest::Row& out) {
 }
 
 bool IsHarmful(const v1::PlanChangeResponse& plan) {
-  // Guardrails and prices apply by themselves. Any other new entity breaks nothing unless requests reach it.
+  // Guardrails and prices apply by themselves. Any other new entity breaks nothing unless requests reach it, or it
+  // takes the place of another.
   const auto replaces_something = [&plan](const v1::PlanProblem& problem) {
     return problem.kind() == schema::kGuardrail || problem.kind() == schema::kPricing ||
+           problem.message().starts_with(kOldNameInUse) ||
            std::none_of(plan.entities().begin(), plan.entities().end(), [&problem](const v1::PlannedEntity& one) {
              return one.name() == problem.name() && one.kind() == problem.kind() && one.result() == "created";
            });

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controlplane/admin/handlers/edits/moves.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/admin/handlers/policy/precondition.h"
 #include "controlplane/changes/history/history.h"
@@ -190,8 +191,9 @@ void DescribeEntities(std::span<const RehearsedRow> rows, const google::protobuf
     if (row.kind == schema::kGuardrail && entity.result() != "deleted" && !entity.not_evaluated().empty()) {
       plan.add_unknown("Guardrail " + row.id + ": its effect on real prompts, beyond what it has found as a monitor");
     }
-    for (const std::string& warning : from_file ? warnings[{entity.kind(), row.id}] : warnings[{}]) {
-      if (IsAboutNewTarget(warning, changes)) {
+    // The warnings of another write are about its first row.
+    for (const std::string& warning : std::exchange(from_file ? warnings[{entity.kind(), row.id}] : warnings[{}], {})) {
+      if (IsAboutNewTarget(warning, changes) || warning.starts_with(kOldNameInUse)) {
         AddPlanProblem(row.kind, row.id, warning, plan);
       } else {
         plan.add_warnings(absl::StrCat(entity.kind(), " ", row.id, ": ", warning));

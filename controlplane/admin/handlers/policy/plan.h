@@ -48,6 +48,8 @@ absl::StatusOr<std::string> ShowRow(std::span<const kinds::Kind> kinds, std::str
 // ---- By kind ----
 
 absl::StatusOr<Plan> PlanKey(const DocumentIn& in);
+// Creates or replaces a key as its own calls do, and not as a file does. `secret` receives that of a new key.
+absl::StatusOr<Plan> PlanEditedKey(const DocumentIn& in, std::string& secret);
 absl::StatusOr<Plan> PlanProvider(const DocumentIn& in);
 absl::StatusOr<Plan> PlanModel(const DocumentIn& in);
 absl::StatusOr<Plan> PlanAlias(const DocumentIn& in);

@@ -1,5 +1,7 @@
 #include "controlplane/admin/handlers/policy/precondition.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -59,7 +61,10 @@ bool TakesPrecondition(const google::protobuf::Message& request) {
 
 bool IsFailedPrecondition(const absl::Status& status) {
   const std::string_view message = Std(status.message());
-  return absl::IsAborted(status) && (message.starts_with("If-Match: ") || message.starts_with("If-None-Match: "));
+  constexpr auto kConditions =
+      std::to_array<std::string_view>({"If-Match: ", "If-None-Match: ", "edits[", "replaces: "});
+  const auto begins = [message](std::string_view condition) { return message.starts_with(condition); };
+  return absl::IsAborted(status) && std::ranges::any_of(kConditions, begins);
 }
 
 store::WriteRequest WithPrecondition(std::span<const kinds::Kind> kinds, const Caller& caller, std::string kind,

@@ -168,6 +168,34 @@ absl::Status SealSecretTexts(const crypto::SealKeys& keys, std::string_view row,
   return absl::OkStatus();
 }
 
+absl::Status MoveSecretTexts(const crypto::SealKeys& keys, const std::string& from_row, const std::string& to_row,
+                             Message* entity) {
+  for (const FoundSecret& secret : SecretTextsOf(entity)) {
+    const auto opened = crypto::Open(keys, secret.text->sealed(), from_row + "/" + secret.path);
+    if (!opened.ok()) {
+      secret.text->Clear();
+      continue;
+    }
+    AURORA_ASSIGN_OR_RETURN(*secret.text->mutable_sealed(),
+                            crypto::Seal(keys.current.Reveal(), opened->Reveal(), to_row + "/" + secret.path));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MoveCredentials(const crypto::SealKeys& keys, const std::string& new_name, v1::ProviderSpec& provider) {
+  google::protobuf::RepeatedPtrField<v1::SealedCredential> stored;
+  stored.Swap(provider.mutable_credentials());
+  for (v1::SealedCredential& credential : stored) {
+    const auto opened = crypto::Open(keys, credential.sealed(), "provider/" + provider.name() + "/" + credential.id());
+    if (opened.ok()) {
+      const std::string aad = "provider/" + new_name + "/" + credential.id();
+      AURORA_ASSIGN_OR_RETURN(*credential.mutable_sealed(), crypto::Seal(keys.current.Reveal(), opened->Reveal(), aad));
+      *provider.add_credentials() = std::move(credential);
+    }
+  }
+  return absl::OkStatus();
+}
+
 std::vector<StoredSecret> SealedTextsOf(std::string_view row, Message* entity) {
   std::vector<StoredSecret> sealed;
   for (const FoundSecret& secret : SecretTextsOf(entity)) {

@@ -10,6 +10,7 @@
 #include <google/protobuf/message.h>
 
 #include "absl/status/status.h"
+#include "aurora/v1/policy.pb.h"
 #include "shared/crypto/seal.h"
 
 namespace aurora::admin {
@@ -23,6 +24,12 @@ absl::Status CheckSecretTexts(google::protobuf::Message* entity);
 absl::Status SealSecretTexts(const crypto::SealKeys& keys, std::string_view row,
                              const google::protobuf::Message* stored, google::protobuf::Message* entity,
                              bool unread_secrets);
+
+// These two encrypt the secrets of a stored entity for another row. One that cannot be decrypted is left out, so a
+// request must give it again.
+absl::Status MoveSecretTexts(const crypto::SealKeys& keys, const std::string& from_row, const std::string& to_row,
+                             google::protobuf::Message* entity);
+absl::Status MoveCredentials(const crypto::SealKeys& keys, const std::string& new_name, v1::ProviderSpec& provider);
 
 struct StoredSecret {
   std::string sealed;

@@ -58,27 +58,31 @@ struct TeamDeletion {
 
 }  // namespace
 
+absl::StatusOr<bool> StopKeysOfTeam(const store::Transaction& tx, const Caller& caller, const std::string& path,
+                                    KeysOfTeam wanted, int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(const std::vector<WorkingKey> keys, FindWorkingKeys(tx.reader, path, now_ms));
+  if (!keys.empty() && wanted == KeysOfTeam::kMustNotWork) {
+    return FailedPrecondition(DescribeWorkingKeys(path, keys) +
+                              "; move or revoke them, or disable them with --disable-keys (in the API: disable_keys)");
+  }
+  for (const WorkingKey& key : keys) {
+    AURORA_RETURN_IF_ERROR(tx.write(DisableKeyWrite(caller, key.id)).status());
+  }
+  return !keys.empty();
+}
+
 void DeleteTeam(const Deps& deps, const Caller& caller, const std::string& path, const v1::DeleteEntityRequest& request,
                 Reply<v1::DeleteEntityResponse> reply) {
   const auto deletion = std::make_shared<TeamDeletion>();
   const store::WriteRequest remove = WithPrecondition(deps.entity_kinds, caller, std::string(schema::kTeam), path,
                                                       DeleteWrite(caller, schema::kTeam, path));
-  const auto work = [=, disable_keys = request.disable_keys(),
+  const auto work = [=, keys = request.disable_keys() ? KeysOfTeam::kDisable : KeysOfTeam::kMustNotWork,
                      now_ms = deps.unix_ms()](const store::Transaction& tx) -> absl::Status {
     // This comes first, so that only a caller who may delete the team learns of its keys.
     AURORA_ASSIGN_OR_RETURN(store::WriteResult result, tx.write(remove));
     deletion->deleted = std::move(result.entry);
 
-    AURORA_ASSIGN_OR_RETURN(const std::vector<WorkingKey> keys, FindWorkingKeys(tx.reader, path, now_ms));
-    if (!keys.empty() && !disable_keys) {
-      return FailedPrecondition(
-          DescribeWorkingKeys(path, keys) +
-          "; move or revoke them, or disable them with --disable-keys (in the API: disable_keys)");
-    }
-    for (const WorkingKey& key : keys) {
-      AURORA_RETURN_IF_ERROR(tx.write(DisableKeyWrite(caller, key.id)).status());
-    }
-    deletion->revokes = !keys.empty();
+    AURORA_ASSIGN_OR_RETURN(deletion->revokes, StopKeysOfTeam(tx, caller, path, keys, now_ms));
     return absl::OkStatus();
   };
 

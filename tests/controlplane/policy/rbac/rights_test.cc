@@ -76,7 +76,7 @@ TEST_CASE("a team may use what can be bounded by a user path, and names of model
             "ListAliases",  "ListAuthKeys",     "ListEntities",      "ListLimits",    "ListModels",   "ListUsage",
             "PutEntity",    "RotateAuthKey",    "UpdateAuthKey",     "WhoAmI",        "ListKeyUsage", "ListTeams",
             "ListFindings", "ListServedModels", "ListChanges",       "UndoChange",    "PlanChange",   "ListPeople",
-            "GetPerson",    "BlockPerson",      "UnblockPerson",     "FindAuthKey"});
+            "GetPerson",    "BlockPerson",      "UnblockPerson",     "FindAuthKey",   "SaveEdits"});
 }
 
 TEST_CASE("a deployer may apply and undo, and reads only policy and the status") {

@@ -1,0 +1,90 @@
+#include "controlplane/admin/handlers/changes/overwrites.h"
+
+#include <algorithm>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "controlplane/admin/handlers/changes/view.h"
+#include "controlplane/admin/handlers/entities_impl.h"
+#include "controlplane/changes/undo/summary.h"
+#include "shared/json/parse.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+nlohmann::json SettingsWithoutTimes(const std::string& kind, const std::string& spec) {
+  nlohmann::json settings = ParseJson(ValueJson(kind, spec));
+  if (!settings.is_object()) {
+    return nlohmann::json::object();
+  }
+  settings.erase("created_at");
+  settings.erase("updated_at");
+  return settings;
+}
+
+// Concurrent values of a key are merged, so a change has lost only if a field that it has written differs.
+bool HasLostFieldOfKey(const v1::ChangedRow& change, const std::string& written, const std::string& resolved) {
+  v1::AuthKeyResolved key;
+  key.ParseFromString(resolved);
+  const nlohmann::json wanted = SettingsWithoutTimes(change.kind(), written);
+  const nlohmann::json stored = SettingsWithoutTimes(change.kind(), key.spec().SerializeAsString());
+  return std::ranges::any_of(change.fields(), [&](const std::string& field) {
+    const std::string member = field.substr(0, field.find_first_of(".["));
+    return wanted.value(member, nlohmann::json()) != stored.value(member, nlohmann::json());
+  });
+}
+
+bool HasLostConflict(const v1::ChangedRow& change, const store::Entry& now) {
+  const v1::Dot& version = change.version();
+  const replication::Dot dot{{version.origin().node_uid(), version.origin().epoch()}, version.counter()};
+  const auto own = std::ranges::find(now.row.siblings, dot, &replication::Sibling::dot);
+  if (own == now.row.siblings.end()) {
+    return false;  // A later write has replaced it, whose author could see it.
+  }
+  if (own->deleted || !now.resolved.has_value()) {
+    return own->deleted == now.resolved.has_value();
+  }
+  if (now.kind == schema::kAuthKey) {
+    return HasLostFieldOfKey(change, own->spec, *now.resolved);
+  }
+  return SettingsWithoutTimes(now.kind, own->spec) != SettingsWithoutTimes(now.kind, *now.resolved);
+}
+
+}  // namespace
+
+absl::StatusOr<Overwrites> Overwrites::Read(store::Reader& reader) {
+  AURORA_ASSIGN_OR_RETURN(std::vector<store::Entry> rows, reader.Conflicts({}, store::kListMax));
+  Overwrites overwrites;
+  for (store::Entry& row : rows) {
+    if (schema::IsInFiles(schema::InfoOfKind(row.kind)) || row.kind == schema::kWorkflowScope) {
+      std::pair name(row.kind, row.id);
+      overwrites.contested_.emplace(std::move(name), std::move(row));
+    }
+  }
+  return overwrites;
+}
+
+std::string Overwrites::Describe(const Caller& caller, const v1::ChangeRecord& change) const {
+  constexpr size_t kNamedMax = 5;
+  std::vector<std::string> names;
+  for (const v1::ChangedRow& row : change.rows()) {
+    const auto now = contested_.find({row.kind(), row.id()});
+    if (now != contested_.end() && MaySee(caller, row) && HasLostConflict(row, now->second)) {
+      names.push_back(changes::NameOf(row));
+    }
+  }
+  if (names.empty()) {
+    return "";
+  }
+
+  const std::string more = names.size() > kNamedMax ? absl::StrCat(" and ", names.size() - kNamedMax, " more") : "";
+  names.resize(std::min(names.size(), kNamedMax));
+  return absl::StrCat("A change on another node at the same time has replaced this change of ",
+                      absl::StrJoin(names, ", "), more, ". Check the present values, and make it again if needed.");
+}
+
+}  // namespace aurora::admin
