@@ -71,7 +71,7 @@ absl::Status CheckReplacedSecret(const Spec& spec, const std::string& seen) {
   if (seen.empty() || seen == present) {
     return absl::OkStatus();
   }
-  return absl::AbortedError("replaces: the secret was already rotated and is now " + present + ", so nothing was changed");
+  return absl::AbortedError("replaces: the secret was already rotated to " + present + ", so nothing was changed");
 }
 
 }  // namespace aurora::admin

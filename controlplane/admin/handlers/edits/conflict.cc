@@ -40,7 +40,11 @@ absl::Status CheckAsSeen(const Deps& deps, store::Reader& reader, const ParsedEd
     return StaleEdit(edit, "was deleted or moved since it was read");
   }
   AURORA_ASSIGN_OR_RETURN(const std::string shown, ShowRow(deps.entity_kinds, edit.kind, reader, *old));
-  if (const nlohmann::json stored = ParseJson(shown); stored != edit.before) {
+  nlohmann::json stored = ParseJson(shown);
+  if (edit.kind == schema::kCatalog && !edit.before.contains("models")) {
+    stored.erase("models");  // They may be too large for a request, and updated_at changes with them.
+  }
+  if (stored != edit.before) {
     return StaleEdit(edit, "has changed since it was read" + DifferingSettings(edit.before, stored));
   }
 

@@ -28,8 +28,7 @@ export interface Answer<T> {
   data: T;
   node: string; // the node that answered; "" if unknown
   at: number;
-  etag?: string; // of one entity
-  changes?: string[]; // the ids under which a write can be undone
+  change?: string; // the id under which a write can be undone
 }
 
 let csrfToken = "";
@@ -94,7 +93,7 @@ export async function call<T>(method: string, path: string, body?: unknown, sign
     throw new ApiError(response.status || 502, "not_json", `The response was not JSON (HTTP ${response.status}).`, node);
   }
   if (!response.ok) throw failure(response, parsed, path);
-  return { data: parsed as T, node, at: Date.now(), etag: response.headers.get("etag") ?? undefined, changes: response.headers.get("aurora-change")?.split(", ") };
+  return { data: parsed as T, node, at: Date.now(), change: response.headers.get("aurora-change") ?? undefined };
 }
 
 // Posts, and returns the answer while its body still comes.

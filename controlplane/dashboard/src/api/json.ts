@@ -1,6 +1,6 @@
-// Parses JSON that a form may send back. A provider gets an alias's extra_body as it is, so its numbers must keep their
+// Parses JSON that a form may send back. An alias's extra_body and the metadata of keys and teams are stored as they are, so their numbers must keep their
 // spelling: JavaScript rounds 9007199254740993, and writes 1.0 as 1. Browsers without JSON.rawJSON still do that.
-const kFreeJson = "extra_body";
+const kFreeJson = ["extra_body", "metadata"];
 
 const { rawJSON } = JSON as { rawJSON?: (text: string) => unknown };
 
@@ -13,14 +13,14 @@ function keepSpelling(_name: string, value: unknown, context?: { source?: string
 export const parseFreeJson = (text: string): unknown => JSON.parse(text, keepSpelling);
 
 export function parseJson(text: string): unknown {
-  if (!text.includes(`"${kFreeJson}"`)) return JSON.parse(text);
+  if (!kFreeJson.some((name) => text.includes(`"${name}"`))) return JSON.parse(text);
   // A reviver does not know where a number stands, but two passes meet the members in the same order.
   const exact: unknown[] = [];
   JSON.parse(text, (name: string, value: unknown, context?: { source?: string }) => {
     const kept = keepSpelling(name, value, context);
-    if (name === kFreeJson) exact.push(kept);
+    if (kFreeJson.includes(name)) exact.push(kept);
     return kept;
   });
   let next = 0;
-  return JSON.parse(text, (name: string, value: unknown) => (name === kFreeJson ? exact[next++] : value));
+  return JSON.parse(text, (name: string, value: unknown) => (kFreeJson.includes(name) ? exact[next++] : value));
 }

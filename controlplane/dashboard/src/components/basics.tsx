@@ -3,6 +3,7 @@ import { useEffect, useId, useRef, useState, type MouseEvent, type ReactNode } f
 
 import { kDeclined, type ApiError } from "../api/client";
 import { absolute, ago } from "../format";
+import { inWordsOfDashboard } from "../forms/advice";
 import { kBase, navigate } from "../router";
 import { useNow } from "../time";
 
@@ -40,7 +41,7 @@ export function Chip({ children, title, lead = false }: { children: ReactNode; t
 
 // A text of the node, with its `commands` shown as code.
 export function Sentence({ text }: { text: string }) {
-  return <span>{text.split("`").map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</span>;
+  return <span>{inWordsOfDashboard(text).split("`").map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</span>;
 }
 
 export function Time({ at, missing = "never" }: { at: string | null; missing?: string }) {
@@ -138,6 +139,7 @@ export function Empty({ title, children }: { title: string; children?: ReactNode
 
 function explain(error: ApiError): [string, string] {
   if (error.status === 403) return ["You may not see this", error.message];
+  if (error.status === 412) return ["Someone else has changed this", error.message];
   if (error.status === 0) return ["The node does not respond", error.message];
   if (error.notInThisVersion) return ["Not available on this version", "The responding node does not support this call."];
   if (error.status >= 500) return ["The node returned an error", error.message];
@@ -166,7 +168,7 @@ export function Trouble({ error, retry, labels = {} }: { error: ApiError; retry?
   }, [error, isOfSubmission]);
   if (error.code === kDeclined) return null;
   const [title, said] = explain(error);
-  const text = inWordsOfForm(said, labels);
+  const text = inWordsOfDashboard(inWordsOfForm(said, labels));
   return (
     <div ref={ref} className="notice tone-bad" role="alert" tabIndex={-1}>
       <div>

@@ -3,6 +3,7 @@ import { useEffect, useState, type ReactNode } from "react";
 
 import type { ApiError } from "../api/client";
 import { switchTeam } from "../api/team";
+import { OverwrittenChanges } from "../history/overwritten";
 import { PlanQuestion } from "../plans/review";
 import { sectionOf } from "../policy/kinds";
 import { setPrefs, usePrefs, type Theme } from "../prefs";
@@ -152,6 +153,7 @@ export function Shell({ children }: { children: ReactNode }) {
         </div>
       </header>
       <main id="main" tabIndex={-1}>
+        <OverwrittenChanges />
         {children}
         <Toasts />
         <PlanQuestion />

@@ -1,56 +1,54 @@
 // The end of a dialog that writes: its buttons, and the secret that is shown once.
-import { useEffect, type ReactNode } from "react";
+import type { ReactNode } from "react";
+import { flushSync } from "react-dom";
 
+import type { Propagation } from "../api/responses.gen";
 import type { Written } from "../api/types";
 import { Copy } from "../components/basics";
 import { CancelButton } from "../components/dialog";
-import { UndoButton } from "../history/undo";
 import { kBase, navigate } from "../router";
 import { rememberKey } from "./remembered";
-import { PropagationResult, toastWritten, Warnings } from "./written";
+import { PropagationResult, Warnings } from "./written";
 
-function tryKey(value: string) {
-  rememberKey(value);
-  navigate(`${kBase}/playground`);
-}
+// The button that had the focus is gone. On "Done", the Enter that has sent the form would discard the secret if it repeats.
+const focusCopy = (element: HTMLElement | null) => element?.querySelector("button")?.focus();
 
-export function Secret({ value }: { value: string }) {
+export function Secret({ of, value }: { of: "key" | "token"; value: string }) {
   return (
     <div className="fields">
       <div className="notice tone-warn" role="alert">
         <div>
-          <strong>Copy the key now.</strong> It is shown only once; only its hash is kept.
+          <strong>Copy the {of} now.</strong> It is shown only once; only its hash is kept.
         </div>
       </div>
-      <div className="secret" data-shown-once>
+      <div className="secret" data-shown-once ref={focusCopy}>
         <code data-testid="secret">{value}</code>
-        <Copy text={value} label="the key" />
+        <Copy text={value} label={`the ${of}`} />
       </div>
     </div>
   );
 }
 
-// The end of a dialog that has written something. Only a secret keeps it open; otherwise a toast says `what` was done.
-// `changes`: those that the toast offers to undo.
-export function Done({ written, changes, what = "Saved", onClose }: { written: Written; changes?: string[]; what?: string; onClose: () => void }) {
-  useEffect(() => {
-    if (written.value !== undefined) return;
-    toastWritten(what, written, changes?.length ? <UndoButton changes={changes} /> : null);
-    onClose();
-  }, [written, changes, what, onClose]);
-  if (written.value === undefined) return null;
+// The end of a dialog that has created a secret. Only an API key may go to the playground, which stores it in the tab.
+export function NewSecret({ of, written, onClose }: { of: "key" | "token"; written: Omit<Written, "propagation"> & { propagation: Propagation | null }; onClose: () => void }) {
+  const { value = "", warnings = [], propagation } = written;
+  const tryKey = () => {
+    rememberKey(value);
+    flushSync(onClose); // An open dialog would ask before the page is left.
+    navigate(`${kBase}/playground`);
+  };
   return (
     <>
-      {written.warnings !== undefined && <Warnings of={written.warnings} />}
-      <Secret value={written.value} />
-      <PropagationResult propagation={written.propagation} />
+      {warnings.length > 0 && <Warnings of={warnings} />}
+      <Secret of={of} value={value} />
+      {propagation !== null && <PropagationResult propagation={propagation} />}
       <div className="dialog-actions">
-        {written.value.startsWith("sk_") && (
-          <button type="button" onClick={() => tryKey(written.value ?? "")}>
+        {of === "key" && (
+          <button type="button" onClick={tryKey}>
             Try it in the playground
           </button>
         )}
-        <button type="button" className="primary" onClick={onClose} autoFocus>
+        <button type="button" className="primary" onClick={onClose}>
           Done
         </button>
       </div>

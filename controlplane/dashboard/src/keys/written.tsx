@@ -5,6 +5,7 @@ import { kOnce, useClusterNodes } from "../api/hooks";
 import type { Propagation } from "../api/responses.gen";
 import { Badge } from "../components/basics";
 import { toast } from "../components/toast";
+import { inWordsOfDashboard } from "../forms/advice";
 
 const kStates = [
   { of: "pending", tone: "warn", text: "Pending", why: "has not confirmed the change yet" },
@@ -24,6 +25,13 @@ export function PropagationResult({ propagation }: { propagation: Propagation })
   const having = (nodes.data?.data.nodes ?? [])
     .filter((node) => node.role !== "guest" && node.status !== "left" && !lacking.has(node.node_id))
     .map((node) => node.node_id);
+  if (propagation.overwritten !== undefined) {
+    return (
+      <div className="notice tone-bad" role="alert">
+        <div className="wrap-any">{propagation.overwritten}</div>
+      </div>
+    );
+  }
   return (
     <div>
       <p>
@@ -75,7 +83,9 @@ export function Warnings({ of }: { of: string[] }) {
     <div className="notice tone-warn" role="alert">
       <ul className="plain">
         {of.map((warning) => (
-          <li key={warning}>{warning}</li>
+          <li key={warning} className="wrap-any">
+            {inWordsOfDashboard(warning)}
+          </li>
         ))}
       </ul>
     </div>
@@ -88,9 +98,10 @@ export function toastWritten(title: string, { warnings = [], propagation }: { wa
       {warnings.length > 0 && <Warnings of={warnings} />}
       <div className="card-top">
         {propagation !== null && <PropagationResult propagation={propagation} />}
-        {action}
+        {propagation?.overwritten === undefined && action}
       </div>
     </>
   );
-  toast(title, body, warnings.length > 0 || (propagation !== null && !isComplete(propagation)));
+  const isOverwritten = propagation?.overwritten !== undefined;
+  toast(isOverwritten ? "Your change is not in effect" : title, body, isOverwritten || warnings.length > 0 || (propagation !== null && !isComplete(propagation)));
 }

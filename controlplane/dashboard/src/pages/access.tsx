@@ -1,23 +1,22 @@
 // Admin tokens: who may administer what.
-import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { useState, type FormEvent } from "react";
+import { useState } from "react";
 
-import { call, type Answer, type ApiError } from "../api/client";
 import { useList } from "../api/list";
 import type { AdminToken, ListAdminTokensResponse } from "../api/responses.gen";
 import type { Written } from "../api/types";
 import { ActionButton } from "../components/action";
-import { Badge, Dialog, Field, Time, Trouble } from "../components/basics";
+import { Badge, Field, Time } from "../components/basics";
 import { Menu } from "../components/menu";
 import { OverlapField } from "../components/overlap";
 import { PageHead } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
-import { Actions, Done } from "../keys/result";
+import { FormDialog } from "../forms/dialog";
+import { kWait } from "../forms/edits";
+import { NewSecret } from "../keys/result";
 import { useSession } from "../session";
 
 type Opened = { action: "create" } | { action: "rotate" | "revoke"; of: AdminToken } | null;
 
-const kWait = "wait=all&timeout_ms=3000";
 const kRoles: Record<string, string> = {
   viewer: "viewer: reads everything",
   deployer: "deployer: applies and undoes policy, for a pipeline",
@@ -27,92 +26,78 @@ const kRoles: Record<string, string> = {
 };
 const kDays: Record<string, number> = { "In 30 days": 30, "In 90 days": 90, "In 1 year": 365, Never: 0 };
 
-function useWrite(method: string, path: string) {
-  const queries = useQueryClient();
-  return useMutation<Answer<Written>, ApiError, unknown>({
-    mutationFn: (body) => call<Written>(method, `${path}?${kWait}`, body),
-    gcTime: 0,
-    onSuccess: () => queries.invalidateQueries({ queryKey: ["admin-tokens"] }),
-  });
+function tokenOf(form: FormData): object {
+  const text = (name: string): string => String(form.get(name) ?? "").trim();
+  const days = kDays[text("life")] ?? 0;
+  return { name: text("name"), role: text("role"), user_path: text("path"), ...(days > 0 && { expires_at: new Date(Date.now() + days * 86_400_000).toISOString() }) };
 }
+
+const showingToken = (title: string, onClose: () => void) => ({ title, show: (written: Written) => <NewSecret of="token" written={written} onClose={onClose} /> });
 
 function CreateToken({ onClose }: { onClose: () => void }) {
   const [role, setRole] = useState("viewer");
-  const run = useWrite("POST", "admin-tokens");
-  const submit = (event: FormEvent<HTMLFormElement>) => {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget);
-    const days = kDays[String(form.get("life"))] ?? 0;
-    run.mutate({
-      name: String(form.get("name")).trim(),
-      role,
-      ...(role === "team" && { user_path: String(form.get("path")).trim() }),
-      ...(days > 0 && { expires_at: new Date(Date.now() + days * 86_400_000).toISOString() }),
-    });
-  };
   return (
-    <Dialog title={run.isSuccess ? "Token created" : "Create an admin token"} onClose={onClose} sticky={run.isSuccess || run.isPending}>
-      {run.isSuccess ? (
-        <Done written={run.data.data} onClose={onClose} />
-      ) : (
-        <form className="fields" onSubmit={submit}>
-          <Field label="Name" hint="The person or program, as shown in the audit log">
-            {(id, hint) => <input id={id} name="name" required maxLength={128} autoComplete="off" aria-describedby={hint} />}
-          </Field>
-          <Field label="Role">
-            {(id) => (
-              <select id={id} value={role} onChange={(event) => setRole(event.target.value)}>
-                {Object.entries(kRoles).map(([name, label]) => (
-                  <option key={name} value={name}>
-                    {label}
-                  </option>
-                ))}
-              </select>
-            )}
-          </Field>
-          {role === "team" && <Field label="User path">{(id) => <input id={id} name="path" required placeholder="/team" autoComplete="off" />}</Field>}
-          <Field label="Expires">
-            {(id) => (
-              <select id={id} name="life">
-                {Object.keys(kDays).map((life) => (
-                  <option key={life}>{life}</option>
-                ))}
-              </select>
-            )}
-          </Field>
-          {run.error !== null && <Trouble error={run.error} />}
-          <Actions onClose={onClose} busy={run.isPending} action="Create token" />
-        </form>
-      )}
-    </Dialog>
+    <FormDialog
+      title="Create an admin token"
+      action="Create token"
+      request={(form) => ({ method: "POST", path: `admin-tokens?${kWait}`, body: tokenOf(form), unplanned: true })}
+      done={showingToken("Token created", onClose)}
+      ifRepeated="Close this dialog, and rotate the token to get a secret."
+      onClose={onClose}
+      labels={{ name: "Name", user_path: "User path" }}
+    >
+      <Field label="Name" hint="The person or program, as shown in the audit log">
+        {(id, hint) => <input id={id} name="name" required maxLength={128} autoComplete="off" aria-describedby={hint} />}
+      </Field>
+      <Field label="Role">
+        {(id) => (
+          <select id={id} name="role" value={role} onChange={(event) => setRole(event.target.value)}>
+            {Object.entries(kRoles).map(([name, label]) => (
+              <option key={name} value={name}>
+                {label}
+              </option>
+            ))}
+          </select>
+        )}
+      </Field>
+      {role === "team" && <Field label="User path">{(id) => <input id={id} name="path" required placeholder="/team" autoComplete="off" />}</Field>}
+      <Field label="Expires">
+        {(id) => (
+          <select id={id} name="life">
+            {Object.keys(kDays).map((life) => (
+              <option key={life}>{life}</option>
+            ))}
+          </select>
+        )}
+      </Field>
+    </FormDialog>
   );
 }
 
-function ChangeToken({ action, of, onClose }: { action: "rotate" | "revoke"; of: AdminToken; onClose: () => void }) {
-  const path = `admin-tokens/${encodeURIComponent(of.id)}`;
-  const rotates = action === "rotate";
+const pathOf = (token: AdminToken): string => `admin-tokens/${encodeURIComponent(token.id)}`;
+
+function RotateToken({ of, onClose }: { of: AdminToken; onClose: () => void }) {
   const [overlap, setOverlap] = useState(0);
-  const run = useWrite(rotates ? "POST" : "DELETE", rotates ? `${path}/rotate` : path);
-  const title = rotates ? `Rotate ${of.name}?` : `Revoke ${of.name}?`;
   return (
-    <Dialog title={run.isSuccess && rotates ? "Token rotated" : title} onClose={onClose} sticky={run.isSuccess || run.isPending}>
-      {run.isSuccess ? (
-        <Done written={run.data.data} what={`${of.name} is revoked`} onClose={onClose} />
-      ) : (
-        <form
-          className="fields"
-          onSubmit={(event) => {
-            event.preventDefault();
-            run.mutate(rotates ? { overlap_seconds: overlap } : undefined);
-          }}
-        >
-          <p>{rotates ? "A new secret replaces the old one. Name and role stay." : "Every node rejects it, and its sessions here end. This cannot be undone."}</p>
-          {rotates && <OverlapField seconds={overlap} onChange={setOverlap} />}
-          {run.error !== null && <Trouble error={run.error} />}
-          <Actions onClose={onClose} busy={run.isPending} action={rotates ? "Rotate" : "Revoke"} danger={!rotates} />
-        </form>
-      )}
-    </Dialog>
+    <FormDialog
+      title={`Rotate ${of.name}?`}
+      action="Rotate"
+      request={() => ({ method: "POST", path: `${pathOf(of)}/rotate?${kWait}`, body: { overlap_seconds: overlap, replaces: of.redacted_value }, unplanned: true })}
+      done={showingToken("Token rotated", onClose)}
+      ifRepeated="Its secret cannot be shown again, so close this dialog and rotate the token once more."
+      onClose={onClose}
+    >
+      <p>A new secret replaces the old one. Name and role stay.</p>
+      <OverlapField seconds={overlap} onChange={setOverlap} />
+    </FormDialog>
+  );
+}
+
+function RevokeToken({ of, onClose }: { of: AdminToken; onClose: () => void }) {
+  return (
+    <FormDialog title={`Revoke ${of.name}?`} action="Revoke" request={() => ({ method: "DELETE", path: `${pathOf(of)}?${kWait}`, unplanned: true })} done={`${of.name} is revoked`} onClose={onClose} danger>
+      <p>Every node rejects it, and its sessions here end. This cannot be undone.</p>
+    </FormDialog>
   );
 }
 
@@ -161,7 +146,8 @@ export default function Access() {
         empty={{ title: "No admin tokens yet", text: "Only the master key can sign in. Create a token for each person and program." }}
       />
       {opened?.action === "create" && <CreateToken onClose={close} />}
-      {opened !== null && opened.action !== "create" && <ChangeToken action={opened.action} of={opened.of} onClose={close} />}
+      {opened?.action === "rotate" && <RotateToken of={opened.of} onClose={close} />}
+      {opened?.action === "revoke" && <RevokeToken of={opened.of} onClose={close} />}
     </>
   );
 }

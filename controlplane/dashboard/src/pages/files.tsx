@@ -1,5 +1,5 @@
 // The policy as a file: taken from the nodes, compared with them, applied to them.
-import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useMutation } from "@tanstack/react-query";
 import { useState, type ChangeEvent } from "react";
 
 import { ApiError, call, type Answer } from "../api/client";
@@ -8,14 +8,17 @@ import type { Applied, ApplyResult } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Badge, Field, Trouble, type Tone } from "../components/basics";
 import { ChangedFields } from "../components/changed";
+import { useQuestionOnLeaving } from "../components/leaving";
 import { PageHead } from "../components/shell";
+import { kWait } from "../forms/edits";
+import { useWrite } from "../forms/write";
 import { UndoButton } from "../history/undo";
 import { PropagationResult, Warnings } from "../keys/written";
 import { kAdminPath } from "../paths";
 import { planOf } from "../plans/api";
-import { writeReviewed } from "../plans/review";
 import { PlanView } from "../plans/view";
 import { kFileKinds } from "../policy/kinds";
+import { isSame } from "../policy/rules";
 import { ChangeTabs } from "../traffic/tabs";
 import { queryOf } from "../traffic/api";
 
@@ -82,38 +85,61 @@ function Notes({ of }: { of: ImportLiteLlmResponse["summary"] }) {
   );
 }
 
+interface Compared {
+  documents: Applied[];
+  plan?: PlanChangeResponse;
+}
+
+// What an apply would replace or delete.
+const replacedIn = (documents: Applied[]): unknown[] => documents.map(({ result, before }) => [result, before]);
+
 function Apply() {
-  const queries = useQueryClient();
   const [text, setText] = useState("");
   const [owner, setOwner] = useState("");
   const [prune, setPrune] = useState(false);
   const read = useMutation<string, ApiError, File>({ mutationFn: textOf, onSuccess: (read) => change(() => setText(read)) });
-  const run = useMutation<Answer<ApplyResult> & { plan?: PlanChangeResponse }, ApiError, boolean>({
-    mutationFn: async (dry) => {
-      const path = `apply?${queryOf({ dry_run: String(dry), owner, prune: prune ? "true" : "", wait: dry ? "" : "all", timeout_ms: dry ? "" : "3000" })}`;
-      const request = { method: "POST", path, body: text };
-      return dry ? { ...(await call<ApplyResult>("POST", path, text)), plan: await planOf(request).catch(() => undefined) } : writeReviewed<ApplyResult>(request);
+  const pathOf = (dry: boolean): string => `apply?${queryOf({ dry_run: String(dry), owner, prune: prune ? "true" : "" })}&${kWait}`;
+  const compare = useMutation<Compared, ApiError>({
+    mutationFn: async () => {
+      const request = { method: "POST", path: pathOf(true), body: text };
+      return { documents: (await call<ApplyResult>("POST", request.path, text)).data.documents, plan: await planOf(request).catch(() => undefined) };
     },
-    onSuccess: (_, dry) => (dry ? undefined : queries.invalidateQueries()),
   });
+  const apply = useWrite<ApplyResult, Applied[]>({
+    // A file has no conditions, so it is compared once more.
+    request: async (seen) => {
+      const { documents } = await compare.mutateAsync();
+      if (!isSame(replacedIn(documents), replacedIn(seen))) throw new ApiError(412, "precondition_failed", "The policy has changed since you compared it, so nothing was written. Check the differences, and apply the file again.", "");
+      return { method: "POST", path: pathOf(false), body: text };
+    },
+  });
+  useQuestionOnLeaving(() => (text.trim() === "" || apply.isSuccess ? undefined : "Discard the text? It is not applied."));
   const convert = useMutation<Answer<ImportLiteLlmResponse>, ApiError>({
     mutationFn: () => call<ImportLiteLlmResponse>("POST", "import/litellm", text),
     onSuccess: ({ data }) => change(() => setText(data.file)),
     gcTime: 0,
   });
-  const compared = run.isSuccess && run.variables;
-  const applied = run.isSuccess && !run.variables;
+  const applied = apply.data?.data;
+  const compared = applied === undefined ? compare.data : undefined;
+  const documents = (applied ?? compared)?.documents;
+  const error = compare.error ?? apply.error;
+  const isBusy = compare.isPending || apply.isPending;
   // What was compared is no longer what would be applied.
   const change = (set: () => void) => {
     set();
-    run.reset();
+    compare.reset();
+    apply.reset();
+  };
+  const compareAgain = () => {
+    apply.reset();
+    compare.mutate();
   };
   const choose = (event: ChangeEvent<HTMLInputElement>) => {
     const file = event.target.files?.[0];
     if (file !== undefined) read.mutate(file);
     event.target.value = "";
   };
-  const warnings = run.data?.data.documents.flatMap((document) => document.warnings.map((warning) => `${document.kind} ${document.name}: ${warning}`)) ?? [];
+  const warnings = documents?.flatMap((document) => document.warnings.map((warning) => `${document.kind} ${document.name}: ${warning}`)) ?? [];
   return (
     <section className="card padded fields" aria-labelledby="apply">
       <div>
@@ -148,18 +174,18 @@ function Apply() {
         </div>
       </details>
       {read.error !== null && <Trouble error={read.error} />}
-      {run.error !== null && <Trouble error={run.error} />}
+      {error !== null && <Trouble error={error} />}
       {warnings.length > 0 && <Warnings of={warnings} />}
-      {run.data !== undefined && <Differences of={run.data.data.documents} />}
-      {run.data?.plan !== undefined && run.data.plan.entities.length > 0 && <PlanView of={run.data.plan} />}
-      {applied && run.data.data.propagation !== null && <PropagationResult propagation={run.data.data.propagation} />}
-      {run.data?.changes !== undefined && <UndoButton changes={run.data.changes} />}
+      {documents !== undefined && <Differences of={documents} />}
+      {compared?.plan !== undefined && compared.plan.entities.length > 0 && <PlanView of={compared.plan} />}
+      {applied?.propagation && <PropagationResult propagation={applied.propagation} />}
+      {apply.data?.change !== undefined && <UndoButton change={apply.data.change} />}
       <div className="dialog-actions">
-        <button type="button" disabled={text.trim() === "" || run.isPending} onClick={() => run.mutate(true)}>
+        <button type="button" disabled={text.trim() === "" || isBusy} onClick={compareAgain}>
           Compare
         </button>
-        <ActionButton needs="write" className="primary" disabled={!compared || run.isPending} title={compared ? undefined : "Compare it first"} onClick={() => run.mutate(false)}>
-          {run.isPending && !run.variables ? "Waiting for the nodes…" : "Apply"}
+        <ActionButton needs="write" className="primary" disabled={compared === undefined || isBusy} title={compared ? undefined : "Compare it first"} onClick={() => apply.mutate(documents ?? [])}>
+          {apply.isPending ? "Waiting for the nodes…" : "Apply"}
         </ActionButton>
       </div>
     </section>

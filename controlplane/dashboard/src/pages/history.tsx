@@ -17,9 +17,14 @@ function State({ of }: { of: Change }) {
   if (of.state === "permanent") return <Badge tone="idle">Permanent</Badge>;
   return (
     <span className="names">
+      {of.overwritten !== undefined && (
+        <Badge tone="bad" title={of.overwritten}>
+          Overwritten on another node
+        </Badge>
+      )}
       {of.state === "partly_undone" && <Badge tone="warn">Partly undone</Badge>}
       {of.state === "watched" && of.watched_until !== null && <Badge tone="info">Reverts on errors until {absolute(of.watched_until)}</Badge>}
-      <UndoButton changes={[of.id]} />
+      <UndoButton change={of.id} />
     </span>
   );
 }

@@ -1,30 +1,14 @@
 // Blocks and unblocks a person. The result of a block stays open, because it says what still works.
-import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { useState, type FormEvent } from "react";
-
-import { call, type ApiError } from "../api/client";
 import type { BlockPersonResponse } from "../api/responses.gen";
-import type { Written } from "../api/types";
-import { Dialog, Field, Sentence, Trouble } from "../components/basics";
-import { Actions, Done } from "../keys/result";
+import { Field, Sentence } from "../components/basics";
+import { FormDialog } from "../forms/dialog";
 import { PropagationResult, Warnings } from "../keys/written";
 import { useTeam } from "../session";
 import { queryOf } from "../traffic/api";
 
 export const whereOf = (paths: string[]) => (paths.some(Boolean) ? `under ${paths.join(", ")}` : "everywhere");
 
-function useBlockCall<T>(method: string, name: string, query: Record<string, string>, body?: unknown) {
-  const queries = useQueryClient();
-  const run = useMutation<T, ApiError>({
-    mutationFn: async () => (await call<T>(method, `people/${encodeURIComponent(name)}/block?${queryOf({ ...query, wait: "all" })}`, body)).data,
-    onSettled: () => ["people", "keys"].forEach((key) => void queries.invalidateQueries({ queryKey: [key] })),
-  });
-  const submit = (event: FormEvent) => {
-    event.preventDefault();
-    run.mutate();
-  };
-  return { run, submit };
-}
+const pathOf = (name: string, query: Record<string, string> = {}): string => `people/${encodeURIComponent(name)}/block?${queryOf({ ...query, wait: "all" })}`;
 
 function Sentences({ title, of }: { title: string; of: string[] }) {
   if (of.length === 0) return null;
@@ -64,44 +48,33 @@ function Result({ of, onClose }: { of: BlockPersonResponse; onClose: () => void 
 
 export function BlockDialog({ name, onClose }: { name: string; onClose: () => void }) {
   const team = useTeam();
-  const [reason, setReason] = useState("");
-  const { run, submit } = useBlockCall<BlockPersonResponse>("PUT", name, {}, { reason: reason.trim(), user_path: team });
   return (
-    <Dialog title="Block a person" onClose={onClose} sticky={run.isPending}>
-      {run.isSuccess ? (
-        <Result of={run.data} onClose={onClose} />
-      ) : (
-        <form className="fields" onSubmit={submit}>
-          <p className="wrap-any">
-            The requests of <strong>{name}</strong> are rejected {whereOf([team])}, also those that an application makes in their name.
-            {team === "" && " Their sessions and running streams end, their own keys are disabled, and they cannot sign in."}
-          </p>
-          <Field label="Reason" hint="Optional. Other administrators see it.">
-            {(id, hint) => <input id={id} aria-describedby={hint} autoComplete="off" value={reason} onChange={(event) => setReason(event.target.value)} />}
-          </Field>
-          {run.error !== null && <Trouble error={run.error} labels={{ reason: "Reason" }} />}
-          <Actions onClose={onClose} busy={run.isPending} action="Block" danger />
-        </form>
-      )}
-    </Dialog>
+    <FormDialog<BlockPersonResponse>
+      title="Block a person"
+      action="Block"
+      request={(form) => ({ method: "PUT", path: pathOf(name), body: { reason: String(form.get("reason")).trim(), user_path: team }, unplanned: true })}
+      done={{ title: "Block a person", show: (blocked) => <Result of={blocked} onClose={onClose} /> }}
+      onClose={onClose}
+      danger
+      labels={{ reason: "Reason" }}
+    >
+      <p className="wrap-any">
+        The requests of <strong>{name}</strong> are rejected {whereOf([team])}, also those that an application makes in their name.
+        {team === "" && " Their sessions and running streams end, their own keys are disabled, and they cannot sign in."}
+      </p>
+      <Field label="Reason" hint="Optional. Other administrators see it.">
+        {(id, hint) => <input id={id} name="reason" aria-describedby={hint} autoComplete="off" />}
+      </Field>
+    </FormDialog>
   );
 }
 
 export function UnblockDialog({ name, path, onClose }: { name: string; path: string; onClose: () => void }) {
-  const { run, submit } = useBlockCall<Written>("DELETE", name, { user_path: path });
   return (
-    <Dialog title="Unblock a person" onClose={onClose} sticky={run.isPending}>
-      {run.isSuccess ? (
-        <Done written={run.data} what={`Lifted the block of ${name}`} onClose={onClose} />
-      ) : (
-        <form className="fields" onSubmit={submit}>
-          <p className="wrap-any">
-            This lifts {path === "" ? "every block" : `the block under ${path}`} of <strong>{name}</strong>. Disabled keys stay disabled, and ended sessions need a new sign-in.
-          </p>
-          {run.error !== null && <Trouble error={run.error} />}
-          <Actions onClose={onClose} busy={run.isPending} action="Unblock" />
-        </form>
-      )}
-    </Dialog>
+    <FormDialog title="Unblock a person" action="Unblock" request={() => ({ method: "DELETE", path: pathOf(name, { user_path: path }), unplanned: true })} done={`Lifted the block of ${name}`} onClose={onClose}>
+      <p className="wrap-any">
+        This lifts {path === "" ? "every block" : `the block under ${path}`} of <strong>{name}</strong>. Disabled keys stay disabled, and ended sessions need a new sign-in.
+      </p>
+    </FormDialog>
   );
 }

@@ -11,4 +11,4 @@ export interface WriteRequest {
 
 export const ineffectiveOf = ({ warnings = [] }: PlanChangeResponse): string[] => warnings.filter((warning) => warning.includes(": it has no effect"));
 
-export const planOf = async ({ method, path, body, on = "" }: WriteRequest, headers: Record<string, string> = {}): Promise<PlanChangeResponse> => (await call<PlanChangeResponse>(method, `plan/${path}`, body, undefined, on, headers)).data;
+export const planOf = async ({ method, path, body, on = "" }: WriteRequest): Promise<PlanChangeResponse> => (await call<PlanChangeResponse>(method, `plan/${path}`, body, undefined, on)).data;

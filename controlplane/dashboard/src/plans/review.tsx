@@ -10,7 +10,7 @@ import { PlannedEntities, PlanView } from "./view";
 export interface ReviewedRequest extends WriteRequest {
   preview?: boolean; // ask even if the plan shows no harm
   listed?: boolean; // the question names the entities, because no form shows them
-  urgent?: boolean; // it disables a key, which never waits for a plan
+  unplanned?: boolean; // the call has no plan, or takes access away and so does not wait for one
 }
 
 interface Question {
@@ -21,15 +21,15 @@ interface Question {
 
 let ask = (question: Question) => question.answer(false);
 
-export async function writeReviewed<T>(request: ReviewedRequest, headers: Record<string, string> = {}): Promise<Answer<T>> {
-  const { method, path, body, on = "", preview = false, listed = false, urgent = false } = request;
+export async function writeReviewed<T>(request: ReviewedRequest): Promise<Answer<T>> {
+  const { method, path, body, on = "", preview = false, listed = false, unplanned = false } = request;
   // A plan that is unavailable must not block a change. If the write is invalid, it reports that itself.
-  const plan = urgent ? null : await planOf(request, headers).catch((error: ApiError) => (preview ? Promise.reject(error) : null));
+  const plan = unplanned && !preview ? null : await planOf(request).catch((error: ApiError) => (preview ? Promise.reject(error) : null));
   const asks = plan !== null && (plan.harmful || preview || ineffectiveOf(plan).length > 0);
   if (asks && !(await new Promise<boolean>((answer) => ask({ plan, listed, answer })))) throw new ApiError(409, kDeclined, "It was not confirmed.", "");
   // Such a plan is harmful, so the person has just confirmed it.
   const confirmed = plan?.restores_secrets === true ? { ...(body as object), restore_secrets: true } : body;
-  const written = await call<T & { warnings?: string[] }>(method, path, confirmed, undefined, on, headers);
+  const written = await call<T & { warnings?: string[] }>(method, path, confirmed, undefined, on);
   const unseen = asks ? [] : (plan?.problems.map(({ message }) => message) ?? []);
   if (unseen.length > 0) written.data.warnings = [...new Set([...(written.data.warnings ?? []), ...unseen])];
   return written;
@@ -49,7 +49,7 @@ export function PlanQuestion() {
   };
   return (
     <Dialog title={harmful ? "This change may do harm" : ineffective ? "A part of this has no effect" : "Effect of this change"} onClose={() => answer(false)}>
-      {question.listed && <PlannedEntities of={question.plan} />}
+      {(question.listed || question.plan.entities.length > 1) && <PlannedEntities of={question.plan} />}
       <PlanView of={question.plan} />
       <div className="dialog-actions">
         <button type="button" onClick={() => answer(false)}>
@@ -60,14 +60,5 @@ export function PlanQuestion() {
         </button>
       </div>
     </Dialog>
-  );
-}
-
-export function PreviewButton({ busy, onClick }: { busy: boolean; onClick: () => void }) {
-  if (busy) return null;
-  return (
-    <button type="button" className="ghost" onClick={({ currentTarget }) => currentTarget.form?.reportValidity() && onClick()}>
-      Preview
-    </button>
   );
 }

@@ -1,6 +1,7 @@
 // What an edit means beyond the field that it changes. `of` is the stored entity, or null for a new one.
 import { ApiError } from "../api/client";
-import type { Entity, Kind } from "./kinds";
+import type { Edit } from "../forms/edits";
+import { nameInFiles, type Entity, type Kind } from "./kinds";
 import { asEntity, asList, editable, isRedacted } from "./rules";
 
 // The name under which a provider's key or a guardrail's header is stored. As a symbol it follows its row through edits,
@@ -63,4 +64,9 @@ export function complete(kind: Kind, entity: Entity, of: Entity | null): Entity 
     return { ...entity, url: entity.url.replace(/\?$/, "") }; // That mark stands for the stored query.
   }
   return entity;
+}
+
+// A catalog may be too large to be sent twice, and its time of change stands for its models.
+export function editOf(kind: Kind, before: Entity | null, after: Entity | null): Edit {
+  return { kind: nameInFiles(kind), before: before !== null && kind.path === "catalog" ? { ...before, models: undefined } : before, after };
 }

@@ -1,12 +1,13 @@
 // Turns a monitor into a guardrail that acts.
 import { useQuery } from "@tanstack/react-query";
-import { useState, type FormEvent } from "react";
+import { useState } from "react";
 
 import { get, type Answer, type ApiError } from "../api/client";
 import type { ListGuardrailTypesResponse } from "../api/responses.gen";
-import { Dialog, Field, Trouble } from "../components/basics";
-import { Actions, Done } from "../keys/result";
-import { save, useWrite } from "./dialogs";
+import { Field } from "../components/basics";
+import { FormDialog } from "../forms/dialog";
+import { saving } from "../forms/edits";
+import { editOf } from "./edits";
 import { kKinds, type Entity } from "./kinds";
 import { editable } from "./rules";
 
@@ -22,34 +23,21 @@ export function EnforceDialog({ of, onClose }: { of: Entity; onClose: () => void
   const actions = types.data?.data.types.find(({ type }) => type === of.type)?.actions?.filter((each) => each !== "monitor") ?? [];
   const [chosen, setChosen] = useState<string>();
   const action = chosen ?? actions[0];
-  const run = useWrite(kGuardrails, () => save(kGuardrails, { ...editable(kGuardrails.message, of), action }, of));
-  const submit = (event: FormEvent) => {
-    event.preventDefault();
-    run.mutate(undefined);
-  };
-  const error = run.error ?? types.error;
+  const request = () => saving([editOf(kGuardrails, of, { ...editable(kGuardrails.message, of), action })]);
   return (
-    <Dialog title={`Enforce ${String(of.name)}?`} onClose={onClose} sticky={run.isPending}>
-      {run.isSuccess ? (
-        <Done written={run.data.data} changes={run.data.changes} onClose={onClose} />
-      ) : (
-        <form className="fields" onSubmit={submit}>
-          <p className="wrap-any">It will act on the requests of {of.user_path && of.user_path !== "/" ? String(of.user_path) : "all users"}, and of workflows that name it.</p>
-          <Field label="Action" hint="The findings show what the first action would have done.">
-            {(id, hint) => (
-              <select id={id} name="action" aria-describedby={hint} required value={action ?? ""} onChange={({ target }) => setChosen(target.value)}>
-                {actions.map((each) => (
-                  <option key={each} value={each}>
-                    {kActions[each] ?? each}
-                  </option>
-                ))}
-              </select>
-            )}
-          </Field>
-          {error !== null && <Trouble error={error} />}
-          <Actions onClose={onClose} busy={run.isPending || types.isLoading} action="Enforce" />
-        </form>
-      )}
-    </Dialog>
+    <FormDialog title={`Enforce ${String(of.name)}?`} action="Enforce" request={request} done="Saved" onClose={onClose} undoable disabled={types.isLoading} error={types.error}>
+      <p className="wrap-any">It will act on the requests of {of.user_path && of.user_path !== "/" ? String(of.user_path) : "all users"}, and of workflows that name it.</p>
+      <Field label="Action" hint="The findings show what the first action would have done.">
+        {(id, hint) => (
+          <select id={id} name="action" aria-describedby={hint} required value={action ?? ""} onChange={({ target }) => setChosen(target.value)}>
+            {actions.map((each) => (
+              <option key={each} value={each}>
+                {kActions[each] ?? each}
+              </option>
+            ))}
+          </select>
+        )}
+      </Field>
+    </FormDialog>
   );
 }

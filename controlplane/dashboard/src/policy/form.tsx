@@ -12,7 +12,6 @@ interface Props {
   message: MessageName;
   entity: Entity;
   onChange: (entity: Entity) => void;
-  isNew?: boolean;
   children?: ReactNode; // they follow the common fields
 }
 
@@ -97,7 +96,7 @@ function Member({ parent, ...props }: InputProps & { parent: Entity }) {
   );
 }
 
-function Group({ message, entity, onChange, isNew = true, children, path, omit }: Props & { path: string; omit?: string }) {
+function Group({ message, entity, onChange, children, path, omit }: Props & { path: string; omit?: string }) {
   const fields = fieldsOf(message).filter((field) => field.name !== omit);
   // A stored value stays in view even where it has no meaning.
   const [stray] = useState(() => fields.filter((field) => field.oneof === undefined && !applies(field, entity) && isSet(field, entity[field.name])));
@@ -118,7 +117,7 @@ function Group({ message, entity, onChange, isNew = true, children, path, omit }
     onChange(next);
   };
   const member = (field: FieldRule) => (
-    <Member key={field.name} field={field} path={path + memberOf(field)} parent={entity} value={entity[memberOf(field)]} disabled={field.fixed && !isNew} onChange={(value) => change(field, value)} />
+    <Member key={field.name} field={field} path={path + memberOf(field)} parent={entity} value={entity[memberOf(field)]} onChange={(value) => change(field, value)} />
   );
   const rare = fields.some((field) => field.common !== undefined) ? shown.filter((field) => field.common === undefined) : [];
   return (

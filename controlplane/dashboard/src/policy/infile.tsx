@@ -5,12 +5,12 @@ import type { ReactNode } from "react";
 import { get, type Answer, type ApiError } from "../api/client";
 import type { ListSettingsFileEntitiesResponse, SettingsFileEntity } from "../api/responses.gen";
 import { Chip } from "../components/basics";
-import type { Entity, Kind } from "./kinds";
+import { nameInFiles, type Entity, type Kind } from "./kinds";
 
 // A file names a workflow by its scope, and so describes only the active version.
 export function namedInFiles(kind: Kind, entity: Entity): SettingsFileEntity {
   const isActiveWorkflow = kind.path === "workflows" && entity.active === true;
-  return { kind: kind.message.replace(/Spec$/, ""), name: isActiveWorkflow ? String(entity.scope) : kind.name(entity) };
+  return { kind: nameInFiles(kind), name: isActiveWorkflow ? String(entity.scope) : kind.name(entity) };
 }
 
 const keyOf = ({ kind, name }: SettingsFileEntity): string => `${kind} ${name}`;

@@ -13,16 +13,14 @@ export interface InputProps {
   path: string; // "targets[0].weight"
   value: unknown;
   onChange: (value: unknown) => void; // undefined: the default
-  disabled?: boolean;
   redacted?: unknown; // the stored secret, where the API shows it in another field
 }
 
 type Edit = ChangeEvent<HTMLInputElement | HTMLTextAreaElement>;
 
-const attributesOf = ({ field, path, disabled }: InputProps, id: string, hint?: string) => ({
+const attributesOf = ({ field, path }: InputProps, id: string, hint?: string) => ({
   id,
   name: path,
-  disabled,
   "aria-describedby": hint,
   required: isRequired(field),
   placeholder: field.example,

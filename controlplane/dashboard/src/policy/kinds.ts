@@ -11,7 +11,6 @@ export interface Kind {
   one: string; // "Add a …"
   about: string;
   name: (entity: Entity) => string; // in the path
-  versions?: boolean; // each save adds a version, so the name is in the body
   scoped: boolean; // it limits a user path or a key, and teams may edit it
   message: MessageName;
   sample: Entity;
@@ -93,7 +92,6 @@ export const kKinds: readonly Kind[] = [
     one: "workflow",
     about: "Which guardrails and features apply to whose requests. A save adds a version and makes it the active one.",
     name: (e) => text(e.id),
-    versions: true,
     scoped: false,
     message: "WorkflowSpec",
     sample: { name: "", provider: "", model: "", user_path: "", features: { guardrails: true }, guardrails: [] },
@@ -193,7 +191,6 @@ export const kKinds: readonly Kind[] = [
     one: "price",
     about: "Most models have a catalog price. A price stored here overrides it from now on. For a discount, enter only a multiplier.",
     name: (e) => `${text(e.selector)}@${text(e.effective_from)}`,
-    versions: true,
     scoped: false,
     message: "PricingSpec",
     sample: { selector: "" },
@@ -242,6 +239,8 @@ export const kSections: readonly Section[] = [
   { title: "MCP", about: "Tools for agents.", kinds: ["mcp-servers"], first: { path: "/tools", label: "Tools" } },
   { title: "Webhooks", about: "Who is notified of events.", kinds: ["webhooks"] },
 ];
+
+export const nameInFiles = (kind: Kind): string => kind.message.replace(/Spec$/, "");
 
 // What the button says, and the title of the dialog.
 export const addOf = (kind: Kind) => `Add ${/^([aeiou]|MCP)/.test(kind.one) ? "an" : "a"} ${kind.one}…`;

@@ -126,7 +126,7 @@ export function Attention({ refresh, unused }: { refresh: Refresh; unused: boole
           <span className="wrap-any">
             <Sentence text={message} />
           </span>
-          {undoable ? <UndoButton changes={[change_id]} /> : <Link to={kFailedRequests}>See requests</Link>}
+          {undoable ? <UndoButton change={change_id} /> : <Link to={kFailedRequests}>See requests</Link>}
         </Row>
       ))}
       {outages.map(({ provider, teams, to }) => (

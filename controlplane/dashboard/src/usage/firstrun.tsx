@@ -2,13 +2,15 @@
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type ReactNode } from "react";
 
-import { post, type Answer, type ApiError } from "../api/client";
+import type { ApiError } from "../api/client";
 import { usePolicy, usePolled, type Refresh } from "../api/hooks";
-import type { ListServedModelsResponse, ProviderStatus, ServedModel } from "../api/responses.gen";
+import type { ListServedModelsResponse, ProviderStatus, SaveEditsResponse, ServedModel } from "../api/responses.gen";
 import type { WrittenKey } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Badge, Trouble } from "../components/basics";
 import { Link } from "../components/shell";
+import { kWait, newId, saving } from "../forms/edits";
+import { useWrite } from "../forms/write";
 import { rememberedKey, rememberKey } from "../keys/remembered";
 import { Secret } from "../keys/result";
 import { EditDialog } from "../policy/dialogs";
@@ -78,19 +80,25 @@ function ProviderStep({ providers }: { providers: ProviderStatus[] }) {
 }
 
 function KeyStep({ secret, onChange, isNext }: { secret: string; onChange: (secret: string) => void; isNext: boolean }) {
-  const create = useMutation<Answer<WrittenKey>, ApiError>({
-    mutationFn: () => post<WrittenKey>("auth-keys?wait=all&timeout_ms=3000", { name: "getting-started" }),
-    onSuccess: ({ data }) => onChange(data.value ?? ""),
-    gcTime: 0,
+  const [id] = useState(newId);
+  const [mustRotate, setMustRotate] = useState(false); // The key exists, but the response with its secret was lost.
+  const create = useWrite<Partial<SaveEditsResponse & WrittenKey>>({
+    request: () => ({ ...(mustRotate ? { method: "POST", path: `auth-keys/${id}/rotate?${kWait}`, body: {} } : saving([{ kind: "AuthKey", before: null, after: { id, name: "getting-started" } }])), unplanned: true }),
+    onWritten: ({ data }) => {
+      const value = data.value ?? data.entities?.[0]?.secret;
+      setMustRotate(value === undefined);
+      onChange(value ?? "");
+    },
   });
   return (
     <Step number={2} title="Get an API key for your clients" done={secret !== ""}>
-      {create.isSuccess ? (
-        <Secret value={secret} />
+      {mustRotate && <p role="alert">Your earlier click has created the key, but its secret was lost.</p>}
+      {create.isSuccess && !mustRotate ? (
+        <Secret of="key" value={secret} />
       ) : (
         <div className="step-row">
           <ActionButton needs="write" className={isNext ? "primary" : undefined} disabled={create.isPending} onClick={() => create.mutate()}>
-            Create a key
+            {mustRotate ? "Get a new secret" : "Create a key"}
           </ActionButton>
           <input type="password" aria-label="API key" autoComplete="off" placeholder="or paste one: sk_aur_…" value={secret} onChange={(event) => onChange(event.target.value.trim())} />
         </div>

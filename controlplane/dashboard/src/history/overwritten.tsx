@@ -1,0 +1,48 @@
+// Tells an administrator of their changes that have lost against a change on another node, however late that shows.
+import { useQuery } from "@tanstack/react-query";
+import { useState, type ReactNode } from "react";
+
+import { get } from "../api/client";
+import type { ListChangesResponse } from "../api/responses.gen";
+import { Time } from "../components/basics";
+import { lastWrittenAt } from "../forms/write";
+import { useSession } from "../session";
+
+const kStored = "aurora-overwritten";
+const kDismissedKept = 100;
+const kWatchedMs = 600_000; // after a write; later the page asks when it is loaded or gets the focus
+const kIntervalMs = 5000;
+
+const readDismissed = (): string[] => localStorage.getItem(kStored)?.split(" ") ?? [];
+
+export function OverwrittenChanges(): ReactNode {
+  const { state } = useSession();
+  const [dismissed, setDismissed] = useState(readDismissed);
+  const lost = useQuery({
+    queryKey: ["history", "overwritten"],
+    queryFn: ({ signal }) => get<ListChangesResponse>("changes?overwritten=true&page_size=10", signal),
+    enabled: state.kind === "in" && state.rights.some((right) => right === "write" || right === "team"),
+    refetchInterval: () => Date.now() - lastWrittenAt() < kWatchedMs && kIntervalMs,
+    retry: false,
+  });
+  const dismiss = (id: string): void => {
+    const ids = [id, ...readDismissed()].slice(0, kDismissedKept);
+    localStorage.setItem(kStored, ids.join(" "));
+    setDismissed(ids);
+  };
+  return lost.data?.data.changes
+    .filter(({ id }) => !dismissed.includes(id))
+    .map(({ id, at, summary, overwritten }) => (
+      <div key={id} className="notice tone-bad" role="alert" data-overwritten>
+        <div className="wrap-any">
+          <strong>Your change is not in effect.</strong> {overwritten}
+          <div className="muted small-text">
+            {summary} · <Time at={at} />
+          </div>
+        </div>
+        <button type="button" onClick={() => dismiss(id)}>
+          Dismiss
+        </button>
+      </div>
+    ));
+}
