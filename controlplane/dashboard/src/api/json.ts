@@ -1,5 +1,6 @@
-// Parses JSON that a form may send back. An alias's extra_body and the metadata of keys and teams are stored as they are, so their numbers must keep their
-// spelling: JavaScript rounds 9007199254740993, and writes 1.0 as 1. Browsers without JSON.rawJSON still do that.
+// Parses JSON that a form may send back. An alias's extra_body and the metadata of keys and teams are stored as they
+// are, so their numbers must keep their spelling: JavaScript rounds 9007199254740993, and writes 1.0 as 1. Browsers
+// without JSON.rawJSON still do that.
 const kFreeJson = ["extra_body", "metadata"];
 
 const { rawJSON } = JSON as { rawJSON?: (text: string) => unknown };

@@ -17,7 +17,7 @@ export interface Written {
 }
 
 // A list of a kind that has no calls of its own.
-export type ListOf<Name extends string, Spec> = Omit<ListEntitiesResponse, "entities" | "explicit_zero"> & Record<Name, Spec[]>;
+export type ListOf<Name extends string, Spec> = Omit<ListEntitiesResponse, "entities" | "explicit_zero" | "in_force"> & Record<Name, Spec[]>;
 
 export type { AuthKey };
 export type WrittenKey = AuthKey & Written;

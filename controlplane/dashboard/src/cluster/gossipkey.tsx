@@ -36,7 +36,7 @@ export function GossipKeyDialog({ onClose }: { onClose: () => void }) {
             <Copy text={key} label="the key" />
           </div>
           {run.error !== null && <Trouble error={run.error} />}
-          <Actions onClose={onClose} busy={run.isPending} action="Install" />
+          <Actions busy={run.isPending} action="Install" />
         </form>
       )}
     </Dialog>

@@ -6,6 +6,7 @@ import { post, type Answer, type ApiError } from "../api/client";
 import { useClusterNodes, type Refresh } from "../api/hooks";
 import type { CreateInvitationResponse, InvitationInfo } from "../api/responses.gen";
 import { Badge, Copy, Dialog, Field, Sentence, Time, Trouble } from "../components/basics";
+import { newId } from "../forms/edits";
 import { Actions } from "../keys/result";
 import { useInvitations } from "./invitations";
 import { healthOf } from "./nodes";
@@ -37,7 +38,7 @@ function Progress({ of }: { of: InvitationInfo }) {
 function Instructions({ invited, onClose }: { invited: CreateInvitationResponse; onClose: () => void }) {
   const { invitation, command, service_command, steps, warnings } = invited;
   return (
-    <div className="fields">
+    <div className="fields" data-shown-once={invitation ? true : undefined}>
       <ol className="steps wrap-any" tabIndex={-1} ref={focus}>
         {steps.map((step) => (
           <li key={step}>
@@ -79,9 +80,10 @@ function Instructions({ invited, onClose }: { invited: CreateInvitationResponse;
 
 export function JoinDialog({ onClose }: { onClose: () => void }) {
   const [address, setAddress] = useState("");
-  const invite = useMutation<Answer<CreateInvitationResponse>, ApiError>({ mutationFn: () => post<CreateInvitationResponse>("cluster/invitations", { address: address.trim() }), gcTime: 0 });
+  const [requestId] = useState(newId);
+  const invite = useMutation<Answer<CreateInvitationResponse>, ApiError>({ mutationFn: () => post<CreateInvitationResponse>("cluster/invitations", { address: address.trim(), request_id: requestId }), gcTime: 0 });
   return (
-    <Dialog title="Add a node" onClose={onClose} sticky={invite.isSuccess}>
+    <Dialog title="Add a node" onClose={onClose} sticky={invite.isPending}>
       {invite.isSuccess ? (
         <Instructions invited={invite.data.data} onClose={onClose} />
       ) : (
@@ -100,7 +102,7 @@ export function JoinDialog({ onClose }: { onClose: () => void }) {
             </Field>
           </details>
           {invite.error !== null && <Trouble error={invite.error} labels={{ address: "Address" }} />}
-          <Actions onClose={onClose} busy={invite.isPending} action="Create the command" />
+          <Actions busy={invite.isPending} action="Create the command" />
         </form>
       )}
     </Dialog>

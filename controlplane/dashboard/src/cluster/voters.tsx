@@ -40,7 +40,7 @@ function PairDialog({ add, from, onClose }: { add: boolean; from: string[]; onCl
             ))}
           </fieldset>
           {run.error !== null && <Trouble error={run.error} />}
-          <Actions onClose={onClose} busy={run.isPending} disabled={pair.length !== 2} action={add ? "Add them" : "Remove them"} danger={!add} />
+          <Actions busy={run.isPending} disabled={pair.length !== 2} action={add ? "Add them" : "Remove them"} danger={!add} />
         </form>
       )}
     </Dialog>

@@ -18,10 +18,10 @@ interface Response {
 interface Props<T> {
   title: string;
   action: string; // of the button that submits
-  request: (form: FormData) => ReviewedRequest; // It may throw an ApiError.
+  request: (form: FormData) => ReviewedRequest | Promise<ReviewedRequest>; // It may throw an ApiError.
   onClose: () => void;
   // The title of the toast that follows the write, or a result that keeps the dialog open.
-  done: string | { title: string; show: (written: T) => ReactNode };
+  done: string | ((written: T) => string) | { title: string; show: (written: T) => ReactNode };
   ifRepeated?: string;
   previewable?: boolean;
   undoable?: boolean;
@@ -38,24 +38,24 @@ export function FormDialog<T extends Response>(props: Props<T>): ReactNode {
   const { title, action, request, onClose, done, ifRepeated, previewable, undoable, danger, disabled, edited, labels, buttons, children } = props;
   const form = useRef<HTMLFormElement>(null);
   const run = useWrite<T, { preview: boolean; values: FormData }>({
-    request: ({ preview, values }) => ({ ...request(values), preview }),
+    request: async ({ preview, values }) => ({ ...(await request(values)), preview }),
     ifRepeated,
     onWritten: ({ data, change }) => {
-      if (typeof done === "string") toastWritten(done, data, undoable && change !== undefined && <UndoButton change={change} />);
+      if (typeof done !== "object") toastWritten(typeof done === "string" ? done : done(data), data, undoable && change !== undefined && <UndoButton change={change} />);
     },
   });
 
   // The buttons stay enabled during a write, because a disabled one would lose the focus.
   const send = (preview: boolean): void => {
     if (run.isPending || disabled || !form.current?.reportValidity()) return;
-    run.mutate({ preview, values: new FormData(form.current) }, { onSuccess: typeof done === "string" ? () => onClose() : undefined });
+    run.mutate({ preview, values: new FormData(form.current) }, { onSuccess: typeof done === "object" ? undefined : () => onClose() });
   };
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     send(false);
   };
 
-  const hasResult = run.isSuccess && typeof done !== "string";
+  const hasResult = run.isSuccess && typeof done === "object";
   const error = props.error ?? run.error;
   return (
     <Dialog title={hasResult ? done.title : title} onClose={onClose} sticky={run.isPending} edited={run.isSuccess ? false : edited}>

@@ -6,12 +6,12 @@ import { ApiError, type Answer } from "../api/client";
 import { writeReviewed, type ReviewedRequest } from "../plans/review";
 
 // The next form begins with the rows of these lists, so a write ends only when they are current.
-const kEditedLists = ["policy", "providers", "keys", "teams", "people", "limits", "admin-tokens"];
+const kEditedLists = ["policy", "providers", "keys", "teams", "people", "limits", "admin-tokens", "objects"];
 
 let writtenAt = 0;
 export const lastWrittenAt = (): number => writtenAt;
 
-const isLost = ({ status }: ApiError): boolean => status === 0 || status === 502 || status === 504;
+export const isLost = ({ status }: ApiError): boolean => status === 0 || status === 502 || status === 504;
 
 // Adds what to do next. `earlier`: what to say if an earlier submission, whose response was lost, may be the cause.
 function withAdvice(error: ApiError, earlier: string | undefined): ApiError {

@@ -57,7 +57,6 @@ export function NewSecret({ of, written, onClose }: { of: "key" | "token"; writt
 }
 
 interface ActionsProps {
-  onClose?: () => void;
   busy: boolean;
   disabled?: boolean;
   action: string;

@@ -1,6 +1,6 @@
 // The backups on the disks of all nodes and in the bucket.
 import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { useState, type ReactNode } from "react";
+import { useRef, useState, type ReactNode } from "react";
 
 import type { ApiError } from "../api/client";
 import { membersOf } from "../api/everywhere";
@@ -18,6 +18,7 @@ import { PageHead } from "../components/shell";
 import { Pager } from "../components/table";
 import { toast } from "../components/toast";
 import { compact, size } from "../format";
+import { isLost } from "../forms/write";
 
 type Opened = { action: "restore" | "delete"; of: Backup } | null;
 
@@ -71,15 +72,27 @@ function Row({ of, open }: { of: Backup; open: (opened: Opened) => void }): Reac
   );
 }
 
+const newName = (node: string): string => [new Date().toISOString().replace(/[-:]/g, ""), node].filter(Boolean).join("-");
+
 function BackUp(): ReactNode {
   const queries = useQueryClient();
   const [chosen, setChosen] = useState("");
   const nodes = membersOf(useClusterNodes(kOnce, true).data?.data.nodes ?? []).flatMap((node) => (node.status === "alive" ? [node.node_id] : []));
   const on = nodes.includes(chosen) ? chosen : (nodes[0] ?? "");
+  // The name stays until a response arrives, so a click after a lost one creates no second backup.
+  const awaited = useRef<string | null>(null);
   const make = useMutation<Backup, ApiError>({
-    mutationFn: () => postToNode("backups", {}, on),
-    onSuccess: ({ name, problem }) => toast(`${name} is created`, problem !== "" && <p className="lacking wrap-any">However, {problem}.</p>, problem !== ""),
-    onError: (error) => toast("No backup was created", <Trouble error={error} />, true),
+    mutationFn: () => postToNode("backups", { name: (awaited.current ??= newName(on)) }, on),
+    onSuccess: ({ name, problem }) => {
+      awaited.current = null;
+      toast(`${name} is created`, problem !== "" && <p className="lacking wrap-any">However, {problem}.</p>, problem !== "");
+    },
+    onError: (error) => {
+      if (isLost(error)) return toast("The backup may have been created", <Trouble error={error} />, true);
+      if (error.code === "already_exists") toast(`${awaited.current} was already created`, null, true);
+      else toast("No backup was created", <Trouble error={error} />, true);
+      awaited.current = null;
+    },
     onSettled: () => queries.invalidateQueries({ queryKey: ["backups"] }),
   });
   return (

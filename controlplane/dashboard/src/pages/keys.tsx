@@ -5,7 +5,7 @@ import { get, type ApiError } from "../api/client";
 import { useList } from "../api/list";
 import { monthRange } from "../api/range";
 import type { KeyUsage, ListKeyUsageResponse } from "../api/responses.gen";
-import type { AuthKey, ListOf } from "../api/types";
+import type { AuthKey } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Time, Trouble } from "../components/basics";
 import { Menu, type MenuItem } from "../components/menu";
@@ -18,10 +18,10 @@ import type { Budget } from "../keys/form";
 import { badgeOf, kStates } from "../keys/listed";
 import { useNarrow } from "../media";
 import { pageOf } from "../people/api";
+import { readBudgets } from "../policy/budgets";
 import { InFileMark } from "../policy/infile";
 import { PolicyWarnings } from "../policy/warnings";
 import { pushParams, useParam } from "../router";
-import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
 import { chartsOf, requestsOf } from "../usage/behind";
 import { BudgetCell, spendCell } from "../usage/budget";
@@ -84,9 +84,8 @@ function hasTeamBudget({ budget, user_path }: KeyUsage): boolean {
 
 // The list has only a part of each key, and the form needs all of it.
 async function readForChange({ id }: KeyUsage): Promise<Opened> {
-  const scope = `key:${id}`;
-  const [key, found] = await Promise.all([get<AuthKey>(`auth-keys/${encodeURIComponent(id)}`), get<ListOf<"budgets", Budget>>(`budgets?${queryOf({ search: scope, page_size: "1000" })}`)]);
-  return { kind: "change", key: key.data, budget: found.data.budgets.find((budget) => budget.scope === scope) };
+  const [key, budgets] = await Promise.all([get<AuthKey>(`auth-keys/${encodeURIComponent(id)}`), readBudgets(`key:${id}`)]);
+  return { kind: "change", key: key.data, budget: budgets[0] };
 }
 
 export default function KeysPage() {

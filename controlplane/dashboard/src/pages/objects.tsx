@@ -1,19 +1,19 @@
 // The files, batches and other objects at providers whose owner is recorded, and their assignment to a team.
-import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { useState, type FormEvent, type ReactNode } from "react";
+import { useState, type ReactNode } from "react";
 
-import { post, type ApiError } from "../api/client";
+import { ApiError, get } from "../api/client";
 import { usePolicy } from "../api/hooks";
 import { useList } from "../api/list";
 import type { AssignObjectsResponse, ListObjectsResponse, OwnedObject } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
-import { Chip, Field, Trouble } from "../components/basics";
-import { CancelButton, Dialog } from "../components/dialog";
+import { Chip, Field } from "../components/basics";
 import { Menu } from "../components/menu";
 import { PageHead } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
 import { count } from "../format";
-import { toastWritten } from "../keys/written";
+import { FormDialog } from "../forms/dialog";
+import { kWait } from "../forms/edits";
+import { queryOf } from "../traffic/api";
 import { ProviderTabs } from "../traffic/tabs";
 
 const kLabels = { ids: "Ids", provider: "Provider", user_path: "Team" };
@@ -47,56 +47,46 @@ function requestOf(form: FormData): object {
   return { provider: text("provider"), ids: text("ids").split(/[\s,]+/).filter(Boolean), user_path: text("user_path"), force: form.has("force"), tuned_models: form.has("tuned_models") };
 }
 
+// The call has no condition, and the form takes the object from any owner.
+async function checkOwner(seen: OwnedObject, wanted: string): Promise<void> {
+  const { data, node } = await get<ListObjectsResponse>(`objects?${queryOf({ search: seen.id })}`);
+  const owner = data.objects.find(({ provider, id }) => provider === seen.provider && id === seen.id)?.user_path ?? seen.user_path;
+  if (owner !== seen.user_path && owner !== wanted) throw new ApiError(412, "precondition_failed", `The object now belongs to ${owner}, so nothing was saved.`, node);
+}
+
 // `of`: the object that changes its owner; null: the ids are typed.
 function AssignDialog({ of, onClose }: { of: OwnedObject | null; onClose: () => void }): ReactNode {
-  const queries = useQueryClient();
   const stored = (usePolicy("providers").data?.data.providers ?? []) as { name: string }[];
   const providers = of === null ? [...new Set(stored.map(({ name }) => name))] : [of.provider];
-  const assign = useMutation<AssignObjectsResponse, ApiError, object>({
-    mutationFn: async (request) => (await post<AssignObjectsResponse>("objects/assign?wait=all&timeout_ms=3000", request)).data,
-    onSuccess: (written) => {
-      toastWritten(`Objects assigned: ${count(written.assigned)}${written.unchanged > 0 ? `; the team already had ${count(written.unchanged)}` : ""}`, written);
-      void queries.invalidateQueries({ queryKey: ["objects"] });
-      onClose();
-    },
-  });
-  const submit = (event: FormEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    if (!assign.isPending) assign.mutate(requestOf(new FormData(event.currentTarget)));
+  const request = async (form: FormData) => {
+    if (of !== null) await checkOwner(of, String(form.get("user_path")).trim());
+    return { method: "POST", path: `objects/assign?${kWait}`, body: requestOf(form), unplanned: true };
   };
+  const done = ({ assigned, unchanged }: AssignObjectsResponse): string => `Objects assigned: ${count(assigned)}${unchanged > 0 ? `; the team already had ${count(unchanged)}` : ""}`;
   return (
-    <Dialog title="Assign objects to a team" onClose={onClose} sticky={assign.isPending}>
-      <form className="fields" onSubmit={submit}>
-        <Field label={kLabels.user_path} hint="Its keys can then list, change and delete the objects. / stands for the keys without a team.">
-          {(id, hint) => <input id={id} name="user_path" required autoComplete="off" placeholder="/sales" aria-describedby={hint} />}
-        </Field>
-        <Field label={kLabels.provider}>
-          {(id) => (
-            <select id={id} name="provider" required>
-              {providers.map((name) => (
-                <option key={name}>{name}</option>
-              ))}
-            </select>
-          )}
-        </Field>
-        <Field label={kLabels.ids} hint="As the provider writes them, one on each line. Either all of them are assigned, or none.">
-          {(id, hint) => <textarea id={id} name="ids" className="mono" rows={4} required spellCheck={false} defaultValue={of?.id} aria-describedby={hint} />}
-        </Field>
-        <label className="check">
-          <input type="checkbox" name="tuned_models" defaultChecked={of?.tuned_model} /> These are tuned models
-        </label>
-        <label className="check">
-          <input type="checkbox" name="force" defaultChecked={of !== null} /> Take them from their present owner
-        </label>
-        {assign.error !== null && <Trouble error={assign.error} labels={kLabels} />}
-        <div className="dialog-actions">
-          <CancelButton />
-          <button type="submit" className="primary" disabled={assign.isPending}>
-            {assign.isPending ? "Waiting for the nodes…" : "Assign"}
-          </button>
-        </div>
-      </form>
-    </Dialog>
+    <FormDialog title="Assign objects to a team" action="Assign" request={request} done={done} onClose={onClose} labels={kLabels}>
+      <Field label={kLabels.user_path} hint="Its keys can then list, change and delete the objects. / stands for the keys without a team.">
+        {(id, hint) => <input id={id} name="user_path" required autoComplete="off" placeholder="/sales" aria-describedby={hint} />}
+      </Field>
+      <Field label={kLabels.provider}>
+        {(id) => (
+          <select id={id} name="provider" required>
+            {providers.map((name) => (
+              <option key={name}>{name}</option>
+            ))}
+          </select>
+        )}
+      </Field>
+      <Field label={kLabels.ids} hint="As the provider writes them, one on each line. Either all of them are assigned, or none.">
+        {(id, hint) => <textarea id={id} name="ids" className="mono" rows={4} required spellCheck={false} defaultValue={of?.id} aria-describedby={hint} />}
+      </Field>
+      <label className="check">
+        <input type="checkbox" name="tuned_models" defaultChecked={of?.tuned_model} /> These are tuned models
+      </label>
+      <label className="check">
+        <input type="checkbox" name="force" defaultChecked={of !== null} /> Take them from their present owner
+      </label>
+    </FormDialog>
   );
 }
 

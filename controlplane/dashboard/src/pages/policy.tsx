@@ -2,7 +2,7 @@ import { useState } from "react";
 
 import { useList, type Listed } from "../api/list";
 import { ActionButton } from "../components/action";
-import { Time } from "../components/basics";
+import { Badge, Time } from "../components/basics";
 import { Menu } from "../components/menu";
 import { Cut, ListTable, Search, type Column } from "../components/table";
 import { count, exactUsd } from "../format";
@@ -57,8 +57,22 @@ function Name({ kind, entity }: { kind: Kind; entity: Entity }) {
   );
 }
 
+const kPriceStates = { current: ["ok", "Current"], scheduled: ["info", "Scheduled"], replaced: ["idle", "Replaced"] } as const;
+
+// `inForce`: the ids that the node has named. Undefined for other kinds, and from a node of 0.6.0.
+function stateOfPrice(kind: Kind, price: Entity, inForce: string[] | undefined): keyof typeof kPriceStates | undefined {
+  if (inForce === undefined) return undefined;
+  const current = inForce.find((id) => id.slice(0, id.lastIndexOf("@")) === price.selector);
+  if (current === kind.name(price)) return "current";
+  return current !== undefined && kind.name(price) < current ? "replaced" : "scheduled";
+}
+
+function PriceBadge({ state }: { state: keyof typeof kPriceStates | undefined }) {
+  return state !== undefined && <Badge tone={kPriceStates[state][0]}>{kPriceStates[state][1]}</Badge>;
+}
+
 // The first fields of the kind's form that have values are its columns. Those that depend on the type of the entity share one.
-function columnsOf(kind: Kind, namedBy: string, rows: Entity[]): Column<Entity>[] {
+function columnsOf(kind: Kind, namedBy: string, rows: Entity[], inForce?: string[]): Column<Entity>[] {
   const shown = fieldsOf(kind.message).filter((field) => field.common !== undefined && (!field.fixed || field.type === "enum") && field.name !== namedBy && field.name !== "name");
   const common = shown.filter((field) => field.oneof === undefined && rows.some((entity) => shownOf(field, entity) !== "")).slice(0, kFieldColumns);
   const typed = shown.filter((field) => field.oneof !== undefined);
@@ -74,6 +88,7 @@ function columnsOf(kind: Kind, namedBy: string, rows: Entity[]): Column<Entity>[
           <span className="cell-cut name wide" title={kind.name(entity)}>
             <Name kind={kind} entity={entity} />
           </span>
+          <PriceBadge state={stateOfPrice(kind, entity, inForce)} />
           <InFileMark {...namedInFiles(kind, entity)} />
         </>
       ),
@@ -94,13 +109,14 @@ export default function Policy() {
   const namedBy = kNamedBy[kind.path] ?? "name";
   const list = useList<Listed & Record<string, unknown>>(kind.path, { key: ["policy", kind.path], sort: namedBy });
   const entities = (list.query.data?.data[kind.list] ?? []) as Entity[];
+  const inForce = list.query.data?.data.in_force as string[] | undefined;
   const menuOf = (of: Entity) =>
     of.source !== "environment" && (
       <Menu
         of={labelOf(kind, of)}
         items={[
           ...(kind.path === "webhooks" ? [{ label: "Send a test event", needs: "operate" as const, run: () => void testWebhook(kind.name(of)) }] : []),
-          { label: "Edit…", needs: "write", team: kind.scoped, run: () => setOpened({ action: "edit", of }) },
+          ...(stateOfPrice(kind, of, inForce) === "replaced" ? [] : [{ label: "Edit…", needs: "write" as const, team: kind.scoped, run: () => setOpened({ action: "edit", of }) }]),
           { label: "Delete…", needs: "write", team: kind.scoped, danger: true, run: () => setOpened({ action: "delete", of }) },
         ]}
       />
@@ -132,7 +148,7 @@ export default function Policy() {
       <ListTable
         list={list}
         label={kind.label}
-        columns={columnsOf(kind, namedBy, entities)}
+        columns={columnsOf(kind, namedBy, entities, inForce)}
         rows={entities}
         id={kind.name}
         mark={(entity) => ({ "data-entity": kind.name(entity) })}

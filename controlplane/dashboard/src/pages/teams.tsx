@@ -16,9 +16,10 @@ import { CreateDialog } from "../keys/dialogs";
 import { SignOutDialog } from "../keys/signout";
 import { pageOf, peopleOf, teamOf } from "../people/api";
 import { PeopleAtLimit } from "../people/state";
+import { readBudgets } from "../policy/budgets";
 import { EditDialog } from "../policy/dialogs";
 import { InFileMark } from "../policy/infile";
-import { kKinds, sectionOf, type Entity } from "../policy/kinds";
+import { kKinds, sectionOf, type Entity, type Kind } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { kBase, navigate, useParam } from "../router";
 import { useTeam } from "../session";
@@ -32,7 +33,7 @@ import { CostChart, stepOf, useSplit } from "../usage/timeline";
 import { Top } from "../usage/top";
 
 interface Edited {
-  path: string;
+  kind: Kind; // with the path in its sample
   of: Entity | null;
 }
 
@@ -99,9 +100,19 @@ function TeamBudget({ of }: { of: LimitState | null }) {
   );
 }
 
+const teamAt = (path: string): Kind => ({ ...kTeams, sample: { ...kTeams.sample, path } });
+
 // The report has only a part of a declared team. Editing any other path declares it.
-async function readForEdit({ user_path, declared }: Team): Promise<Edited> {
-  return { path: user_path, of: declared === true ? (await get<Entity>(`teams/${encodeURIComponent(user_path)}`)).data : null };
+async function readTeam({ user_path, declared }: Team): Promise<Edited> {
+  return { kind: teamAt(user_path), of: declared === true ? (await get<Entity>(`teams/${encodeURIComponent(user_path)}`)).data : null };
+}
+
+// The budget in the report may be the default of the parent, which a new one replaces.
+async function readBudget({ user_path, budget }: Team): Promise<Edited> {
+  const scope = `path:${user_path}`;
+  const own = await readBudgets(scope);
+  const shown = own.find(({ period }) => period === budget?.window) ?? own[0];
+  return { kind: { ...kBudgets, sample: { ...kBudgets.sample, scope } }, of: shown === undefined ? null : { ...shown } };
 }
 
 export default function TeamsPage() {
@@ -111,11 +122,10 @@ export default function TeamsPage() {
   const [period, setPeriod] = useParam("period", "this_month");
   const [searched] = useParam("q", "");
   const [opened, setOpened] = useState<string[]>([]);
-  const [budgeting, setBudgeting] = useState("");
   const [signingOut, setSigningOut] = useState("");
   const [keyPath, setKeyPath] = useState("");
   const [edited, setEdited] = useState<Edited | null>(null);
-  const edit = useMutation<Edited, ApiError, Team>({ mutationFn: readForEdit, onSuccess: setEdited });
+  const edit = useMutation<Edited, ApiError, () => Promise<Edited>>({ mutationFn: (read) => read(), onSuccess: setEdited });
   const list = useList<ListTeamsResponse>("usage/teams", { key: ["teams"], sort: "-cost_nano_usd", parameters: { user_path: path, period, recursive: searched === "" ? "" : "true" }, refresh });
   const below = useQueries({
     queries: opened.map((user_path) => ({
@@ -168,13 +178,12 @@ export default function TeamsPage() {
   const menuOf = (team: Row) => {
     const { user_path, budget, person } = team;
     const items: (MenuItem | false)[] = [
-      !person && { label: "Edit…", needs: "write", team: true, run: () => edit.mutate(team) },
+      !person && { label: "Edit…", needs: "write", team: true, run: () => edit.mutate(() => readTeam(team)) },
       !person && { label: "Create a key…", needs: "write", team: true, run: () => setKeyPath(user_path) },
       { label: "Keys", to: keysOf(user_path) },
       { label: "Requests", to: requestsOf({ user_path }, range) },
       { label: "Charts", to: chartsOf({ user_path }, range) },
-      // Also beside a budget, which may be the default of the parent.
-      { label: "Set a budget…", needs: "write", team: true, run: () => setBudgeting(user_path) },
+      { label: "Set a budget…", needs: "write", team: true, run: () => edit.mutate(() => readBudget(team)) },
       budget !== null && { label: "Budgets", to: `/policy?${queryOf({ kind: "budgets", q: `path:${user_path}` })}` },
       Boolean(person) && { label: "Sign out…", needs: "write", run: () => setSigningOut(user_path) },
     ];
@@ -185,7 +194,7 @@ export default function TeamsPage() {
       <SectionHead section={sectionOf("teams")} current="">
         <div className="toolbar">
           <RefreshBar refresh={refresh} query={list.query} keys={kKeys} />
-          <ActionButton needs="write" team className="primary" onClick={() => setEdited({ path: path === "/" ? "" : `${path}/`, of: null })}>
+          <ActionButton needs="write" team className="primary" onClick={() => setEdited({ kind: teamAt(path === "/" ? "" : `${path}/`), of: null })}>
             Add a team…
           </ActionButton>
         </div>
@@ -219,10 +228,9 @@ export default function TeamsPage() {
         {byModel !== undefined && <CostChart split={byModel} step={stepOf(range)} title="Cost by day" />}
         <Top what="model" groupBy="model" none="none resolved" filter={filter} range={range} refresh={refresh} choose={(model) => navigate(kBase + chartsOf({ ...filter, model }, range))} />
       </section>
-      {edited !== null && <EditDialog kind={{ ...kTeams, sample: { ...kTeams.sample, path: edited.path } }} of={edited.of} onClose={() => setEdited(null)} />}
+      {edited !== null && <EditDialog kind={edited.kind} of={edited.of} onClose={() => setEdited(null)} />}
       {keyPath !== "" && <CreateDialog path={keyPath} onClose={() => setKeyPath("")} />}
       {signingOut !== "" && <SignOutDialog path={signingOut} onClose={() => setSigningOut("")} />}
-      {budgeting !== "" && <EditDialog kind={{ ...kBudgets, sample: { ...kBudgets.sample, scope: `path:${budgeting}` } }} of={null} onClose={() => setBudgeting("")} />}
     </>
   );
 }
