@@ -11,7 +11,7 @@ from support.periods import DAY, stay_within
 # Started last, one of these would run on alone. Files that compute alternate with files that wait for timeouts.
 LONG_FILES = ["test_bucket_faults.py", "test_bucket_restore.py",
               "test_cluster_netns.py", "test_dashboard.py", "test_failover.py", "test_agents.py", "test_failover_voters.py",
-              "test_backup.py", "test_dashboard_operator.py", "test_cluster.py", "test_dashboard_policy.py",
+              "test_backup.py", "test_dashboard_operator.py", "test_cluster.py", "test_dashboard_policy.py", "test_dashboard_forms.py",
               "test_cluster_peers.py", "test_new_user.py", "test_failover_lb.py", "test_sync_scale.py", "test_joining.py",
               "test_sync.py", "test_settings.py", "test_rotation.py"]
 MAIN_PATHS = set(Path(__file__).with_name("main_paths.txt").read_text().splitlines())

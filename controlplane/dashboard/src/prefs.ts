@@ -32,10 +32,14 @@ function apply(): void {
 }
 apply();
 
+export function writeCookie(name: string, value: string): void {
+  const secure = window.location.protocol === "https:" ? "; Secure" : "";
+  document.cookie = `${name}=${value}; Path=${kAdminPath}; SameSite=Strict; Max-Age=31536000${secure}`;
+}
+
 export function setPrefs(change: Partial<Prefs>): void {
   current = { ...current, ...change };
-  const secure = window.location.protocol === "https:" ? "; Secure" : "";
-  document.cookie = `${kCookie}=${current.theme}.${current.refresh}; Path=${kAdminPath}; SameSite=Strict; Max-Age=31536000${secure}`;
+  writeCookie(kCookie, `${current.theme}.${current.refresh}`);
   apply();
   for (const run of listeners) run();
 }

@@ -209,11 +209,10 @@ def test_an_edit_of_a_scheduled_price_does_not_apply_it_today(page: Browser, sha
     )
     edit(page, shared, "Pricing")
     page.fill(named("input_per_mtok"), "2")
-    page.click("dialog button[type=submit]")
-    page.see("text=or delete it first")
-    assert [(p["effective_from"][:4], p["input_per_mtok"]) for p in fields.stored(shared, "Pricing")] == [("2099", 1)]
+    save(page)
+    assert [(p["effective_from"][:4], p["input_per_mtok"]) for p in fields.stored(shared, "Pricing")] == [("2099", 2)]
     fields.clear(shared, "Pricing")
-    quiet(page, "409")
+    quiet(page)
 
 
 def test_the_key_form_enforces_its_budget_and_overwrites_no_other(page: Browser, shared: Node) -> None:
@@ -225,12 +224,12 @@ def test_the_key_form_enforces_its_budget_and_overwrites_no_other(page: Browser,
     save(page)
     edit(page, shared, "AuthKey")
     page.select(named("budget.period"), "month")
-    save(page)
-    page.see("text=The budget could not be changed")
+    page.click("dialog button[type=submit]")
+    page.see("dialog >> text=already exists, so nothing was saved")
     assert [(b["limit_usd"], b["enabled"]) for b in fields.stored(shared, "Budget")] == [(7, True), (100, True)]
     fields.clear(shared, "Budget")
     fields.clear(shared, "AuthKey")
-    quiet(page, "412")
+    quiet(page, "409")
 
 
 def test_an_alias_keeps_its_numbers_and_takes_zero_only_as_a_weight(page: Browser, shared: Node) -> None:

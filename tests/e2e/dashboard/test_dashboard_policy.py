@@ -107,21 +107,13 @@ def test_what_the_settings_file_describes_is_marked_and_an_edit_says_so(
     quiet(browser)
 
 
-def test_a_concurrent_edit_is_not_overwritten_and_a_delete_names_dependents(
-    browser: Browser, balanced: Balancer, trio: Cluster
-) -> None:
+def test_a_delete_names_dependents(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
     def put(path: str, entity: dict[str, Any]) -> None:
         assert trio.rest(trio.nodes[0], "PUT", f"{path}?wait=all&timeout_ms=30000", entity).status in (200, 201)
 
     put("aliases/contested", {"targets": [{"model": "demo/demo"}]})
     put("model-overrides/contested", {"enabled": True})
     sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=aliases")
-    edit(browser, "contested")
-    put("aliases/contested", {"targets": [{"model": "demo/demo"}], "strategy": "cost"})
-    browser.click("dialog button[type=submit]")
-    browser.see("dialog >> text=Someone else has changed this")
-    assert trio.rest(trio.nodes[0], "GET", "aliases/contested").json()["strategy"] == "cost"
-    browser.click("dialog >> text=Cancel")
     act(browser, "tbody tr:has-text('contested')", "Delete…")
     browser.see("dialog li:has-text('ModelOverride contested')")
     for path in ("model-overrides/contested", "aliases/contested"):

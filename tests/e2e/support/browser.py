@@ -40,6 +40,10 @@ class Browser:
     def open(self, dark=False, width=1280, height=860, **more):
         self.send(open={"viewport": {"width": width, "height": height}, "colorScheme": "dark" if dark else "light", "timezoneId": "UTC", **more})
 
+    def swap(self):
+        """Changes between the windows of two people. Each has to be opened once."""
+        self.send(swap=True)
+
     def call(self, *call):
         return self.send(call=call)
 

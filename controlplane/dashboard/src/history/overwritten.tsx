@@ -6,14 +6,15 @@ import { get } from "../api/client";
 import type { ListChangesResponse } from "../api/responses.gen";
 import { Time } from "../components/basics";
 import { lastWrittenAt } from "../forms/write";
+import { writeCookie } from "../prefs";
 import { useSession } from "../session";
 
-const kStored = "aurora-overwritten";
-const kDismissedKept = 100;
+const kCookie = "aurora_dismissed"; // the ids of changes
+const kDismissedKept = 20;
 const kWatchedMs = 600_000; // after a write; later the page asks when it is loaded or gets the focus
 const kIntervalMs = 5000;
 
-const readDismissed = (): string[] => localStorage.getItem(kStored)?.split(" ") ?? [];
+const readDismissed = (): string[] => new RegExp(`${kCookie}=([^;]*)`).exec(document.cookie)?.[1]?.split(".") ?? [];
 
 export function OverwrittenChanges(): ReactNode {
   const { state } = useSession();
@@ -27,7 +28,7 @@ export function OverwrittenChanges(): ReactNode {
   });
   const dismiss = (id: string): void => {
     const ids = [id, ...readDismissed()].slice(0, kDismissedKept);
-    localStorage.setItem(kStored, ids.join(" "));
+    writeCookie(kCookie, ids.join("."));
     setDismissed(ids);
   };
   return lost.data?.data.changes

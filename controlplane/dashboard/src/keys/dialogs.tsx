@@ -116,7 +116,7 @@ export function RevokeDialog({ of, onClose }: { of: Named; onClose: () => void }
       <p>
         <strong>This is final.</strong> The key <span className="mono">{of.redacted_value}</span> stops working on every node, and streams that use it are aborted. It cannot be enabled again.
       </p>
-      <Field label={`Type ${word} to confirm`}>{(id) => <input id={id} value={typed} onChange={(event) => setTyped(event.target.value)} autoComplete="off" spellCheck={false} autoCapitalize="off" />}</Field>
+      <Field label={`Type ${word} to confirm`}>{(id) => <input id={id} name="confirm" value={typed} onChange={(event) => setTyped(event.target.value)} autoComplete="off" spellCheck={false} autoCapitalize="off" />}</Field>
     </FormDialog>
   );
 }
