@@ -2,7 +2,7 @@ aurora_module(admin_handlers PCH messages
   SOURCES access/forwarded.cc access/handlers_tokens.cc access/key_lookup.cc access/leaf_calls.cc access/team.cc
        access/team_edits.cc access/key_list.cc access/method_table.cc access/serve.cc access/sign_out.cc access/token_book.cc
        access/objects.cc access/revoking.cc
-       audit/log.cc audit/pages.cc audit/teach.cc audit/verify.cc
+       audit/change_text.cc audit/log.cc audit/pages.cc audit/teach.cc audit/verify.cc
        backup/cluster_nodes.cc backup/in_bucket.cc backup/key_check.cc backup/responder.cc backup/scheduler.cc
        access/personal_keys.cc budgets/credits.cc budgets/forecast.cc budgets/periods.cc budgets/team_budgets.cc
        metadata_filter.cc plans/rule_conditions.cc

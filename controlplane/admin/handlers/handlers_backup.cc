@@ -88,6 +88,27 @@ std::string Numbers(const v1::Backup& backup) {
   return std::to_string(backup.rows()) + " rows, " + std::to_string(backup.bytes()) + " bytes";
 }
 
+// Sets `needs_new_cluster` of the backups that would be restored on this node. Other nodes have set it for their files.
+Reply<v1::ListBackupsResponse> WithClusterCheck(store::Store& store, Reply<v1::ListBackupsResponse> reply) {
+  return [&store, reply = std::move(reply)](const absl::StatusOr<v1::ListBackupsResponse>& listed) {
+    if (!listed.ok()) {
+      reply(listed);
+      return;
+    }
+    ReplyFromStore(store, reply, [&store, list = *listed](store::Reader& reader, v1::ListBackupsResponse* out) {
+      const absl::StatusOr<std::string> cluster_id = backup::ReadClusterId(reader);
+      *out = list;
+      for (v1::Backup& one : *out->mutable_backups()) {
+        if (cluster_id.ok() && !one.has_needs_new_cluster()) {
+          one.set_needs_new_cluster(backup::NeedsNewCluster({one.cluster_id(), one.node_uid()},
+                                                            {*cluster_id, store.origin().node_uid}));
+        }
+      }
+      return absl::OkStatus();
+    });
+  };
+}
+
 // Calls `then` once the name is checked and this node has the file, if the bucket does.
 template <class Response>
 void WithLocalFile(const Deps& deps, const std::string& name, const Reply<Response>& reply,
@@ -151,6 +172,7 @@ void BackupCalls::Create(const Caller& c, const std::string& name, bool schedule
 }
 
 void BackupCalls::Handle(const Caller& c, const v1::ListBackupsRequest&, Reply<v1::ListBackupsResponse> reply) {
+  reply = WithClusterCheck(*deps_.store, std::move(reply));
   // A node that collects the lists of the others calls without an actor, and reads the bucket itself.
   reply = WithOtherNodes(deps_, c, c.actor.empty() ? reply : WithBucket(deps_, reply));
   traffic::Worker::Task task = [reply, dir = deps_.backup_dir](bool run) {

@@ -68,7 +68,7 @@ void VerifyChanges(Call call) {
 constexpr std::array kAuditRoutes = {
     Route{Method::kGet,
           "audit/log",
-          "before_seq page_size page_token node_id actor kind id since until search",
+          "before_seq page_size page_token node_id actor kind id since until search with_changes",
           ListChanges,
           {"ListAudit"}},
     Route{Method::kGet, "audit/log/:seq", "node_id", GetChange, {"GetAudit"}},

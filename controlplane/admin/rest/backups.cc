@@ -1,6 +1,7 @@
 // The routes of backups.
 #include <array>
 #include <functional>
+#include <limits>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -70,6 +71,18 @@ void Restore(Call call) {
   Show(call, request);
 }
 
+void DownloadChunk(Call call) {
+  int64_t offset = 0;
+  if (const absl::Status status = Number(call, "offset", std::numeric_limits<int64_t>::max(), &offset); !status.ok()) {
+    Fail(call, status);
+    return;
+  }
+  v1::DownloadBackupRequest request;
+  request.set_name(call.id);
+  request.set_offset(offset);
+  Show(call, request);
+}
+
 void Delete(Call call) {
   v1::DeleteBackupRequest request;
   request.set_name(call.id);
@@ -82,6 +95,7 @@ constexpr std::array kBackupRoutes = {
     Route{Method::kPost, "backups", "", Create, {"CreateBackup", kEntity}},
     Route{Method::kDelete, "backups/:name", "", Delete, {"DeleteBackup"}},
     Route{Method::kPost, "backups/:name/verify", "", VerifyBackup, {"VerifyBackup", kEntity}},
+    Route{Method::kGet, "backups/:name/download", "offset", DownloadChunk, {"DownloadBackup"}},
     Route{Method::kPost, "backups/:name/restore", "wait timeout_ms", Restore, {"RestoreBackup"}},
 };
 

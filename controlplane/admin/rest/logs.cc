@@ -68,7 +68,7 @@ constexpr std::array kLogRoutes = {
     Route{Method::kGet,
           "usage/log",
           "page_size page_token since until period auth_key_id user_path provider model alias session tag errors "
-          "person node_id request_id status search guardrail rule effect time_limit_ms",
+          "person node_id request_id status search guardrail rule effect time_limit_ms without",
           Query<v1::ListUsageRequest>,
           {"ListUsage"}},
     Route{Method::kGet,

@@ -173,6 +173,24 @@ bool HasResult(const schema::UsageRow& row, std::string_view result) {
   return result == "provider_error" ? by_provider : IsFailed(row) && !IsRejected(row) && !by_provider;
 }
 
+// Whether the row has what the request's field `without` excludes.
+bool HasExcluded(const schema::UsageRow& row, const v1::ListUsageRequest& request) {
+  const std::string& without = request.without();
+  if (without == "subpath") {
+    return row.user_path != request.filter().user_path();
+  }
+  if (without == "auth_key") {
+    return !row.auth_key_id.empty();
+  }
+  if (without == "provider") {
+    return !row.provider.empty();
+  }
+  if (without == "alias") {
+    return !row.alias.empty();
+  }
+  return without == "tag" && !row.tags.empty();
+}
+
 // The fields request_id, status and search of a request.
 class RequestSearch {
  public:
@@ -244,6 +262,15 @@ absl::StatusOr<bool> IsUnambiguous(const std::string& path, const v1::UsageEntry
 
 }  // namespace
 
+absl::Status CheckWithout(const std::string& without) {
+  constexpr auto kAllowed = std::to_array<std::string_view>({"", "auth_key", "provider", "alias", "tag", "subpath"});
+  if (std::ranges::find(kAllowed, without) != kAllowed.end()) {
+    return absl::OkStatus();
+  }
+  return InvalidArgument("without: \"" + without.substr(0, 60) +
+                         "\" is unknown; allowed are auth_key, provider, alias, tag, subpath");
+}
+
 absl::Status CheckStatusPattern(const std::string& pattern) {
   return pattern.empty() || StatusesOf(pattern).has_value() || IsResult(pattern)
              ? absl::OkStatus()
@@ -275,7 +302,11 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
     return static_cast<size_t>(out.entries_size()) >= page_size || bytes >= kPageBytesMax;
   };
   const bool by_result = IsResult(r.status());
+  const bool excludes = !r.without().empty();
   const auto add = [&](const schema::UsageRow& row) {
+    if (excludes && HasExcluded(row, r)) {
+      return true;
+    }
     if ((finding.empty() || finding.MatchesAny(row.findings)) && (!by_result || HasResult(row, r.status())) &&
         (r.filter().session().empty() || row.session == r.filter().session()) &&
         search.Matches(row.request_id, row.status, row.auth_key_id, row.user_path) && filter.Matches(CellOf(row))) {

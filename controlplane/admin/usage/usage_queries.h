@@ -20,6 +20,8 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
                                                 size_t page_size);
 // InvalidArgument unless it is empty, a status such as 429, a class such as 5xx, or a result such as rejected.
 absl::Status CheckStatusPattern(const std::string& pattern);
+// InvalidArgument unless it is empty or a value of ListUsageRequest.without.
+absl::Status CheckWithout(const std::string& without);
 // The latest request with this id at or below `user_path`; "" = of anybody.
 absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::string& request_id,
                                          const std::string& user_path);

@@ -18,7 +18,8 @@ constexpr std::string_view kList =
     "FROM audit_admin a LEFT JOIN audit_link l ON l.seq = a.seq "
     "WHERE a.at_ms >= ?1 AND a.at_ms < ?2 AND (a.at_ms, a.seq) < (?3, ?4) AND a.seq < ?5 "
     "AND (?6 = '' OR instr(lower(a.actor), lower(?6)) > 0) AND (?7 = '' OR a.kind = ?7 COLLATE NOCASE) "
-    "AND (?8 = '' OR a.id = ?8 OR (a.kind = 'AuthKey' AND shown = ?8)) ORDER BY a.at_ms DESC, a.seq DESC LIMIT ?9";
+    "AND (?8 = '' OR a.id = ?8 OR (a.kind = 'AuthKey' AND shown = ?8) OR (?10 AND a.id GLOB 'key:*')) "
+    "ORDER BY a.at_ms DESC, a.seq DESC LIMIT ?9";
 constexpr std::string_view kGet =
     "SELECT a.seq, a.at_ms, a.actor, a.action, a.kind, a.id, a.detail, l.address, l.value_before, l.value_after, "
     "l.hash, l.later FROM audit_admin a JOIN audit_link l ON l.seq = a.seq WHERE a.seq = ?1";
@@ -44,7 +45,7 @@ absl::StatusOr<Lister> Lister::Open(sqlite::Database& db) {
 absl::StatusOr<std::vector<Entry>> Lister::List(const Filter& filter, size_t limit) {
   list_.Bind(1, filter.since_ms).Bind(2, filter.until_ms).Bind(3, filter.before_ms).Bind(4, filter.before_seq);
   list_.Bind(5, filter.seq_below).BindText(6, filter.actor).BindText(7, filter.kind).BindText(8, filter.id);
-  list_.Bind(9, static_cast<int64_t>(limit));
+  list_.Bind(9, static_cast<int64_t>(limit)).Bind(10, int64_t{filter.or_key_scopes ? 1 : 0});
   std::vector<Entry> entries;
   while (true) {
     AURORA_ASSIGN_OR_RETURN(const bool more, list_.Step());

@@ -28,6 +28,7 @@ struct Filter {
   int64_t before_ms = INT64_MAX;
   int64_t before_seq = INT64_MAX;
   int64_t seq_below = INT64_MAX;  // only entries with a smaller number, whatever their time
+  bool or_key_scopes = false;     // beside those with `id`, also the entries of all ids that begin with "key:"
 };
 
 // One Lister reads all copies, each once it is selected. `db` must outlive it.

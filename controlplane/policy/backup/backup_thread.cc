@@ -189,20 +189,30 @@ absl::StatusOr<BackupInfo> BackupThread::MakeOne(const CreateRequest& request) {
   return info;
 }
 
+bool NeedsNewCluster(Home of_backup, Home of_node) {
+  // This node made the backup before it had a cluster, so the rows are its own.
+  const bool is_from_before = of_backup.cluster_id.empty() && of_backup.node_uid == of_node.node_uid;
+  return !is_from_before && of_backup.cluster_id != of_node.cluster_id;
+}
+
+absl::StatusOr<std::string> ReadClusterId(store::Reader& reader) {
+  absl::StatusOr<std::string> id = reader.Meta(schema::kMetaClusterId);
+  return absl::IsNotFound(id.status()) ? absl::StatusOr<std::string>(std::string()) : id;
+}
+
 absl::Status BackupThread::CheckCluster(const RestoreRequest& request, const BackupInfo& backup) {
   std::string cluster_id;
   AURORA_RETURN_IF_ERROR(Wait<absl::Status>([&](auto done) {
     store_->Read(
         [&cluster_id](store::Reader& reader) {
-          absl::StatusOr<std::string> id = reader.Meta(schema::kMetaClusterId);
+          const absl::StatusOr<std::string> id = ReadClusterId(reader);
           cluster_id = id.value_or("");
-          return absl::IsNotFound(id.status()) ? absl::OkStatus() : id.status();
+          return id.status();
         },
         done);
   }));
-  // This node made the backup before it had a cluster, so the rows are its own.
-  const bool before = backup.cluster_id.empty() && backup.node_uid == store_->origin().node_uid;
-  if (request.new_cluster || before || backup.cluster_id == cluster_id) {
+  if (request.new_cluster ||
+      !NeedsNewCluster({backup.cluster_id, backup.node_uid}, {cluster_id, store_->origin().node_uid})) {
     return absl::OkStatus();
   }
   const auto name = [](const std::string& id) { return id.empty() ? "no cluster" : "cluster " + id; };

@@ -70,6 +70,16 @@ struct BackupStats {
   Duration interval;       // of scheduled backups
 };
 
+// Where a backup was made, or where it is to be restored.
+struct Home {
+  std::string_view cluster_id;  // empty: the node has no cluster
+  std::string_view node_uid;
+};
+// Whether a restore is rejected without RestoreRequest::new_cluster.
+bool NeedsNewCluster(Home of_backup, Home of_node);
+// Empty: the node has no cluster.
+absl::StatusOr<std::string> ReadClusterId(store::Reader& reader);
+
 class BackupThread {
  public:
   using InfoCallback = std::function<void(absl::StatusOr<BackupInfo>)>;

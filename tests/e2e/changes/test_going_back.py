@@ -69,8 +69,10 @@ def test_a_rotated_secret_returns_only_on_request(node, kind):
     assert call(node, "POST", f"changes/{change}/undo").status == 409
     plan = admin(node, "POST", f"plan/changes/{change}/undo")
     assert plan["harmful"] and plan["restores_secrets"]
-    [left] = restore(node, "--exact", "--yes")["kept"]
-    assert left["kind"] == kind and "--restore-secrets" in left["permanent"]
+    restored = node.ctl("backup", "restore", "yesterday", "--exact", "--yes")
+    [left] = json.loads(restored.stdout)["kept"]
+    assert "--restore-secrets" in restored.stderr
+    assert left["kind"] == kind and "a secret that was replaced" in left["permanent"]
     assert stored(node, kind) == rotated
 
     assert restore(node, "--exact", "--restore-secrets")["reverted"] == 1 and stored(node, kind) == leaked

@@ -161,6 +161,10 @@ int BackupRestore(Session& session, const std::string& name, const RestoreFlags&
   } else if (flags.exact && response.kept_count() > 0 && !PrintsTables(session)) {
     session.err << "aurora-ctl: warning: some entities still differ from the backup; see the field kept\n";
   }
+  if (response.kept_for_secrets() > 0) {
+    session.err << "aurora-ctl: warning: entities whose secrets were replaced or deleted are kept. If no earlier "
+                   "secret has leaked, repeat the command with --exact --restore-secrets\n";
+  }
   return response.has_propagation() ? session.CheckEnforced(response.propagation(), flags.write) : kOk;
 }
 

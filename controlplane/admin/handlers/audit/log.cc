@@ -1,5 +1,7 @@
 // Calls that read the audit log. Each node has a log of its own: the asked node answers for itself and asks the others.
 // For nodes that are absent it answers from its copies of their logs.
+#include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -10,6 +12,7 @@
 #include "controlplane/admin/handlers/audit/replies.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
+#include "controlplane/admin/handlers/people/names.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
 #include "controlplane/admin/services/services.h"
 #include "controlplane/policy/audit/chain.h"
@@ -31,8 +34,17 @@ absl::StatusOr<v1::GetAuditResponse> EntryAt(sqlite::Database& db, const std::st
   return out;
 }
 
-absl::StatusOr<bool> ListAbsent(AuditKeeper& keeper, const v1::ListAuditRequest& r, size_t size,
-                                v1::ListAuditResponse* all) {
+// Calls `then` after the writes so far. If the policy cannot be read, the log still is, without the names of keys.
+void WithPageQuery(const Deps& deps, const v1::ListAuditRequest& request, size_t size,
+                   std::function<void(const AuditPageQuery&)> then) {
+  WithDirectory(deps, [request, size, then = std::move(then)](const absl::StatusOr<people::SharedDirectory>& read) {
+    then({request, size, read.ok() ? *read : std::make_shared<const people::Directory>()});
+  });
+}
+
+absl::StatusOr<bool> ListAbsent(AuditKeeper& keeper, const AuditPageQuery& query, v1::ListAuditResponse* all) {
+  const v1::ListAuditRequest& r = query.request;
+  const size_t size = query.size;
   std::set<std::string> responded;
   for (const v1::NodePart& part : all->nodes()) {
     if (part.trouble().empty()) {
@@ -52,12 +64,11 @@ absl::StatusOr<bool> ListAbsent(AuditKeeper& keeper, const v1::ListAuditRequest&
     if ((!r.node_id().empty() && r.node_id() != log.node_id) || other_count) {
       continue;
     }
-    AURORA_ASSIGN_OR_RETURN(const audit::Filter filter, FilterOf(r, log.node_id));
     AURORA_ASSIGN_OR_RETURN(sqlite::Database* const db, keeper.Select(log.uid));
     if (!lister.has_value()) {
       AURORA_ASSIGN_OR_RETURN(lister, audit::Lister::Open(*db));
     }
-    AURORA_ASSIGN_OR_RETURN(const v1::ListAuditResponse page, ListPage(*lister, log.node_id, filter, r.search(), size));
+    AURORA_ASSIGN_OR_RETURN(const v1::ListAuditResponse page, ListPage(*db, *lister, log.node_id, query));
     pages.MergeFrom(page);
     if (!pages.next_page_token().empty() || std::cmp_greater_equal(pages.entries_size(), size)) {
       MergePage(std::exchange(pages, {}), size, all);
@@ -128,18 +139,18 @@ Reply<v1::GetAuditResponse> OrFromCopy(traffic::Worker& worker, AuditKeeper& kee
 void AuditCalls::Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply) {
   const std::string node_id = deps_.config->cluster.node_id;
   const auto page = PageOf(r.page_size(), "");
-  auto filter = FilterOf(r, node_id);
+  const auto filter = FilterOf(r, node_id);
   if (!page.ok() || !filter.ok() || r.before_seq() < 0) {
     reply(!page.ok() ? page.status() : !filter.ok() ? filter.status() : InvalidArgument("before_seq: is negative"));
     return;
   }
-  AfterWrites(*deps_.store, worker_, std::move(reply),
-              [this, node_id, search = r.search(), size = page->size,
-               filter = *std::move(filter)]() -> absl::StatusOr<v1::ListAuditResponse> {
-                AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_.policy_path));
-                AURORA_ASSIGN_OR_RETURN(audit::Lister log, audit::Lister::Open(db));
-                return ListPage(log, node_id, filter, search, size);
-              });
+  WithPageQuery(deps_, r, page->size, [this, node_id, reply](const AuditPageQuery& query) {
+    OnWorker(worker_, reply, [this, node_id, query]() -> absl::StatusOr<v1::ListAuditResponse> {
+      AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_.policy_path));
+      AURORA_ASSIGN_OR_RETURN(audit::Lister log, audit::Lister::Open(db));
+      return ListPage(db, log, node_id, query);
+    });
+  });
 }
 
 void AuditCalls::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply) {
@@ -152,14 +163,16 @@ void AuditCalls::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::
   if (r.before_seq() != 0 && r.node_id().empty()) {
     request.set_node_id(deps_.config->cluster.node_id);
   }
-  Everywhere<v1::ListAuditRequest, v1::ListAuditResponse>(
-      {deps_, worker_}, peers::kListAudit, request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
-      [size = page->size](v1::ListAuditResponse part, v1::ListAuditResponse* all) {
-        MergePage(std::move(part), size, all);
-      },
-      WithCopies(worker_, std::move(reply), [this, request, size = page->size](v1::ListAuditResponse* all) {
-        return ListAbsent(services_.audit(), request, size, all);
-      }));
+  WithPageQuery(deps_, request, page->size, [this, reply](const AuditPageQuery& query) {
+    Everywhere<v1::ListAuditRequest, v1::ListAuditResponse>(
+        {deps_, worker_}, peers::kListAudit, query.request,
+        [this](const auto& own, auto done) { Own(own, std::move(done)); },
+        [size = query.size](v1::ListAuditResponse part, v1::ListAuditResponse* all) {
+          MergePage(std::move(part), size, all);
+        },
+        WithCopies(worker_, reply,
+                   [this, query](v1::ListAuditResponse* all) { return ListAbsent(services_.audit(), query, all); }));
+  });
 }
 
 void AuditCalls::Own(const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {

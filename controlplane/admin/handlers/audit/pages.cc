@@ -7,9 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "controlplane/admin/handlers/audit/change_text.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/sums/words.h"
 #include "shared/protojson/protojson.h"
+#include "shared/schema/kinds.h"
 
 namespace aurora::admin {
 namespace {
@@ -55,10 +57,79 @@ absl::StatusOr<PageStart> StartOf(const std::string& token) {
 bool HasWords(const v1::AuditRecord& entry, const sums::Words& words) {
   std::string text = protojson::FormatTime(entry.at().seconds(), 0);
   for (const std::string* part : {&entry.actor(), &entry.action(), &entry.kind(), &entry.id(), &entry.detail(),
-                                  &entry.node_id(), &entry.address()}) {
+                                  &entry.node_id(), &entry.address(), &entry.auth_key_name()}) {
     text.append(" ").append(*part);
   }
   return words.AreIn(text);
+}
+
+// Returns the id of the API key to which the entry's budget, limit or credit belongs, or "".
+std::string_view KeyOfScope(const audit::Entry& entry) {
+  constexpr std::string_view kKeyScope = "key:";
+  if (!entry.id.starts_with(kKeyScope)) {
+    return {};
+  }
+  const std::string_view rest = std::string_view(entry.id).substr(kKeyScope.size());
+  if (entry.kind == schema::kRateLimit || entry.kind == schema::kSessionCap) {
+    return rest;
+  }
+  const bool has_suffix =
+      entry.kind == schema::kBudget || entry.kind == schema::kModelBudget || entry.kind == schema::kCredit;
+  return has_suffix ? rest.substr(0, rest.rfind('@')) : std::string_view();
+}
+
+bool NamesSomeKey(const people::Directory& directory, const std::string& text) {
+  const auto is_named = [&text](const auto& key) { return key.first == text || key.second.name == text; };
+  return !text.empty() && std::ranges::any_of(directory.keys(), is_named);
+}
+
+// The database has returned the scopes of all keys, and has checked any other entry.
+bool HasId(const audit::Entry& entry, const v1::AuditRecord& record, const audit::Filter& filter) {
+  if (!filter.or_key_scopes || entry.kind == schema::kAuthKey || entry.id == filter.id) {
+    return true;
+  }
+  return KeyOfScope(entry) == filter.id || record.auth_key_name() == filter.id;
+}
+
+v1::AuditRecord RecordOf(const audit::Entry& entry, const std::string& node_id, const people::Directory& directory) {
+  v1::AuditRecord record;
+  ToProto(entry, node_id, &record);
+  if (const std::string_view name = directory.KeyName(KeyOfScope(entry)); !name.empty()) {
+    record.set_auth_key_name(std::string(name));
+  }
+  return record;
+}
+
+absl::StatusOr<v1::ListAuditResponse> FindEntries(audit::Lister& log, const std::string& node_id,
+                                                  const AuditPageQuery& query) {
+  AURORA_ASSIGN_OR_RETURN(audit::Filter filter, FilterOf(query.request, node_id));
+  filter.or_key_scopes = NamesSomeKey(*query.directory, filter.id);
+  const std::string& search = query.request.search();
+  const sums::Words words(search);
+  const size_t batch = search.empty() && !filter.or_key_scopes ? query.size : kPageMax;
+
+  v1::ListAuditResponse out;
+  for (size_t read = 0;;) {
+    if (filter.before_ms < filter.until_ms) {
+      filter.until_ms = filter.before_ms + 1;  // this bound uses the index
+    }
+    AURORA_ASSIGN_OR_RETURN(const std::vector<audit::Entry> entries, log.List(filter, batch));
+    for (const audit::Entry& entry : entries) {
+      const v1::AuditRecord record = RecordOf(entry, node_id, *query.directory);
+      if (HasId(entry, record, filter) && (search.empty() || HasWords(record, words))) {
+        *out.add_entries() = record;
+      }
+      if (++read == kEntriesSearchedMax || std::cmp_equal(out.entries_size(), query.size)) {
+        out.set_next_page_token(PlaceOf(record).Token());
+        return out;
+      }
+    }
+    if (entries.size() < batch) {
+      return out;
+    }
+    filter.before_ms = entries.back().at_ms;
+    filter.before_seq = entries.back().seq;
+  }
 }
 
 }  // namespace
@@ -120,33 +191,23 @@ void MergePage(v1::ListAuditResponse part, size_t size, v1::ListAuditResponse* a
   all->set_next_page_token(end.has_value() ? end->Token() : "");
 }
 
-absl::StatusOr<v1::ListAuditResponse> ListPage(audit::Lister& log, const std::string& node_id, audit::Filter filter,
-                                               const std::string& search, size_t size) {
-  const sums::Words words(search);
-  const size_t batch = search.empty() ? size : kPageMax;
-  v1::ListAuditResponse out;
-  v1::AuditRecord record;
-  for (size_t read = 0;;) {
-    if (filter.before_ms < filter.until_ms) {
-      filter.until_ms = filter.before_ms + 1;  // this bound uses the index
-    }
-    AURORA_ASSIGN_OR_RETURN(const std::vector<audit::Entry> entries, log.List(filter, batch));
-    for (const audit::Entry& entry : entries) {
-      ToProto(entry, node_id, &record);
-      if (search.empty() || HasWords(record, words)) {
-        *out.add_entries() = record;
-      }
-      if (++read == kEntriesSearchedMax || std::cmp_equal(out.entries_size(), size)) {
-        out.set_next_page_token(PlaceOf(record).Token());
-        return out;
-      }
-    }
-    if (entries.size() < batch) {
-      return out;
-    }
-    filter.before_ms = entries.back().at_ms;
-    filter.before_seq = entries.back().seq;
+absl::StatusOr<v1::ListAuditResponse> ListPage(sqlite::Database& db, audit::Lister& log, const std::string& node_id,
+                                               const AuditPageQuery& query) {
+  AURORA_ASSIGN_OR_RETURN(v1::ListAuditResponse page, FindEntries(log, node_id, query));
+  if (!query.request.with_changes()) {
+    return page;
   }
+
+  for (v1::AuditRecord& record : *page.mutable_entries()) {
+    // An entry without values is one that has just been swept, or one that is not linked yet.
+    const absl::StatusOr<audit::Linked> found = audit::Get(db, record.seq());
+    if (found.ok()) {
+      record.set_change(ChangeText(found->entry));
+    } else if (!absl::IsNotFound(found.status())) {
+      return found.status();
+    }
+  }
+  return page;
 }
 
 }  // namespace aurora::admin

@@ -9,6 +9,8 @@
 
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/policy/audit/query.h"
+#include "shared/people/directory.h"
+#include "shared/people/directory_reader.h"
 
 namespace aurora::admin {
 
@@ -16,8 +18,15 @@ namespace aurora::admin {
 absl::StatusOr<audit::Filter> FilterOf(const v1::ListAuditRequest& r, const std::string& node_id);
 void ToProto(const audit::Entry& entry, const std::string& node_id, v1::AuditRecord* out);
 
-absl::StatusOr<v1::ListAuditResponse> ListPage(audit::Lister& log, const std::string& node_id, audit::Filter filter,
-                                               const std::string& search, size_t size);
+struct AuditPageQuery {
+  v1::ListAuditRequest request;
+  size_t size = 0;
+  people::SharedDirectory directory;  // names the API keys; never null
+};
+
+// `log` reads `db`.
+absl::StatusOr<v1::ListAuditResponse> ListPage(sqlite::Database& db, audit::Lister& log, const std::string& node_id,
+                                               const AuditPageQuery& query);
 void MergePage(v1::ListAuditResponse part, size_t size, v1::ListAuditResponse* all);
 
 }  // namespace aurora::admin

@@ -26,6 +26,7 @@ namespace {
 
 constexpr int kKeptListedMax = 1000;
 constexpr size_t kComparedPageRows = 1000;
+constexpr std::string_view kStaysForSecret = "a secret that was replaced or deleted would be in use again";
 
 bool IsOnlyListed(std::string_view kind) {
   return kind == schema::kAdminToken || kind == schema::kPersonBlock;
@@ -94,7 +95,7 @@ std::string BackupComparison::WhyStays(const v1::ChangedRow& row, const store::E
   const replication::Dot any_dot{.origin = {}, .counter = 1};
   const std::optional<replication::Write> write = changes::UndoWrite(row, {now.row, now.resolved}, any_dot);
   if (!write.has_value() || RevivesKey(now, *write, deps_.unix_ms())) {
-    return "a key that is disabled or has expired may have leaked; `aurora-ctl keys update` lets it work again";
+    return "a key that is disabled or has expired may have leaked; edit the key to let it work again";
   }
 
   const crypto::SealKeys keys(deps_.config->storage.encryption_key, deps_.config->storage.encryption_key_previous);
@@ -102,7 +103,7 @@ std::string BackupComparison::WhyStays(const v1::ChangedRow& row, const store::E
     return "its earlier secrets are encrypted with a key that this node does not have";
   }
   if (!request_.restore_secrets() && HasOtherSecret(deps_, then, now)) {
-    return "a secret that was replaced or deleted would be in use again; if it has not leaked, add --restore-secrets";
+    return std::string(kStaysForSecret);
   }
   return "";
 }
@@ -168,6 +169,7 @@ absl::Status BackupComparison::ListKept(store::Reader& reader, v1::RestoreBackup
 
   response.set_kept_count(std::ssize(rows));
   response.set_revertible(std::ranges::count_if(rows, is_revertible));
+  response.set_kept_for_secrets(std::ranges::count(rows, kStaysForSecret, &v1::ChangedRow::permanent));
   for (const v1::ChangedRow& row : rows | std::views::take(kKeptListedMax)) {
     v1::ChangedEntity& entity = *response.add_kept();
     entity.set_kind(std::string(changes::ShownKind(row)));

@@ -1,6 +1,7 @@
 #include "controlplane/admin/handlers/backup/other_nodes.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <vector>
 
@@ -20,24 +21,43 @@ void AddBackupsOf(const std::string& node_id, const v1::ListBackupsResponse& lis
   }
 }
 
-void ListOtherBackups(const Deps& deps, std::function<void(v1::ListBackupsResponse)> done) {
-  auto merge = [done = std::move(done)](const PeerAnswers& answers) {
-    v1::ListBackupsResponse all;
-    std::vector<std::string> missing;
-    for (const auto& [node_id, bytes] : answers) {
-      if (v1::ListBackupsResponse list; bytes.ok() && list.ParseFromString(*bytes)) {
-        AddBackupsOf(node_id, list, all);
-      } else {
-        missing.push_back(node_id);
-      }
+// A node that was shut down has left the cluster, so it is not called. Its disk still has its backups.
+void AddStoppedNodes(const v1::ListNodesResponse& known, const std::string& own_id, const PeerAnswers& answers,
+                     std::set<std::string>& missing) {
+  for (const v1::ClusterNode& node : known.nodes()) {
+    const auto is_of_node = [&node](const auto& answer) { return answer.first == node.node_id(); };
+    if (node.role() != "guest" && node.node_id() != own_id && std::ranges::none_of(answers, is_of_node)) {
+      missing.insert(node.node_id());
     }
-    if (!missing.empty()) {
-      all.set_warning("the backups of " + absl::StrJoin(missing, ", ") + " could not be listed");
+  }
+}
+
+v1::ListBackupsResponse JoinBackups(const v1::ListNodesResponse& known, const std::string& own_id,
+                                    const PeerAnswers& answers) {
+  v1::ListBackupsResponse all;
+  std::set<std::string> missing;
+  for (const auto& [node_id, bytes] : answers) {
+    if (v1::ListBackupsResponse list; bytes.ok() && list.ParseFromString(*bytes)) {
+      AddBackupsOf(node_id, list, all);
+    } else {
+      missing.insert(node_id);
     }
-    done(std::move(all));
+  }
+
+  AddStoppedNodes(known, own_id, answers, missing);
+  if (!missing.empty()) {
+    all.set_warning("the backups of " + absl::StrJoin(missing, ", ") + " could not be listed");
+  }
+  return all;
+}
+
+void ListOtherBackups(const Deps& deps, const std::function<void(v1::ListBackupsResponse)>& done) {
+  const auto join = [&deps, done](const PeerAnswers& answers) {
+    deps.cluster->Nodes([&deps, done, answers](const absl::StatusOr<v1::ListNodesResponse>& known) {
+      done(JoinBackups(known.value_or(v1::ListNodesResponse()), deps.config->cluster.node_id, answers));
+    });
   };
-  deps.cluster->CallNodes("", peers::kForwarded.Within(peers::kQueryTimeout), EncodeCall({}, "ListBackups", ""),
-                          std::move(merge));
+  deps.cluster->CallNodes("", peers::kForwarded.Within(peers::kQueryTimeout), EncodeCall({}, "ListBackups", ""), join);
 }
 
 }  // namespace

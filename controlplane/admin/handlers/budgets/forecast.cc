@@ -14,6 +14,7 @@ void SetForecast(int64_t now_s, v1::LimitState& limit) {
   }
   const tz::Zone zone = tz::ZoneOfPeriod(limit.window(), limit.time_zone(), tz::kUtc);
   const auto [since_s, until_s] = tz::PeriodAt(limit.window(), zone, now_s);
+  limit.mutable_began_at()->set_seconds(since_s);
   limit.mutable_resets_at()->set_seconds(until_s);
   if (limit.unit() != "micro_usd") {
     return;

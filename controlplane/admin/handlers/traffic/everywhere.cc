@@ -65,6 +65,7 @@ absl::Status CompleteLogRequest(int64_t now_ms, v1::ListUsageRequest* request) {
     request->mutable_until()->set_seconds(range.until_s);
   }
   AURORA_RETURN_IF_ERROR(traffic::FindingFilter::Of(*request).Check());
+  AURORA_RETURN_IF_ERROR(traffic::CheckWithout(request->without()));
   return traffic::CheckStatusPattern(request->status());
 }
 

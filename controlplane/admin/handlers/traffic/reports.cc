@@ -173,6 +173,10 @@ bool IsKeyOfPath(const v1::KeyUsage& key, const std::string& path, const sums::G
          (has_used || signin::PersonSegment(key.owner()) == signin::SegmentOfPath(path));
 }
 
+bool HasKeyState(const v1::KeyUsage& key, const std::string& wanted) {
+  return wanted == "not_revoked" ? key.state() != "revoked" : wanted.empty() || key.state() == wanted;
+}
+
 // The report is grouped by auth_key and month.
 absl::StatusOr<v1::ListKeyUsageResponse> KeysOf(const v1::ListKeyUsageRequest& request, const std::string& month,
                                                 Spending& spending, Budgets& budgets) {
@@ -180,7 +184,7 @@ absl::StatusOr<v1::ListKeyUsageResponse> KeysOf(const v1::ListKeyUsageRequest& r
   const sums::Groups& groups = spending.report->groups;
   const std::string path = kinds::AskedUserPath(request.filter().user_path());
   for (v1::KeyUsage& key : spending.keys) {
-    if ((!request.state().empty() && key.state() != request.state()) ||
+    if (!HasKeyState(key, request.state()) ||
         (!request.filter().auth_key_id().empty() && key.id() != request.filter().auth_key_id()) ||
         !IsKeyOfPath(key, path, groups)) {
       continue;
@@ -407,8 +411,9 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
 
 void TrafficCalls::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v1::ListKeyUsageResponse> reply) {
   if (const std::string& s = r.state();
-      !s.empty() && s != "active" && s != "disabled" && s != "expired" && s != "revoked") {
-    reply(InvalidArgument("state: " + kinds::Quote(s) + " is unknown; allowed are active, disabled, expired, revoked"));
+      !s.empty() && s != "active" && s != "disabled" && s != "expired" && s != "revoked" && s != "not_revoked") {
+    reply(InvalidArgument("state: " + kinds::Quote(s) +
+                          " is unknown; allowed are active, disabled, expired, revoked, not_revoked"));
     return;
   }
   const int64_t now_s = deps_.unix_ms() / 1000;
