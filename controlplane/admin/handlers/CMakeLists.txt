@@ -20,7 +20,7 @@ aurora_module(admin_handlers PCH messages
        handlers_webhooks.cc backup/other_nodes.cc policy/declared_secret.cc policy/unreadable_secrets.cc
        policy/new_guardrails.cc policy/catalog_lookup.cc policy/prices.cc
        plans/calls.cc plans/entities.cc plans/rehearsal.cc plans/spending.cc plans/node_traffic.cc
-       plans/outage_call.cc plans/unmetered.cc
+       plans/coverage.cc plans/outage_call.cc plans/unmetered.cc
        policy/undescribed.cc policy/ineffective.cc policy/team_deletion.cc policy/widening.cc policy/own_providers.cc
        listing.cc traffic/budgets.cc traffic/health.cc traffic/keys_and_limits.cc traffic/reports.cc
        token.cc traffic/everywhere.cc traffic/findings.cc traffic/limits.cc

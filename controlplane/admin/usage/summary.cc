@@ -296,7 +296,8 @@ std::optional<sums::TimeRange> Summary::RangeOf(const Block& block) const {
   const bool in_log = node != responded_.end() && block.last_id >= node->second.first_id;
   const sums::TimeRange range = in_log ? inner_ : outer_;
   const sums::TimeRange starts = StartsOf(block);
-  if (!Selects(block.source) || (in_log && node->second.whole_log) ||
+  const bool ends_earlier = block.last_id < MicrosOf(request_.since());
+  if (!Selects(block.source) || (in_log && node->second.whole_log) || ends_earlier ||
       range.since_s >= std::min(starts.until_s, range.until_s) || range.until_s <= starts.since_s) {
     return std::nullopt;
   }

@@ -2,7 +2,7 @@
 // adds the rows that those lack: its newest ones, and those of the partial hours at both ends of the range. Source:
 // docs/internals/usage-totals.md#queries. Thread: one at a time. Bounds: kCellsMax groups. Errors: InvalidArgument
 // names the parameter; ResourceExhausted for too many groups; those of Blocks and UsageLog. Always: a row counts once.
-// For a node that does not respond, the partial hours count in full.
+// For a node that does not respond, the partial hours count in full, unless its last request has ended earlier.
 #pragma once
 
 #include <cstdint>

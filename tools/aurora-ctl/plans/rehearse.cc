@@ -192,6 +192,11 @@ int CheckRehearsal(const Session& session, const v1::RehearseOutageResponse& res
                                                               " of the requests fail, and --max-affected is ", most)));
     }
   }
+  if (response.has_missing_requests()) {
+    return session.Fail(kUnhealthy,
+                        absl::StrCat("--max-affected cannot be checked: up to ", response.missing_requests(),
+                                     " requests of that hour could not be read"));
+  }
   if (served == 0) {
     return session.Fail(kUnhealthy,
                         "--max-affected cannot be checked: there were no requests in the last day that "

@@ -105,12 +105,20 @@ int CheckPlan(const Session& session, const grpc::Status& status, const v1::Plan
     return session.Fail(kUnhealthy, "--max-affected cannot be checked, so nothing was changed; try another node");
   }
   const v1::PlanTraffic& traffic = plan.traffic();
-  if (100 * static_cast<double>(traffic.affected()) <= *review.max_affected * static_cast<double>(traffic.requests())) {
-    return kOk;
+  if (100 * static_cast<double>(traffic.affected()) > *review.max_affected * static_cast<double>(traffic.requests())) {
+    return session.Fail(kTooManyAffected, absl::StrCat(PercentText(traffic.affected(), traffic.requests()),
+                                                       " of recent requests are affected, and --max-affected is ",
+                                                       *review.max_affected, ", so nothing was changed"));
   }
-  return session.Fail(kTooManyAffected, absl::StrCat(PercentText(traffic.affected(), traffic.requests()),
-                                                     " of recent requests are affected, and --max-affected is ",
-                                                     *review.max_affected, ", so nothing was changed"));
+
+  const bool can_exceed = !plan.entities().empty() && *review.max_affected < 100;
+  if (plan.has_missing_requests() && can_exceed) {
+    return session.Fail(kUnhealthy,
+                        absl::StrCat("--max-affected cannot be checked, because up to ", plan.missing_requests(),
+                                     " requests of the last hour could not be read, "
+                                     "so nothing was changed; try again later, or omit the flag"));
+  }
+  return kOk;
 }
 
 std::optional<int> ReviewWrite(Session& session, const google::protobuf::Message& write) {
@@ -135,7 +143,7 @@ std::optional<int> ReviewWrite(Session& session, const google::protobuf::Message
     PrintsTables(session) ? PrintPlan(session.out, plan)
                           : PrintEntity(session.out, session.format, protojson::ToJson(plan));
   } else if (status.ok() && (review.requested() || request->has_restore_backup() || !plan.problems().empty() ||
-                             plan.traffic().affected() > 0 || !plan.has_traffic())) {
+                             plan.traffic().affected() > 0 || !plan.has_traffic() || plan.has_missing_requests())) {
     PrintPlan(session.err, plan);
   }
   if (const int code = CheckPlan(session, status, plan); code != kOk || review.plan_only) {

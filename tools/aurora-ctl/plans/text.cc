@@ -64,7 +64,8 @@ void PrintPlan(std::ostream& out, const v1::PlanChangeResponse& plan) {
   for (const v1::PlanProblem& problem : plan.problems()) {
     PlanLine(out, "Problem: ", problem.kind(), " ", problem.name(), ": ", problem.message());
   }
-  if (plan.has_traffic()) {
+  const bool all_missing = plan.has_missing_requests() && plan.traffic().requests() == 0;
+  if (plan.has_traffic() && !all_missing) {
     PrintPlannedTraffic(out, plan.traffic());
   }
   for (const std::string& warning : plan.warnings()) {

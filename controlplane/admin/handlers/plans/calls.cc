@@ -5,6 +5,8 @@
 #include <mutex>
 #include <utility>
 
+#include <google/protobuf/util/time_util.h>
+
 #include "absl/strings/str_cat.h"
 #include "controlplane/admin/handlers/access/method_table.h"
 #include "controlplane/admin/handlers/backup/exact.h"
@@ -12,6 +14,7 @@
 #include "controlplane/admin/handlers/changes/undo.h"
 #include "controlplane/admin/handlers/edits/moves.h"
 #include "controlplane/admin/handlers/entities_impl.h"
+#include "controlplane/admin/handlers/plans/coverage.h"
 #include "controlplane/admin/handlers/plans/entities.h"
 #include "controlplane/admin/handlers/plans/node_traffic.h"
 #include "controlplane/admin/handlers/plans/outage_call.h"
@@ -31,6 +34,7 @@ namespace {
 constexpr int kFirstKeysMax = 2000;
 constexpr int kSpendingQueriesMax = 16;
 constexpr int64_t kKeyInUseSeconds = int64_t{7} * 24 * 3600;
+constexpr int64_t kReplayedUs = int64_t{3600} * 1'000'000;
 constexpr Duration kEvaluationWithin = Duration::Seconds(15);
 
 void Propose(const RehearsedRow& row, v1::ReplayRequest::Row& out) {
@@ -51,9 +55,11 @@ bool IsHarmful(const v1::PlanChangeResponse& plan) {
              return one.name() == problem.name() && one.kind() == problem.kind() && one.result() == "created";
            });
   };
+  const auto exists = [](const v1::PlannedEntity& entity) { return entity.result() != "created"; };
+  const bool may_harm_unread = plan.has_missing_requests() && std::ranges::any_of(plan.entities(), exists);
   const v1::PlanTraffic& traffic = plan.traffic();
   return traffic.newly_rejected() + traffic.withheld() + traffic.loses_guardrail() + traffic.loses_budget() > 0 ||
-         plan.restores_secrets() || std::any_of(plan.problems().begin(), plan.problems().end(), replaces_something);
+         may_harm_unread || plan.restores_secrets() || std::ranges::any_of(plan.problems(), replaces_something);
 }
 
 }  // namespace
@@ -135,7 +141,7 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
       return AddRuleConditions(reader, rehearsal_.rows(), traffic_query_);
     };
     deps_.store->Read(read, [this, all_requested](const absl::Status&) {
-      CollectTrafficBySize();
+      CollectTotals();
       CollectSpending();
       CollectLastUse();
       CollectUnmetered();
@@ -143,10 +149,31 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
     });
   }
 
+  // The logs are read afterwards, as FindMissingRequests requires.
+  void CollectTotals() {
+    using google::protobuf::util::TimeUtil;
+    traffic_query_.set_until_us(deps_.unix_ms() * 1000);
+    traffic_query_.set_user_paths(caller_.role == access::kTeam ? caller_.user_path : "");
+    v1::GetUsageSummaryRequest query;
+    *query.mutable_since() = TimeUtil::MicrosecondsToTimestamp(traffic_query_.until_us() - kReplayedUs);
+    query.mutable_filter()->set_user_path(traffic_query_.user_paths());
+
+    const auto add_totals = Await([this](const absl::StatusOr<v1::GetUsageSummaryResponse>& usage) {
+      if (usage.ok()) {
+        requests_in_totals_ = usage->total().requests();
+      } else {
+        plan_.add_unknown(absl::StrCat("whether the logs have all requests: ", usage.status().message()));
+      }
+    });
+    calls_.traffic_.Handle(caller_, query,
+                           [this, add_totals](const absl::StatusOr<v1::GetUsageSummaryResponse>& usage) {
+                             CollectTrafficBySize();
+                             add_totals(usage);
+                           });
+  }
+
   void CollectTrafficBySize() {
     v1::RecentTrafficRequest& query = traffic_query_;
-    query.set_until_us(deps_.unix_ms() * 1000);
-    query.set_user_paths(caller_.role == access::kTeam ? caller_.user_path : "");
     v1::ContextWindowsRequest windows;
     for (const RehearsedRow& row : rehearsal_.rows()) {
       if (row.kind == schema::kAuthKey && query.first_key_ids_size() < kFirstKeysMax) {
@@ -240,6 +267,10 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
     *plan_.mutable_traffic() = replayed.traffic();
     plan_.mutable_problems()->MergeFrom(replayed.problems());
     plan_.mutable_unknown()->MergeFrom(replayed.unknown());
+    if (const std::optional<MissingRequests> missing = FindMissingRequests(requests_in_totals_, replay_.traffic())) {
+      plan_.set_missing_requests(missing->count);
+      plan_.add_unknown(missing->note);
+    }
     return absl::OkStatus();
   }
 
@@ -265,6 +296,7 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
   int awaited_ = 0;
   tz::Zone default_zone_ = tz::kUtc;
   std::vector<provider::StoredModel> stored_models_;
+  int64_t requests_in_totals_ = 0;
   v1::RecentTrafficRequest traffic_query_;
   v1::ReplayRequest replay_;
   v1::PlanChangeResponse plan_;

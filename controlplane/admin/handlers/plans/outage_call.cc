@@ -4,7 +4,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <numeric>
 #include <set>
 #include <string>
 #include <tuple>
@@ -13,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/people/names.h"
+#include "controlplane/admin/handlers/plans/coverage.h"
 #include "controlplane/admin/handlers/plans/node_traffic.h"
 #include "controlplane/admin/handlers/plans/outage_scenarios.h"
 #include "controlplane/admin/handlers/plans/rule_conditions.h"
@@ -150,18 +150,14 @@ class OutageCall : public std::enable_shared_from_this<OutageCall> {
         });
   }
 
-  // Returns the number of requests in the nodes' logs.
-  int64_t ReadParts(const people::Directory& directory) {
+  void ReadParts(const people::Directory& directory) {
     uv::CoreSharing core;
-    int64_t logged = 0;
     for (const std::string& bytes : replay_.traffic()) {
       v1::RecentTraffic part;
       part.ParseFromString(bytes);
       priorities_[part.node().id()] = part.node().priority();
-      logged += part.omitted_requests();
       for (const v1::RecentTraffic::Group& group : part.groups()) {
         core.Offer();
-        logged = std::accumulate(group.requests().begin(), group.requests().end(), logged);
         const auto index = static_cast<int>(group.user_path());
         if (const std::string& path = index >= 0 && index < part.names_size() ? part.names(index) : "";
             !replay_.teams().contains(path) && IsUtf8(path)) {
@@ -169,12 +165,11 @@ class OutageCall : public std::enable_shared_from_this<OutageCall> {
         }
       }
     }
-    return logged;
   }
 
   absl::StatusOr<v1::RehearseOutageResponse> Replay(const people::Directory& directory) {
     uv::LetLoopsGoFirst();
-    const int64_t logged = ReadParts(directory);
+    ReadParts(directory);
     AURORA_RETURN_IF_ERROR(scenarios_->Add(request_, priorities_, replay_));
     v1::DataPlaneCall call;
     call.set_replay_outages(replay_.SerializeAsString());
@@ -197,19 +192,18 @@ class OutageCall : public std::enable_shared_from_this<OutageCall> {
     out_.mutable_outages()->Swap(replayed.mutable_outages());
     SortOutages(*out_.mutable_outages());
     out_.mutable_unknown()->MergeFrom(replayed.unknown());
-    NoteGaps(logged);
+    NoteGaps();
     return std::move(out_);
   }
 
-  void NoteGaps(int64_t logged) {
-    // The sums count a request when it begins, and the log when it ends.
-    constexpr double kSameHour = 0.95;
-    if (static_cast<double>(logged) < kSameHour * static_cast<double>(requests_of_hour_)) {
-      out_.add_unknown(absl::StrCat("the hour had ", requests_of_hour_,
-                                    " requests, but the logs of the present nodes have only ", logged));
+  void NoteGaps() {
+    if (const std::optional<MissingRequests> missing = FindMissingRequests(requests_of_hour_, replay_.traffic())) {
+      out_.set_missing_requests(missing->count);
+      out_.add_unknown(missing->note);
     }
-    out_.add_unknown(out_.requests() == 0 ? "what an outage does to requests, because there were none in the last day"
-                                          : kAlwaysUnknown);
+    const bool was_idle = out_.requests() == 0 && !out_.has_missing_requests();
+    out_.add_unknown(was_idle ? "what an outage does to requests, because there were none in the last day"
+                              : kAlwaysUnknown);
   }
 
   const OutageDeps parts_;

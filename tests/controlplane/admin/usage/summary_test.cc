@@ -65,6 +65,20 @@ TEST_CASE("any time range is exact, however much of the logs was summed and copi
   }
 }
 
+TEST_CASE("a node that has stopped before a time range adds nothing to its first hour") {
+  const int64_t hour = kNow / kHourMs * kHourMs;
+  Node a("a");
+  Node b("b");
+  b.Serve({{hour + 1000, 5}});
+  a.Fetch(b, hour + 2000);
+
+  const auto cost_since = [&](int64_t since_ms) {
+    return a.Sum(Between(since_ms, hour + kHourMs), hour + kHourMs).total[sums::kCostNanoUsd];
+  };
+  CHECK(cost_since(hour + 500) == 5);
+  CHECK(cost_since(hour + 60'000) == 0);
+}
+
 TEST_CASE("a filtered scan of the log skips no row that matches, and no damaged batch") {
   Node a("a");
   a.Serve({{kNow - 4, 1, 0, "/a"}, {kNow - 3, 2, 0, "/a/x"}, {kNow - 2, 4, 0, "/ab"}, {kNow - 1, 8, 0, ""}});
