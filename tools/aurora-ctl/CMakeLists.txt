@@ -16,7 +16,7 @@ aurora_module(ctl PCH messages
   DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardrails_config
        aurora::litellm aurora::idprovider aurora::openid aurora::protojson aurora::proto gRPC::grpc++
   PRIVATE_DEPS aurora::catalog aurora::fields aurora::json aurora::client_loopback aurora::kube_secrets CLI11::CLI11
-       aurora::startup_policy aurora::time_zone)
+       aurora::startup_policy aurora::time_zone absl::time)
 aurora_compiled_by(ctl target)
 target_compile_definitions(${target} PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 aurora_binary(aurora-ctl SOURCES main.cc DEPS aurora::ctl)

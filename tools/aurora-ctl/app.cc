@@ -399,8 +399,8 @@ class Builder {
     Watched(follow, "--follow,-F", "Keep printing new entries");
     CLI::App* reprice = Leaf(usage, "reprice", "Recalculate past costs with the current prices",
                              [this](Session& s) { return UsageReprice(s, f_.since, f_.until); });
-    reprice->add_option("--since,--from", f_.since, "RFC 3339 time or a duration before now (720h)")->required();
-    reprice->add_option("--until,--to", f_.until, "RFC 3339 time or a duration before now");
+    reprice->add_option("--since,--from", f_.since, "A time, a date, or a duration before now (720h)")->required();
+    reprice->add_option("--until,--to", f_.until, "A time, a date, or a duration before now");
     CLI::App* tail =
         Leaf(Group("events", "Inspect this node's events"), "tail", "Show the latest events",
              [this](Session& s) { return EventsTail(s, f_.after, f_.severity, f_.watch); });

@@ -87,8 +87,8 @@ void AddPeriodFlag(CLI::App* command, std::string& period) {
 }
 
 void AddTrafficFlags(CLI::App* command, TrafficFlags& flags) {
-  command->add_option("--since", flags.since, "RFC 3339 time or a duration before now (24h)");
-  command->add_option("--until", flags.until, "RFC 3339 time or a duration before now");
+  command->add_option("--since", flags.since, "A time (14:03), a date, or a duration before now (24h)");
+  command->add_option("--until", flags.until, "A time, a date, or a duration before now");
   AddPeriodFlag(command, flags.period);
   command->add_option("--key", flags.key, "Id or name of an API key");
   command->add_option("--user-path", flags.user_path, "Only this user path and everything below it");

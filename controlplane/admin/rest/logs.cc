@@ -68,7 +68,8 @@ constexpr std::array kLogRoutes = {
     Route{Method::kGet,
           "usage/log",
           "page_size page_token since until period auth_key_id user_path provider model alias session tag errors "
-          "person node_id request_id status search guardrail rule effect time_limit_ms without",
+          "person node_id request_id status search guardrail rule effect time_limit_ms without min_latency_ms "
+          "min_cost_usd sort",
           Query<v1::ListUsageRequest>,
           {"ListUsage"}},
     Route{Method::kGet,

@@ -189,6 +189,9 @@ class Operation {
     if (type == FieldDescriptor::CPPTYPE_INT32 || type == FieldDescriptor::CPPTYPE_INT64) {
       return {{"type", "integer"}, {"minimum", 0}};
     }
+    if (type == FieldDescriptor::CPPTYPE_DOUBLE) {
+      return {{"type", "number"}, {"minimum", 0}};
+    }
     return {{"type", type == FieldDescriptor::CPPTYPE_BOOL ? "boolean" : "string"}};
   }
 

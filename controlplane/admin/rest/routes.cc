@@ -83,6 +83,16 @@ absl::Status ReadParameter(const Call& call, const std::string& name, const std:
     int64_t number = 0;
     AURORA_RETURN_IF_ERROR(Number(call, name, 1000, &number));
     reflection.SetInt32(message, field, static_cast<int32_t>(number));
+  } else if (field->type() == Field::TYPE_INT64) {
+    int64_t number = 0;
+    AURORA_RETURN_IF_ERROR(Number(call, name, INT64_MAX, &number));
+    reflection.SetInt64(message, field, number);
+  } else if (field->type() == Field::TYPE_DOUBLE) {
+    double number = 0;
+    if (!absl::SimpleAtod(value, &number)) {
+      return InvalidArgument(name + ": \"" + value.substr(0, 60) + "\" is not allowed; want a number such as 0.25");
+    }
+    reflection.SetDouble(message, field, number);
   } else if (field->message_type() == google::protobuf::Timestamp::descriptor()) {
     return Time(call, name, static_cast<google::protobuf::Timestamp*>(reflection.MutableMessage(message, field)));
   }

@@ -10,10 +10,13 @@
 
 #include <google/protobuf/util/time_util.h>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/findings.h"
 #include "controlplane/admin/usage/index/log_search.h"
+#include "controlplane/admin/usage/ranking.h"
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/admin/usage/usage_log.h"
 #include "shared/base/status.h"
@@ -113,10 +116,18 @@ void FillDeclaredFields(const schema::UsageRow& row, v1::UsageEntry* e) {
   }
 }
 
+// A client's request id cannot contain this character.
+constexpr char kLogIdSeparator = '@';
+
 // The caller fills in the present name of the key.
 void FillEntry(const schema::UsageRow& row, v1::UsageEntry* e) {
   FillDeclaredFields(row, e);
   e->set_id(row.id);
+  e->set_log_id(std::to_string(row.id) + kLogIdSeparator + std::string(row.node_id));
+  if (row.status == 0 && row.outcome == "cancelled" && row.error.empty()) {
+    const int64_t waited_ms = row.latency_us / 1000;
+    e->set_error(absl::StrCat("The client gave up after ", static_cast<double>(waited_ms) / 1000, " s."));
+  }
   e->mutable_started_at()->set_seconds(row.started_at_us / 1'000'000);
   e->mutable_started_at()->set_nanos(static_cast<int32_t>(row.started_at_us % 1'000'000) * 1000);
   e->set_service_tier(NameOf(kTiers, row.service_tier));
@@ -249,6 +260,19 @@ absl::Status ForRequestId(const std::string& path, const std::string& request_id
                                             "again in a minute, or use `aurora-ctl requests list --search ID`");
 }
 
+// Visits the row with this log id, if it is in this log.
+absl::Status ForLogId(const std::string& path, const std::string& log_id, schema::UsageVisitor visit) {
+  const size_t separator = log_id.find(kLogIdSeparator);
+  int64_t id = 0;
+  if (!absl::SimpleAtoi(log_id.substr(0, separator), &id) || id < 1) {
+    return absl::OkStatus();
+  }
+  const std::string node_id = log_id.substr(separator + 1);
+  AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(path, kQueryWithin));
+  return log.ForEach({id - 1, id}, /*newest_first=*/true,
+                     [&](const schema::UsageRow& row) { return row.node_id != node_id || visit(row); });
+}
+
 // Whether no other request has the same id and start time, and with `by_key` also the same key.
 absl::StatusOr<bool> IsUnambiguous(const std::string& path, const v1::UsageEntry& entry, bool by_key) {
   const int64_t start = MicrosOf(entry.started_at());
@@ -297,14 +321,14 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
   const FindingFilter finding = FindingFilter::Of(r);
   v1::ListUsageResponse out;
   size_t bytes = 0;
+  Ranking ranking(r);
   const auto is_full = [&] {
-    constexpr size_t kPageBytesMax = size_t{800} << 10;  // With the names of the keys, it must fit into 1 MiB.
-    return static_cast<size_t>(out.entries_size()) >= page_size || bytes >= kPageBytesMax;
+    return !ranking.sorts() && (static_cast<size_t>(out.entries_size()) >= page_size || bytes >= kLogPageBytesMax);
   };
   const bool by_result = IsResult(r.status());
   const bool excludes = !r.without().empty();
   const auto add = [&](const schema::UsageRow& row) {
-    if (excludes && HasExcluded(row, r)) {
+    if (!ranking.Admits(row.latency_us, row.cost_nano_usd) || (excludes && HasExcluded(row, r))) {
       return true;
     }
     if ((finding.empty() || finding.MatchesAny(row.findings)) && (!by_result || HasResult(row, r.status())) &&
@@ -312,6 +336,9 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
         search.Matches(row.request_id, row.status, row.auth_key_id, row.user_path) && filter.Matches(CellOf(row))) {
       FillEntry(row, out.add_entries());
       bytes += out.entries().rbegin()->ByteSizeLong();
+    }
+    if (ranking.sorts() && static_cast<size_t>(out.entries_size()) > 2 * page_size) {
+      ranking.KeepHighest(page_size, out);
     }
     return !is_full();
   };
@@ -323,6 +350,9 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
                           .text = finding.empty() ? std::string(TextOfMatches(filter, session)) : finding.Text()};
   AURORA_ASSIGN_OR_RETURN(const int64_t unread_id, log.ForEach(query, add));
   AURORA_RETURN_IF_ERROR(log.Describe(out.add_nodes()));
+  if (ranking.sorts()) {
+    ranking.KeepHighest(page_size, out);
+  }
   if (unread_id > 0 && !resumable) {
     return absl::DeadlineExceededError("the search has run out of time");
   }
@@ -345,7 +375,8 @@ absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::str
     }
     return !entry.has_value();
   };
-  AURORA_RETURN_IF_ERROR(ForRequestId(path, request_id, {}, find));
+  AURORA_RETURN_IF_ERROR(request_id.contains(kLogIdSeparator) ? ForLogId(path, request_id, find)
+                                                              : ForRequestId(path, request_id, {}, find));
   if (!entry.has_value()) {
     return NotFound("request_id: \"" + request_id.substr(0, 100) + "\" is in no usage log");
   }

@@ -14,15 +14,15 @@
 
 namespace aurora::traffic {
 
-// Newest first. The page token is the id below which the list continues. When `time_limit_ms` has passed, the page is
-// short and has a token. A request without that limit gets an error instead.
+// Newest first, unless the request has `sort`. The page token is the id below which the list continues. When
+// `time_limit_ms` has passed, the page is short and has a token. A request without that limit gets an error instead.
 absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v1::ListUsageRequest& r,
                                                 size_t page_size);
 // InvalidArgument unless it is empty, a status such as 429, a class such as 5xx, or a result such as rejected.
 absl::Status CheckStatusPattern(const std::string& pattern);
 // InvalidArgument unless it is empty or a value of ListUsageRequest.without.
 absl::Status CheckWithout(const std::string& without);
-// The latest request with this id at or below `user_path`; "" = of anybody.
+// The row with this log id, or the latest request with this id, at or below `user_path`; "" = of anybody.
 absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::string& request_id,
                                          const std::string& user_path);
 // Adds the logged prompt and response of the usage row `out->served()`. Clients choose request ids, so texts are found

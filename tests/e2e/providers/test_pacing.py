@@ -118,6 +118,13 @@ def test_conversations_keep_their_servers_while_others_fail_or_leave_the_pool():
         node.wait_resolved()
         first = homes()
         assert set(first) == node.addresses and homes() == first
+        until(
+            lambda: (
+                {row["server"] for row in json.loads(node.ctl("requests", "list").stdout)["entries"]} - {""}
+                == node.addresses
+            ),
+            "the log names each server",
+        )
         dying.stop()
         assert all(old in (new, dying.host) for old, new in zip(first, homes(), strict=True))
         node.resolve_to([staying.host])

@@ -64,6 +64,29 @@ def test_every_result_names_the_nodes_that_have_stopped(cluster: Elastic) -> Non
         assert "leaf, n3" in first.ctl(*command.split(), check=False).stderr, command
 
 
+def test_a_gate_does_not_pass_on_requests_that_have_left_with_their_nodes(cluster: Elastic) -> None:
+    first = cluster.nodes[0]
+    change = ("aliases", "set", "unused", "--models", "demo/demo")
+    planned = json.loads(first.ctl(*change, "--plan").stdout)
+    assert planned["traffic"]["requests"] == planned["missing_requests"] == 2 and planned["traffic"]["affected"] == 0
+
+    for command in (change, ("rehearse", "--only", "zone")):
+        stopped = first.ctl(*command, "--max-affected", "5", check=False)
+        assert stopped.returncode == 7 and "could not be read" in stopped.stderr, stopped
+    assert first.ctl("aliases", "get", "unused", check=False).returncode != 0
+    first.ctl(*change, "--max-affected", "100")
+    first.ctl(*change, "--max-affected", "5")  # It changes nothing now.
+    assert json.loads(first.ctl("aliases", "delete", "unused", "--plan").stdout)["harmful"]
+
+
+def test_a_sorted_list_has_the_highest_values_of_all_nodes(cluster: Elastic) -> None:
+    page = cluster.get(cluster.nodes[0], "usage/log?sort=-cost&page_size=3&user_path=/old")
+    assert [entry["cost_nano_usd"] for entry in page["entries"]] == [ROWS, ROWS - 1, ROWS - 2]
+    assert not page["next_page_token"] and not page["searched_back_to"]
+    hurried = cluster.get(cluster.nodes[0], "usage/log?sort=-cost&status=418&time_limit_ms=1")
+    assert hurried["searched_back_to"] and not hurried["next_page_token"]
+
+
 def test_a_search_that_runs_out_of_time_continues_with_its_token(cluster: Elastic) -> None:
     first, query = cluster.nodes[0], "usage/log?status=418&time_limit_ms=1"
     pages = [cluster.get(first, query)]

@@ -39,13 +39,9 @@ struct AuditFlags {
   std::string interval = "2s";
 };
 
-absl::Status FillAudit(const AuditFlags& flags, v1::ListAuditRequest* request) {
-  if (!flags.since.empty()) {
-    AURORA_RETURN_IF_ERROR(SetTime("--since", flags.since, "since", request->mutable_since()));
-  }
-  if (!flags.until.empty()) {
-    AURORA_RETURN_IF_ERROR(SetTime("--until", flags.until, "until", request->mutable_until()));
-  }
+absl::Status FillAudit(Session& session, const AuditFlags& flags, v1::ListAuditRequest* request) {
+  AURORA_ASSIGN_OR_RETURN(const TimeRange range, ReadTimeRange(flags.since, flags.until, session.err));
+  range.CopyTo(*request);
   request->set_search(flags.search);
   request->set_actor(flags.actor);
   request->set_kind(flags.kind);
@@ -84,7 +80,7 @@ grpc::Status ReadEntries(Session& session, v1::ListAuditRequest request, int lim
 
 int AuditList(Session& session, const AuditFlags& flags) {
   v1::ListAuditRequest request;
-  if (const absl::Status bad = FillAudit(flags, &request); !bad.ok()) {
+  if (const absl::Status bad = FillAudit(session, flags, &request); !bad.ok()) {
     return session.Fail(kUsage, Std(bad.message()));
   }
   v1::ListAuditResponse found;
@@ -104,7 +100,7 @@ int AuditList(Session& session, const AuditFlags& flags) {
 int AuditTail(Session& session, const AuditFlags& flags) {
   const auto interval = config::ParseDuration(flags.interval);
   v1::ListAuditRequest request;
-  const absl::Status bad = FillAudit(flags, &request);
+  const absl::Status bad = FillAudit(session, flags, &request);
   if (!bad.ok() || !interval.has_value() || interval->millis() < 1) {
     return session.Fail(kUsage, bad.ok() ? "--interval: want a duration such as 2s" : Std(bad.message()));
   }
@@ -240,8 +236,8 @@ void AddAuditFilter(CLI::App* command, AuditFlags& flags) {
   command->add_option("--who", flags.actor, "Part of the actor's name");
   command->add_option("--kind", flags.kind, "Kind, such as AuthKey, Provider, Node or SignIn");
   command->add_option("--id", flags.id, "Id or name of the changed entity");
-  command->add_option("--since", flags.since, "RFC 3339 time or a duration before now (24h)");
-  command->add_option("--until", flags.until, "RFC 3339 time or a duration before now");
+  command->add_option("--since", flags.since, "A time (14:03), a date, or a duration before now (24h)");
+  command->add_option("--until", flags.until, "A time, a date, or a duration before now");
   command->add_option("--node", flags.node, "Only changes made through this node");
 }
 

@@ -35,11 +35,11 @@ void PrintChangedEntities(const Session& session, const v1::Change& change) {
 int ChangesList(Session& session, const ChangeFlags& flags) {
   v1::ListChangesRequest request;
   request.set_id(flags.id);
-  if (!flags.since.empty()) {
-    if (const absl::Status bad = SetTime("--since", flags.since, "since", request.mutable_since()); !bad.ok()) {
-      return session.Fail(kUsage, Std(bad.message()));
-    }
+  const absl::StatusOr<TimeRange> range = ReadTimeRange(flags.since, /*until=*/"", session.err);
+  if (!range.ok()) {
+    return session.Fail(kUsage, Std(range.status().message()));
   }
+  range->CopyTo(request);
   v1::ListChangesResponse all;
   do {
     request.set_page_size(std::min(flags.limit - all.changes_size(), 200));
@@ -114,7 +114,7 @@ void AddChanges(CLI::App& app, std::function<int(Session&)>& action) {
   };
   CLI::App* const list = add("changes", "List the recent changes of policy, newest first", ChangesList);
   list->add_option("ID", flags->id, "Show this change with all its entities");
-  list->add_option("--since", flags->since, "RFC 3339 time or a duration before now (24h)");
+  list->add_option("--since", flags->since, "A time (14:03), a date, or a duration before now (24h)");
   list->add_option("--limit", flags->limit, "Number of changes")->check(CLI::Range(1, 10000))->capture_default_str();
   CLI::App* const undo = add("undo", "Restore what a change has replaced", ChangesUndo);
   undo->add_option("ID", flags->id, "The change; by default your latest one");

@@ -231,6 +231,9 @@ struct TrafficFlags {
   std::string guardrail;
   std::string rule;
   std::string effect;
+  std::string sort;
+  std::string min_latency;
+  std::string min_cost;
   bool errors = false;
   bool no_total = false;
 };

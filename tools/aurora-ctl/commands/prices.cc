@@ -68,13 +68,11 @@ std::optional<int64_t> ReportedCost(Session& session, const v1::RepriceUsageRequ
 
 int UsageReprice(Session& session, const std::string& since, const std::string& until) {
   v1::RepriceUsageRequest request;
-  absl::Status bad = SetTime("--since", since, "since", request.mutable_since());
-  if (bad.ok() && !until.empty()) {
-    bad = SetTime("--until", until, "until", request.mutable_until());
+  const absl::StatusOr<TimeRange> range = ReadTimeRange(since, until, session.err);
+  if (!range.ok()) {
+    return session.Fail(kUsage, Std(range.status().message()));
   }
-  if (!bad.ok()) {
-    return session.Fail(kUsage, Std(bad.message()));
-  }
+  range->CopyTo(request);
   v1::RepriceUsageResponse total;
   int code = kOk;
   // Before the repricing, so that requests which end meanwhile do not pass for missing ones.

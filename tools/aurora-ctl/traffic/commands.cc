@@ -103,6 +103,10 @@ void AddReports(CLI::App& usage, CLI::App& requests, ListFlags& list, std::funct
     command->add_option("--status", f->traffic.status, "Such as 429, 5xx, rejected, provider_error or rescued");
     command->add_option("--search", f->traffic.search,
                         "Start of a request id, a status, or words of a key's name or a path");
+    command->add_option("--min-latency", f->traffic.min_latency, "Only requests that took this long, such as 30s");
+    command->add_option("--min-cost", f->traffic.min_cost, "Only requests that cost this many dollars");
+    command->add_option("--sort", f->traffic.sort, "The slowest or the most expensive first; at most 1000")
+        ->transform(CLI::IsMember({"latency", "cost", "-latency", "-cost"}, CLI::ignore_case));
   }
 }
 

@@ -8,17 +8,62 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "shared/base/status.h"
+#include "shared/config/value.h"
 #include "shared/protojson/protojson.h"
+#include "shared/protojson/typed.h"
 
 namespace aurora::ctl {
+namespace {
+
+constexpr int kLogPageMax = 1000;
+
+grpc::Status ReadSortedLog(Session& session, v1::ListUsageRequest request, int limit, v1::ListUsageResponse* all) {
+  request.set_page_size(limit);
+  grpc::Status status = session.Call(request, all);
+  if (status.ok() && all->has_searched_back_to()) {
+    session.err << "warning: the log is too long, so requests before "
+                << protojson::FormatTime(all->searched_back_to().seconds(), 0)
+                << " may be missing; give --since and --until\n";
+  }
+  return status;
+}
+
+}  // namespace
+
+absl::Status SetRanking(const TrafficFlags& flags, int limit, v1::ListUsageRequest& request) {
+  if (!flags.min_latency.empty()) {
+    const std::optional<Duration> latency = config::ParseDuration(flags.min_latency);
+    if (!latency.has_value()) {
+      return InvalidArgument("--min-latency: " + config::Quoted(flags.min_latency) +
+                             " is not allowed; want a duration such as 500ms or 30s");
+    }
+    request.set_min_latency_ms(latency->millis());
+  }
+  if (!flags.min_cost.empty()) {
+    const absl::StatusOr<double> usd = protojson::ReadNumber(flags.min_cost);
+    AURORA_RETURN_IF_ERROR(WithContext("--min-cost", usd.status()));
+    request.set_min_cost_usd(*usd);
+  }
+  if (flags.sort.empty()) {
+    return absl::OkStatus();
+  }
+
+  request.set_sort(flags.sort.starts_with('-') ? flags.sort : "-" + flags.sort);
+  return limit <= kLogPageMax
+             ? absl::OkStatus()
+             : InvalidArgument("--limit: " + std::to_string(limit) + " is not allowed with --sort; give at most 1000");
+}
 
 grpc::Status ReadLog(Session& session, v1::ListUsageRequest request, int limit, v1::ListUsageResponse* all) {
-  constexpr int kPageMax = 1000;
+  if (!request.sort().empty()) {
+    return ReadSortedLog(session, std::move(request), limit, all);
+  }
   constexpr int kProgressEveryMs = 1000;
   request.set_time_limit_ms(kProgressEveryMs);
   std::set<std::string> missing;
   do {
-    request.set_page_size(std::min(kPageMax, limit - all->entries_size()));
+    request.set_page_size(std::min(kLogPageMax, limit - all->entries_size()));
     v1::ListUsageResponse page;
     if (grpc::Status status = session.Call(request, &page); !status.ok()) {
       return status;

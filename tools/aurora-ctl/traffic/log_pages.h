@@ -2,11 +2,14 @@
 #pragma once
 
 #include "aurora/v1/admin.pb.h"
+#include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/session.h"
 
 namespace aurora::ctl {
 
-// Reads the latest `limit` matching requests. A long search shows its progress on stderr. `all` gets the nodes that are
+// Sets the bounds of latency and cost, and the order.
+absl::Status SetRanking(const TrafficFlags& flags, int limit, v1::ListUsageRequest& request);
+// Reads the first `limit` matching requests. A long search shows its progress on stderr. `all` gets the nodes that are
 // missing from any page, because a node may fail between two.
 grpc::Status ReadLog(Session& session, v1::ListUsageRequest request, int limit, v1::ListUsageResponse* all);
 // Names the nodes that are missing, and those of which only an earlier state is known.

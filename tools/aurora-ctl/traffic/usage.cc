@@ -81,13 +81,25 @@ const std::vector<Column> kRequestColumns = {{"STARTED", "started_at"},
                                              {"TAGS", "tags", true},
                                              {"TEAM", "team", true},
                                              {"PERSON", "person", true},
-                                             {"CLIENT", "client_address", true}};
+                                             {"CLIENT", "client_address", true},
+                                             {"PROGRAM", "client_program", true},
+                                             {"SERVER", "server", true},
+                                             {"LOG-ID", "log_id", true}};
 
 // `head`: false if rows were printed before, because CSV has one line of names.
 void PrintRequests(Session& session, const Json& entries, bool head) {
+  std::map<std::string, int> uses_of_id;
+  for (const Json& entry : entries) {
+    ++uses_of_id[entry.value("request_id", "")];
+  }
+
   Json rows = Json::array();
   for (const Json& entry : entries) {
-    rows.push_back(ShownRequest(session.format, entry));
+    Json& row = rows.emplace_back(ShownRequest(session.format, entry));
+    // This table has one column of ids, and each of them must open its own row.
+    if (session.format == Format::kTable && uses_of_id[entry.value("request_id", "")] > 1 && entry["log_id"] != "") {
+      row["request_id"] = entry["log_id"];
+    }
   }
   Print(session.out, session.format, Json{{"entries", entries}}, rows, kRequestColumns, head);
 }
@@ -108,12 +120,8 @@ void ShowPromptCache(Format format, Json& rows) {
 // Fills in the parts that both requests have.
 template <class Request>
 absl::Status Fill(Session& session, const TrafficFlags& flags, Request* request) {
-  if (!flags.since.empty()) {
-    AURORA_RETURN_IF_ERROR(SetTime("--since", flags.since, "since", request->mutable_since()));
-  }
-  if (!flags.until.empty()) {
-    AURORA_RETURN_IF_ERROR(SetTime("--until", flags.until, "until", request->mutable_until()));
-  }
+  AURORA_ASSIGN_OR_RETURN(const TimeRange range, ReadTimeRange(flags.since, flags.until, session.err));
+  range.CopyTo(*request);
   if (!flags.key.empty()) {
     AURORA_ASSIGN_OR_RETURN(const std::string id, UsedKeyId(session, flags.key));
     request->mutable_filter()->set_auth_key_id(id);
@@ -194,6 +202,9 @@ Json ShownRequest(Format format, Json entry) {
     entry["cost_usd"] = Dollars(entry["cost_usd"].get<double>()) + " (estimated)";
   } else if (entry.value("partly_priced", false) && format != Format::kCsv && entry["cost_usd"].is_number()) {
     entry["cost_usd"] = Dollars(entry["cost_usd"].get<double>()) + " (partly priced)";
+  }
+  if (entry["status"] == 0 && format != Format::kCsv) {
+    entry["status"] = entry["outcome"];
   }
   entry["findings"] = FindingsLine(entry["findings"]);
   return entry;
@@ -345,6 +356,9 @@ int GuardrailFindings(Session& session, const TrafficFlags& flags, const std::st
 int RequestsList(Session& session, const TrafficFlags& flags, int limit) {
   v1::ListUsageRequest request;
   if (const absl::Status bad = Fill(session, flags, &request); !bad.ok()) {
+    return session.Fail(kUsage, Std(bad.message()));
+  }
+  if (const absl::Status bad = SetRanking(flags, limit, request); !bad.ok()) {
     return session.Fail(kUsage, Std(bad.message()));
   }
   v1::ListUsageResponse all;

@@ -66,6 +66,7 @@ absl::Status CompleteLogRequest(int64_t now_ms, v1::ListUsageRequest* request) {
   }
   AURORA_RETURN_IF_ERROR(traffic::FindingFilter::Of(*request).Check());
   AURORA_RETURN_IF_ERROR(traffic::CheckWithout(request->without()));
+  AURORA_RETURN_IF_ERROR(traffic::Ranking::Check(*request));
   return traffic::CheckStatusPattern(request->status());
 }
 
@@ -140,16 +141,20 @@ void TrafficCalls::ListEverywhere(const v1::ListUsageRequest& r, size_t page_siz
       return;
     }
     const int64_t next_id = IdOfToken(page->next_page_token(), 0);
-    if (next_id > 0 && std::cmp_less(page->entries_size(), page_size)) {
+    const bool is_sorted = !request->sort().empty();
+    if (next_id > 0 && (is_sorted || std::cmp_less(page->entries_size(), page_size))) {
       *page->mutable_searched_back_to() = google::protobuf::util::TimeUtil::MicrosecondsToTimestamp(next_id);
     }
     const sums::Interval ids = IdsOfPage(*request, *page);
+    if (is_sorted) {
+      page->clear_next_page_token();
+    }
     ReplyWithGoneRows(worker_, services_.usage(), ids, request->node_id(), *std::move(page), reply);
   };
   Everywhere<v1::ListUsageRequest, v1::ListUsageResponse>(
       {deps_, worker_}, peers::kListUsage, r, [this](const auto& own, auto done) { Own(own, std::move(done)); },
-      [page_size](v1::ListUsageResponse part, v1::ListUsageResponse* all) {
-        traffic::Merge(std::move(part), page_size, all);
+      [page_size, ranking = traffic::Ranking(r)](v1::ListUsageResponse part, v1::ListUsageResponse* all) {
+        traffic::Merge(std::move(part), page_size, ranking, all);
       },
       std::move(finish));
 }

@@ -104,6 +104,7 @@ v1::ExplainResponse Explained(v1::UsageEntry entry) {
                  : entry.guardrails().starts_with(kBlocked)
                      ? "rejected: guardrail " + entry.guardrails().substr(kBlocked.size()) + " blocked it"
                  : entry.attempts() > 0              ? provider + " was called" + times + ": " + entry.outcome()
+                 : entry.status() == 0               ? "the client left before a provider was called"
                  : entry.outcome() == "rate_limited" ? "rejected: a limit or budget of its key or path was exhausted"
                  : entry.status() >= 400 ? "rejected by this node before a provider was called: " + entry.outcome()
                                          : "served by this node without a provider");
