@@ -5,7 +5,9 @@ import subprocess
 from datetime import UTC, datetime, timedelta, timezone
 
 import pytest
+from dashboard.test_dashboard import quiet, sign_in
 from policy.test_files import ctl
+from support.browser import why_none
 from support.node import request, until
 from support.plans import rest
 
@@ -22,7 +24,8 @@ def send(node, key, text="hello", model="demo/demo", timeout=30, **headers):
 
 def rows(node, key_id, *flags, count=None):
     def listed():
-        return json.loads(node.ctl("requests", "list", "--key", key_id, *flags).stdout)["entries"]
+        command = ("requests", "list", "--key", key_id, "--provider", "demo", *flags)
+        return json.loads(node.ctl(*command).stdout)["entries"]
 
     return listed() if count is None else until(lambda: len(found := listed()) == count and found, listed)
 
@@ -43,6 +46,22 @@ def test_rows_with_one_request_id_each_open_their_own_request(shared):
     assert rest(shared, "POST", "explain", {"request_id": listed[0]["log_id"]}, token["value"]).status == 404
     for unknown in (f"{listed[0]['id']}@another-node", "@", "0@local", "9" * 30 + "@local"):
         assert rest(shared, "POST", "explain", {"request_id": unknown}).status == 404
+
+
+@pytest.mark.skipif(bool(why_none()), reason=why_none())
+def test_the_dashboard_sorts_requests_and_opens_the_row_that_was_chosen(browser, shared):
+    shared.ctl("pricing", "set", "demo/demo", "--input", "1000", "--output", "1000", "--wait", "all")
+    key_id, key = shared.create_key("browsed")
+    for words, agent in ((50, "dear/1"), (1, "cheap/1")):
+        assert send(shared, key, "word " * words, x_request_id="twice", user_agent=agent).status == 200
+    rows(shared, key_id, count=2)
+
+    sign_in(browser, f"http://{shared.host}:7949", shared.token, f"requests?key={key_id}&provider=demo&sort=-cost")
+    for place, agent in enumerate(("dear/1", "cheap/1")):
+        browser.click(f"tr[data-request=twice] button >> nth={place}")
+        browser.see(f"dialog dd:text-is('{agent}')")
+        browser.press("Escape")
+    quiet(browser)
 
 
 def test_a_list_is_sorted_and_filtered_by_cost_and_latency(shared):
@@ -89,15 +108,14 @@ def test_a_client_that_gives_up_has_that_outcome_and_its_wait(shared):
 
 
 def test_a_visit_to_the_key_page_is_no_request(shared):
-    key_id, key = shared.create_key("visitor")
+    made = json.loads(shared.ctl("keys", "create", "--name", "visitor", "--wait", "all").stdout)
+    key_id, key = made["id"], made["value"]
     assert b'"v1/models?for=key-page"' in request(shared.proxy, "GET", "/key").body
     for path in ("/v1/key", "/v1/key/usage", "/v1/models?for=key-page"):
         assert request(shared.proxy, "GET", path, headers={"authorization": f"Bearer {key}"}).status == 200
     assert send(shared, key).status == 200
-    listed = until(
-        lambda: [row for row in rows(shared, key_id) if row["model"]] and rows(shared, key_id), "it is logged"
-    )
-    assert len(listed) == 2, "Only create_key has listed the models besides."
+    rows(shared, key_id, count=1)
+    assert len(json.loads(shared.ctl("requests", "list", "--key", key_id).stdout)["entries"]) == 1
 
 
 def understood(done: subprocess.CompletedProcess[str]) -> list[datetime]:

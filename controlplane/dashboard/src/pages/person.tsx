@@ -20,7 +20,7 @@ import { kBase, navigate, useParam } from "../router";
 import { useTeam } from "../session";
 import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
-import { RequestDrawer } from "../traffic/request";
+import { idOf, RequestDrawer } from "../traffic/request";
 import { RequestCard } from "../traffic/requestcard";
 import { SearchProgress, useRequestSearch } from "../traffic/search";
 import { requestsOf } from "../usage/behind";
@@ -122,7 +122,7 @@ function RecentRequests({ name, range, refresh }: { name: string; range: Range; 
       {page?.entries.length === 0 && !page.searched_back_to && <p className="muted panel-note">The log has none of this month.</p>}
       <ul className="cards">
         {page?.entries.slice(0, kRequestsShown).map((entry) => (
-          <RequestCard key={`${entry.node_id} ${entry.id}`} of={entry} open={() => setOpened(entry.request_id, true)} />
+          <RequestCard key={`${entry.node_id} ${entry.id}`} of={entry} open={() => setOpened(idOf(entry), true)} />
         ))}
       </ul>
       {opened !== "" && <RequestDrawer id={opened} onClose={() => setOpened("", true)} />}

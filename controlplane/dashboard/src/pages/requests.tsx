@@ -16,9 +16,9 @@ import { useSession } from "../session";
 import { CsvButton, readLog, scopeOf } from "../traffic/csv";
 import { findingText } from "../traffic/findings";
 import { Missing } from "../traffic/missing";
-import { costOf, failed, RequestDrawer, unpriced } from "../traffic/request";
+import { costOf, failed, idOf, RequestDrawer, statusOf, unpriced } from "../traffic/request";
 import { RequestCard } from "../traffic/requestcard";
-import { SearchProgress, useRequestSearch } from "../traffic/search";
+import { isSearching, SearchProgress, useRequestSearch } from "../traffic/search";
 import { Sessions } from "../traffic/sessions";
 import { RequestTabs, TeamRequestTabs } from "../traffic/tabs";
 import { useWhose, WhoseChoices } from "../traffic/whose";
@@ -29,6 +29,7 @@ const kColumns = [
   ...["started_at", "status", "provider", "model", "input_tokens", "output_tokens", "latency_us", "auth_key_name", "error", "request_id"],
   ...["auth_key_id", "outcome", "endpoint", "cache_hit", "node_id", "user_path", "cost_nano_usd", "guardrails", "unpriced", "alias", "queue_ms", "queue_cause", "session"],
   ...["credential_id", "cached_input_tokens", "cache_creation_input_tokens", "prompt_cache_savings_nano_usd", "findings", "tags", "cost_source", "team", "person", "client_address"],
+  ...["client_program", "server", "log_id"],
 ];
 
 const kOutcomes: Record<string, string> = {
@@ -43,6 +44,8 @@ const kOutcomes: Record<string, string> = {
 };
 
 const kWithout: Record<string, string> = { subpath: "Without the paths below", auth_key: "Without a key", provider: "Without a provider", alias: "Without an alias", tag: "Without a tag" };
+
+const kOrders: Record<string, string> = { "": "Latest first", "-latency": "Slowest first", "-cost": "Most expensive first" };
 
 const kUnknownCost = { cost_nano_usd: "", prompt_cache_savings_nano_usd: "" };
 
@@ -59,7 +62,7 @@ function Row({ of, open }: { of: UsageEntry; open: () => void }) {
       </th>
       <td>
         <span className="branch">
-          <Badge tone={failed(of) ? "bad" : "ok"}>{of.status}</Badge>
+          <Badge tone={failed(of) ? "bad" : "ok"}>{statusOf(of)}</Badge>
           {failed(of) ? <span className="reason muted">{of.error || of.outcome.replaceAll("_", " ")}</span> : <span className="muted">{of.attempts > 1 && `${of.attempts} attempts`}</span>}
         </span>
       </td>
@@ -103,12 +106,13 @@ export default function Requests() {
   const [group, setGroup] = useParam("group", "");
   const [session, setSession] = useParam("session", "");
   const [without, setWithout] = useParam("without", "");
+  const [sort, setSort] = useParam("sort", "");
   const whose = useWhose(useSettled(path).trim(), time.range);
   const finding = { guardrail: useParam("guardrail", "")[0], rule: useParam("rule", "")[0], effect: useParam("effect", "")[0] };
   const found = Object.values(finding).filter(Boolean).join(", ");
-  const canGroup = found === "" && status === "" && without === ""; // Totals do not have these filters.
+  const canGroup = found === "" && status === "" && without === "" && sort === ""; // Totals do not have these filters.
   const grouped = group === "session" && session === "" && canGroup;
-  const filter = { ...finding, errors, status, without, alias, session, ...whose.filter, person: person || (whose.filter.person ?? ""), search: useSettled(search).trim(), provider: useSettled(provider), model: useSettled(model), tag: useSettled(tag).trim(), auth_key_id: key, node_id: node };
+  const filter = { ...finding, errors, status, without, sort, alias, session, ...whose.filter, person: person || (whose.filter.person ?? ""), search: useSettled(search).trim(), provider: useSettled(provider), model: useSettled(model), tag: useSettled(tag).trim(), auth_key_id: key, node_id: node };
   // Pages belong to the filter under which they were turned. Another filter begins with the latest requests.
   const asked = JSON.stringify([filter, time.range]);
   const [turned, setTurned] = useState({ asked, tokens: [""] });
@@ -124,7 +128,7 @@ export default function Requests() {
   );
   return (
     <>
-      <PageHead title="Requests" about="What all nodes have served, the latest first.">
+      <PageHead title="Requests" about="What all nodes have served.">
         <RefreshBar refresh={refresh} query={log} keys={kKeys} />
       </PageHead>
       {team ? <TeamRequestTabs current="/requests" /> : <RequestTabs current="/requests" />}
@@ -145,6 +149,13 @@ export default function Requests() {
           <input type="search" className="short" placeholder="Tag" aria-label="Tag" value={tag} onChange={(event) => setTag(event.target.value)} />
           <NodeFilter node={node} choose={setNode} answered={page?.nodes.filter((part) => !part.gone) ?? []} mayList={!team} />
           <RangeChoice of={time} />
+          <select aria-label="Order" value={sort} onChange={({ target }) => setSort(target.value)}>
+            {Object.entries(kOrders).map(([value, label]) => (
+              <option key={value} value={value}>
+                {label}
+              </option>
+            ))}
+          </select>
           {session === "" ? (
             <button type="button" aria-pressed={grouped} disabled={!canGroup} onClick={() => setGroup(grouped ? "" : "session")}>
               {grouped ? "By session ✕" : "By session"}
@@ -180,14 +191,14 @@ export default function Requests() {
             </button>
           )}
         </div>
-        <CsvButton key={asked} name="requests" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readLog<ListUsageResponse>("usage/log", { ...filter, ...boundsOf(time.range) }, rowsOf)} />
+        <CsvButton key={asked} name="requests" scope={scopeOf(time.range, filter)} columns={kColumns} read={() => readLog<ListUsageResponse>("usage/log", { ...filter, sort: "", ...boundsOf(time.range) }, rowsOf)} />
       </div>
       <WhoseChoices of={whose} choose={setPath} />
       {!grouped && <Missing nodes={page?.nodes ?? []} what="Those requests are not listed here." />}
       {!grouped && <SearchProgress page={page} />}
       {grouped ? (
         <Sessions filter={filter} range={time.range} refresh={refresh} open={(id) => setSession(id, true)} />
-      ) : page === undefined || whose.pending || (page.searched_back_to && entries.length === 0) ? (
+      ) : page === undefined || whose.pending || (isSearching(page) && entries.length === 0) ? (
         log.error === null ? (
           <Skeleton label="Loading requests" rows={8} />
         ) : (
@@ -204,7 +215,7 @@ export default function Requests() {
           ) : narrow ? (
             <ul className="cards">
               {entries.map((entry) => (
-                <RequestCard key={`${entry.node_id} ${entry.id}`} of={entry} open={() => setOpened(entry.request_id, true)} />
+                <RequestCard key={`${entry.node_id} ${entry.id}`} of={entry} open={() => setOpened(idOf(entry), true)} />
               ))}
             </ul>
           ) : (
@@ -230,7 +241,7 @@ export default function Requests() {
                 </thead>
                 <tbody>
                   {entries.map((entry) => (
-                    <Row key={`${entry.node_id} ${entry.id}`} of={entry} open={() => setOpened(entry.request_id, true)} />
+                    <Row key={`${entry.node_id} ${entry.id}`} of={entry} open={() => setOpened(idOf(entry), true)} />
                   ))}
                 </tbody>
               </table>

@@ -60,6 +60,7 @@ export function PlannedEntities({ of: { entities } }: { of: PlanChangeResponse }
 }
 
 export function PlanView({ of }: { of: PlanChangeResponse }) {
+  const missing = of.missing_requests ?? 0;
   const fields = [...new Set(of.entities.flatMap((entity) => (entity.result === "deleted" ? [] : entity.not_evaluated)))];
   return (
     <section className="fields" aria-label="Effect on traffic">
@@ -77,7 +78,12 @@ export function PlanView({ of }: { of: PlanChangeResponse }) {
           </div>
         </div>
       ))}
-      {of.traffic !== null && <Traffic of={of.traffic} />}
+      {missing > 0 && (
+        <div className="notice tone-warn" role="alert">
+          <div>Up to {count(missing)} requests of the last hour could not be read, so this plan may miss what the change does to them.</div>
+        </div>
+      )}
+      {of.traffic !== null && (missing === 0 || of.traffic.requests > 0) && <Traffic of={of.traffic} />}
       {fields.length + of.unknown.length > 0 && (
         <div className="muted small-text wrap-any">
           {fields.length > 0 && <p>Not evaluated: {fields.join(", ")}</p>}

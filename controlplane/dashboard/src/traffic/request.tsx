@@ -25,6 +25,12 @@ export function costOf(request: UsageEntry): string {
   return request.cost_nano_usd === 0 ? "unknown" : `${cost} (estimated)`;
 }
 
+// A client that has left before the response got no status.
+export const statusOf = ({ status, outcome }: UsageEntry) => (status === 0 ? outcome.replaceAll("_", " ") : String(status));
+
+// Clients repeat their request ids. A node of 0.6.0 has no log ids.
+export const idOf = (request: UsageEntry) => request.log_id || request.request_id;
+
 export const failed = (request: UsageEntry) => request.status >= 400 || request.outcome !== "success";
 
 const kQueueCauses: Record<string, string> = {
@@ -81,13 +87,15 @@ function Facts({ of }: { of: UsageEntry }) {
     ["User path", of.user_path || "none"],
     ["Person", of.person ? <Link to={pageOf(of.person, periodAt(of.started_at))}>{of.person}</Link> : "none"],
     ["Client address", of.client_address || "none recorded"],
+    ["Client program", of.client_program || "none recorded"],
     ["Endpoint", of.endpoint],
     ["Alias", of.alias || "none"],
     ["Session", of.session || "none"],
     ["Tags", of.tags?.join(", ") || "none"],
     ["Model", of.provider === "" ? `${of.model || "none"}; no provider was called` : `${of.provider}/${of.model}`],
+    ...(of.server ? [["Server", of.server] satisfies [string, ReactNode]] : []),
     ["Credential", of.credential_id || "none recorded"],
-    ["Outcome", `HTTP ${of.status} · ${of.outcome}`],
+    ["Outcome", of.status === 0 ? of.outcome : `HTTP ${of.status} · ${of.outcome}`],
     ["Error", of.error || "none"],
     ...causesOf(of),
     ["Attempts", <Attempts key="attempts" of={of} />],

@@ -2,7 +2,7 @@
 import type { UsageEntry } from "../api/responses.gen";
 import { Badge, Time } from "../components/basics";
 import { count, millis } from "../format";
-import { costOf, failed } from "./request";
+import { costOf, failed, statusOf } from "./request";
 
 export function RequestCard({ of, open }: { of: UsageEntry; open: () => void }) {
   return (
@@ -11,7 +11,7 @@ export function RequestCard({ of, open }: { of: UsageEntry; open: () => void }) 
         <button type="button" className="link wrap-any" onClick={open}>
           {of.provider === "" ? of.model || "no model" : `${of.provider}/${of.model}`}
         </button>
-        <Badge tone={failed(of) ? "bad" : "ok"}>{of.status}</Badge>
+        <Badge tone={failed(of) ? "bad" : "ok"}>{statusOf(of)}</Badge>
       </div>
       <div className="card-facts">
         <Time at={of.started_at} />

@@ -18,6 +18,9 @@ const kCallMs = "1000";
 // A refresh repeats the whole search, so it waits this much longer for each further call.
 const kPauseSeconds = 30;
 
+// A sorted list has one page, so its search cannot go on.
+export const isSearching = (page: Page) => Boolean(page.searched_back_to) && page.next_page_token !== "";
+
 function joined(earlier: Page, later: Page): Page {
   const missing = earlier.nodes.filter((node) => node.trouble !== "");
   const others = later.nodes.filter((node) => !missing.some((known) => known.node_id === node.node_id));
@@ -26,6 +29,7 @@ function joined(earlier: Page, later: Page): Page {
 
 function getPage(query: Record<string, string>, signal: AbortSignal): Promise<Answer<Page>> {
   const call = (time_limit_ms: string) => get<Page>(`usage/log?${queryOf({ ...query, time_limit_ms })}`, signal);
+  if (query.sort) return call("");
   // During an upgrade, the call may reach a node that rejects the parameter.
   return call(kCallMs).catch((error: ApiError) => (error.message.includes("time_limit_ms") ? call("") : Promise.reject(error)));
 }
@@ -36,7 +40,7 @@ async function search(query: Record<string, string>, signal: AbortSignal, onProg
     const rest = { page_size: String(kPageSize - page.entries.length), page_token: page.next_page_token };
     const answer = await getPage({ ...query, ...rest }, signal);
     page = joined(page, answer.data);
-    if (!page.searched_back_to) return { ...answer, data: page, calls };
+    if (!isSearching(page)) return { ...answer, data: page, calls };
     onProgress(page);
   }
 }
@@ -56,6 +60,15 @@ export function useRequestSearch(query: Record<string, string>, range: Range, re
 
 export function SearchProgress({ page }: { page: Page | undefined }) {
   if (!page?.searched_back_to) return null;
+  if (!isSearching(page)) {
+    return (
+      <div className="notice tone-warn" role="status">
+        <div>
+          The log is too long, so requests before <Time at={page.searched_back_to} /> may be missing. Choose a shorter time.
+        </div>
+      </div>
+    );
+  }
   return (
     <div className="notice" role="status">
       <div>
