@@ -135,15 +135,19 @@ def test_add_a_node_leads_to_a_node_that_serves_a_stored_provider(
 
     browser.click("text=Joining and keys")
     browser.see("[data-invitation]")
-    for button in ("Add a node…", "Create the command", "Done"):
-        browser.click(f"text={button}")
+    browser.send(lose="**/cluster/invitations")
+    browser.click("text=Add a node…")
+    for said in ("does not respond", "has already created the invitation"):
+        browser.click("text=Create the command")
+        browser.see(f"dialog [role=alert]:has-text('{said}')")
+    browser.click("dialog >> text=Cancel")
     browser.click("[data-invitation] >> text=Revoke…")
     browser.fill("dialog input", "revoke")
     browser.click("dialog button[type=submit]")
     browser.see("[data-invitation] >> text=Revoked")
     browser.press("Escape")
     look_everywhere(browser, "invitations")
-    quiet(browser)
+    quiet(browser, "ERR_FAILED", "409")
 
 
 @pytest.fixture(scope="module")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -13,7 +14,7 @@ from support import policy_fields as fields
 from support.browser import Browser, why_none
 from support.cluster import Cluster
 from support.edits import edit, in_effect, samples, save
-from support.node import Node, until
+from support.node import Node, Response, until
 from support.plans import await_logged, rest
 from support.released import admin
 
@@ -123,10 +124,6 @@ def key_with_budget(node: Node) -> None:
     store(node, "Budget", scope=f"key:{key}")
 
 
-def team_with_budget(node: Node) -> None:
-    store(node, "Team")
-
-
 def token(node: Node) -> None:
     admin(node, "POST", "admin-tokens", {"name": "one", "role": "viewer"})
 
@@ -176,7 +173,7 @@ OTHER_FORMS = {
     ),
     "a team's budget": Turns(
         "EditDialog",
-        team_with_budget,
+        lambda node: store(node, "Team"),
         *pair("teams", ("[data-team='/t']", "Set a budget…"), "limit_usd", 7, 9),
         CHANGED,
         has("Budget", limit_usd=7),
@@ -247,8 +244,8 @@ OTHER_FORMS = {
         "BlockDialog",
         key_with_budget,
         *pair(f"people?name={PERSON}", "text=Block…", "reason", "has left", "leaked a key"),
-        'first had already blocked them; this replaces the reason "has left"',
-        lambda node: admin(node, "GET", f"people/{PERSON}")["person"]["blocked"],
+        'had already blocked them; this replaces the reason "has left"',
+        lambda node: admin(node, "GET", f"people/{PERSON}")["person"]["state"] == "blocked",
     ),
     "an unblock": Turns(
         "UnblockDialog",
@@ -256,7 +253,7 @@ OTHER_FORMS = {
         Form(f"people?name={PERSON}", "text=Unblock…"),
         Form(f"people?name={PERSON}", "text=Unblock…"),
         "has no block",
-        lambda node: not admin(node, "GET", f"people/{PERSON}")["person"]["blocked"],
+        lambda node: admin(node, "GET", f"people/{PERSON}")["person"]["state"] != "blocked",
     ),
     "an assignment": Turns(
         "AssignDialog",
@@ -342,13 +339,14 @@ def test_a_key_and_its_budget_have_one_preview_and_going_back_keeps_neither(both
     before = fields.stored(empty, "AuthKey")
     fill(both, empty, of_key("Edit…", {"budget.limit_usd": 0, "rate_limits.requests_per_minute": 50}))
     both.click("text=Preview")
-    both.see("dialog:has-text('may do harm'):has-text('newly rejected') li:has-text('Budget key:')")
+    both.see("dialog:has-text('may do harm'):has-text('newly rejected') li:has-text('Budget key:busy@month')")
     both.click("text=Go back")
     until(lambda: both.evaluate("document.activeElement.innerText") == "Preview", "the focus is back")
     assert (fields.stored(empty, "AuthKey"), fields.stored(empty, "Budget")) == (before, [])
 
     submit(both)
     both.click(".toast button.undo")
+    both.click("text=Change it anyway")  # The key loses its budget.
     both.see(".toast:has-text('Undone:')")
     assert has("AuthKey", rate_limits=before[0]["rate_limits"])(empty) and fields.stored(empty, "Budget") == []
 
@@ -458,7 +456,8 @@ def test_on_a_phone_and_by_keyboard_nothing_is_discarded_without_a_question(brow
         focused(browser, f"{QUESTION} .primary")
         browser.press("Escape")
         browser.gone(QUESTION)
-    browser.evaluate("history.back()")  # The browser asks, and the test's browser declines.
+    declined = "new Promise((resolve) => { window.confirm = (text) => void resolve(text); history.back(); })"
+    assert browser.evaluate(declined).startswith("Discard your changes?")
 
     browser.fill(named("expires_at"), "2020-01-01T00:00")
     browser.call("press", named("name"), "Enter")
@@ -489,14 +488,32 @@ def test_on_a_phone_and_by_keyboard_nothing_is_discarded_without_a_question(brow
     quiet(browser, "400")
 
 
+def race(n1: Node, n2: Node) -> None:
+    """Of two edits that reach two nodes at once, one is rejected or is reported as overwritten."""
+    all_nodes = "edits?wait=all&timeout_ms=30000"
+    assert save(n1, edit("RateLimit", None, samples("")["RateLimit"].entity), path=all_nodes).status == 200
+    [seen] = in_effect(n1, "RateLimit")
+
+    def write(node: Node, limit: int) -> Response:
+        return save(node, edit("RateLimit", seen, seen | {"requests_per_minute": limit}), path=all_nodes)
+
+    with ThreadPoolExecutor() as pool:
+        responses = list(pool.map(write, (n1, n2), (11, 12)))
+    print("RACE", [r.status for r in responses], [r.json().get("propagation", {}).get("overwritten") for r in responses])
+    if {response.status for response in responses} != {200, 412}:
+        [lost] = until(lambda: admin(n1, "GET", "changes?overwritten=true")["changes"], "the loser is named")
+        loser = responses[in_effect(n1, "RateLimit")[0]["requests_per_minute"] == 11]
+        assert lost["id"] == loser.headers["aurora-change"]
+    admin(n1, "DELETE", "rate-limits/path:%2Ft?wait=all&timeout_ms=30000")
+
+
 def test_the_loser_of_a_conflict_between_two_nodes_is_told(browser: Browser) -> None:
     cluster = Cluster(names=("n1", "n2"))
     try:
         n1, n2 = cluster.start().nodes
         alias = samples(n1.host)["Alias"].entity
         assert save(n1, edit("Alias", None, alias), path="edits?wait=all&timeout_ms=30000").status == 200
-        invite = {"request_id": "the-same"}
-        assert [rest(n1, "POST", "cluster/invitations", invite).status for _ in range(2)] == [200, 409]
+        race(n1, n2)
         winner = admin(n1, "POST", "admin-tokens?wait=all&timeout_ms=30000", {"name": "w", "role": "admin"})["value"]
 
         # Each node takes its write while the other is down.

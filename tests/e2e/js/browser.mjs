@@ -1,7 +1,7 @@
 // A browser that Python drives: one JSON command a line on stdin, one JSON answer a line on stdout.
 //   {"call": [method, ...arguments]}  a method of the page;   {"open": {options}}  a new context and page in it
 //   {"fulfil": {url, status, body, contentType}}  answers these requests itself, until {"unfulfil": url}
-//   {"swap": true}  changes to a second context and back;   {"lose": url}  sends the next such request, and drops its response
+//   {"swap": true}  changes to a second context and back;   {"lose": url}  sends the next such write, and drops its response
 //   {"axe": true} what axe-core finds;   {"seen": true} errors and answers since the last time
 // Debian's Chromium under playwright-core; the path is the only argument.
 import { readFileSync } from "node:fs";
@@ -31,12 +31,23 @@ async function open(options) {
   page.on("response", (response) => answers.push([response.status(), response.request().method(), response.url(), response.headers()["x-aurora-node"] ?? ""]));
 }
 
+async function loseResponse(url) {
+  let isLost = false;
+  const lose = async (route) => {
+    if (isLost || route.request().method() === "GET") return route.fallback();
+    isLost = true;
+    await route.fetch();
+    await route.abort();
+  };
+  await page.route(url, lose);
+}
+
 async function run(command) {
   if (command.open) return open(command.open);
   if (command.fulfil) return page.route(command.fulfil.url, (route) => route.fulfill(command.fulfil));
   if (command.unfulfil) return page.unroute(command.unfulfil);
   if (command.swap) return void ([context, page, other] = [other[0], other[1], [context, page]]);
-  if (command.lose) return void (await page.route(command.lose, (route) => route.fetch().then(() => route.abort()), { times: 1 }));
+  if (command.lose) return loseResponse(command.lose);
   if (command.cookies) return context.cookies();
   if (command.clearCookies) return context.clearCookies();
   if (command.seen) {

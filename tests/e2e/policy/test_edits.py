@@ -6,6 +6,7 @@ import uuid
 from collections.abc import Iterator
 
 import pytest
+from limits.test_budgets import await_spent, spend
 from support import policy_fields as fields
 from support.edits import edit, in_effect, samples, save
 from support.node import Node, Response
@@ -136,6 +137,14 @@ def test_a_team_moves_with_its_budgets_but_not_away_from_its_keys(empty: Node) -
     fields.clear(empty, "AuthKey")
     assert "stay at /old" in save(empty, move).json()["warnings"][0]
     assert {budget["scope"] for budget in in_effect(empty, "Budget")} == {"path:/elsewhere", "path:/elsewhere/*"}
+
+
+def test_a_budget_that_moves_to_another_period_keeps_its_spend(empty: Node) -> None:
+    spend([empty], "/spent", 2)
+    seen = created(empty, "Budget", {"scope": "path:/spent", "period": "day", "limit_usd": 5})
+    moved = save(empty, edit("Budget", seen, seen | {"period": "total"}))
+    assert "counted again" in moved.json()["warnings"][0]
+    await_spent([empty], "path:/spent@total", 2)
 
 
 def test_only_the_current_price_gets_a_version_and_a_scheduled_one_is_replaced(empty: Node) -> None:

@@ -49,7 +49,7 @@ export function ConfirmDialog<T>({ title, word, action, path, method = "POST", b
     if (typed === word) run.mutate();
   };
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog title={title} onClose={onClose} edited={false}>
       {run.isSuccess ? (
         <Finished onClose={onClose}>{done(run.data.data)}</Finished>
       ) : (

@@ -1,5 +1,5 @@
 // "Add a node": the command for the next machine, and whether that machine has joined.
-import { useMutation } from "@tanstack/react-query";
+import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
@@ -79,9 +79,14 @@ function Instructions({ invited, onClose }: { invited: CreateInvitationResponse;
 }
 
 export function JoinDialog({ onClose }: { onClose: () => void }) {
+  const queries = useQueryClient();
   const [address, setAddress] = useState("");
   const [requestId] = useState(newId);
-  const invite = useMutation<Answer<CreateInvitationResponse>, ApiError>({ mutationFn: () => post<CreateInvitationResponse>("cluster/invitations", { address: address.trim(), request_id: requestId }), gcTime: 0 });
+  const invite = useMutation<Answer<CreateInvitationResponse>, ApiError>({
+    mutationFn: () => post<CreateInvitationResponse>("cluster/invitations", { address: address.trim(), request_id: requestId }),
+    onError: () => void queries.invalidateQueries({ queryKey: ["cluster"] }), // The response may be all that was lost.
+    gcTime: 0,
+  });
   return (
     <Dialog title="Add a node" onClose={onClose} sticky={invite.isPending}>
       {invite.isSuccess ? (

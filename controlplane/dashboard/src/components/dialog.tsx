@@ -1,5 +1,6 @@
 // A modal dialog. However it is dismissed, it first asks if that would lose input, a secret or a result.
 import { createContext, useContext, useEffect, useEffectEvent, useId, useRef, useState, type ReactNode, type RefObject, type SyntheticEvent } from "react";
+import { flushSync } from "react-dom";
 
 import { useQuestionOnLeaving } from "./leaving";
 
@@ -106,6 +107,10 @@ export function Dialog({ title, onClose, drawer = false, sticky = false, edited,
     if (loss === null) onClose();
     else setAsked(loss);
   };
+  const leave = (): void => {
+    flushSync(() => setAsked(null)); // The focus cannot return to the page while the question is open.
+    onClose();
+  };
   const noteEdit = ({ target }: SyntheticEvent): void => {
     editedForm.current = (target as Element).closest("form") ?? editedForm.current;
   };
@@ -144,7 +149,7 @@ export function Dialog({ title, onClose, drawer = false, sticky = false, edited,
           <Dismissal value={dismiss}>{children}</Dismissal>
         </div>
       </dialog>
-      {asked !== null && <Question of={asked} onStay={() => setAsked(null)} onLeave={onClose} />}
+      {asked !== null && <Question of={asked} onStay={() => setAsked(null)} onLeave={leave} />}
     </>
   );
 }

@@ -1,7 +1,8 @@
 // A plan: its problems, the requests that it affects, and what it does not know.
-import type { PlanChangeResponse, PlanEffect, PlanTraffic } from "../api/responses.gen";
+import type { PlanChangeResponse, PlanEffect, PlannedEntity, PlanTraffic } from "../api/responses.gen";
 import { Badge, Sentence, type Tone } from "../components/basics";
 import { count, percent, usd } from "../format";
+import { useKeyName } from "../keys/name";
 
 const kTypes: Record<string, [Tone, string]> = {
   newly_rejected: ["bad", "newly rejected"],
@@ -48,11 +49,19 @@ function Traffic({ of }: { of: PlanTraffic }) {
 
 const kEntitiesShown = 50;
 
+// People know a key by its name. `newKeys`: the ids that the node does not know yet.
+function PlannedChange({ of: { kind, name, result }, newKeys }: { of: PlannedEntity; newKeys: string[] }) {
+  const id = kind === "AuthKey" ? name : (/^key:([^@]+)/.exec(name)?.[1] ?? "");
+  const keyName = useKeyName(newKeys.includes(id) ? "" : id);
+  return <li>{`${kind} ${keyName === "" ? name : name.replace(id, () => keyName)} would be ${result}.`}</li>;
+}
+
 export function PlannedEntities({ of: { entities } }: { of: PlanChangeResponse }) {
+  const newKeys = entities.filter(({ kind, result }) => kind === "AuthKey" && result === "created").map(({ name }) => name);
   return (
     <ul className="plain wrap-any" aria-label="Changed entities">
-      {entities.slice(0, kEntitiesShown).map(({ kind, name, result }) => (
-        <li key={kind + name}>{`${kind} ${name} would be ${result}.`}</li>
+      {entities.slice(0, kEntitiesShown).map((entity) => (
+        <PlannedChange key={entity.kind + entity.name} of={entity} newKeys={newKeys} />
       ))}
       {entities.length > kEntitiesShown && <li>{count(entities.length - kEntitiesShown)} more entities would change.</li>}
     </ul>
