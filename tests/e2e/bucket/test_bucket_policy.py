@@ -5,7 +5,8 @@ import re
 import subprocess
 
 import pytest
-from support.diskless import await_one_cluster, await_ready, kill, terminate
+from dashboard.test_dashboard import look, quiet, sign_in
+from support.diskless import MASTER_KEY, await_one_cluster, await_ready, kill, terminate
 from support.node import BIN, until
 from support.upstream import Upstream
 
@@ -185,6 +186,18 @@ def test_a_copy_of_a_bucket_with_other_etags_restores(deployment):
     assert deployment.start_ready()[0].chat(key) == 200
 
 
+def replace_cluster(deployment, old):
+    """All but the backups is lost, so the operator starts a new cluster."""
+    terminate(old)
+    for name in [*deployment.objects.names("parts/"), "head"]:
+        deployment.objects.call("DELETE", name)
+    (waiting,) = deployment.start()
+    code = waiting.await_unready("To create a new and empty cluster").split("RESTORE=")[1][:10]
+    kill(waiting)
+    (new,) = deployment.start_ready(AURORA_STORAGE_BUCKET_RESTORE=code)
+    return new
+
+
 def test_backups_go_to_the_bucket_where_a_later_node_lists_and_restores_them(deployment):
     (old,) = deployment.start_ready(AURORA_STORAGE_BACKUP_INTERVAL="2s", AURORA_STORAGE_BACKUP_KEEP="2")
     key = deployment.set_up(old)
@@ -195,15 +208,7 @@ def test_backups_go_to_the_bucket_where_a_later_node_lists_and_restores_them(dep
 
     first = until(scheduled, old.log, 30)[0]
     until(lambda: len(scheduled()) == 2 and first not in scheduled(), scheduled, 30)
-    terminate(old)
-
-    # All but the backups is lost, so the operator starts a new cluster.
-    for name in [*deployment.objects.names("parts/"), "head"]:
-        deployment.objects.call("DELETE", name)
-    (waiting,) = deployment.start()
-    code = waiting.await_unready("To create a new and empty cluster").split("RESTORE=")[1][:10]
-    kill(waiting)
-    (new,) = deployment.start_ready(AURORA_STORAGE_BUCKET_RESTORE=code)
+    new = replace_cluster(deployment, old)
     assert new.chat(key) == 401
 
     names = [one["name"] for one in new.ctl("backup", "list")["backups"] if one["bucket_url"]]
@@ -212,6 +217,35 @@ def test_backups_go_to_the_bucket_where_a_later_node_lists_and_restores_them(dep
     until(lambda: new.chat(key) == 200, "the key works again")
     new.ctl("backup", "delete", "manual")
     assert not deployment.objects.names("backups/manual/")
+
+
+def test_the_dashboard_restores_a_backup_from_the_bucket_into_a_new_cluster(browser, deployment):
+    (old,) = deployment.start_ready()
+    key = deployment.set_up(old)
+    sign_in(browser, f"http://{old.host}:7949", MASTER_KEY, "backups")
+    browser.click("text=Back up now")
+    browser.see("li[data-backup] >> text=In the bucket")
+    assert "another cluster" not in browser.text("main")
+    new = replace_cluster(deployment, old)
+    assert new.chat(key) == 401
+
+    sign_in(browser, f"http://{new.host}:7949", MASTER_KEY, "backups")
+    browser.click("li[data-backup]:has-text('In the bucket'):has-text('Of another cluster') >> text=Restore…")
+    browser.fill("dialog input[name=confirm]", "restore")
+    browser.see("dialog button[type=submit]:disabled")
+    browser.click("dialog >> text=This cluster replaces that one")
+    look(browser, "restore-into-a-new-cluster")
+    browser.click("dialog button[type=submit]")
+    browser.see("dialog >> text=/has added [1-9]/")
+    until(lambda: new.chat(key) == 200, "the key works again")
+
+    # The new cluster has created a key of its own, which the backup lacks.
+    browser.see("dialog li:has-text('was created since')")
+    browser.click("dialog >> text=Make the policy equal to the backup…")
+    browser.click("dialog:has-text('Go back') .dialog-actions button:last-child")
+    browser.see("dialog >> text=The policy is equal to the backup.")
+    assert "--" not in browser.text("dialog")
+    quiet(browser)
 
 
 @pytest.mark.parametrize("count", [2_000, pytest.param(20_000, marks=pytest.mark.long)])

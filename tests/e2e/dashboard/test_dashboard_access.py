@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import os
+from pathlib import Path
+
 import pytest
 from support.browser import Browser, why_none
 from support.node import Node, until
+from support.plans import apply, key_document
 
 from dashboard.test_dashboard import act, look, quiet, sign_in
+from dashboard.test_dashboard_usage import catch_files
 
 pytestmark = pytest.mark.skipif(bool(why_none()), reason=why_none())
 
@@ -25,7 +30,16 @@ def make(browser: Browser, name: str, role: str, path: str = "") -> str:
     return secret
 
 
-def test_a_backup_is_made_checked_restored_and_deleted(browser: Browser, shared: Node) -> None:
+def downloaded(browser: Browser, button: str) -> tuple[str, bytes]:
+    """The name and the content of the file that the browser is given."""
+    catch_files(browser)
+    browser.click(button)
+    name = until(lambda: browser.evaluate("file.name"), lambda: browser.text("main"), 60)
+    read = "file.blob.bytes().then((bytes) => Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))"
+    return name, browser.evaluate(read).encode("latin-1")
+
+
+def test_a_backup_is_made_checked_downloaded_restored_and_deleted(browser: Browser, shared: Node) -> None:
     def confirm(action: str) -> None:
         browser.click(f"li[data-backup] >> text={action}…")
         browser.fill("dialog input", action.lower())
@@ -34,18 +48,27 @@ def test_a_backup_is_made_checked_restored_and_deleted(browser: Browser, shared:
     sign_in(browser, f"http://{shared.host}:7949", shared.token, "backups")
     browser.see("text=No backup yet")
     shared.ctl("aliases", "set", "backed-up", "--models", "demo/demo")
+    # The file must have several chunks.
+    keys = [key_document(f"filler-{i}", "/filler", description=os.urandom(400).hex()) for i in range(400)]
+    apply(shared, *keys)
     browser.click("text=Back up now")
     browser.click("li[data-backup] >> text=Check")
     browser.see("li[data-backup] >> text=Intact")
     look(browser, "backups")
+    [file] = Path(shared.state).rglob("*.backup")
+    assert file.stat().st_size > 512 << 10
+    assert downloaded(browser, "li[data-backup] >> text=Download") == (file.name, file.read_bytes())
     shared.ctl("aliases", "delete", "backed-up")
     confirm("Restore")
-    browser.see("dialog >> text=/rows were restored/")
+    browser.see("dialog .tone-warn >> text=1 entity still differs")
+    assert browser.count("dialog .tone-ok") == 0
+    look(browser, "backups-merged")
     browser.see("dialog li:has-text('Alias backed-up was deleted since')")
     browser.click("dialog >> text=Make the policy equal to the backup…")
     browser.see("dialog li:has-text('Alias backed-up would be created')")
     browser.click("dialog >> text=Make the change")
     browser.see("dialog >> text=Entities that were made equal to the backup: 1.")
+    browser.see("dialog .tone-ok >> text=The policy is equal to the backup.")
     shared.ctl("aliases", "delete", "backed-up")
     browser.click("dialog button.primary")
     confirm("Delete")

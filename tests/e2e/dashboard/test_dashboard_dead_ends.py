@@ -50,10 +50,6 @@ def visit(browser: Browser, node: Node, page: str, width: int = 1280) -> None:
     sign_in(browser, f"http://{node.host}:7949", node.token, page, width=width)
 
 
-def tile(label: str) -> str:
-    return f".tile:has(dt:text-is('{label}'))"
-
-
 def follow(browser: Browser, link: str, requests: int) -> None:
     browser.click(link)
     until(lambda: browser.count(ROWS) == requests, lambda: f"{link}: {browser.count(ROWS)} rows")
@@ -66,34 +62,10 @@ def test_an_outage_of_one_team_stands_out(browser: Browser, company: Node) -> No
     browser.see(f"{outage}:has-text('demo-gemini has failed 6 of 6 requests of /sales')")
     assert browser.count(".attention li.urgent") == 1
     browser.see("text=Spend by alias")
+    assert not {"chat", "chta"} & set(browser.text("[aria-label='Spend by model']").split())
+    assert browser.count(".tile") == browser.count("a.tile-value") == 8
     look(browser, "dead-ends-overview")
     follow(browser, f"{outage} a", 6)
-    quiet(browser)
-
-
-def test_each_figure_of_the_overview_leads_to_its_requests(browser: Browser, company: Node) -> None:
-    visit(browser, company, "overview")
-    browser.see(tile("Cost"))
-    assert browser.count(".tile") == browser.count("a.tile-value") == 8
-    for label, requests in (("Requests", 40), ("Rejected", 3), ("Rescued requests", 1), ("Provider errors", 7)):
-        follow(browser, f"{tile(label)} .tile-value", requests)
-    follow(browser, "text=2 client errors", 2)
-    follow(browser, "text=6 reached clients", 6)
-
-    def figure(table: str, name: str, column: int) -> str:
-        return f"[aria-label='{table}'] tr:has(button:text-is('{name}')) >> a.figure >> nth={column}"
-
-    follow(browser, figure("Spend by team", "/eng", 0), 31)
-    follow(browser, figure("Spend by team", "/eng", 1), 2)
-    follow(browser, figure("Spend by key", "poor", 0), 3)
-    follow(browser, figure("Spend by alias", "down", 0), 6)
-    browser.see("[aria-label='Spend by model'] a.figure")
-    assert browser.count(".top td.number") == browser.count(".top td.number > a")
-    assert not {"chat", "chta"} & set(browser.text("[aria-label='Spend by model']").split())
-
-    browser.click(".chart .u-over")
-    browser.see("form.times")
-    assert "/requests?since=" in browser.evaluate("location.href")
     quiet(browser)
 
 

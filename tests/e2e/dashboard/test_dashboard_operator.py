@@ -136,12 +136,12 @@ def test_backups_events_requests_and_settings_are_those_of_a_chosen_node_or_of_a
     browser: Browser, entry: Balancer, sealed: Cluster
 ) -> None:
     sign_in(browser, entry.url, sealed.nodes[0].token, "backups")
-    browser.select("select[aria-label=Node]", "n2")
-    browser.see("text=No backup on n2 yet")
+    browser.see("text=No backup yet")
+    browser.select("select[aria-label='Node that stores the new backup']", "n2")
     browser.click("text=Back up now")
-    browser.see("li[data-backup]")
-    browser.select("select[aria-label=Node]", "n3")
-    browser.see("text=No backup on n3 yet")
+    browser.see("li[data-backup] >> text=On n2")
+    browser.click("li[data-backup] >> text=Check")
+    browser.see("li[data-backup] >> text=Intact")
     stored_on = [backup["node_id"] for backup in sealed.rest(sealed.nodes[0], "GET", "backups").json()["backups"]]
     count = [stored_on.count(node.extra_env["CLUSTER_NODE_ID"]) for node in sealed.nodes]
     assert count == [0, 1, 0]

@@ -7,6 +7,7 @@ import json
 import pytest
 from support.browser import Browser, why_none
 from support.node import Node, until
+from support.released import admin as call
 
 from dashboard.test_dashboard import look, quiet, sign_in
 
@@ -24,6 +25,13 @@ def secret(shared: Node) -> str:
     pii = {"type": "pii_redact", "user_path": "/play", "direction": "input", "config": {"entities": ["email"]}}
     assert shared.request(shared.rest, "PUT", "/admin/api/v1/guardrails/no-mail", pii, admin).status < 300
     return str(made["value"])
+
+
+def ask(browser: Browser, node: Node, key: str) -> None:
+    """Fills the form."""
+    sign_in(browser, f"http://{node.host}:7949", node.token, "playground?model=demo/demo")
+    browser.fill("input[name=key]", key)
+    browser.fill("textarea", "good morning")
 
 
 def test_a_conversation_streams_and_leads_to_its_request(browser: Browser, shared: Node, secret: str) -> None:
@@ -47,6 +55,41 @@ def test_a_conversation_streams_and_leads_to_its_request(browser: Browser, share
     browser.goto(f"http://{shared.host}:7949/admin/dashboard/playground")
     assert browser.call("inputValue", "input[name=key]") == secret
     quiet(browser, "400")
+
+
+@pytest.mark.parametrize(
+    ("delta", "reason", "shown"),
+    [
+        ({"refusal": "I cannot <b>help</b>."}, "stop", ["The model refused. I cannot <b>help</b>."]),
+        ({"reasoning_content": "Let me think"}, "length", ["Let me think", "only reasoning", "the limit of tokens"]),
+        ({}, "content_filter", ["returned no text", "content filter"]),
+        ({"tool_calls": [{"function": {"name": "ls", "arguments": "{}"}}]}, "tool_calls", ["ls {}", "called a tool"]),
+    ],
+)
+def test_a_response_without_text_shows_what_came_and_why_it_ended(
+    browser: Browser, shared: Node, secret: str, delta: dict, reason: str, shown: list[str]
+) -> None:
+    chunks = [{"choices": [{"delta": delta}]}, {"choices": [{"delta": {}, "finish_reason": reason}]}]
+    body = "".join(f"data: {data}\n\n" for data in [*map(json.dumps, chunks), "[DONE]"])
+    ask(browser, shared, secret)
+    browser.send(fulfil={"url": "**/api/v1/playground", "status": 200, "body": body})
+    browser.click("text=Send")
+    browser.see(".turn.assistant .card-facts")
+    assert [text for text in shown if text not in browser.text(".turn.assistant")] == []
+    assert browser.call("inputValue", "textarea") == ""
+    quiet(browser)
+
+
+def test_what_is_not_a_key_is_named_and_not_stored(browser: Browser, shared: Node, secret: str) -> None:
+    shortened = call(shared, "POST", "auth-keys/find", {"secret": secret})["auth_key"]["redacted_value"]
+    ask(browser, shared, secret)
+    for typed, error in ((shortened, "the shortened form"), ("sk_aur_é", "visible ASCII"), (shared.token, "key")):
+        browser.fill("input[name=key]", typed)
+        browser.click("text=Send")
+        browser.see(f".turn [role=alert]:has-text('{error}')")
+    browser.see("text=Why it failed")
+    assert browser.evaluate("sessionStorage.length") == 0
+    quiet(browser, "401")
 
 
 def test_what_is_left_is_shown(browser: Browser, shared: Node, secret: str) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import signal
 from collections.abc import Iterator
 
 import pytest
@@ -103,6 +104,8 @@ def test_a_node_that_does_not_answer_is_named(browser: Browser, own: Cluster) ->
         sign_in(browser, balancer.url, own.nodes[0].token, "overview?refresh=5")
         browser.see("text=Get your first response")  # The other nodes have served nothing, which hides the figures.
         browser.see("text=/(Without|No response from) n3/")
+        browser.goto(f"{balancer.url}/admin/dashboard/backups")
+        browser.see("text=the backups of n3 could not be listed")
         browser.goto(f"{balancer.url}/admin/dashboard/cluster?refresh=2")
         browser.see("tr[data-node=n3] >> text=Failed", 30)
         until(failed_for_both, "either node can remove n3", 30)
@@ -111,5 +114,17 @@ def test_a_node_that_does_not_answer_is_named(browser: Browser, own: Cluster) ->
         browser.fill("dialog input", "n3")
         browser.click("dialog button[type=submit]")
         browser.see("text=n3 is no longer a member")
+
+        # A node that is shut down leaves the cluster, and its backups are still on its disk.
+        for node in own.nodes[:2]:
+            node.ctl("backup", "create", "nightly")
+        browser.goto(f"{balancer.url}/admin/dashboard/backups")
+        for name in ("n1", "n2"):
+            browser.see(f"li[data-backup=nightly] >> text=On {name}")
+        own.nodes[1].kill("controlplane", signal.SIGTERM)
+        until(lambda: "left" in own.rest(own.nodes[0], "GET", "cluster/nodes").body.decode(), "n2 has left", 60)
+        browser.goto(f"{balancer.url}/admin/dashboard/backups")
+        browser.see("text=/the backups of n2.* could not be listed/")
+        assert browser.count("li[data-backup]") == 1
     finally:
         balancer.stop()

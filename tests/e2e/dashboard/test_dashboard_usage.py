@@ -46,14 +46,19 @@ def choose_times(browser: Browser, since: str, until: str) -> None:
     browser.click("form.times button")
 
 
-def saved(browser: Browser, what: str) -> tuple[str, list[dict[str, str]]]:
-    """Clicks the button for a CSV. Returns the name and the rows of the file that the browser is given."""
+def catch_files(browser: Browser) -> None:
+    """The next file that the page saves goes into the variable `file`."""
     browser.evaluate("""{
       window.file = {};
       URL.createObjectURL = (blob) => (file.blob = blob, "blob:none");
       HTMLAnchorElement.prototype.click = function () { file.name = this.download; };
       null;
     }""")
+
+
+def saved(browser: Browser, what: str) -> tuple[str, list[dict[str, str]]]:
+    """Clicks the button for a CSV. Returns the name and the rows of the file that the browser is given."""
+    catch_files(browser)
     browser.click(f"button[aria-label$='CSV: {what}']")
     name = until(lambda: browser.evaluate("file.name"), "the file is made", 60)
     return name, list(csv.DictReader(io.StringIO(browser.evaluate("file.blob.text()"), newline="")))
