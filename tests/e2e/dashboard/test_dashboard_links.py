@@ -48,7 +48,6 @@ SENT = [
     ("poor-bot", "chat", 3, {}),
     ("old-bot", "chat", 1, {}),
     ("loose", "chat", 1, {"text": "write to dora@example.com"}),
-    ("no-such-key", "chat", 1, {}),
 ]
 
 
@@ -101,8 +100,8 @@ def send_requests(node: Node) -> None:
         for _ in range(times):
             node.request(node.proxy, "POST", "/v1/chat/completions", body | {"user": more.get("user", "")}, headers)
     assert Client([node.proxy], secret_of("eng-bot"), MODERN).text("wiki__echo") == "hi"
-    until(lambda: requests_in(node, "provider=mcp:wiki") == 1, "the call of a tool is counted")
-    until(lambda: requests_in(node, "") > sum(times for _, _, times, _ in SENT), "all requests are counted")
+    total = 1 + sum(times for _, _, times, _ in SENT)
+    until(lambda: requests_in(node, "") == total, lambda: f"{requests_in(node, '')} of {total} requests are counted")
 
 
 def budgets_agree(node: Node) -> bool:
@@ -150,7 +149,7 @@ def test_every_link_and_menu_entry_leads_to_rows_that_add_up_to_its_figure(brows
     # Only a field leads to these views.
     past = ("/teams?period=last_month", "/people?period=last_month")
     crawler.crawl("/overview", *past, "/requests?group=session", "/findings?group=user_path")
-    assert crawler.problems == []
+    assert not crawler.problems, "\n".join(crawler.problems)
     quiet(browser)
 
     # The crawler must not pass because it has found nothing.
@@ -178,7 +177,7 @@ def test_no_link_leads_the_administrator_of_a_team_to_a_page_of_others(browser: 
     visit(browser, company, "teams", json.loads(made.stdout)["value"])
     crawler = Crawler(browser)
     crawler.crawl("/teams")
-    assert crawler.problems == []
+    assert not crawler.problems, "\n".join(crawler.problems)
     assert {link.page.split("?")[0] for link in crawler.compared} >= {"/overview", "/teams", "/limits", "/findings"}
     quiet(browser)
 

@@ -120,3 +120,14 @@ export function RevokeDialog({ of, onClose }: { of: Named; onClose: () => void }
     </FormDialog>
   );
 }
+
+export function DeleteKeyDialog({ of, onClose }: { of: Named; onClose: () => void }): ReactNode {
+  const name = of.name || of.id;
+  return (
+    <FormDialog title={`Delete ${name}?`} action="Delete" request={() => ({ method: "DELETE", path: `auth-keys/${encodeURIComponent(of.id)}?${kWait}`, unplanned: true })} done={`${name} is deleted`} onClose={onClose} danger>
+      <p>
+        <strong>This is final.</strong> The revoked key <span className="mono">{of.redacted_value}</span> leaves this list. Its usage stays in the reports, but without its name.
+      </p>
+    </FormDialog>
+  );
+}

@@ -12,7 +12,7 @@ import { Menu, type MenuItem } from "../components/menu";
 import { Link, PageHead } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
 import { compact } from "../format";
-import { ChangeDialog, CreateDialog, RevokeDialog, RotateDialog } from "../keys/dialogs";
+import { ChangeDialog, CreateDialog, DeleteKeyDialog, RevokeDialog, RotateDialog } from "../keys/dialogs";
 import { FindDialog, isSecret } from "../keys/find";
 import type { Budget } from "../keys/form";
 import { badgeOf, kStates } from "../keys/listed";
@@ -26,7 +26,7 @@ import { Missing } from "../traffic/missing";
 import { chartsOf, requestsOf } from "../usage/behind";
 import { BudgetCell, spendCell } from "../usage/budget";
 
-type Opened = { kind: "create" } | { kind: "rotate" | "revoke"; key: KeyUsage } | { kind: "change"; key: AuthKey; budget: Budget | undefined } | null;
+type Opened = { kind: "create" } | { kind: "rotate" | "revoke" | "delete"; key: KeyUsage } | { kind: "change"; key: AuthKey; budget: Budget | undefined } | null;
 
 const columnsOf = (narrow: boolean): Column<KeyUsage>[] => [
   {
@@ -105,7 +105,7 @@ export default function KeysPage() {
       { label: "Spend", to: chartsOf(counted, monthRange(0)) },
       { label: "Requests", to: requestsOf(counted, monthRange(0)) },
     ];
-    if (key.state === "revoked") return links;
+    if (key.state === "revoked") return [...links, { label: "Delete…", ...write, danger: true, run: () => setOpened({ kind: "delete", key }) }];
     return [
       { label: "Edit…", ...write, run: () => change.mutate(key) },
       { label: "Rotate…", ...write, run: () => setOpened({ kind: "rotate", key }) },
@@ -160,6 +160,7 @@ export default function KeysPage() {
       {finding !== null && <FindDialog secret={finding} onFound={(id) => pushParams({ q: id, show: "", path: "" })} onClose={() => setFinding(null)} />}
       {opened?.kind === "rotate" && <RotateDialog of={opened.key} onClose={close} />}
       {opened?.kind === "change" && <ChangeDialog of={opened.key} budget={opened.budget} onClose={close} />}
+      {opened?.kind === "delete" && <DeleteKeyDialog of={opened.key} onClose={close} />}
       {opened?.kind === "revoke" && <RevokeDialog of={opened.key} onClose={close} />}
     </>
   );

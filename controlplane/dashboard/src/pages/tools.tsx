@@ -5,9 +5,10 @@ import { kOnce, usePolled } from "../api/hooks";
 import { kPageSize } from "../api/list";
 import type { ListMcpToolsResponse, McpServerState, McpTool } from "../api/responses.gen";
 import { Badge, Empty, Skeleton, Trouble, type Tone } from "../components/basics";
-import { Menu } from "../components/menu";
+import { Menu, type MenuItem } from "../components/menu";
 import { Link } from "../components/shell";
 import { Cut, Pager, Search, Table, type Column } from "../components/table";
+import { ApproveDialog } from "../policy/approve";
 import { sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { queryOf } from "../traffic/api";
@@ -35,7 +36,7 @@ const kToolColumns: Column<ToolRow>[] = [
   { title: "Description", roomy: true, cell: (tool) => <Cut wide text={tool.description} /> },
 ];
 
-const menuOf = (server: string, model = "") => <Menu of={model || server} items={[{ label: "Calls", to: `/requests?${queryOf({ provider: `mcp:${server}`, model })}` }]} />;
+const callsOf = (server: string, model = ""): MenuItem => ({ label: "Calls", to: `/requests?${queryOf({ provider: `mcp:${server}`, model })}` });
 
 // Each call makes the node ask all servers again, so the complete list is searched, sorted and paged here.
 function arranged(all: ToolRow[], search: string, sort: string): ToolRow[] {
@@ -48,27 +49,29 @@ function arranged(all: ToolRow[], search: string, sort: string): ToolRow[] {
 
 function Listing({ servers }: { servers: McpServerState[] }) {
   const [{ search, sort, page: turnedTo }, setView] = useState({ search: "", sort: "name", page: 0 });
+  const [approving, setApproving] = useState<ToolRow | null>(null);
   const setSort = (by: string) => setView({ search, sort: by, page: 0 });
   const all = servers.flatMap((server) => server.tools.map((tool) => ({ ...tool, server: server.name })));
   const found = arranged(all, search, sort);
   const pages = Math.max(1, Math.ceil(found.length / kPageSize));
   const page = Math.min(turnedTo, pages - 1);
   const turn = (to: number) => (to < 0 || to >= pages ? undefined : () => setView({ search, sort, page: to }));
+  const menuOf = (tool: ToolRow) => {
+    const isHidden = tool.state === "new" || tool.state === "changed";
+    const approve: MenuItem[] = isHidden ? [{ label: "Approve…", needs: "write", run: () => setApproving(tool) }] : [];
+    return <Menu of={tool.name} items={[...approve, callsOf(tool.server, tool.name)]} />;
+  };
   return (
     <>
-      <Table label="MCP servers" columns={kServerColumns} rows={servers} id={(server) => server.name} mark={(server) => ({ "data-server": server.name })} menu={(server) => menuOf(server.name)} sort="" setSort={setSort} />
+      <Table label="MCP servers" columns={kServerColumns} rows={servers} id={(server) => server.name} mark={(server) => ({ "data-server": server.name })} menu={({ name }) => <Menu of={name} items={[callsOf(name)]} />} sort="" setSort={setSort} />
       <div className="section-head">
         <div className="toolbar">
           <Search label="Search tools" of={{ search, setSearch: (words) => setView({ search: words, sort, page: 0 }) }} />
         </div>
       </div>
-      <Table label="Tools" columns={kToolColumns} rows={found.slice(page * kPageSize, (page + 1) * kPageSize)} id={(tool) => `${tool.server}/${tool.name}`} mark={(tool) => ({ "data-tool": tool.merged_name })} menu={(tool) => menuOf(tool.server, tool.name)} sort={sort} setSort={setSort} />
+      <Table label="Tools" columns={kToolColumns} rows={found.slice(page * kPageSize, (page + 1) * kPageSize)} id={(tool) => `${tool.server}/${tool.name}`} mark={(tool) => ({ "data-tool": tool.merged_name })} menu={menuOf} sort={sort} setSort={setSort} />
       <Pager list={{ page, previous: turn(page - 1), next: turn(page + 1) }} total={found.length} label="Tools" />
-      {all.some(({ state }) => state === "new" || state === "changed") && (
-        <p className="muted">
-          Review a hidden tool, then run <code>aurora-ctl mcp-servers approve SERVER TOOL</code>.
-        </p>
-      )}
+      {approving !== null && <ApproveDialog server={approving.server} of={approving} onClose={() => setApproving(null)} />}
     </>
   );
 }
