@@ -60,7 +60,7 @@ globalThis.crawler = (() => {
 
   async function withMenu(button, use) {
     button.click();
-    while (button.nextElementSibling === null) await tick();
+    await tick();
     const result = use(button.nextElementSibling);
     if (button.ariaExpanded === "true") button.click();
     return result;
@@ -107,8 +107,14 @@ globalThis.crawler = (() => {
     async discover(address) {
       await go(address);
       const links = [...linksIn(document), ...buttonLinks(), ...barLinks()];
-      for (const button of all("[aria-haspopup=menu]")) links.push(...(await withMenu(button, linksIn)));
-      return links;
+      const actions = []; // the table and the label of each entry that is not a link
+      for (const button of all("[aria-haspopup=menu]")) {
+        await withMenu(button, (menu) => {
+          links.push(...linksIn(menu));
+          actions.push(...all("button:enabled", menu).map((entry) => [nameOf(button), textOf(entry)]));
+        });
+      }
+      return { links, actions };
     },
 
     async read(address) {
@@ -124,14 +130,6 @@ globalThis.crawler = (() => {
         if (more) await settle();
       }
       return seen;
-    },
-
-    // Returns the table and the label of each entry that is not a link.
-    async actions(address) {
-      if (here() !== address) await go(address);
-      const found = [];
-      for (const button of all("[aria-haspopup=menu]")) found.push(...(await withMenu(button, (menu) => all("button:enabled", menu).map((entry) => [nameOf(button), textOf(entry)]))));
-      return found;
     },
 
     // Chooses the entry in the first row that has it. It must open a dialog or report a result.

@@ -5,6 +5,7 @@ It knows no page. Of the links that differ only in names and numbers, it follows
 
 import re
 from collections import defaultdict, deque
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -16,12 +17,10 @@ from support.node import until
 # What the title of a column or a tile measures.
 MEASURES = {
     "Requests": "requests",
-    "Rescued requests": "requests",
     "Cost": "cost",
     "Spend": "cost",
     "This month": "cost",
     "Tokens": "tokens",
-    "Input": "input",
     "Keys": "keys",
     "People": "people",
     "Models": "models",
@@ -52,14 +51,16 @@ def measured(cells: dict[str, str]) -> Figures:
     return {name: value for name, value in values.items() if value is not None}
 
 
-def figures_of(found: dict[str, Any]) -> Figures:
+def figures_of(page: str, found: dict[str, Any]) -> Figures:
     cells, own = found["cells"], found["own"]
-    if counted := re.match(r"(\d+) [a-z]|(?:No price for|Without) (\d+)", found["text"]):  # such as "2 client errors"
+    if counted := re.match(r"(\d+) [a-z]{4}|(?:No price for|Without) (\d+)", found["text"]):  # such as "2 client errors"
         return {"requests": int(counted[1] or counted[2])}
     if own == "Errors":
         return {"requests": round((number(cells["Errors"]) or 0) * (number(cells["Requests"]) or 0) / 100)}
-    if own == "Rejected":
-        return {"requests": number(cells["note"]) or 0}
+    if own in ("Rejected", "Rescued requests"):
+        return {"requests": number(cells["note" if own == "Rejected" else own]) or 0}
+    if own == "Provider errors" and cells[own] == "0%":  # Any other share counts attempts.
+        return {"requests": 0}
     if own:
         return measured({own: cells[own]})
     if cells.get("Limit", "").startswith("$") and (left := number(cells["Left"])) is not None:
@@ -67,14 +68,14 @@ def figures_of(found: dict[str, Any]) -> Figures:
 
     # A row stands for all of its requests, and the row of a person in a team only for a part of the person.
     parameters = dict(parse_qsl(urlsplit(found["to"]).query))
-    is_part = "name" in parameters and re.match(r"/teams|/people\?.*path=", found["page"])
+    is_part = "name" in parameters and re.match(r"/teams|/people\?.*path=", page)
     return {} if "errors" in parameters or is_part else measured(cells)
 
 
 def shape_of(address: str) -> str:
     """Such as /requests?path=/x/*&range=this_month."""
     url = urlsplit(address)
-    parts = [f"{k}={v if k in LITERAL else re.sub(r'[^/*:]+', 'x', v)}" for k, v in sorted(parse_qsl(url.query))]
+    parts = [f"{k}={v if k in LITERAL else re.sub(r'[^/*:@]+', 'x', v)}" for k, v in sorted(parse_qsl(url.query))]
     return f"{url.path}?{'&'.join(parts)}"
 
 
@@ -85,7 +86,21 @@ def view_of(address: str) -> tuple[Any, ...]:
     is_past = "last_month" in (given.get("period"), given.get("range"))
     if url.path == "/requests":
         return url.path, given.get("group"), given.get("id"), "errors" in given
+    if url.path == "/overview":
+        return url.path, "path" in given and "model" not in given
     return url.path, given.get("kind"), given.get("group"), is_past, "path" in given, "name" in given, "key" in given
+
+
+def by_source_and_target(link: Link) -> tuple[Any, ...]:
+    source = "" if link.is_navigation else urlsplit(link.page).path
+    return source, link.place, shape_of(link.to), *link.figures
+
+
+def by_target(link: Link) -> tuple[Any, ...]:
+    """For a short crawl, which visits each page."""
+    url = urlsplit(link.to)
+    given = dict(parse_qsl(url.query))
+    return url.path, given.get("kind"), given.get("without"), link.place if "id" in given else bool(link.figures)
 
 
 class Crawler:
@@ -102,26 +117,24 @@ class Crawler:
     def call(self, function: str, *arguments: str) -> Any:
         return self.browser.call("evaluate", f"crawler.{function}({', '.join(map(repr, arguments))})")
 
-    def crawl(self, *starts: str) -> None:
+    def crawl(self, *starts: str, alike: Callable[[Link], Any] = by_source_and_target) -> None:
+        """Of the links for which `alike` returns the same, one is followed."""
         waiting, views, shapes = deque(starts), set(), set()
         while waiting:
             page = waiting.popleft()
             if view_of(page) in views:
                 continue
             views.add(view_of(page))
-            for shape, links in self.links_on(page).items():
+            found = self.call("discover", page)
+            by_shape = defaultdict(list)
+            for one in found["links"]:
+                link = Link(page, one["place"], one["to"], figures_of(page, one), one["isNavigation"])
+                by_shape[alike(link)].append(link)
+            for shape, links in by_shape.items():
                 if shape not in shapes:
                     shapes.add(shape)
                     waiting.append(self.follow_one(links).to)
-            self.try_actions(page)
-
-    def links_on(self, page: str) -> dict[tuple[Any, ...], list[Link]]:
-        by_shape = defaultdict(list)
-        for found in self.call("discover", page):
-            link = Link(page, found["place"], found["to"], figures_of({**found, "page": page}), found["isNavigation"])
-            source = "" if link.is_navigation else urlsplit(page).path
-            by_shape[source, link.place, shape_of(link.to), *link.figures].append(link)
-        return by_shape
+            self.try_actions(page, found["actions"])
 
     def follow_one(self, links: list[Link]) -> Link:
         """Takes the link with the highest figures. Without figures, a row may have nothing to show, but not all may."""
@@ -163,8 +176,8 @@ class Crawler:
                 return f"the figure for {name} is {link.figures[name]}, but the page has {totals[name]}"
         return "it leads to nothing" if target["isEmpty"] and not shared and not link.is_navigation else ""
 
-    def try_actions(self, page: str) -> None:
-        for table, label in map(tuple, self.call("actions", page)):
+    def try_actions(self, page: str, actions: list[list[str]]) -> None:
+        for table, label in actions:
             if (table, label) not in self.actions:
                 self.actions.add((table, label))
                 self.problems += [f"{page}, {table}: {label}: {one}" for one in self.call("act", page, table, label)]

@@ -167,7 +167,7 @@ def test_the_name_of_a_key_finds_its_budget_and_the_file_says_what_changed(brows
         browser.see("li:has-text('Budget of the key report-bot')")
         _, rows = saved(browser, "changes")
         assert [row["kind"] for row in rows] == kinds
-        assert (rows[0]["auth_key_name"], rows[0]["change"]) == ("report-bot", "limit_usd: 5 -> 10")
+        assert (rows[0]["auth_key_name"], rows[0]["change"]) == ("report-bot", "limit_usd: 5.0 -> 10.0")
         assert "limit_usd: none -> 5" in rows[1]["change"]
         quiet(browser)
 

@@ -15,7 +15,7 @@ from support.periods import DAY, HOUR, stay_within
 from support.plans import apply, document, key_document, rest, secret_of
 from support.released import admin
 
-from dashboard.crawler import Crawler
+from dashboard.crawler import Crawler, by_target
 from dashboard.test_dashboard import look, quiet, sign_in
 from dashboard.test_dashboard_usage import saved
 
@@ -72,7 +72,7 @@ def write_policy(node: Node, now: datetime) -> None:
     rescued = [{"model": "demo-gemini/demo-fail-500"}, {"model": "demo/demo", "order": 1}]
     apply(
         node,
-        document("Team", "/eng", display_name="Engineering"),
+        document("Team", "/eng", display_name="Engineering", person_budget_usd=100),
         document("Team", "/eng/web"),
         document("Team", "/sales"),
         document("Budget", "path:/eng@month", limit_usd=500),
@@ -176,9 +176,10 @@ def test_no_link_leads_the_administrator_of_a_team_to_a_page_of_others(browser: 
     made = company.ctl("tokens", "create", "--name", "lead", "--role", "team", "--user-path", "/eng", "--wait", "all")
     visit(browser, company, "teams", json.loads(made.stdout)["value"])
     crawler = Crawler(browser)
-    crawler.crawl("/teams")
+    crawler.crawl("/teams", alike=by_target)
     assert not crawler.problems, "\n".join(crawler.problems)
-    assert {link.page.split("?")[0] for link in crawler.compared} >= {"/overview", "/teams", "/limits", "/findings"}
+    assert {link.to.split("?")[0] for link in crawler.followed} >= {"/overview", "/policy", "/limits", "/findings"}
+    assert any("without=subpath" in link.to for link in crawler.compared)
     quiet(browser)
 
 

@@ -12,6 +12,7 @@ import { ListTable, Search, type Column } from "../components/table";
 import { pageOf, personOf } from "../people/api";
 import { EditDialog } from "../policy/dialogs";
 import { addOf, kKinds, sectionOf } from "../policy/kinds";
+import { settingsOf } from "../policy/limitof";
 import { SectionHead } from "../policy/section";
 import { useParam } from "../router";
 import { queryOf } from "../traffic/api";
@@ -88,12 +89,12 @@ const kColumns: Column<LimitState>[] = [
 function menuOf(limit: LimitState) {
   const { auth_key_id: key, user_path: path } = limit;
   const kind = limit.model_budget ? "model-budgets" : limit.unit === "micro_usd" ? "budgets" : "rate-limits";
-  const stored = key !== "" && kind === "rate-limits" ? `/keys?${queryOf({ q: key })}` : `/policy?${queryOf({ kind, q: key === "" ? `path:${path}` : `key:${key}` })}`;
+  const ofKey = kind === "rate-limits" ? `/keys?${queryOf({ q: key })}` : `/policy?${queryOf({ kind, q: `key:${key}` })}`;
   return (
     <Menu
       of={whoseOf(limit)}
       items={[
-        { label: "Settings", to: stored },
+        { label: "Settings", to: key === "" ? settingsOf(kind, path) : ofKey },
         // No filter selects the models of a model budget.
         ...(limit.model_budget ? [] : [{ label: "Spend", to: chartsOf(...countedBy(limit)) }, { label: "Requests", to: requestsOf(...countedBy(limit)) }]),
       ]}

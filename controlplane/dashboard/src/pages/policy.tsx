@@ -10,6 +10,7 @@ import { KeyName } from "../keys/name";
 import { DeleteDialog, EditDialog } from "../policy/dialogs";
 import { InFileMark, namedInFiles } from "../policy/infile";
 import { addOf, kKinds, labelOf, sectionOf, type Entity, type Kind } from "../policy/kinds";
+import { FindLimit } from "../policy/limitof";
 import { applies, asEntity, asList, choicesOf, fieldsOf, isNumber, isSet, memberOf, type FieldRule } from "../policy/rules";
 import { SectionHead } from "../policy/section";
 import { isFallbackChain } from "../policy/targets";
@@ -102,10 +103,8 @@ function columnsOf(kind: Kind, namedBy: string, rows: Entity[], inForce?: string
   ];
 }
 
-export default function Policy() {
-  const [path] = useParam("kind", "aliases");
+function Entities({ kind }: { kind: Kind }) {
   const [opened, setOpened] = useState<Opened>(null);
-  const kind = kKinds.find((each) => each.path === path) ?? kKinds[1]!;
   const namedBy = kNamedBy[kind.path] ?? "name";
   const list = useList<Listed & Record<string, unknown>>(kind.path, { key: ["policy", kind.path], sort: namedBy });
   const entities = (list.query.data?.data[kind.list] ?? []) as Entity[];
@@ -168,4 +167,11 @@ export default function Policy() {
       {opened?.action === "delete" && opened.of !== null && <DeleteDialog kind={kind} of={opened.of} onClose={close} />}
     </>
   );
+}
+
+export default function Policy() {
+  const [path] = useParam("kind", "aliases");
+  const [limited] = useParam("of", "");
+  const kind = kKinds.find((each) => each.path === path) ?? kKinds[1]!;
+  return limited !== "" && kind.scoped ? <FindLimit kind={kind} path={limited} /> : <Entities kind={kind} />;
 }

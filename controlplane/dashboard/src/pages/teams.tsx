@@ -20,6 +20,7 @@ import { readBudgets } from "../policy/budgets";
 import { EditDialog } from "../policy/dialogs";
 import { InFileMark } from "../policy/infile";
 import { kKinds, sectionOf, type Entity, type Kind } from "../policy/kinds";
+import { settingsOf } from "../policy/limitof";
 import { SectionHead } from "../policy/section";
 import { kBase, navigate, useParam } from "../router";
 import { useTeam } from "../session";
@@ -184,7 +185,7 @@ export default function TeamsPage() {
       { label: "Requests", to: requestsOf({ user_path }, range) },
       { label: "Charts", to: chartsOf({ user_path }, range) },
       { label: "Set a budget…", needs: "write", team: true, run: () => edit.mutate(() => readBudget(team)) },
-      budget !== null && { label: "Budgets", to: `/policy?${queryOf({ kind: "budgets", q: `path:${user_path}` })}` },
+      budget !== null && { label: "Budgets", to: settingsOf("budgets", user_path) },
       Boolean(person) && { label: "Sign out…", needs: "write", run: () => setSigningOut(user_path) },
     ];
     return <Menu of={user_path} items={items.filter((item) => item !== false)} />;

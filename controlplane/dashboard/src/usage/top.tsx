@@ -6,7 +6,7 @@ import type { Range } from "../api/range";
 import type { UsageGroup } from "../api/responses.gen";
 import { Empty, Skeleton, Trouble } from "../components/basics";
 import { Link } from "../components/shell";
-import { Table, type Column } from "../components/table";
+import { Cut, Table, type Column } from "../components/table";
 import { compact, count, percent, spent } from "../format";
 import { useTeam } from "../session";
 import { CsvButton, scopeOf } from "../traffic/csv";
@@ -107,6 +107,8 @@ export function Top({ view = kSpend, optional = false, what, groupBy, none, filt
         <>
           {group.group === "" ? (
             none
+          ) : filterOfGroup(groupBy, group.group, top)?.without ? (
+            <Cut text={`${group.group} itself`} />
           ) : (
             <button type="button" className="link cell-cut" onClick={() => choose(group.group)} title={`Show only ${group.name || group.group}`}>
               {group.name || group.group}
