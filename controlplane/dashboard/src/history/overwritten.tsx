@@ -1,6 +1,6 @@
 // Tells an administrator of their changes that have lost against a change on another node, however late that shows.
-import { useQuery } from "@tanstack/react-query";
-import { useState, type ReactNode } from "react";
+import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useEffect, useState, type ReactNode } from "react";
 
 import { get } from "../api/client";
 import type { ListChangesResponse } from "../api/responses.gen";
@@ -26,6 +26,14 @@ export function OverwrittenChanges(): ReactNode {
     refetchInterval: () => Date.now() - lastWrittenAt() < kWatchedMs && kIntervalMs,
     retry: false,
   });
+
+  // The page may still show the values that were lost.
+  const queries = useQueryClient();
+  const latest = lost.data?.data.changes[0]?.id;
+  useEffect(() => {
+    if (latest !== undefined) void queries.invalidateQueries();
+  }, [latest, queries]);
+
   const dismiss = (id: string): void => {
     const ids = [id, ...readDismissed()].slice(0, kDismissedKept);
     writeCookie(kCookie, ids.join("."));
