@@ -44,7 +44,9 @@ def until(condition, what, seconds=30):
         if looked > deadline:  # only a look that began after the deadline shows that it was missed
             raise AssertionError(f"after {seconds} s still not: {what() if callable(what) else what}")
         # A look often starts a process. At a fixed short interval, waiting tests would starve the nodes that they wait for.
-        time.sleep(min(max((time.monotonic() - began) / 20, 0.005), 0.1))
+        now = time.monotonic()
+        longest = min(max(4 * (now - looked), 0.1), 0.4)
+        time.sleep(min(max((now - began) / 20, 0.005), longest))
 
 
 def free_address():

@@ -54,8 +54,9 @@ SCENARIO_OF_CLUSTER("the third invariant notices two leaders after a wrong unsaf
   CHECK_THAT(world.TakeFailure(), Catch::StartsWith("invariant 3") && Catch::EndsWith("both hold the lease"));
 }
 
-SCENARIO_OF_CLUSTER("a hundred nodes in ten regions keep their leaves local and survive a region", "[scale][long]") {
-  const ScaleFigures figures = RunAtScale(world, 100);
+// The time grows with the square of the size, so the soak row thousand-nodes has the large run.
+SCENARIO_OF_CLUSTER("fifty nodes in ten regions keep their leaves local and survive a region", "[scale][long]") {
+  const ScaleFigures figures = RunAtScale(world, 50);
   CHECK(figures.hubs == 16);
 }
 
