@@ -51,6 +51,9 @@ nlohmann::ordered_json KeyUsageBody(const v1::GetUsageSummaryRequest& request, v
   nlohmann::ordered_json body = {{"object", "list"},
                                  {"since", protojson::FormatTime(request.since().seconds(), 0)},
                                  {"until", protojson::FormatTime(request.until().seconds(), 0)}};
+  if (!request.filter().user_path().empty()) {
+    body["user_path"] = request.filter().user_path();
+  }
   AddNumbers(usage.total(), body["total"]);
   nlohmann::ordered_json rows = nlohmann::ordered_json::array();
   const auto newest_first = [](const v1::UsageGroup& a, const v1::UsageGroup& b) {

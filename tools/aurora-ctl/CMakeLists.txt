@@ -12,11 +12,11 @@ aurora_module(ctl PCH messages
           traffic/findings.cc traffic/log_pages.cc commands/dependents.cc commands/workflow_test.cc commands/backup_transfer.cc reference.cc
        commands/objects.cc
        commands/cordon.cc commands/kubernetes.cc commands/mcp.cc commands/people.cc commands/region.cc field_flags.cc
-       litellm_proxy.cc differences.cc undescribed.cc upgrade/changed_defaults.cc upgrade/check.cc upgrade/survey.cc
+       litellm_proxy.cc result.cc differences.cc undescribed.cc upgrade/changed_defaults.cc upgrade/check.cc upgrade/survey.cc
   DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardrails_config
        aurora::litellm aurora::idprovider aurora::openid aurora::protojson aurora::proto gRPC::grpc++
   PRIVATE_DEPS aurora::catalog aurora::fields aurora::json aurora::client_loopback aurora::kube_secrets CLI11::CLI11
-       aurora::startup_policy aurora::time_zone absl::time)
+       aurora::startup_policy aurora::time_zone aurora::verdicts absl::time)
 aurora_compiled_by(ctl target)
 target_compile_definitions(${target} PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 aurora_binary(aurora-ctl SOURCES main.cc DEPS aurora::ctl)

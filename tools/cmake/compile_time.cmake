@@ -14,7 +14,7 @@ set(AURORA_LIGHT_MODULES
     policyfile process protojson proxy_explain server_harness snapshot_cloud_auth streams_mesh sync_parts webhooks_queue
     webhooks_sender routing_pacing routing_reach routing_reach_driver signin_driver signin_oauth proxy_self_service
     guardrails_restored_driver objects_polling objects_rows gossip_throttle rolepage_file server_role streams_grpc
-    bucket_archive bucket_driver bucket_sources cluster_installation s3 waiting_room
+    bucket_archive bucket_driver bucket_sources cluster_installation s3 waiting_room verdicts
     streams_queue cluster_members cluster_members_parts cluster_report cluster_report_parts cluster_traffic_driver)
 
 # With AURORA_QUICK_BUILD these get -O1. They loop over all rows of a policy or run in a simulator, but not for a request.
@@ -22,7 +22,7 @@ set(AURORA_MEDIUM_MODULES
     admin_sums capacity_sim_world cluster_election cluster_hubs cluster_roster connection_sim_world election_sim_world
     gossip_swim gossip_wire httpd json membership_sim_world policy_kinds policy_replication policy_store
     day_sim_world quota_sim_world replication_sim_world snapshot_builder sync_codec changes_alarm plan_replay
-    cluster_regions cluster_stand_in cluster_traffic cluster_outage plan_outage)
+    cluster_regions cluster_stand_in cluster_traffic cluster_outage plan_outage faults)
 
 # With AURORA_QUICK_BUILD and a sanitizer only these are optimized: their tests loop over megabytes or over thousands of
 # histories. For all others, optimizing sanitized code takes longer than running their tests.

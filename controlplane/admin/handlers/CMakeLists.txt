@@ -11,7 +11,7 @@ aurora_module(admin_handlers PCH messages
        changes/undo.cc changes/view.cc changes/revival.cc changes/written_fields.cc backup/exact.cc
        changes/overwrites.cc edits/calls.cc edits/conflict.cc edits/edit.cc edits/moves.cc edits/writer.cc
        policy/dated_rows.cc
-       handlers.cc handlers_backup.cc
+       handlers.cc handlers_backup.cc node_status.cc traffic/attention.cc traffic/quota_usage.cc
        handlers_catalog.cc handlers_cluster.cc handlers_entities.cc handlers_failover.cc handlers_guardrails.cc
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc
        policy/apply_set.cc policy/older_nodes.cc policy/path_spellings.cc policy/plan.cc policy/precondition.cc
@@ -27,6 +27,7 @@ aurora_module(admin_handlers PCH messages
        traffic/mcp_tools.cc traffic/person_filter.cc traffic/providers.cc traffic/usage.cc peer_calls.cc
   DEPS aurora::policy_rbac aurora::policy_audit aurora::policy_backup aurora::base aurora::config aurora::crypto
        aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage aurora::admin_services
+       aurora::verdicts
   PRIVATE_DEPS aurora::json aurora::admin_backup aurora::aws aurora::catalog aurora::log aurora::protojson aurora::schema aurora::sqlite
        aurora::signin aurora::changes_alarm aurora::changes_history aurora::changes_undo aurora::admin_recent
        aurora::people aurora::policyfile)

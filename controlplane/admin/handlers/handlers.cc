@@ -1,5 +1,6 @@
 #include "controlplane/admin/handlers/handlers.h"
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "controlplane/admin/handlers/backup/responder.h"
 #include "controlplane/admin/handlers/backup/scheduler.h"
@@ -7,11 +8,9 @@
 #include "controlplane/admin/handlers/changes/undo.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
-#include "controlplane/admin/handlers/policy/own_providers.h"
 #include "controlplane/admin/handlers/policy/placeholder_key.h"
-#include "controlplane/admin/handlers/policy/prices.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
-#include "controlplane/admin/handlers/policy/undescribed.h"
+#include "controlplane/admin/handlers/traffic/attention.h"
 #include "controlplane/admin/services/services.h"
 #include "controlplane/admin/services/system.h"
 #include "controlplane/admin/sums/words.h"
@@ -33,7 +32,20 @@ int RankOfSeverity(std::string_view severity) {
   return severity == "critical" ? 2 : severity == "warning" ? 1 : severity == "info" ? 0 : -1;
 }
 
-// As Reader::Events, for the events that have the words and the severity.
+// True if the text has the id as a whole word, so that n1 is not found in n10 or in eu-n1.
+bool NamesNode(std::string_view text, std::string_view node_id) {
+  const auto continues_word = [](char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '-'; };
+  for (size_t at = text.find(node_id); at != std::string_view::npos; at = text.find(node_id, at + 1)) {
+    const size_t end = at + node_id.size();
+    const bool begins = at == 0 || (!continues_word(text[at - 1]) && text[at - 1] != '.');
+    if (begins && (end == text.size() || !continues_word(text[end]))) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// As Reader::Events, for the events that have the words, the severity and the node.
 absl::StatusOr<std::vector<store::Event>> SearchEvents(store::Reader& reader, const v1::ListEventsRequest& request,
                                                        size_t size) {
   int64_t after = request.after_seq();
@@ -47,6 +59,7 @@ absl::StatusOr<std::vector<store::Event>> SearchEvents(store::Reader& reader, co
     for (store::Event& event : page) {
       after = event.seq;
       if (RankOfSeverity(event.severity) >= RankOfSeverity(request.severity()) &&
+          (request.about_node().empty() || NamesNode(event.message, request.about_node())) &&
           words.AreIn(event.severity + " " + event.type + " " + event.message)) {
         found.push_back(std::move(event));
       }
@@ -145,6 +158,7 @@ Handlers::Handlers(Deps deps)
   audit_.emplace(deps_, *worker_, *services_, *peer_calls_);
   traffic_.emplace(deps_, *worker_, *trials_, *services_);
   plans_.emplace(deps_, *traffic_, *trials_);
+  attention_ = std::make_unique<AttentionReader>(*this);
   HandlePeerCalls();
   services_->Start(*peer_calls_);
 }
@@ -208,116 +222,6 @@ void Handlers::Stop() {
   plans_->Stop();
 }
 
-namespace {
-
-// A lag is only a warning, so that an outage of the collector does not hold up a rollout.
-void AddExportLag(const NodeFacts& facts, int64_t now_ms, v1::GetNodeStatusResponse& status) {
-  constexpr int64_t kWarnedFromS = 60;
-  if (!facts.export_oldest_us.has_value()) {
-    return;
-  }
-  const int64_t oldest_ms = *facts.export_oldest_us / 1000;
-  const int64_t lag_s = oldest_ms == 0 || oldest_ms > now_ms ? 0 : (now_ms - oldest_ms) / 1000;
-  status.set_export_lag_seconds(lag_s);
-  if (lag_s >= kWarnedFromS) {
-    status.add_warnings("the export of records is " + std::to_string(lag_s) +
-                        " s behind; check the collector and the log of the data plane");
-  }
-}
-
-}  // namespace
-
-void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest& r, Reply<v1::GetNodeStatusResponse> reply) {
-  v1::GetNodeStatusResponse base;
-  const NodeFacts facts = deps_.facts();
-  base.set_node_id(deps_.config->cluster.node_id);
-  base.set_node_name(deps_.config->cluster.node_name);
-  base.set_version(facts.version);
-  base.set_data_plane(facts.data_plane);
-  if (!facts.traffic_reason.empty()) {
-    base.set_traffic_reason(facts.traffic_reason);
-  }
-  base.set_applied_seq(facts.applied_seq);
-  base.set_uptime_seconds(facts.uptime_seconds);
-  base.set_cluster_enabled(deps_.config->cluster.enabled);
-  base.set_encryption_key(!deps_.config->storage.encryption_key.empty());
-  for (v1::FailureAlarm& alarm : deps_.failures->alarms()) {
-    base.add_warnings(alarm.message());
-    *base.add_alarms() = std::move(alarm);
-  }
-  for (const std::string& warning : deps_.failures->spent_budgets()) {
-    base.add_warnings(warning);
-  }
-  for (const std::string& warning : deps_.config->warnings) {
-    base.add_warnings(warning);
-  }
-  base.mutable_warnings()->Add(facts.warnings.begin(), facts.warnings.end());
-  AddExportLag(facts, deps_.unix_ms(), base);
-  if (facts.data_plane != "up") {
-    base.add_reasons("data plane is " + facts.data_plane);
-  }
-  base.mutable_reasons()->Add(facts.problems.begin(), facts.problems.end());
-  base.mutable_reasons()->Add(facts.overdue.begin(), facts.overdue.end());
-  const store::StoreState state = deps_.store->state();
-  base.set_store_state(state.state == store::State::kOpen ? "ok" : state.reason);
-  if (state.state != store::State::kOpen) {
-    base.add_reasons("policy store: " + state.reason);
-    reply(std::move(base));  // the status is answered even when nothing can be read
-    return;
-  }
-  // On a full disk, a read fails together with the writes of its batch.
-  reply = [base, reply](const absl::StatusOr<v1::GetNodeStatusResponse>& status) mutable {
-    if (!status.ok()) {
-      base.add_reasons("policy store: " + std::string(Std(status.status().message())));
-    }
-    reply(status.value_or(base));
-  };
-  if (deps_.references != nullptr) {
-    reply = [references = deps_.references, reply](absl::StatusOr<v1::GetNodeStatusResponse> status) {
-      if (!status.ok()) {
-        reply(std::move(status));
-        return;
-      }
-      references->LookAtAll([reply, status = *std::move(status)](const std::vector<std::string>& warnings) mutable {
-        status.mutable_warnings()->Add(warnings.begin(), warnings.end());
-        reply(std::move(status));
-      });
-    };
-  }
-  ReplyFromStore<v1::GetNodeStatusResponse>(
-      *deps_.store, std::move(reply),
-      [base, r, &config = *deps_.config, now_s = deps_.unix_ms() / 1000](
-          store::Reader& reader, v1::GetNodeStatusResponse* out) -> absl::Status {
-        *out = base;
-        AURORA_RETURN_IF_ERROR(WarnOfOldCatalog(reader, now_s, *out));
-        AURORA_ASSIGN_OR_RETURN(schema::Position head, reader.Head());
-        out->set_committed_seq(static_cast<int64_t>(head.seq));
-        if (head.seq > 0) {  // the same number as in aurora_config_revision_info; a fresh node has none
-          out->set_config_revision(absl::StrCat(absl::Hex(head.seq)));
-        }
-        const auto count = [&](std::string_view kind) -> absl::StatusOr<int32_t> {
-          AURORA_ASSIGN_OR_RETURN(const int64_t n, reader.CountLive(kind));
-          return static_cast<int32_t>(n);
-        };
-        AURORA_ASSIGN_OR_RETURN(int32_t keys, count(schema::kAuthKey));
-        AURORA_ASSIGN_OR_RETURN(int32_t providers, count(schema::kProvider));
-        for (const config::ProviderConfig& own : config.providers) {
-          if (GetLive(reader, schema::kProvider, own.name).ok()) {
-            out->add_warnings(ReplacementWarning(config, reader, own.name));
-          } else {
-            ++providers;
-          }
-        }
-        AURORA_ASSIGN_OR_RETURN(int32_t models, count(schema::kModel));
-        AURORA_ASSIGN_OR_RETURN(int32_t aliases, count(schema::kAlias));
-        out->set_auth_keys(keys);
-        out->set_providers(providers);
-        out->set_models(models);
-        out->set_aliases(aliases);
-        return r.undescribed() ? AddUndescribed(reader, config.admin.oidc, now_s * 1000, *out) : absl::OkStatus();
-      });
-}
-
 void NodeCalls::Handle(const Caller&, const v1::GetEffectiveConfigRequest&,
                        Reply<v1::GetEffectiveConfigResponse> reply) {
   v1::GetEffectiveConfigResponse response;
@@ -344,7 +248,7 @@ void NodeCalls::Handle(const Caller&, const v1::ListEventsRequest& r, Reply<v1::
   ReplyFromStore<v1::ListEventsResponse>(
       *deps_.store, std::move(reply),
       [size = page->size, r](store::Reader& reader, v1::ListEventsResponse* out) -> absl::Status {
-        const bool all = r.search().empty() && r.severity().empty();
+        const bool all = r.search().empty() && r.severity().empty() && r.about_node().empty();
         AURORA_ASSIGN_OR_RETURN(auto events, all ? reader.Events(r.after_seq(), size) : SearchEvents(reader, r, size));
         for (store::Event& e : events) {
           v1::Event* event = out->add_events();

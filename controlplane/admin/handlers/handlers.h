@@ -26,6 +26,7 @@
 
 namespace aurora::admin {
 
+class AttentionReader;
 class BackupResponder;
 class BackupScheduler;
 
@@ -53,6 +54,7 @@ class Handlers {
   void HandOver(std::function<void()> done);
   UsageFileState UsageFile() const;
   std::vector<v1::FailureAlarm> Alarms() const;
+  AttentionReader& attention() { return *attention_; }
   // Call this before the store ends. Waits for the running query of traffic.db and refuses later ones.
   void Stop();
 
@@ -91,6 +93,7 @@ class Handlers {
   Deps deps_;
   std::unique_ptr<peers::Dispatcher> peer_calls_;
   service::Interval backfill_{Duration::Millis(3500)};
+  std::unique_ptr<AttentionReader> attention_;
   // Before the workers, whose tasks refer to them.
   std::optional<AccessCalls> access_;
   std::optional<PolicyCalls> policy_;

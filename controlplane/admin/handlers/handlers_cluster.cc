@@ -2,6 +2,7 @@
 #include "controlplane/admin/handlers/enrollment_api.h"
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/admin/handlers/with_cluster.h"
+#include "controlplane/verdicts/actions.h"
 #include "shared/base/status.h"
 
 namespace aurora::admin {
@@ -21,7 +22,10 @@ void ClusterCalls::Handle(const Caller&, const v1::GetClusterStatusRequest&,
 }
 
 void ClusterCalls::Handle(const Caller&, const v1::ListNodesRequest&, Reply<v1::ListNodesResponse> reply) {
-  ShowCluster<v1::ListNodesResponse>(deps_.cluster, std::move(reply), &ClusterApi::Nodes);
+  ShowMembers<v1::ListNodesResponse>(deps_.cluster, std::move(reply), [](auto failover, auto members) {
+    verdicts::JudgeMembers(failover, members);
+    return members;
+  });
 }
 
 void ClusterCalls::Handle(const Caller& c, const v1::RemoveNodeRequest& r, Reply<v1::RemoveNodeResponse> reply) {

@@ -3,13 +3,18 @@
 #include "controlplane/admin/handlers/audit/audited.h"
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/admin/handlers/with_cluster.h"
+#include "controlplane/verdicts/actions.h"
 #include "shared/base/status.h"
 
 namespace aurora::admin {
 
 void ClusterCalls::Handle(const Caller&, const v1::GetFailoverStatusRequest&,
                           Reply<v1::GetFailoverStatusResponse> reply) {
-  ShowCluster(deps_.cluster, std::move(reply), &ClusterApi::FailoverStatus);
+  const auto with_actions = [&settings = deps_.config->cluster](auto failover, auto members) {
+    verdicts::AddClusterActions(members, settings.primary_region, failover);
+    return failover;
+  };
+  ShowMembers(deps_.cluster, std::move(reply), with_actions);
 }
 
 void ClusterCalls::Handle(const Caller& c, const v1::TransferLeadershipRequest& r,

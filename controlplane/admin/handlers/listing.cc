@@ -41,9 +41,10 @@ bool IsTime(const Field& field) {
   return field.message_type() == pb::Timestamp::descriptor();
 }
 
-// A row gets its budget before the search only if the list is sorted by it.
+// A row gets its budget before the search only if the list is sorted by it. The sentences of verdicts and actions
+// would match common words.
 bool IsSearched(const Field& field) {
-  return !IsTime(field) && field.name() != "budget";
+  return !IsTime(field) && field.name() != "budget" && field.name() != "verdict" && field.name() != "actions";
 }
 
 void AppendTexts(const pb::Message& item, std::string& out) {

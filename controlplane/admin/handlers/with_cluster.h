@@ -30,4 +30,27 @@ void ShowCluster(ClusterApi* cluster, Reply<Response> reply, void (ClusterApi::*
   (cluster->*show)(std::move(reply));
 }
 
+// The same for a response that `make` derives from the status of the election and from the list of nodes.
+template <class Response, class Make>
+void ShowMembers(ClusterApi* cluster, Reply<Response> reply, Make make) {
+  if (cluster == nullptr) {
+    reply(Response());
+    return;
+  }
+  cluster->Nodes([cluster, reply, make](absl::StatusOr<v1::ListNodesResponse> members) {
+    if (!members.ok()) {
+      reply(members.status());
+      return;
+    }
+    cluster->FailoverStatus(
+        [reply, make, members = *std::move(members)](absl::StatusOr<v1::GetFailoverStatusResponse> failover) {
+          if (failover.ok()) {
+            reply(make(*std::move(failover), members));
+          } else {
+            reply(failover.status());
+          }
+        });
+  });
+}
+
 }  // namespace aurora::admin

@@ -48,6 +48,7 @@ struct Shape {
   std::string_view method = {};
   Gives gives = Gives::kResponse;
   std::string_view patch = {};  // a JSON merge patch of the operation, for what differs from the method
+  std::string_view response = {};  // for a route without a method: its message in rest.proto
 };
 
 struct Route {
@@ -78,6 +79,7 @@ std::span<const Route> PeopleRoutes();
 std::span<const Route> ObjectRoutes();
 std::span<const Route> DependentRoutes();
 std::span<const Route> SettingsFileRoutes();
+std::span<const Route> OverviewRoutes();
 
 inline constexpr std::string_view kPlanPrefix = "/admin/api/v1/plan/";
 std::span<const Route> PlanRoutes();

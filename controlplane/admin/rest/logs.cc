@@ -94,7 +94,7 @@ constexpr std::array kLogRoutes = {
           Query<v1::RehearseOutageRequest>,
           {"RehearseOutage"}},
     Route{Method::kGet, "catalog-models", "name", CatalogModel, {"GetCatalogModel"}},
-    Route{Method::kGet, "events", "after_seq page_size last search severity", Events, {"ListEvents"}},
+    Route{Method::kGet, "events", "after_seq page_size last search severity about_node", Events, {"ListEvents"}},
 };
 
 }  // namespace

@@ -285,6 +285,11 @@ class Operation {
   }
 
   Json Result() {
+    if (!route_.shape.response.empty()) {
+      const std::string name = "aurora.v1." + std::string(route_.shape.response);
+      return schemas_.Ref(*google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(name),
+                          Use::kOutput);
+    }
     if (method_ == nullptr) {
       return {{"type", "object"}};
     }

@@ -398,7 +398,7 @@ constexpr std::array kRoutes = {
     Route{Method::kPost, "voters/add", "", Ask<v1::AddVotersRequest>, {"AddVoters"}},
     Route{Method::kPost, "voters/remove", "", Ask<v1::RemoveVotersRequest>, {"RemoveVoters"}},
     Route{Method::kPost, "voters/unsafe-recover", "", Ask<v1::UnsafeRecoverRequest>, {"UnsafeRecover"}},
-    Route{Method::kGet, "node/status", "", Plain<v1::GetNodeStatusRequest>, {"GetNodeStatus"}},
+    Route{Method::kGet, "node/status", "with_cluster", Query<v1::GetNodeStatusRequest>, {"GetNodeStatus"}},
     Route{Method::kGet, "config", "", Plain<v1::GetEffectiveConfigRequest>, {"GetEffectiveConfig"}},
     // Before the routes of the kind itself (entities.cc).
     Route{Method::kGet, "guardrails/types", "", Plain<v1::ListGuardrailTypesRequest>, {"ListGuardrailTypes"}},
@@ -503,7 +503,8 @@ absl::Status ReadQuery(const Call& call, google::protobuf::Message* request) {
 std::vector<std::span<const Route>> Tables(const EntityRoutes& kinds) {
   return {Routes(),       LogRoutes(),   BackupRoutes(),       SyncRoutes(),      ApplyRoutes(),     ExportRoutes(),
           ImportRoutes(), TokenRoutes(), AuditRoutes(),        GossipKeyRoutes(), DependentRoutes(), ChangeRoutes(),
-          PeopleRoutes(), PlanRoutes(),  SettingsFileRoutes(), ObjectRoutes(),    EditRoutes(),      kinds.routes()};
+          PeopleRoutes(), PlanRoutes(),  SettingsFileRoutes(), ObjectRoutes(),    EditRoutes(),      OverviewRoutes(),
+          kinds.routes()};
 }
 
 std::span<const Route> Routes() {

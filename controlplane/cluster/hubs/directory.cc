@@ -26,6 +26,7 @@ void Directory::SetAttached(Instant now, const std::string& hub_uid, std::span<c
     if (!leaf.problem.empty()) {
       entry.problems[hub_uid] = leaf.problem;
     }
+    entry.had_data_plane = (entry.had_data_plane && entry.state == State::kAttached) || leaf.data_plane != "down";
     entry.leaf = leaf;
     entry.hubs.insert(hub_uid);
     entry.state = State::kAttached;

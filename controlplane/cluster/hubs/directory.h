@@ -70,6 +70,7 @@ class Directory {
     Instant since;                                     // when it lost its last hub, or left
     Instant seen = {};                                 // when gossip last reported it alive
     std::map<std::string, std::string> problems = {};  // by hub; they can differ, as when one hub's clock is wrong
+    bool had_data_plane = false;                       // since it has attached
     bool IsMember() const { return state == State::kAttached || state == State::kDetached; }
     // No hub reaches it, and nothing stops it from serving with old policy.
     bool IsLost() const { return leaf.serves_stale && (state == State::kDetached || state == State::kFailed); }

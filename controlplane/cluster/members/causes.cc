@@ -21,25 +21,29 @@ void Causes::Review(const roster::ClusterView& view) {
   const Instant now = uv::Loop::Now();
   certificates_.Review(view);
   ReviewClones(now);
-  findings_ = clones_.Reasons(now);
-  for (const std::string& fault : {deps_.address.fault(), certificates_.own_fault()}) {
-    if (!fault.empty()) {
-      findings_.insert(findings_.begin(), fault);
-    }
+  findings_.clear();
+  if (!certificates_.own_fault().empty()) {
+    findings_.push_back({faults::Code::kCertificateInvalid, certificates_.own_fault(), deps_.self.node_id});
   }
+  if (!deps_.address.fault().empty()) {
+    findings_.push_back({faults::Code::kWrongAddress, deps_.address.fault(), deps_.self.node_id});
+  }
+  faults::Append(faults::Code::kClonedDisk, clones_.Reasons(now), findings_);
 
   roster::Diagnosis diagnosis = deps_.yielding.Review(view);
   AddAbsentNodes(diagnosis);
   findings_.resize(std::min(findings_.size(), kFindingsMax));
 
-  std::vector<std::string>& reasons = diagnosis.reasons;
+  faults::Faults& reasons = diagnosis.reasons;
   if (std::string claimed = deps_.new_cluster.Reason(); !claimed.empty()) {
-    reasons.push_back(std::move(claimed));
+    reasons.push_back({faults::Code::kTwoClusters, std::move(claimed)});
   }
   reasons.insert(reasons.end(), findings_.begin(), findings_.end());
   AddFindingsOfPeers(now, reasons);
-  std::ranges::sort(reasons);
-  reasons.erase(std::unique(reasons.begin(), reasons.end()), reasons.end());
+
+  // Peers send only texts. If this node has found the same, its own fault stays, which has the exact code.
+  std::ranges::stable_sort(reasons, {}, &faults::Fault::text);
+  reasons.erase(std::ranges::unique(reasons, {}, &faults::Fault::text).begin(), reasons.end());
   deps_.roster.SetDiagnosis(std::move(diagnosis));
 }
 
@@ -80,7 +84,7 @@ void Causes::ReviewClones(Instant now) {
 }
 
 // A clone and its original take each other's streams, so the findings of a peer outlast its stream for a while.
-void Causes::AddFindingsOfPeers(Instant now, std::vector<std::string>& reasons) const {
+void Causes::AddFindingsOfPeers(Instant now, faults::Faults& reasons) const {
   for (const streams::PeerState* peer : deps_.links.Peers()) {
     const bool is_recent = peer->up || now - peer->since < roster::kStreamGrace;
     if (!is_recent || peer->heartbeat == nullptr) {
@@ -88,7 +92,7 @@ void Causes::AddFindingsOfPeers(Instant now, std::vector<std::string>& reasons) 
     }
     const int count = std::min(peer->heartbeat->findings_size(), static_cast<int>(kFindingsMax));
     for (int i = 0; i < count; ++i) {
-      reasons.push_back(peer->heartbeat->findings(i).substr(0, kFindingBytesMax));
+      reasons.push_back({faults::Code::kNodeProblem, peer->heartbeat->findings(i).substr(0, kFindingBytesMax)});
     }
   }
 }

@@ -44,20 +44,20 @@ class Causes {
   void OnGossip(const membership::Event& event);
   void OnLinkUp(const roster::NodeInfo& peer);
   // What this node has found itself, for its heartbeats.
-  const std::vector<std::string>& findings() const { return findings_; }
+  std::vector<std::string> findings() const { return faults::TextsOf(findings_); }
   std::vector<std::string> Warnings() const;
 
  private:
   void AddAbsentNodes(roster::Diagnosis& diagnosis);
   void ReviewClones(Instant now);
-  void AddFindingsOfPeers(Instant now, std::vector<std::string>& reasons) const;
+  void AddFindingsOfPeers(Instant now, faults::Faults& reasons) const;
 
   const Deps deps_;
   CertificateWatch certificates_{{.self = deps_.self, .events = deps_.events, .links = deps_.links}};
   roster::Clones clones_;
   gossipwire::Address twin_address_;  // of another node with the id and the uid of this one
   Instant contact_twin_until_;
-  std::vector<std::string> findings_;
+  faults::Faults findings_;
 };
 
 }  // namespace aurora::cluster

@@ -114,7 +114,7 @@ void CertificateWatch::StartCheck() {
 void CertificateWatch::AddPeersTo(roster::Diagnosis& diagnosis) const {
   for (const auto& [node_id, peer] : peers_) {
     if (!peer.fault.empty()) {
-      diagnosis.ExplainOnce(node_id, peer.fault);
+      diagnosis.ExplainOnce(node_id, faults::Code::kCertificateInvalid, peer.fault);
     }
   }
 }

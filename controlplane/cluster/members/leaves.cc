@@ -30,7 +30,7 @@ hubs::Leaf LeafOf(const roster::LeafView& view) {
           .data_plane = node.data_plane,
           .cordoned = node.cordoned,
           .unready = node.unready,
-          .problem = view.problems.empty() ? "" : view.problems.front(),
+          .problem = view.problems.empty() ? "" : view.problems.front().text,
           .gossip_keys = node.gossip_keys,
           .timeout = view.timeout,
           .serves_stale = view.serves_stale,
@@ -70,6 +70,7 @@ roster::NodeView ViewOf(const hubs::Directory::Entry& entry) {
   node.sync_addr = leaf.sync_addr;
   node.version = leaf.version;
   node.gossip_keys = leaf.gossip_keys;
+  node.had_data_plane = entry.had_data_plane;
   return node;
 }
 
@@ -264,13 +265,15 @@ roster::ClusterView HubRole::ViewWithLeaves() const {
     view.node_count += entry.IsMember() ? 1 : 0;
     view.healthy_count += entry.state == LeafState::kAttached ? 1 : 0;
     if (entry.state == LeafState::kDetached) {
-      view.reasons.push_back("the leaf " + node_id + " is suspect: it is connected to no hub");
+      view.reasons.push_back(
+          {faults::Code::kNodeSuspect, "the leaf " + node_id + " is suspect: it is connected to no hub", node_id});
     } else if (entry.state == LeafState::kAttached && !entry.leaf.problem.empty()) {
-      view.reasons.push_back(entry.leaf.problem);
+      view.reasons.push_back({faults::Code::kNodeProblem, entry.leaf.problem, node_id});
     }
+    roster::AddDataPlaneReason(view.nodes.back(), view);
   }
   if (leaf_ && CaughtUpHubs().empty()) {
-    view.reasons.push_back(LeafProblem());
+    view.reasons.push_back({faults::Code::kNoHub, LeafProblem()});
   }
   std::sort(view.nodes.begin(), view.nodes.end(), [](const auto& a, const auto& b) { return a.node_id < b.node_id; });
   view.state = view.reasons.empty() ? "healthy" : "degraded";

@@ -92,7 +92,8 @@ void Heartbeat::AddFindings(v1::Heartbeat& heartbeat) const {
     heartbeat.set_rival_gossip_addr(deps_.yielding.rival().gossip_addr);
     heartbeat.set_yields(deps_.yielding.yields());
   }
-  heartbeat.mutable_findings()->Add(deps_.causes.findings().begin(), deps_.causes.findings().end());
+  const std::vector<std::string> findings = deps_.causes.findings();
+  heartbeat.mutable_findings()->Add(findings.begin(), findings.end());
 
   // Peers relay and show the texts of this field, whatever they are about.
   if (std::string warning = deps_.warning(); !warning.empty()) {

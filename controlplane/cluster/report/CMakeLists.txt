@@ -6,5 +6,5 @@ if(NOT AURORA_GRPC_FREE)
   aurora_module(cluster_report PCH messages
     SOURCES failover_status.cc metrics_report.cc status_report.cc outage_scenarios.cc topology_report.cc
     DEPS aurora::cluster_members aurora::cluster_outage aurora::cluster_report_parts aurora::cluster_traffic_driver
-    PRIVATE_DEPS aurora::log)
+    PRIVATE_DEPS aurora::log aurora::verdicts)
 endif()

@@ -1,7 +1,6 @@
 #include "controlplane/cluster/report/advice.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "absl/strings/str_cat.h"
 #include "controlplane/cluster/members/self.h"
@@ -12,6 +11,7 @@ namespace aurora::cluster {
 namespace {
 
 using election::Slot;
+using faults::Code;
 
 // A new node meets its leader long before this, also during a failover.
 constexpr Duration kVotersAreUnknownAfter = Duration::Seconds(30);
@@ -92,14 +92,14 @@ std::string FormerVoterAdvice(const AdviceFacts& facts, const Slot& slot) {
   return "; it is no longer a member, so start a node with the id " + slot.node_id + ", or a new one in its region";
 }
 
-void AddMissingVoters(const AdviceFacts& facts, std::vector<std::string>& reasons) {
+void AddMissingVoters(const AdviceFacts& facts, faults::Faults& reasons) {
   const election::Config& config = facts.view.config;
   const size_t voters = config.VoterCount();
   const size_t reached = facts.reached.size();
   if (voters > 0 && reached < config.Quorum()) {
-    reasons.push_back("this node reaches " + std::to_string(reached) + " of " + std::to_string(voters) +
-                      " voters (config " + ConfigText(config.id) + ") and " + std::to_string(config.Quorum()) +
-                      " are needed for a leader");
+    reasons.push_back({Code::kNoLeader, "this node reaches " + std::to_string(reached) + " of " +
+                                            std::to_string(voters) + " voters (config " + ConfigText(config.id) +
+                                            ") and " + std::to_string(config.Quorum()) + " are needed for a leader"});
     return;
   }
   if (LacksLeader(facts)) {
@@ -109,16 +109,18 @@ void AddMissingVoters(const AdviceFacts& facts, std::vector<std::string>& reason
   for (const Slot& slot : config.slots) {
     if (!slot.uid.empty() && !facts.reached.contains(slot.uid)) {
       const size_t spare = reached - config.Quorum();
-      reasons.push_back("voter " + slot.node_id + " is not connected: " +
-                        (spare == 0 ? "one more failure loses quorum"
-                                    : std::to_string(spare) + " more can fail without losing quorum") +
-                        FormerVoterAdvice(facts, slot));
+      reasons.push_back({Code::kVoterMissing,
+                         "voter " + slot.node_id + " is not connected: " +
+                             (spare == 0 ? "one more failure loses quorum"
+                                         : std::to_string(spare) + " more can fail without losing quorum") +
+                             FormerVoterAdvice(facts, slot),
+                         slot.node_id});
     }
   }
 }
 
 // Without an operator, the number of voters would stay even.
-void AddVacantVotes(const AdviceFacts& facts, std::vector<std::string>& reasons) {
+void AddVacantVotes(const AdviceFacts& facts, faults::Faults& reasons) {
   const election::Config& config = facts.view.config;
   if (config.VoterCount() % 2 != 0) {
     return;
@@ -126,30 +128,34 @@ void AddVacantVotes(const AdviceFacts& facts, std::vector<std::string>& reasons)
 
   for (const Slot& slot : config.slots) {
     if (const std::string advice = FormerVoterAdvice(facts, slot); slot.uid.empty() && !advice.empty()) {
-      reasons.push_back("the vote of " + slot.node_id + " is vacant" + advice);
+      reasons.push_back({Code::kVoterMissing, "the vote of " + slot.node_id + " is vacant" + advice, slot.node_id});
     }
   }
 }
 
 // The voters may all have lost their disks before this node heard of them. Only a node with policy can replace them.
-void AddUnknownVoters(const AdviceFacts& facts, std::vector<std::string>& reasons) {
+void AddUnknownVoters(const AdviceFacts& facts, faults::Faults& reasons) {
   const auto has_policy = [](const roster::NodeView& node) { return node.self && roster::IsReady(node); };
   if (facts.view.config.slots.empty() && facts.view.leaderless >= kVotersAreUnknownAfter &&
       std::ranges::any_of(facts.members.nodes, has_policy)) {
-    reasons.emplace_back(
-        "if no member knows any voters, and no older one will return, run `aurora-ctl voters unsafe-recover` here");
+    reasons.push_back(
+        {Code::kNoLeader,
+         "if no member knows any voters, and no older one will return, run `aurora-ctl voters unsafe-recover` here"});
   }
 }
 
-void AddDiskProblems(const AdviceFacts& facts, std::vector<std::string>& reasons) {
+void AddDiskProblems(const AdviceFacts& facts, faults::Faults& reasons) {
   if (const std::string& problem = facts.disk_problem; !problem.empty()) {
-    reasons.push_back(problem + ": this node does not vote or campaign; repair its disk");
+    reasons.push_back(
+        {Code::kElectionDisk, problem + ": this node does not vote or campaign; repair its disk", facts.node_id});
   }
   for (const election::Uid& uid : facts.view.config.Voters()) {
     if (const auto voter = facts.reached.find(uid);
         voter != facts.reached.end() && !voter->second.disk_problem.empty()) {
-      reasons.push_back("voter " + voter->second.node_id + ": " +
-                        voter->second.disk_problem.substr(0, roster::kTextMax) + "; repair its disk");
+      reasons.push_back({Code::kElectionDisk,
+                         "voter " + voter->second.node_id + ": " +
+                             voter->second.disk_problem.substr(0, roster::kTextMax) + "; repair its disk",
+                         voter->second.node_id});
     }
   }
 }
@@ -175,10 +181,11 @@ std::string ConfigText(const election::ConfigId& id) {
   return std::to_string(id.term) + "." + std::to_string(id.version);
 }
 
-std::vector<std::string> FailoverReasons(const AdviceFacts& facts) {
-  std::vector<std::string> reasons;
+faults::Faults FailoverReasons(const AdviceFacts& facts) {
+  faults::Faults reasons;
   if (const std::string& stand_in = facts.stand_in.serving.node_id; !stand_in.empty()) {
-    reasons.push_back(stand_in + " serves as a stand-in, because this node knows no leader");
+    reasons.push_back(
+        {Code::kStandIn, stand_in + " serves as a stand-in, because this node knows no leader", stand_in});
   }
   if (!facts.exclusive || !facts.view.begun || facts.leaf) {
     return reasons;
@@ -188,10 +195,10 @@ std::vector<std::string> FailoverReasons(const AdviceFacts& facts) {
   // The election knows only that a leader is missing, but not why, and it does not know that a stand-in would serve.
   const bool warning_applies = voters == 0 || (!facts.view.leader.empty() && (voters > 1 || !facts.stand_in.allowed));
   if (!facts.view.warning.empty() && warning_applies) {
-    reasons.push_back(facts.view.warning);
+    reasons.push_back({Code::kNoFailover, facts.view.warning});
   }
   if (LacksLeader(facts)) {
-    std::ranges::move(standin::ExplainMissingLeader(VoterFacts(facts)), std::back_inserter(reasons));
+    faults::Append(Code::kNoLeader, standin::ExplainMissingLeader(VoterFacts(facts)), reasons);
   }
   AddMissingVoters(facts, reasons);
   AddVacantVotes(facts, reasons);
@@ -199,13 +206,39 @@ std::vector<std::string> FailoverReasons(const AdviceFacts& facts) {
   AddDiskProblems(facts, reasons);
   if (LacksLeader(facts) && !facts.stand_in.allowed) {
     const bool needs_removal = reached < voters && !facts.allows_stand_in;
-    reasons.push_back(StandInAdvice(facts) +
-                      (needs_removal ? "; a node that is gone needs `aurora-ctl nodes remove`" : ""));
+    reasons.push_back(
+        {Code::kNoLeader,
+         StandInAdvice(facts) + (needs_removal ? "; a node that is gone needs `aurora-ctl nodes remove`" : "")});
   }
   if (facts.view.drained) {
-    reasons.push_back("this node is drained: it cannot become the leader until `nodes undrain " + facts.node_id + "`");
+    reasons.push_back({Code::kNodeDrained,
+                       "this node is drained: it cannot become the leader until `nodes undrain " + facts.node_id + "`",
+                       facts.node_id});
   }
   return reasons;
+}
+
+std::optional<faults::Fault> ServiceStop(const AdviceFacts& facts, const roster::ClusterView& members) {
+  const std::string state = ClusterState(facts, "");
+  if (state == "partitioned") {
+    return faults::Fault{Code::kNobodyServed,
+                         "nobody is served: this node reaches no majority of the voters, so its requests get 503; if "
+                         "the others still run, they may serve"};
+  }
+  if (state == "no_leader") {
+    return faults::Fault{Code::kNobodyServed, "nobody is served: there is no leader, so all requests get 503"};
+  }
+
+  // A data plane serves without its control plane, so a member that does not respond may still serve.
+  const auto may_serve = [](const roster::NodeView& node) {
+    const bool is_server = !node.guest && node.role != "witness" && node.status != roster::Status::kLeft;
+    return is_server && !roster::DataPlaneFault(node).has_value();
+  };
+  if (std::ranges::any_of(members.nodes, &roster::NodeView::had_data_plane) &&
+      std::ranges::none_of(members.nodes, may_serve) && !facts.leaf) {
+    return faults::Fault{Code::kNobodyServed, "nobody is served: no node has a working data plane"};
+  }
+  return std::nullopt;
 }
 
 std::vector<std::string> QuorumRisks(const AdviceFacts& facts) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,7 +33,9 @@ struct AdviceFacts {
 
 std::string ConfigText(const election::ConfigId& id);
 // Returns the reasons for which the cluster is not healthy.
-std::vector<std::string> FailoverReasons(const AdviceFacts& facts);
+faults::Faults FailoverReasons(const AdviceFacts& facts);
+// Returns the fault that no request is served, if that is so. `members` includes the leaves.
+std::optional<faults::Fault> ServiceStop(const AdviceFacts& facts, const roster::ClusterView& members);
 // Returns the single losses that would stop the cluster because no majority remains.
 std::vector<std::string> QuorumRisks(const AdviceFacts& facts);
 // Returns those risks, and the zone that has all serving nodes. `members` includes the leaves.

@@ -6,6 +6,8 @@
 
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/members/peers.h"
+#include "controlplane/verdicts/members.h"
+#include "controlplane/verdicts/status.h"
 #include "shared/log/log.h"
 
 namespace aurora::cluster {
@@ -79,6 +81,7 @@ void FailoverReport::AddVotersTo(const failover::FailoverView& view,
     } else if (!voter->connected()) {
       voter->set_note("not connected");
     }
+    *voter->mutable_verdict() = verdicts::JudgeVoter(*voter);
   }
 }
 
@@ -92,17 +95,17 @@ void FailoverReport::LogRisksOnce() {
   }
 }
 
-void FailoverReport::AddFailoverTo(v1::GetClusterStatusResponse* out) const {
-  const AdviceFacts facts = Facts();
+void FailoverReport::AddFailoverTo(const AdviceFacts& facts, const roster::ClusterView& members,
+                                   v1::GetClusterStatusResponse* out) const {
   const failover::FailoverView& view = facts.view;
-  for (std::string& reason : FailoverReasons(facts)) {
-    out->add_reasons(std::move(reason));
+  for (const faults::Fault& reason : FailoverReasons(facts)) {
+    verdicts::AddFault(reason, *out);
   }
   if (!deps_.stand_in.serving.node_id.empty()) {
     out->set_stand_in_id(deps_.stand_in.serving.node_id);
   }
-  for (std::string& warning : ZoneWarnings(facts, deps_.role.ViewWithLeaves())) {
-    out->add_warnings(std::move(warning));
+  for (std::string& warning : ZoneWarnings(facts, members)) {
+    verdicts::AddFault({faults::Code::kSinglePointOfFailure, std::move(warning)}, *out);
   }
   out->set_role(deps_.role.RoleNow());
   if (deps_.self.Leads()) {
@@ -161,8 +164,8 @@ absl::StatusOr<v1::GetFailoverStatusResponse> FailoverReport::Describe() {
   } else if (!deps_.self.Exclusive()) {
     out.add_explain("cluster.failover_mode is active_active: every node serves requests, with or without a leader");
   }
-  for (std::string& reason : FailoverReasons(facts)) {
-    out.add_explain(std::move(reason));
+  for (faults::Fault& reason : FailoverReasons(facts)) {
+    out.add_explain(std::move(reason.text));
   }
   if (deps_.self.Exclusive() && view.begun) {
     out.add_explain(Budget(timers, view.config.VoterCount()));

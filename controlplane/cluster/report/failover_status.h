@@ -30,7 +30,9 @@ class FailoverReport {
 
   AdviceFacts Facts() const;
   void AddVotersTo(const failover::FailoverView& view, google::protobuf::RepeatedPtrField<v1::Voter>* out) const;
-  void AddFailoverTo(v1::GetClusterStatusResponse* out) const;
+  // `members` includes the leaves.
+  void AddFailoverTo(const AdviceFacts& facts, const roster::ClusterView& members,
+                     v1::GetClusterStatusResponse* out) const;
   void AddFailoverTo(const roster::NodeView& node, const failover::FailoverView& view, v1::ClusterNode* out) const;
   absl::StatusOr<v1::GetFailoverStatusResponse> Describe();
   // Logs the single failures that would stop the cluster, as soon as they are known after a start.

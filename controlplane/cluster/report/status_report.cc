@@ -11,29 +11,40 @@
 #include "controlplane/cluster/hubs/capacity.h"
 #include "controlplane/cluster/regions/findings.h"
 #include "controlplane/cluster/roster/ready_nodes.h"
+#include "controlplane/verdicts/members.h"
+#include "controlplane/verdicts/status.h"
 
 namespace aurora::cluster {
 namespace {
+
+using faults::Code;
 
 constexpr size_t kProviderFindingsShown = 16;
 constexpr const char* kAllMembersAreEmpty =
     "no member has the cluster's policy, because all have joined with empty disks: start a node that still has its "
     "disk. If there is none, restore a backup on this node or create a first key on it, and then restart it";
 
-void AppendFindings(const std::set<std::string>& findings, google::protobuf::RepeatedPtrField<std::string>& out) {
+void AppendFindings(Code code, const std::set<std::string>& findings, faults::Faults& out) {
   size_t shown = 0;
   for (const std::string& finding : findings) {
     if (shown == kProviderFindingsShown) {
-      out.Add("and " + std::to_string(findings.size() - shown) + " more; see the metrics aurora_node_provider_*");
+      const std::string more = std::to_string(findings.size() - shown);
+      out.push_back({code, "and " + more + " more; see the metrics aurora_node_provider_*"});
       return;
     }
-    *out.Add() = finding;
+    out.push_back({code, finding});
     ++shown;
   }
 }
 
+// A heartbeat has one list of texts for the warnings about providers and for those about a node's disk or bucket.
+bool IsAboutProvider(const std::string& warning) {
+  return warning.starts_with("node") && warning.contains(" provider ");
+}
+
 // The cluster as the hub sees it, under the name of the leaf.
 v1::GetClusterStatusResponse LeafStatus(const v1::GetClusterStatusResponse& own, v1::GetClusterStatusResponse of_hub) {
+  verdicts::AdoptTexts(of_hub);
   of_hub.set_node_id(own.node_id());
   of_hub.set_node_name(own.node_name());
   of_hub.set_region(own.region());
@@ -75,12 +86,15 @@ std::vector<std::string> StatusReport::FailedAttempts() const {
   return attempts;
 }
 
-void StatusReport::AddProviderFindings(v1::GetClusterStatusResponse& status) const {
-  std::set<std::string> faults;
+void StatusReport::AddProviderFindings(faults::Faults& found) const {
+  std::set<std::string> unreachable;
+  std::set<std::string> differences;
   std::set<std::string> warnings;
   const auto add = [&](const auto& more_faults, const auto& more_warnings) {
-    faults.insert(more_faults.begin(), more_faults.end());
-    warnings.insert(more_warnings.begin(), more_warnings.end());
+    unreachable.insert(more_faults.begin(), more_faults.end());
+    for (const std::string& warning : more_warnings) {
+      (IsAboutProvider(warning) ? differences : warnings).insert(warning);
+    }
   };
 
   add(deps_.reach.faults(), deps_.reach.warnings());
@@ -98,8 +112,9 @@ void StatusReport::AddProviderFindings(v1::GetClusterStatusResponse& status) con
     }
   }
 
-  AppendFindings(faults, *status.mutable_reasons());
-  AppendFindings(warnings, *status.mutable_warnings());
+  AppendFindings(Code::kProviderUnreachable, unreachable, found);
+  AppendFindings(Code::kProviderDiffers, differences, found);
+  AppendFindings(Code::kNodeWarning, warnings, found);
 }
 
 std::vector<std::string> StatusReport::RegionWarnings() const {
@@ -116,17 +131,48 @@ std::vector<std::string> StatusReport::RegionWarnings() const {
 }
 
 // The status of a leaf comes from its hub, which may have added all this already.
-v1::GetClusterStatusResponse StatusReport::WithRegions(v1::GetClusterStatusResponse status) const {
+v1::GetClusterStatusResponse StatusReport::Completed(v1::GetClusterStatusResponse status) const {
   if (deps_.regions.IsEnabled() && !deps_.self.settings.primary_region.empty()) {
     status.set_primary_region(deps_.regions.core().primary());
     status.set_traffic_region(regions::TrafficRegions(deps_.regions.core()));
   }
   for (std::string& warning : RegionWarnings()) {
     if (std::count(status.warnings().begin(), status.warnings().end(), warning) == 0) {
-      status.add_warnings(std::move(warning));
+      verdicts::AddFault({Code::kRegionTraffic, std::move(warning)}, status);
     }
   }
+  verdicts::JudgeCluster(status);
   return status;
+}
+
+faults::Faults StatusReport::FaultsOf(const roster::ClusterView& view) const {
+  faults::Faults found = view.reasons;
+  if (deps_.sync.core() != nullptr && deps_.sync.core()->AllMembersAreEmpty()) {
+    found.push_back({Code::kPolicyLost, kAllMembersAreEmpty});
+  }
+  AddProviderFindings(found);
+  if (view.cluster_id.empty() && !deps_.self.settings.bootstrap_hint.empty()) {
+    found.push_back({Code::kNotJoined, deps_.self.settings.bootstrap_hint});
+  }
+  faults::Append(view.reasons.empty() ? Code::kAddressUnusable : Code::kConnectionFailed, FailedAttempts(), found);
+
+  if (std::string lost = deps_.role.LostWarning(); !lost.empty()) {
+    found.push_back({Code::kLeavesLost, std::move(lost)});
+  }
+  faults::Append(Code::kNodeCordoned, roster::CordonWarnings(view), found);
+  faults::Append(Code::kHubsOverloaded, hubs::CapacityWarnings(deps_.role.nodes(), RegionNames(view)), found);
+  faults::Append(Code::kOtherCluster, deps_.gossip_watch.other_clusters(), found);
+
+  // Such a seed is why a fresh node waits. A member works without it.
+  for (const std::string& trouble : deps_.gossip_watch.seed_troubles()) {
+    found.push_back({view.cluster_id.empty() ? Code::kConnectionFailed : Code::kAddressUnusable, trouble});
+  }
+  for (const roster::NodeView& node : view.nodes) {
+    if (auto fault = roster::DataPlaneFault(node); fault.has_value() && fault->code == Code::kDataPlaneMissing) {
+      found.push_back(*std::move(fault));
+    }
+  }
+  return found;
 }
 
 v1::GetClusterStatusResponse StatusReport::OwnStatus() const {
@@ -142,39 +188,19 @@ v1::GetClusterStatusResponse StatusReport::OwnStatus() const {
   out.set_failover_mode(self.failover_mode);
   out.set_node_count(view.node_count);
   out.set_healthy_count(view.healthy_count);
-  for (const std::string& reason : view.reasons) {
-    out.add_reasons(reason);
+
+  const AdviceFacts facts = deps_.failover_report.Facts();
+  if (const std::optional<faults::Fault> stop = ServiceStop(facts, view); stop.has_value()) {
+    verdicts::AddFault(*stop, out);
   }
-  if (deps_.sync.core() != nullptr && deps_.sync.core()->AllMembersAreEmpty()) {
-    out.add_reasons(kAllMembersAreEmpty);
+  for (const faults::Fault& fault : FaultsOf(view)) {
+    verdicts::AddFault(fault, out);
   }
-  AddProviderFindings(out);
-  if (view.cluster_id.empty() && !deps_.self.settings.bootstrap_hint.empty()) {
-    out.add_reasons(deps_.self.settings.bootstrap_hint);
-  }
-  for (std::string& attempt : FailedAttempts()) {
-    *(view.reasons.empty() ? out.add_warnings() : out.add_reasons()) = std::move(attempt);
-  }
-  if (std::string lost = deps_.role.LostWarning(); !lost.empty()) {
-    out.add_warnings(std::move(lost));
-  }
-  for (std::string& warning : roster::CordonWarnings(view)) {
-    out.add_warnings(std::move(warning));
-  }
-  for (std::string& warning : hubs::CapacityWarnings(deps_.role.nodes(), RegionNames(view))) {
-    out.add_warnings(std::move(warning));
-  }
-  for (const std::string& warning : deps_.gossip_watch.other_clusters()) {
-    out.add_warnings(warning);
-  }
-  // Such a seed is why a fresh node waits. A member works without it.
-  for (const std::string& trouble : deps_.gossip_watch.seed_troubles()) {
-    *(view.cluster_id.empty() ? out.add_reasons() : out.add_warnings()) = trouble;
-  }
-  deps_.failover_report.AddFailoverTo(&out);
+  deps_.failover_report.AddFailoverTo(facts, view, &out);
   for (std::string& warning : deps_.join_auth.JoinWarnings()) {
-    out.add_warnings(std::move(warning));
+    verdicts::AddFault({Code::kOpenToJoin, std::move(warning)}, out);
   }
+
   out.set_converged(deps_.sync.Converged());
   out.set_max_lag_ms(std::max(view.max_lag_ms, deps_.sync.Lag().millis()));
   return out;
@@ -220,13 +246,13 @@ v1::ListNodesResponse StatusReport::OwnNodes() const {
 // A leaf knows only its own hubs, so it asks one. Without a response it shows what it knows.
 void StatusReport::ReplyStatus(const admin::Reply<v1::GetClusterStatusResponse>& reply) {
   if (!deps_.role.leaf()) {
-    reply(WithRegions(OwnStatus()));
+    reply(Completed(OwnStatus()));
     return;
   }
   deps_.questions.AskOwnHub(peers::kStatus.name, "", peers::kStatus.timeout, [this, reply](const auto& bytes) {
     v1::GetClusterStatusResponse of_hub;
     const bool has_response = bytes.ok() && of_hub.ParseFromString(*bytes);
-    reply(WithRegions(has_response ? LeafStatus(OwnStatus(), of_hub) : OwnStatus()));
+    reply(Completed(has_response ? LeafStatus(OwnStatus(), of_hub) : OwnStatus()));
   });
 }
 
@@ -306,6 +332,7 @@ absl::StatusOr<v1::GetSyncStatusResponse> StatusReport::OwnSyncStatus() {
     to->set_bytes_out(number(traffic.bytes_out));
     to->set_trouble(trouble[peer.member.uid]);
     to->set_error(to->trouble());
+    *to->mutable_verdict() = verdicts::JudgeSyncPeer(*to);
   }
   return out;
 }

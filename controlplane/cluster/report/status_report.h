@@ -52,11 +52,14 @@ class StatusReport {
 
  private:
   v1::GetClusterStatusResponse OwnStatus() const;
+  // The faults of membership and replication.
+  faults::Faults FaultsOf(const roster::ClusterView& view) const;
   std::vector<std::string> FailedAttempts() const;
   // Adds the findings of all nodes that this one knows.
-  void AddProviderFindings(v1::GetClusterStatusResponse& status) const;
+  void AddProviderFindings(faults::Faults& found) const;
   std::vector<std::string> RegionWarnings() const;
-  v1::GetClusterStatusResponse WithRegions(v1::GetClusterStatusResponse status) const;
+  // Adds what concerns the regions, and the verdict.
+  v1::GetClusterStatusResponse Completed(v1::GetClusterStatusResponse status) const;
   v1::ListNodesResponse OwnNodes() const;
 
   const Deps deps_;

@@ -26,6 +26,29 @@ std::string RoleOf(const NodeInfo& node) {
   return node.failover_mode == "single_node" ? "single" : "peer";
 }
 
+std::optional<faults::Fault> DataPlaneFault(const NodeView& node) {
+  if (node.status != Status::kAlive || node.guest || node.role == "witness") {
+    return std::nullopt;
+  }
+  const std::string& id = node.node_id;
+  if (faults::IsFrozen(node.traffic_reason)) {
+    return faults::Fault{faults::Code::kDataPlaneFrozen, id + ": " + faults::kDataPlaneIsFrozen, id};
+  }
+  if (node.data_plane != "down") {
+    return std::nullopt;
+  }
+  if (node.had_data_plane) {
+    return faults::Fault{faults::Code::kDataPlaneDown, id + ": " + faults::kDataPlaneIsDown, id};
+  }
+  return faults::Fault{faults::Code::kDataPlaneMissing, id + " has not reported a running data plane yet", id};
+}
+
+void AddDataPlaneReason(const NodeView& node, ClusterView& view) {
+  if (auto fault = DataPlaneFault(node); fault.has_value() && fault->code != faults::Code::kDataPlaneMissing) {
+    view.reasons.push_back(*std::move(fault));
+  }
+}
+
 namespace {
 
 Status JudgeLinked(Instant now, const Evidence& e) {

@@ -5,11 +5,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "controlplane/cluster/roster/types.h"
+#include "controlplane/faults/faults.h"
 
 namespace aurora::roster {
 
@@ -68,6 +70,7 @@ struct NodeView {
   bool self = false;
   bool guest = false;
   bool allows_stand_in = false;
+  bool had_data_plane = false;  // It has run since the node has connected.
   bool accepted = false;  // this node or another member has let it in; only then can it serve
   uint64_t load = 0;
   std::vector<std::string> gossip_keys;  // from the node's last heartbeat
@@ -76,7 +79,7 @@ struct NodeView {
 struct LeafView {
   NodeView node;
   Duration timeout;
-  std::vector<std::string> problems;
+  faults::Faults problems;
   bool serves_stale = false;
 };
 
@@ -87,7 +90,7 @@ struct ClusterView {
   int node_count = 0;
   int healthy_count = 0;
   std::string state;  // healthy | degraded
-  std::vector<std::string> reasons;
+  faults::Faults reasons;
   bool converged = true;
   int64_t max_lag_ms = 0;
   std::vector<NodeView> nodes;  // by node id
@@ -101,5 +104,11 @@ inline std::string ZoneIn(const std::string& region, const std::string& zone) {
 
 // The role that a node has by its settings alone, without an election.
 std::string RoleOf(const NodeInfo& node);
+
+// Returns the fault of a member whose control plane responds and whose data plane does not. One that has not run yet
+// degrades nothing, because the two processes of a node start in any order.
+std::optional<faults::Fault> DataPlaneFault(const NodeView& node);
+// Adds that fault to the reasons, if it degrades the cluster.
+void AddDataPlaneReason(const NodeView& node, ClusterView& view);
 
 }  // namespace aurora::roster

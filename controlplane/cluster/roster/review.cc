@@ -10,6 +10,8 @@
 namespace aurora::roster {
 namespace {
 
+using faults::Code;
+
 constexpr Duration kReviewSoon = Duration::Seconds(1);
 constexpr Duration kReviewLater = Duration::Seconds(60);
 constexpr int64_t kHourMs = 3600LL * 1000;
@@ -44,9 +46,9 @@ bool Flag(bool& flag, bool value) { return std::exchange(flag, value) != value &
 
 }  // namespace
 
-void Diagnosis::ExplainOnce(const std::string& node_id, std::string reason) {
+void Diagnosis::ExplainOnce(const std::string& node_id, faults::Code code, std::string reason) {
   if (std::ranges::count(explained, node_id) == 0) {
-    reasons.push_back(std::move(reason));
+    reasons.push_back({code, std::move(reason), node_id});
     explained.push_back(node_id);
   }
 }
@@ -310,26 +312,29 @@ NodeView Roster::ViewOf(Instant now, const Peer& peer) const {
   view.last_heartbeat_ms = peer.last_heartbeat_ms;
   view.version = node.version;
   view.allows_stand_in = node.allows_stand_in;
+  view.had_data_plane = peer.had_data_plane;
   return view;
 }
 
-void Roster::AddProblems(const Peer& peer, std::vector<std::string>& problems) const {
+void Roster::AddProblems(const Peer& peer, faults::Faults& problems) const {
   const std::string& id = peer.node.node_id;
+  const auto add = [&](Code code, std::string text) { problems.push_back({code, std::move(text), id}); };
   if (peer.heartbeat.has_value() && !peer.heartbeat->problem.empty()) {
-    problems.push_back(id + ": " + peer.heartbeat->problem);
+    add(Code::kNodeProblem, id + ": " + peer.heartbeat->problem);
   }
   if (peer.clock_off) {
-    problems.push_back("the clock of " + id + " is " + std::to_string(peer.skew_ms / 1000) + " s off");
+    add(Code::kClockSkew, "the clock of " + id + " is " + std::to_string(peer.skew_ms / 1000) + " s off");
   }
   if (peer.key_differs) {
-    problems.push_back("AURORA_ENCRYPTION_KEY differs on " + id + ": it cannot decrypt credentials stored here");
+    add(Code::kEncryptionKeyDiffers,
+        "AURORA_ENCRYPTION_KEY differs on " + id + ": it cannot decrypt credentials stored here");
   }
   if (peer.mode_differs) {
-    problems.push_back("mixed failover_mode: " + peer.node.failover_mode + " on " + id + ", " +
-                           self_.failover_mode + " here");
+    add(Code::kMixedFailoverMode,
+        "mixed failover_mode: " + peer.node.failover_mode + " on " + id + ", " + self_.failover_mode + " here");
   }
   if (const std::string ring = RingDifference(peer); peer.ring_differs && !ring.empty()) {
-    problems.push_back("gossip keys differ: " + ring);
+    add(Code::kGossipKeysDiffer, "gossip keys differ: " + ring);
   }
 }
 
@@ -338,13 +343,13 @@ void Roster::AddReasons(Instant now, ClusterView& view) const {
   if (std::string waiting = founding_.Waiting(now); !waiting.empty()) {
     // Founding names one peer, which need not be the one that has refused.
     const bool told = waiting.find(join_refusal_) != std::string::npos;
-    view.reasons.push_back(std::move(waiting));
+    view.reasons.push_back({Code::kNotJoined, std::move(waiting)});
     if (!told) {
-      view.reasons.push_back(join_refusal_);
+      view.reasons.push_back({Code::kNotJoined, join_refusal_});
     }
   }
   if (!local_.problem.empty()) {
-    view.reasons.push_back(self_.node_id + ": " + local_.problem);
+    view.reasons.push_back({Code::kNodeProblem, self_.node_id + ": " + local_.problem, self_.node_id});
   }
   for (const auto& [id, peer] : peers_) {
     if (!IsMember(peer) || std::ranges::count(diagnosis_.explained, id) > 0) {
@@ -353,14 +358,17 @@ void Roster::AddReasons(Instant now, ClusterView& view) const {
     const Evidence evidence = EvidenceOf(peer);
     const Status status = roster::Judge(now, evidence);
     if (status == Status::kSuspect) {
-      view.reasons.push_back(id + " is suspect: " + std::string(Explain(evidence, status)));
+      view.reasons.push_back({Code::kNodeSuspect, id + " is suspect: " + std::string(Explain(evidence, status)), id});
     } else if (status == Status::kFailed) {
-      view.reasons.push_back(FailureAdvice(id, Explain(evidence, status), config_.has_bucket));
+      view.reasons.push_back({Code::kNodeFailed, FailureAdvice(id, Explain(evidence, status), config_.has_bucket), id});
     }
     if (status == Status::kFailed || status == Status::kLeft) {
       continue;
     }
     AddProblems(peer, view.reasons);
+  }
+  for (const NodeView& node : view.nodes) {
+    AddDataPlaneReason(node, view);
   }
 }
 
@@ -389,6 +397,7 @@ ClusterView Roster::View(Instant now) const {
   own.node = self_;
   own.known = true;
   own.linked = true;
+  own.had_data_plane = had_data_plane_;
   own.heartbeat = Heartbeat();
   own.last_heartbeat_ms = reviewed_ms_;  // this node counts as just heard from
   NodeView self = ViewOf(now, own);

@@ -140,10 +140,12 @@ Diagnosis Rivals::Diagnose(const OwnCluster& own) const {
   // Who remembers whom does not show which of two clusters has the policy that matters.
   const char* const expendable = own.unused ? "this unused cluster" : "the cluster that lacks your API keys";
   if (!lost.empty()) {
-    diagnosis.reasons.push_back("there are two clusters: another cluster runs on " + lost +
-                                ", which this one remembers. Clusters never merge, and only an unused one yields. If "
-                                "this lasts for a minute, " +
-                                RepairOf(expendable));
+    diagnosis.reasons.push_back(
+        {faults::Code::kTwoClusters,
+         "there are two clusters: another cluster runs on " + lost +
+             ", which this one remembers. Clusters never merge, and only an unused one yields. If "
+             "this lasts for a minute, " +
+             RepairOf(expendable)});
   } else if (!claimants.empty()) {
     std::string outlook = "This one is unused, and yields if all its hubs are up and remembered. If this lasts, ";
     if (!own.unused) {
@@ -151,8 +153,9 @@ Diagnosis Rivals::Diagnose(const OwnCluster& own) const {
     } else if (!proven) {
       outlook = "Clusters never merge, and this one does not yield without a shared secret. To rejoin, ";
     }
-    diagnosis.reasons.push_back("there are two clusters: another cluster runs on " + claimants +
-                                ", and remembers this node as a member. " + outlook + RepairOf(expendable));
+    diagnosis.reasons.push_back({faults::Code::kTwoClusters, "there are two clusters: another cluster runs on " +
+                                                                 claimants + ", and remembers this node as a member. " +
+                                                                 outlook + RepairOf(expendable)});
   }
   return diagnosis;
 }

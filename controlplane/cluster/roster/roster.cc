@@ -151,6 +151,7 @@ void Roster::OnLinkUp(Instant now, int64_t wall_ms, const PeerHello& hello, Outb
   if (!peer->linked) {
     peer->linked = true;
     peer->link_changed = now;
+    peer->had_data_plane = false;
   }
   if (peer->gossip == GossipState::kLeft) {
     peer->gossip = GossipState::kUnknown;  // the node is back; gossip will report it
@@ -179,6 +180,7 @@ void Roster::OnHeartbeat(Instant now, int64_t wall_ms, std::string_view uid, con
   }
   peer->heartbeat = heartbeat;
   Cut(*peer->heartbeat);
+  peer->had_data_plane = peer->had_data_plane || heartbeat.data_plane != "down";
   peer->last_frame = now;
   peer->last_heartbeat_ms = wall_ms;
   peer->last_seen_ms = wall_ms;
@@ -423,6 +425,7 @@ void Roster::OnFoundingStored(Instant now, int64_t wall_ms, bool ok, Outbox& out
 
 void Roster::SetLocal(Instant now, int64_t wall_ms, LocalState local, Outbox& out) {
   local_ = std::move(local);
+  had_data_plane_ = had_data_plane_ || local_.data_plane != "down";
   Settle(now, wall_ms, out);
 }
 

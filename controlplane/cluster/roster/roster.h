@@ -54,12 +54,12 @@ struct RosterConfig {
 
 // What the status reports beyond the roster's own observations.
 struct Diagnosis {
-  std::vector<std::string> reasons;
+  faults::Faults reasons;
   // The ids of the nodes whose absence these reasons explain. They are not reported as unreachable.
   std::vector<std::string> explained;
 
   // Adds the reason, unless an earlier one explains the absence of that node.
-  void ExplainOnce(const std::string& node_id, std::string reason);
+  void ExplainOnce(const std::string& node_id, faults::Code code, std::string reason);
 };
 
 // The state of this node that changes at run time and is sent in heartbeats.
@@ -162,6 +162,7 @@ class Roster {
     bool ring_differs = false;
     bool mode_differs = false;
     bool clock_off = false;
+    bool had_data_plane = false;  // since its stream came up
   };
   using Peers = std::map<std::string, Peer, std::less<>>;  // by node id
 
@@ -201,7 +202,7 @@ class Roster {
   bool Forgettable(int64_t wall_ms, const Peer& peer) const;
   RosterRecord Record() const;
   std::string RingDifference(const Peer& peer) const;
-  void AddProblems(const Peer& peer, std::vector<std::string>& problems) const;
+  void AddProblems(const Peer& peer, faults::Faults& problems) const;
   void AddReasons(Instant now, ClusterView& view) const;
   NodeView ViewOf(Instant now, const Peer& peer) const;
   void Emit(Outbox& out, Event::Kind kind, bool warning, const Peer& peer, std::string text) const;
@@ -218,6 +219,7 @@ class Roster {
   std::deque<std::string> early_rejections_;  // uids of nodes that were rejected before gossip reported them
   std::string join_refusal_;  // why this node, while fresh, and a cluster did not take each other's proof
   bool persist_failed_ = false;
+  bool had_data_plane_ = false;
   // The values last put into an Outbox.
   std::optional<PeerHeartbeat> told_;
   std::vector<DialTarget> told_targets_;

@@ -54,14 +54,14 @@ void Sightings::Review(Instant now, const ClusterView& view) {
 
 void Sightings::AddStrangersTo(Diagnosis& diagnosis) const {
   for (const auto& [node_id, seen] : strangers_) {
-    diagnosis.ExplainOnce(node_id, StrangerReason(node_id, invites_));
+    diagnosis.ExplainOnce(node_id, faults::Code::kTwoClusters, StrangerReason(node_id, invites_));
   }
 }
 
 void Sightings::AddUnreachableTo(Diagnosis& diagnosis) const {
   for (const auto& [node_id, heard] : heard_) {
     if (heard.last - heard.first >= kHeardGrace) {
-      diagnosis.ExplainOnce(node_id, UnreachableReason(node_id, heard.address));
+      diagnosis.ExplainOnce(node_id, faults::Code::kNodeUnreachable, UnreachableReason(node_id, heard.address));
     }
   }
 }

@@ -3,5 +3,5 @@ if(NOT AURORA_GRPC_FREE)
     SOURCES driver.cc fact_reader.cc failover.cc reach.cc region_codec.cc region_driver.cc rotation.cc
             stand_in_driver.cc voter_promotion.cc
     DEPS aurora::channel aurora::cluster_members aurora::cluster_traffic
-    PRIVATE_DEPS aurora::log)
+    PRIVATE_DEPS aurora::log aurora::verdicts)
 endif()

@@ -5,6 +5,7 @@
 
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/members/peers.h"
+#include "controlplane/verdicts/actions.h"
 
 namespace aurora::cluster {
 
@@ -29,6 +30,17 @@ bool IsUnsettled(const absl::Status& status) {
 // The leader rejects nodes that it does not reach as hubs yet.
 bool AwaitsPromotion(const absl::Status& status) {
   return absl::IsFailedPrecondition(status) || IsUnsettled(status);
+}
+
+verdicts::DrainFacts DrainFactsOf(const Self& self, const roster::ClusterView& view, const std::string& node_id) {
+  verdicts::DrainFacts facts{.node_id = node_id.empty() ? self.node_id : node_id, .exclusive = self.Exclusive()};
+  if (const auto node = std::ranges::find(view.nodes, facts.node_id, &roster::NodeView::node_id);
+      node != view.nodes.end()) {
+    facts.can_lead = self.Leads() && node->role != "leaf" && node->role != "witness";
+    facts.drained = node->drained;
+    facts.cordoned = node->cordoned;
+  }
+  return facts;
 }
 
 }  // namespace
@@ -205,12 +217,18 @@ void FailoverCommands::LookAtSwitches() {
 template <class Response>
 void FailoverCommands::DrainOrNot(bool drain, const std::string& actor, const std::string& node_id,
                                   const admin::Reply<Response>& reply) {
+  const verdicts::DrainFacts before = DrainFactsOf(deps_.self, deps_.role.ViewWithLeaves(), node_id);
+  if (absl::Status status = drain ? absl::OkStatus() : verdicts::CheckUndrain(before); !status.ok()) {
+    reply(std::move(status));
+    return;
+  }
+  Response out;
+  out.set_node_id(before.node_id);
+  *out.mutable_result() = drain ? verdicts::DrainResult(before) : verdicts::UndrainResult(before);
+
   const absl::StatusOr<Uid> uid = UidOf(node_id);
-  if (!uid.ok() &&
-      deps_.role.directory().Find(node_id) != nullptr) {  // a leaf never leads, so there is nothing to change
-    Response unchanged;
-    unchanged.set_node_id(node_id);
-    reply(std::move(unchanged));
+  if (!uid.ok() && deps_.role.directory().Find(node_id) != nullptr) {
+    reply(std::move(out));  // A leaf never leads, so there is nothing to change.
     return;
   }
   if (!uid.ok()) {
@@ -220,9 +238,7 @@ void FailoverCommands::DrainOrNot(bool drain, const std::string& actor, const st
   v1::FailoverCommand command;
   command.set_action(drain ? v1::FailoverCommand::ACTION_DRAIN : v1::FailoverCommand::ACTION_UNDRAIN);
   command.set_actor(actor);
-  const auto done = [this, reply, drain, uid = *uid](const absl::Status& status, const Uid& leader) {
-    Response out;
-    out.set_node_id(NodeIdOf(deps_.self, deps_.links, uid));
+  const auto done = [this, reply, drain, out, uid = *uid](const absl::Status& status, const Uid& leader) {
     if (!status.ok()) {
       reply(status);
     } else if (drain && uid == leader) {
@@ -231,7 +247,7 @@ void FailoverCommands::DrainOrNot(bool drain, const std::string& actor, const st
       switches_.push_back({uid, "", now, now + kSettledWithin, [reply, out](const auto&) { reply(out); }});
       LookAtSwitches();
     } else {
-      reply(std::move(out));
+      reply(out);
     }
   };
   Deliver({*uid, std::move(command), uv::Loop::Now() + kSettledWithin, IsUnsettled, done});

@@ -9,6 +9,7 @@
 #include "controlplane/cluster/node_db/election_thread.h"
 #include "controlplane/cluster/regions/findings.h"
 #include "controlplane/cluster/traffic_driver/region_codec.h"
+#include "controlplane/verdicts/actions.h"
 #include "shared/log/log.h"
 #include "shared/rolepage/boottime.h"
 #include "shared/rolepage/control_page.h"
@@ -159,8 +160,14 @@ void RegionDriver::Switch(const std::string& region, const admin::Reply<v1::Swit
     return;
   }
 
+  const std::string chosen_before = traffic_.choice().region;
+  const std::string serving_before = regions::TrafficRegions(traffic_);
   traffic_.Switch(region, static_cast<uint64_t>(WallMs()));
   v1::SwitchRegionResponse response;
+  const std::string& primary = traffic_.primary();
+  const bool is_same = chosen_before == traffic_.choice().region && serving_before == primary;
+  *response.mutable_result() = is_same ? verdicts::Unchanged(primary + " was the primary region already.")
+                                       : verdicts::Changed(primary + " is the primary region.");
   response.set_primary_region(traffic_.primary());
   if (!traffic_.CanServe(traffic_.primary()) || traffic_.view().settings.size() > 1) {
     response.add_warnings("other regions keep taking traffic; `aurora-ctl status` shows why");

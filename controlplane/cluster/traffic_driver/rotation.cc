@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "aurora/v1/sync.pb.h"
+#include "controlplane/verdicts/actions.h"
 #include "shared/base/status.h"
 #include "shared/rolepage/boottime.h"
 #include "shared/rolepage/control_writer.h"
@@ -78,7 +79,16 @@ void Rotation::Cordon(const v1::CordonNodeRequest& request, const admin::Reply<v
 
   const bool is_new = deps_.page.cordon() == CordonScope::kNone;
   announced_until_ = std::max(announced_until_, uv::Loop::Now() + (is_new ? kCordonAnnouncement : Duration()));
-  waiting_.push_back(reply);
+  const std::string& id = deps_.self.node_id;
+  const v1::Verdict result = deps_.page.cordon() == scope
+                                 ? verdicts::Unchanged(id + " was cordoned already.")
+                                 : verdicts::Changed(id + " takes no traffic while another node is ready.");
+  waiting_.emplace_back([reply, result](absl::StatusOr<v1::CordonNodeResponse> response) {
+    if (response.ok()) {
+      *response->mutable_result() = result;
+    }
+    reply(std::move(response));
+  });
   SetCordon(scope);
 }
 
@@ -88,13 +98,18 @@ void Rotation::Uncordon(const v1::UncordonNodeRequest& request, const admin::Rep
     return;
   }
 
-  if (deps_.page.cordon() != CordonScope::kNone) {
+  const bool was_cordoned = deps_.page.cordon() != CordonScope::kNone;
+  if (was_cordoned) {
     deps_.events.Tell(/*warning=*/false, "node_uncordoned", "this node takes traffic again");
   }
   FinishCordons(FailedPrecondition(deps_.self.node_id + " was uncordoned meanwhile"));
 
   v1::UncordonNodeResponse response;
   response.set_node_id(deps_.self.node_id);
+  const char* const advice =
+      deps_.self.Exclusive() ? "In active_passive, a node is drained and undrained instead." : "";
+  *response.mutable_result() = was_cordoned ? verdicts::Changed(deps_.self.node_id + " takes traffic again.")
+                                            : verdicts::Unchanged(deps_.self.node_id + " was not cordoned.", advice);
   reply(std::move(response));
 }
 

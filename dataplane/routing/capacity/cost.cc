@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "shared/provider/quota_rules.h"
+
 namespace aurora::capacity {
 namespace {
 
@@ -9,7 +11,7 @@ using model::ProviderType;
 
 Amounts AmountsOf(const Demand& demand, double input, double output) {
   double tokens = input + output * demand.output_weight;
-  if (demand.type == ProviderType::kGemini || demand.type == ProviderType::kVertex) {
+  if (provider::CountsOnlyInput(demand.type)) {
     tokens = input;
   } else if (demand.type == ProviderType::kOpenAi && demand.max_tokens > 0) {
     tokens = std::max(input, demand.max_tokens);
@@ -19,14 +21,10 @@ Amounts AmountsOf(const Demand& demand, double input, double output) {
   return {1, tokens, input, output, 1};
 }
 
-bool CacheIsFree(ProviderType type) {
-  return type == ProviderType::kAnthropic || type == ProviderType::kBedrock;
-}
-
 }  // namespace
 
 bool Demand::uncertain() const {
-  return cacheable && CacheIsFree(type);
+  return cacheable && provider::CacheReadsAreFree(type);
 }
 
 Amounts ExpectedFor(const Demand& demand, double input, double output) {
@@ -42,7 +40,8 @@ Amounts ReservedFor(const Demand& demand, double input, double output) {
 }
 
 Amounts CountedFor(const Demand& demand, const model::TokenCounts& used) {
-  const int64_t input = std::max<int64_t>(used.input - (CacheIsFree(demand.type) ? used.cached_input : 0), 0);
+  const int64_t input =
+      std::max<int64_t>(used.input - (provider::CacheReadsAreFree(demand.type) ? used.cached_input : 0), 0);
   return AmountsOf(demand, static_cast<double>(input), static_cast<double>(used.output));
 }
 

@@ -6,6 +6,7 @@
 
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/result.h"
 
 namespace aurora::ctl {
 namespace {
@@ -16,7 +17,7 @@ int CallAboutCordon(Session& session, const Request& request) {
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
-  PrintEntity(session.out, session.format, protojson::ToJson(response));
+  PrintResult(session, protojson::ToJson(response), response.result());
   return kOk;
 }
 

@@ -3,6 +3,7 @@
 
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/result.h"
 
 namespace aurora::ctl {
 namespace {
@@ -43,6 +44,18 @@ int PrintVoters(Session& session, const grpc::Status& status, const Response& re
   return kOk;
 }
 
+template <class Request, class Response>
+int CallAboutDrain(Session& session, const std::string& node_id) {
+  Request request;
+  request.set_node_id(node_id);
+  Response response;
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
+    return session.Fail(status);
+  }
+  PrintResult(session, protojson::ToJson(response), response.result());
+  return kOk;
+}
+
 }  // namespace
 
 // Exit code 7 while active_passive has no leader.
@@ -58,6 +71,7 @@ int FailoverStatus(Session& session) {
     body.erase("voters");
     body.erase("timers");
     body.erase("explain");
+    body.erase("actions");
   }
   PrintEntity(session.out, session.format, body);
   return Healthy(response) ? kOk : kUnhealthy;
@@ -173,26 +187,8 @@ int VotersUnsafeRecover(Session& session, std::string cluster_id) {
 }
 
 int NodesDrain(Session& session, const std::string& node_id, bool drain) {
-  grpc::Status status;
-  Json body;
-  if (drain) {
-    v1::DrainNodeRequest request;
-    request.set_node_id(node_id);
-    v1::DrainNodeResponse response;
-    status = session.Call(request, &response);
-    body = protojson::ToJson(response);
-  } else {
-    v1::UndrainNodeRequest request;
-    request.set_node_id(node_id);
-    v1::UndrainNodeResponse response;
-    status = session.Call(request, &response);
-    body = protojson::ToJson(response);
-  }
-  if (!status.ok()) {
-    return session.Fail(status);
-  }
-  PrintEntity(session.out, session.format, body);
-  return kOk;
+  return drain ? CallAboutDrain<v1::DrainNodeRequest, v1::DrainNodeResponse>(session, node_id)
+               : CallAboutDrain<v1::UndrainNodeRequest, v1::UndrainNodeResponse>(session, node_id);
 }
 
 }  // namespace aurora::ctl

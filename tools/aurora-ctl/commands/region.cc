@@ -7,6 +7,7 @@
 
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/result.h"
 
 namespace aurora::ctl {
 namespace {
@@ -21,7 +22,7 @@ int SwitchRegion(Session& session, const v1::SwitchRegionRequest& request, bool 
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
-  PrintEntity(session.out, session.format, protojson::ToJson(response));
+  PrintResult(session, protojson::ToJson(response), response.result());
   return kOk;
 }
 

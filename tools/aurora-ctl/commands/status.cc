@@ -1,5 +1,7 @@
+#include "absl/strings/str_join.h"
 #include "shared/base/status.h"
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 #include <vector>
@@ -24,65 +26,79 @@ std::string ModelsCell(Session& session, const v1::GetNodeStatusResponse& node) 
   return std::to_string(seen.served_models()) + " served" + (node.models() == 0 ? "" : ", " + stored);
 }
 
-int StatusOnce(Session& session) {
+grpc::Status ReadStatus(Session& session, v1::GetNodeStatusResponse& node) {
   v1::GetNodeStatusRequest request;
   request.set_undescribed(true);
-  v1::GetNodeStatusResponse response;
-  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
+  request.set_with_cluster(true);
+  grpc::Status status = session.Call(request, &node);
+  if (status.ok() && node.cluster_enabled() && !node.has_cluster()) {  // A node of 0.6.0 ignores with_cluster.
+    return session.Call(v1::GetClusterStatusRequest(), node.mutable_cluster());
+  }
+  return status;
+}
+
+// The lines on stderr have the reasons, and many faults can have the same advice.
+void AddVerdictRows(const v1::GetNodeStatusResponse& node, Json& rows) {
+  std::vector<std::string> advice;
+  for (const v1::Verdict& fault : node.faults()) {
+    if (std::string line = fault.title() + ": " + fault.advice(); !std::ranges::contains(advice, line)) {
+      advice.push_back(std::move(line));
+    }
+  }
+  rows["verdict"] = node.verdict().title();
+  for (size_t i = 0; i < advice.size(); ++i) {
+    rows["fault_" + std::to_string(i + 1)] = advice[i];
+  }
+}
+
+// The status as rows of a name and a short value.
+Json StatusRows(const v1::GetNodeStatusResponse& node) {
+  Json rows = protojson::ToJson(node);
+  const Json cluster = rows.value("cluster", Json::object());
+  for (const char* const nested : {"cluster", "verdict", "faults", "catalog_warning", "undescribed"}) {
+    rows.erase(nested);
+  }
+  for (const auto& [key, value] : cluster.items()) {
+    if (key != "enabled" && key != "node_id" && key != "node_name" && key != "verdict" && key != "faults") {
+      rows[key.starts_with("cluster_") ? key : "cluster_" + key] = value;
+    }
+  }
+  rows["warnings"] = node.warnings_size();  // a line each says more than a cell with all of them
+  rows["alarms"] = node.alarms_size();
+  if (node.has_undescribed()) {
+    rows["undescribed"] = UndescribedLine(node.undescribed());
+  }
+  if (node.has_verdict()) {
+    AddVerdictRows(node, rows);
+  }
+  return rows;
+}
+
+int StatusOnce(Session& session) {
+  v1::GetNodeStatusResponse node;
+  if (const grpc::Status status = ReadStatus(session, node); !status.ok()) {
     return session.Fail(status);
   }
-  Json body = protojson::ToJson(response);
-  std::string reasons;
-  std::vector<std::string> warnings(response.warnings().begin(), response.warnings().end());
-  if (response.has_catalog_warning()) {
-    warnings.push_back(response.catalog_warning());
-  }
-  const auto add = [&reasons](const auto& more) {
-    for (const std::string& reason : more) {
-      reasons += (reasons.empty() ? "" : "; ") + reason;
-    }
-  };
-  add(response.reasons());
-  if (response.cluster_enabled()) {
-    v1::GetClusterStatusResponse cluster;
-    if (const grpc::Status status =
-            session.Call(v1::GetClusterStatusRequest(), &cluster); !status.ok()) {
-      return session.Fail(status);
-    }
-    add(cluster.reasons());
-    warnings.insert(warnings.end(), cluster.warnings().begin(), cluster.warnings().end());
-    const Json view = protojson::ToJson(cluster);
-    if (session.format == Format::kJson || session.format == Format::kYaml) {
-      body["cluster"] = view;
-    } else {
-      for (const auto& [key, value] : view.items()) {
-        if (key != "enabled" && key != "node_id" && key != "node_name") {
-          body[key.starts_with("cluster_") ? key : "cluster_" + key] = value;
-        }
-      }
-    }
-  }
-  if (session.format != Format::kJson && session.format != Format::kYaml) {
-    body["warnings"] = response.warnings_size();  // a line each says more than a cell with all of them
-    body.erase("catalog_warning");
-    body["alarms"] = response.alarms_size();
-    body.erase("undescribed");
-    if (response.has_undescribed()) {
-      body["undescribed"] = UndescribedLine(response.undescribed());
-    }
-  }
+  const bool is_structured = session.format == Format::kJson || session.format == Format::kYaml;
+  Json body = is_structured ? protojson::ToJson(node) : StatusRows(node);
   if (session.format == Format::kTable || session.format == Format::kWide) {
-    body["models"] = ModelsCell(session, response);
+    body["models"] = ModelsCell(session, node);
   }
   PrintEntity(session.out, session.format, body);
   session.out.flush();
+
+  std::vector<std::string> warnings(node.warnings().begin(), node.warnings().end());
+  if (node.has_catalog_warning()) {
+    warnings.push_back(node.catalog_warning());
+  }
+  warnings.insert(warnings.end(), node.cluster().warnings().begin(), node.cluster().warnings().end());
   for (const std::string& warning : warnings) {
     session.err << "aurora-ctl: " << warning << "\n";
   }
-  if (reasons.empty()) {
-    return kOk;
-  }
-  return session.Fail(kUnhealthy, "not healthy: " + reasons);
+
+  std::vector<std::string> reasons(node.reasons().begin(), node.reasons().end());
+  reasons.insert(reasons.end(), node.cluster().reasons().begin(), node.cluster().reasons().end());
+  return reasons.empty() ? kOk : session.Fail(kUnhealthy, "not healthy: " + absl::StrJoin(reasons, "; "));
 }
 
 const std::vector<Column> kEventColumns = {{"SEQ", "seq"},

@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "controlplane/verdicts/outages.h"
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/flags.h"
 #include "tools/aurora-ctl/plans/text.h"
@@ -34,10 +35,6 @@ std::string OutageName(const v1::Outage& outage) {
 
 std::string CostChange(double usd) {
   return "about " + Dollars(std::abs(usd)) + (usd < 0 ? " less" : " more");
-}
-
-bool StopsAllNodes(const v1::Outage& outage) {
-  return outage.has_nodes() && outage.nodes().serving() == 0;
 }
 
 void PrintNodes(std::ostream& out, const v1::OutageNodes& nodes) {
@@ -86,23 +83,15 @@ void PrintFinding(std::ostream& out, const v1::OutageFinding& finding) {
   }
 }
 
-// Shares refer to these, so that a client that retries with a revoked key does not make an outage look smaller.
-int64_t ServedRequests(const v1::RehearseOutageResponse& response) {
-  return response.requests() - response.failed_anyway();
-}
-
-std::string FailedShare(const v1::Outage& outage, int64_t served) {
-  if (StopsAllNodes(outage)) {
-    return "100 %";
-  }
-  return served == 0 ? "unknown" : PercentText(outage.failed(), served);
+std::string FailedShare(const v1::Outage& outage) {
+  return outage.has_failed_share() ? absl::StrCat(verdicts::FailedPercent(outage), " %") : "unknown";
 }
 
 std::string EffectOnRequests(const v1::Outage& outage, int64_t served) {
   if (served == 0) {
-    return StopsAllNodes(outage) ? "all requests fail" : "it is unknown how many requests fail";
+    return outage.has_failed_share() ? "all requests fail" : "it is unknown how many requests fail";
   }
-  return absl::StrCat(outage.failed(), " requests fail (", FailedShare(outage, served), ") and ", outage.rerouted(),
+  return absl::StrCat(outage.failed(), " requests fail (", FailedShare(outage), ") and ", outage.rerouted(),
                       " go to another target");
 }
 
@@ -134,7 +123,7 @@ void PrintOutageTable(std::ostream& out, Format format, const v1::RehearseOutage
   for (const v1::Outage& outage : response.outages()) {
     rows.push_back({{"failure", OutageName(outage)},
                     {"failed", outage.failed()},
-                    {"share", FailedShare(outage, ServedRequests(response))},
+                    {"share", FailedShare(outage)},
                     {"rerouted", outage.rerouted()},
                     {"extra_cost_usd", outage.extra_cost_usd()},
                     {"nodes", outage.has_nodes() ? nlohmann::ordered_json(outage.nodes().summary()) : nullptr}});
@@ -167,11 +156,8 @@ void PrintRehearsal(std::ostream& out, Format format, const v1::RehearseOutageRe
   std::vector<std::string> unknown(response.unknown().begin(), response.unknown().end());
   std::set<std::string> seen;
   for (const v1::Outage& outage : response.outages()) {
-    const bool has_remedy =
-        !outage.nodes().remedy().empty() ||
-        std::ranges::any_of(outage.findings(), [](const auto& one) { return !one.remedy().empty(); });
-    if (!several || has_remedy || format == Format::kWide) {
-      PrintOutage(out, outage, ServedRequests(response));
+    if (!several || !outage.verdict().advice().empty() || format == Format::kWide) {
+      PrintOutage(out, outage, response.served());
     }
     std::ranges::copy_if(outage.unknown(), std::back_inserter(unknown),
                          [&seen](const std::string& text) { return seen.insert(text).second; });
@@ -183,11 +169,10 @@ void PrintRehearsal(std::ostream& out, Format format, const v1::RehearseOutageRe
 }
 
 int CheckRehearsal(const Session& session, const v1::RehearseOutageResponse& response, double most) {
-  const int64_t served = ServedRequests(response);
+  constexpr double kBinaryError = 1e-9;
   for (const v1::Outage& outage : response.outages()) {
-    const bool too_many = 100 * static_cast<double>(outage.failed()) > most * static_cast<double>(served);
-    if (too_many || (StopsAllNodes(outage) && most < 100)) {
-      const std::string share = FailedShare(outage, served);
+    if (100 * outage.failed_share() > most + kBinaryError) {
+      const std::string share = FailedShare(outage);
       return session.Fail(kTooManyAffected, Cell(absl::StrCat("without ", OutageName(outage), ", ", share,
                                                               " of the requests fail, and --max-affected is ", most)));
     }
@@ -197,7 +182,7 @@ int CheckRehearsal(const Session& session, const v1::RehearseOutageResponse& res
                         absl::StrCat("--max-affected cannot be checked: up to ", response.missing_requests(),
                                      " requests of that hour could not be read"));
   }
-  if (served == 0) {
+  if (response.served() == 0) {
     return session.Fail(kUnhealthy,
                         "--max-affected cannot be checked: there were no requests in the last day that "
                         "would be served without an outage");
@@ -218,6 +203,9 @@ int Rehearse(Session& session, const RehearseFlags& flags) {
   v1::RehearseOutageResponse response;
   if (const grpc::Status status = session.client->Call(request, &response); !status.ok()) {
     return session.Fail(status);
+  }
+  if (response.served() == 0) {
+    verdicts::JudgeOutages(response);  // A node of 0.6.0 does not, and --max-affected must hold with it too.
   }
 
   if (PrintsTables(session)) {

@@ -19,6 +19,7 @@
 #include "controlplane/admin/handlers/plans/unmetered.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/service/on_worker.h"
+#include "controlplane/verdicts/outages.h"
 #include "shared/base/utf8.h"
 #include "shared/protojson/protojson.h"
 #include "shared/uv/core_sharing.h"
@@ -191,6 +192,7 @@ class OutageCall : public std::enable_shared_from_this<OutageCall> {
     out_.set_complete(replayed.complete());
     out_.mutable_outages()->Swap(replayed.mutable_outages());
     SortOutages(*out_.mutable_outages());
+    verdicts::JudgeOutages(out_);
     out_.mutable_unknown()->MergeFrom(replayed.unknown());
     NoteGaps();
     return std::move(out_);

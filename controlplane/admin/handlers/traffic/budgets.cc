@@ -6,6 +6,7 @@
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/handlers/traffic/person_filter.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "controlplane/verdicts/limits.h"
 
 namespace aurora::admin {
 namespace {
@@ -52,6 +53,7 @@ void Budgets::Add(absl::StatusOr<v1::ListLimitsResponse> limits) {
       defaults_.insert(limit.user_path());
     }
     SetForecast(now_s_, limit);
+    *limit.mutable_verdict() = verdicts::JudgeLimit(limit);
     if (!of_key && MaySee(limit.user_path())) {
       all_of_paths_.emplace(limit.user_path(), limit);
     }

@@ -4,6 +4,7 @@
 #include <memory>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "controlplane/admin/handlers/access/call_codec.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
@@ -14,6 +15,7 @@
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/peers/calls.h"
 #include "controlplane/service/on_worker.h"
+#include "controlplane/verdicts/providers.h"
 #include "shared/protojson/protojson.h"
 
 namespace aurora::admin {
@@ -54,6 +56,28 @@ const char* HealthOf(Attempts attempts, bool any_open) {
   return any_open || 20 * attempts.failed >= attempts.all ? "degraded" : "healthy";
 }
 
+// A provider in the settings of a node may be missing on the others.
+void AddProvidersOf(const v1::GetProviderStatusResponse& seen, v1::GetProviderStatusResponse* all) {
+  for (const v1::ProviderStatus& provider : seen.providers()) {
+    if (!std::ranges::contains(all->providers(), provider.name(), &v1::ProviderStatus::name)) {
+      v1::ProviderStatus& added = *all->add_providers();
+      added.set_name(provider.name());
+      added.set_source(provider.source());
+      added.set_enabled(provider.enabled());
+      added.set_credentials(provider.credentials());
+    }
+  }
+}
+
+// The worst that a node reports counts, and the longest list of models.
+void MergeDiscovery(const v1::ProviderStatus& seen, v1::ProviderStatus& all) {
+  all.set_discovered_models(std::max(all.discovered_models(), seen.discovered_models()));
+  all.set_answers_after_ms(std::max(all.answers_after_ms(), seen.answers_after_ms()));
+  if (all.discovery_error().empty()) {
+    all.set_discovery_error(seen.discovery_error());
+  }
+}
+
 void AddCircuits(const std::string& node_id, const v1::GetProviderStatusResponse& seen,
                  v1::GetProviderStatusResponse* all) {
   *all->add_by_node() = traffic::TrafficOfNode(node_id, seen);
@@ -66,6 +90,8 @@ void AddCircuits(const std::string& node_id, const v1::GetProviderStatusResponse
     if (found == by_name.end()) {
       continue;
     }
+    provider.add_only_on(node_id);
+    MergeDiscovery(*found->second, provider);
     traffic::MergeFailures(*found->second, &provider);
     if (traffic::IsUnreachable(*found->second)) {
       provider.add_unreachable_from(node_id);
@@ -77,11 +103,15 @@ void AddCircuits(const std::string& node_id, const v1::GetProviderStatusResponse
 }
 
 void Judge(const std::string& self, const PeerAnswers& answers, ClusterHealth* health) {
-  AddCircuits(self, v1::GetProviderStatusResponse(health->status), &health->status);
+  std::vector<std::pair<std::string, v1::GetProviderStatusResponse>> nodes = {{self, health->status}};
   for (const auto& [node_id, answer] : answers) {
     if (v1::GetProviderStatusResponse seen; answer.ok() && seen.ParseFromString(*answer)) {
-      AddCircuits(node_id, seen, &health->status);
+      AddProvidersOf(seen, &health->status);
+      nodes.emplace_back(node_id, std::move(seen));
     }
+  }
+  for (const auto& [node_id, seen] : nodes) {
+    AddCircuits(node_id, seen, &health->status);
   }
 
   std::set<std::string> usable_somewhere;
@@ -105,6 +135,10 @@ void Judge(const std::string& self, const PeerAnswers& answers, ClusterHealth* h
       provider.set_health("degraded");  // Only some nodes have lost it.
     }
     traffic::ExplainProblems(unreachable, &provider);
+    *provider.mutable_verdict() = verdicts::JudgeProvider(provider);
+    if (provider.source() != "environment" || provider.only_on_size() == health->status.by_node_size()) {
+      provider.clear_only_on();
+    }
   }
 }
 
@@ -126,6 +160,7 @@ void AddHealth(const ClusterHealth& health, v1::ListServedModelsResponse* out) {
     if (model.health().empty()) {
       model.set_health(HealthOf(attempts, any_open));
     }
+    *model.mutable_verdict() = verdicts::JudgeHealth(model.health());
   }
   *out->mutable_nodes() = health.status.nodes();
 }

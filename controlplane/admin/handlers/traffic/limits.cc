@@ -1,5 +1,7 @@
 // What is left of budgets and limits. The data plane counts them; this adds the names of keys, and leaves out what a
 // team may not see.
+#include "controlplane/verdicts/limits.h"
+
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -52,8 +54,21 @@ absl::Status Finish(const Caller& caller, store::Reader& reader, bool of_all, in
   for (v1::LimitState& limit : *all) {
     SetUsed(&limit);
     SetForecast(now_s, limit);
+    *limit.mutable_verdict() = verdicts::JudgeLimit(limit);
   }
   return absl::OkStatus();
+}
+
+// A budget can reject requests long before it is used up, so no field sorts by urgency.
+absl::Status ArrangeLimits(ListQuery query, Limits& limits) {
+  if (query.sort == "verdict" || query.sort == "-verdict") {
+    verdicts::SortByVerdict(limits);
+    if (query.sort.starts_with('-')) {
+      std::reverse(limits.mutable_limits()->pointer_begin(), limits.mutable_limits()->pointer_end());
+    }
+    query.sort.clear();
+  }
+  return Arrange(query, &limits);
 }
 
 absl::StatusOr<Limits> AskForLimits(const config::Config& config, const std::string& key, const std::string& person) {
@@ -88,6 +103,9 @@ Reply<Limits> AddingPeople(const SpendingSources& from, const Caller& caller, Re
     }
     const auto add = [out = *limits](Spending& spending, Budgets& budgets) mutable -> absl::StatusOr<Limits> {
       AddPeopleToDefaults(spending, budgets, out);
+      for (v1::LimitState& limit : *out.mutable_limits()) {
+        *limit.mutable_verdict() = verdicts::JudgeLimit(limit);
+      }
       return out;
     };
     FromSpending<Limits>(from, caller, recent, add,
@@ -121,7 +139,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply
     store->Read(
         [=](store::Reader& reader) {
           AURORA_RETURN_IF_ERROR(Finish(c, reader, of_all, now_s, limits.get()));
-          return arranged ? Arrange(query, limits.get()) : absl::OkStatus();
+          return arranged ? ArrangeLimits(query, *limits) : absl::OkStatus();
         },
         [limits, reply](const absl::Status& status) { status.ok() ? reply(std::move(*limits)) : reply(status); });
   };

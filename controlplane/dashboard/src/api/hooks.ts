@@ -3,7 +3,7 @@ import { keepPreviousData, useQuery } from "@tanstack/react-query";
 
 import { ApiError, get, type Answer } from "./client";
 import type { GetEffectiveConfigResponse, GetNodeStatusResponse, ListEventsResponse, ListNodesResponse } from "./responses.gen";
-import type { ClusterStatus, FailoverStatus } from "./types";
+import type { FailoverStatus } from "./types";
 
 export interface Refresh {
   seconds: number;
@@ -25,8 +25,8 @@ export function usePolled<T>(key: readonly unknown[], path: string, refresh: Ref
   });
 }
 
-export const useClusterStatus = (refresh: Refresh, enabled = true) =>
-  usePolled<ClusterStatus>(["cluster", "status"], "cluster/status", refresh, enabled);
+// The verdict and the faults of the responding node and of its cluster.
+export const useHealth = (refresh: Refresh) => usePolled<GetNodeStatusResponse>(["cluster", "health"], "node/status?with_cluster=true", refresh);
 
 export const useClusterNodes = (refresh: Refresh, enabled: boolean) =>
   usePolled<ListNodesResponse>(["cluster", "nodes"], "cluster/nodes", refresh, enabled);
@@ -55,5 +55,6 @@ async function readAll(path: string, signal: AbortSignal): Promise<Answer<Record
 export const usePolicy = (path: "aliases" | "providers" | "capacities") =>
   useQuery<Answer<Record<string, unknown>>, ApiError>({ queryKey: ["policy", path], queryFn: ({ signal }) => readAll(path, signal) });
 
-// The last events of the node that answers, oldest first.
-export const useEvents = (refresh: Refresh) => usePolled<ListEventsResponse>(["events"], "events?last=1000", refresh);
+// The last events about a node that the responding one has, oldest first.
+export const useEvents = (node: string, last: number, refresh: Refresh) =>
+  usePolled<ListEventsResponse>(["events", node], `events?last=${last}&about_node=${encodeURIComponent(node)}`, refresh);

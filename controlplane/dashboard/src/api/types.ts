@@ -1,11 +1,10 @@
 // How REST arranges the messages of responses.gen.ts where it does not show one as it is.
 import type { AuthKey } from "../policy/schema.gen";
-import type { AppliedDocument, ApplyResponse, GetAuditResponse, GetClusterStatusResponse, GetFailoverStatusResponse, GetSyncStatusResponse, ListEntitiesResponse, Propagation } from "./responses.gen";
+import type { AppliedDocument, ApplyResponse, GetAuditResponse, GetFailoverStatusResponse, GetSyncStatusResponse, ListEntitiesResponse, Propagation } from "./responses.gen";
 
 // While clustering is off, the response has only this field.
 type OrOff<T> = (T & { enabled: true }) | (Partial<T> & { enabled: false });
 
-export type ClusterStatus = OrOff<GetClusterStatusResponse>;
 export type FailoverStatus = OrOff<GetFailoverStatusResponse>;
 export type SyncStatus = OrOff<GetSyncStatusResponse>;
 

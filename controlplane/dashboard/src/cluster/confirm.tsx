@@ -1,11 +1,11 @@
-// Dialogs to move leadership and to drain a node. Both require the node's name to be typed.
+// A dialog for an operation on the cluster, which requires a name to be typed.
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type FormEvent, type ReactNode } from "react";
 
 import { call, type Answer, type ApiError } from "../api/client";
-import type { TransferLeadershipResponse } from "../api/responses.gen";
-import { Dialog, Field, Trouble } from "../components/basics";
-import { millis } from "../format";
+import type { Verdict } from "../api/responses.gen";
+import { Dialog, Field, Sentence, Trouble, type Tone } from "../components/basics";
+import { explanationOf, toneOf } from "../components/verdict";
 
 interface Props<T> {
   title: string;
@@ -15,17 +15,17 @@ interface Props<T> {
   method?: "POST" | "DELETE";
   body?: unknown;
   on?: string; // the node that shall do it
-  done: (answer: T) => ReactNode;
+  done: (answer: T) => ReactNode; // for a response without a result of the server
   danger?: boolean;
   children: ReactNode;
   onClose: () => void;
 }
 
 // The last page of a dialog: one sentence about what has happened.
-export function Finished({ children, onClose }: { children: ReactNode; onClose: () => void }) {
+export function Finished({ tone = "ok", children, onClose }: { tone?: Tone; children: ReactNode; onClose: () => void }) {
   return (
     <>
-      <div className="notice tone-ok" role="status">
+      <div className={`notice tone-${tone}`} role="status">
         <div>{children}</div>
       </div>
       <div className="dialog-actions">
@@ -34,6 +34,22 @@ export function Finished({ children, onClose }: { children: ReactNode; onClose: 
         </button>
       </div>
     </>
+  );
+}
+
+// The server says whether an operation has changed anything.
+function Outcome({ response, otherwise, onClose }: { response: unknown; otherwise: ReactNode; onClose: () => void }) {
+  const { result, warnings = [] } = (response ?? {}) as { result?: Verdict | null; warnings?: string[] };
+  if (!result) return <Finished onClose={onClose}>{otherwise}</Finished>;
+  return (
+    <Finished tone={warnings.length > 0 ? "warn" : toneOf(result)} onClose={onClose}>
+      <strong>{result.title}.</strong> {explanationOf(result)}
+      {warnings.map((warning) => (
+        <p key={warning}>
+          <Sentence text={warning} />
+        </p>
+      ))}
+    </Finished>
   );
 }
 
@@ -51,7 +67,7 @@ export function ConfirmDialog<T>({ title, word, action, path, method = "POST", b
   return (
     <Dialog title={title} onClose={onClose} edited={false}>
       {run.isSuccess ? (
-        <Finished onClose={onClose}>{done(run.data.data)}</Finished>
+        <Outcome response={run.data.data} otherwise={done(run.data.data)} onClose={onClose} />
       ) : (
         <form className="fields" onSubmit={submit}>
           {children}
@@ -72,79 +88,5 @@ export function ConfirmDialog<T>({ title, word, action, path, method = "POST", b
         </form>
       )}
     </Dialog>
-  );
-}
-
-export function SwitchoverDialog({ target, leader, onClose }: { target: string; leader: string; onClose: () => void }) {
-  return (
-    <ConfirmDialog<TransferLeadershipResponse>
-      title={target === "" ? "Switch over" : `Make ${target} the leader`}
-      word={target === "" ? "switch over" : target}
-      action="Switch over"
-      path="failover/transfer"
-      body={target === "" ? {} : { node_id: target }}
-      done={({ leader_id, took_ms }) =>
-        leader_id === undefined ? "The switchover was requested." : `${leader_id} became the leader after ${millis(took_ms ?? 0)}.`
-      }
-      danger={false}
-      onClose={onClose}
-    >
-      <p>
-        {leader === "" ? "There is no leader. " : `${leader} is the leader. It stops accepting requests, finishes the running ones, and transfers the lease. `}
-        {target === "" ? "The most up-to-date node takes over." : `${target} takes it if it is caught up.`} Clients may see a short pause.
-      </p>
-    </ConfirmDialog>
-  );
-}
-
-export function DrainDialog({ node, onClose }: { node: string; onClose: () => void }) {
-  return (
-    <ConfirmDialog<unknown>
-      title={`Drain ${node}`}
-      word={node}
-      action="Drain"
-      path={`cluster/nodes/${encodeURIComponent(node)}/drain`}
-      body={{}}
-      done={() => `${node} is drained and will not lead.`}
-      onClose={onClose}
-    >
-      <p>
-        If {node} leads, another node takes over, and {node} does not lead again until it is undrained or restarted.
-        Running requests finish.
-      </p>
-    </ConfirmDialog>
-  );
-}
-
-export function RemoveDialog({ node, onClose }: { node: string; onClose: () => void }) {
-  return (
-    <ConfirmDialog<unknown>
-      title={`Remove ${node}`}
-      word={node}
-      action="Remove"
-      method="DELETE"
-      path={`cluster/nodes/${encodeURIComponent(node)}`}
-      done={() => `${node} is no longer a member.`}
-      onClose={onClose}
-    >
-      <p>The others no longer wait for it. If it comes back, it has to join again.</p>
-    </ConfirmDialog>
-  );
-}
-
-export function UndrainDialog({ node, onClose }: { node: string; onClose: () => void }) {
-  return (
-    <ConfirmDialog<unknown>
-      title={`Undrain ${node}`}
-      word={node}
-      action="Undrain"
-      path={`cluster/nodes/${encodeURIComponent(node)}/undrain`}
-      body={{}}
-      done={() => `${node} may lead again.`}
-      danger={false}
-      onClose={onClose}
-    >
-      <p>{node} may be elected again. The current leader does not change.</p>
-    </ConfirmDialog>
   );
 }

@@ -2,11 +2,12 @@
 import type { ReactNode } from "react";
 
 import { useEvents, type Refresh } from "../api/hooks";
-import type { ClusterNode } from "../api/responses.gen";
-import { ActionButton } from "../components/action";
-import { Badge, Chip, Copy, Dialog, Sentence, Skeleton, Time, Trouble } from "../components/basics";
+import type { ClusterAction, ClusterNode } from "../api/responses.gen";
+import { Chip, Copy, Dialog, Sentence, Skeleton, Time, Trouble } from "../components/basics";
+import { explanationOf, VerdictBadge } from "../components/verdict";
 import { millis } from "../format";
-import { healthOf, mentions, nameOf } from "./nodes";
+import { ActionButtons } from "./actions";
+import { nameOf } from "./nodes";
 
 const kShown = 30;
 
@@ -35,9 +36,9 @@ function Address({ label, value }: { label: string; value: string }) {
 }
 
 function Events({ node, refresh }: { node: ClusterNode; refresh: Refresh }) {
-  const events = useEvents(refresh);
+  const events = useEvents(node.node_id, kShown, refresh);
   if (events.data === undefined) return events.error === null ? <Skeleton rows={3} label="Loading events" /> : <Trouble error={events.error} />;
-  const about = events.data.data.events.filter((event) => mentions(event.message, node.node_id)).slice(-kShown).reverse();
+  const about = events.data.data.events.toReversed();
   return (
     <>
       {about.length === 0 ? (
@@ -62,25 +63,19 @@ function Events({ node, refresh }: { node: ClusterNode; refresh: Refresh }) {
 interface Props {
   node: ClusterNode;
   refresh: Refresh;
-  canSwitch: boolean;
-  whyNot: string;
-  onSwitch: () => void;
-  onDrain: () => void;
-  onUndrain: () => void;
-  onRemove: () => void;
+  onAction: (action: ClusterAction) => void;
   onClose: () => void;
 }
 
-export function NodeDrawer({ node, refresh, canSwitch, whyNot, onSwitch, onDrain, onUndrain, onRemove, onClose }: Props) {
-  const health = healthOf(node);
-  const gone = node.status !== "alive";
+export function NodeDrawer({ node, refresh, onAction, onClose }: Props) {
   return (
     <Dialog drawer title={nameOf(node)} onClose={onClose}>
       <div className="names">
-        <Badge tone={health.tone}>{health.text}</Badge>
+        <VerdictBadge of={node.verdict} />
         {node.is_leader && <Chip lead>Leader</Chip>}
-        {node.drained === true && <Chip>Drained</Chip>}
-        <span className="muted">{health.title}</span>
+        {node.drained && <Chip>Drained</Chip>}
+        {node.cordoned === true && <Chip>Cordoned</Chip>}
+        <span className="muted">{explanationOf(node.verdict)}</span>
       </div>
       <dl className="facts">
         <Fact label="Node id">
@@ -100,23 +95,7 @@ export function NodeDrawer({ node, refresh, canSwitch, whyNot, onSwitch, onDrain
         <Address label="Gossip address" value={node.gossip_addr} />
         <Address label="Advertised URL" value={node.advertise_url} />
       </dl>
-      <div className="toolbar">
-        <ActionButton needs="operate" onClick={onSwitch} disabled={gone || !canSwitch || node.is_leader} title={canSwitch ? undefined : whyNot}>
-          Make leader…
-        </ActionButton>
-        <ActionButton needs="operate" onClick={onDrain} disabled={gone || node.drained === true}>
-          Drain…
-        </ActionButton>
-        <ActionButton needs="operate" onClick={onUndrain} disabled={gone}>
-          Undrain…
-        </ActionButton>
-        {gone && (
-          <ActionButton needs="operate" onClick={onRemove}>
-            Remove…
-          </ActionButton>
-        )}
-      </div>
-      {!canSwitch && <p className="muted small-text">{whyNot}</p>}
+      <ActionButtons of={node.actions} onAction={onAction} />
       <h3>Events</h3>
       <Events node={node} refresh={refresh} />
     </Dialog>

@@ -6,10 +6,10 @@ import { post, type Answer, type ApiError } from "../api/client";
 import { useClusterNodes, type Refresh } from "../api/hooks";
 import type { CreateInvitationResponse, InvitationInfo } from "../api/responses.gen";
 import { Badge, Copy, Dialog, Field, Sentence, Time, Trouble } from "../components/basics";
+import { toneOf } from "../components/verdict";
 import { newId } from "../forms/edits";
 import { Actions } from "../keys/result";
 import { useInvitations } from "./invitations";
-import { healthOf } from "./nodes";
 
 const kWhileWaiting: Refresh = { seconds: 2, paused: false };
 
@@ -32,7 +32,7 @@ function Progress({ of }: { of: InvitationInfo }) {
   const node = useClusterNodes(kWhileWaiting, state === "used").data?.data.nodes.find(({ node_id }) => node_id === used_by);
   if (state === "expired" || state === "revoked") return <Badge tone="bad">The invitation is {state}</Badge>;
   if (state !== "used") return <Badge tone="idle">Waiting for the node</Badge>;
-  return node !== undefined && healthOf(node).tone === "ok" ? <Badge tone="ok">{used_by} has joined</Badge> : <Badge tone="info">{used_by} is starting</Badge>;
+  return node !== undefined && toneOf(node.verdict) === "ok" ? <Badge tone="ok">{used_by} has joined</Badge> : <Badge tone="info">{used_by} is starting</Badge>;
 }
 
 function Instructions({ invited, onClose }: { invited: CreateInvitationResponse; onClose: () => void }) {

@@ -4,11 +4,11 @@ import { useState, type CSSProperties } from "react";
 import { membersOf } from "../api/everywhere";
 import { usePolled, type Refresh } from "../api/hooks";
 import type { ClusterNode, GetProviderStatusResponse, ProviderStatus } from "../api/responses.gen";
-import { Badge, Chip } from "../components/basics";
+import { Chip } from "../components/basics";
 import { Link } from "../components/shell";
+import { titleOf, toneOf, VerdictBadge } from "../components/verdict";
 import { compact } from "../format";
-import { stateOfProvider } from "../traffic/health";
-import { healthOf, nameOf } from "./nodes";
+import { nameOf } from "./nodes";
 import { flowOf, groupedBy, lostBy, providersShown, rateOf, withTraffic, type Flow, type MappedNode } from "./topology";
 import { Wires } from "./wires";
 
@@ -35,18 +35,16 @@ function asEnd(end: string, { point }: View) {
 }
 
 function problemOf(node: MappedNode): string {
-  const { tone, text } = healthOf(node);
-  if (tone !== "ok") return text;
+  if (toneOf(node.verdict) !== "ok") return titleOf(node.verdict);
   return lostBy(node).length > 0 ? `Cannot reach ${someOf(lostBy(node))}` : "";
 }
 
 function NodeCard({ node, view }: { node: MappedNode; view: View }) {
-  const health = healthOf(node);
   return (
     <button type="button" className="map-box map-node" data-map-node={node.node_id} style={loadOf(node, view)} onClick={() => view.open(node.node_id)} {...asEnd(endOf(node, false), view)}>
       <span className="names">
         <strong>{nameOf(node)}</strong>
-        <Badge tone={health.tone}>{health.text}</Badge>
+        <VerdictBadge of={node.verdict} />
         {node.is_leader && <Chip lead>leader</Chip>}
         {(node.role === "standby" || node.role === "witness") && <Chip>{node.role}</Chip>}
         {node.cordoned === true && <Chip>cordoned</Chip>}
@@ -60,7 +58,7 @@ function NodeCard({ node, view }: { node: MappedNode; view: View }) {
 // The table below offers the same nodes to the keyboard, without hundreds of tab stops.
 function NodeSquare({ node, view }: { node: MappedNode; view: View }) {
   const problem = problemOf(node);
-  const tone = healthOf(node).tone === "bad" ? "bad" : "warn";
+  const tone = toneOf(node.verdict) === "bad" ? "bad" : "warn";
   const label = [nameOf(node), node.is_leader && "leader", problem, perMinute(node.rate)].filter(Boolean).join(", ");
   const classes = ["map-square", problem !== "" && tone, node.is_leader && "leader"].filter(Boolean).join(" ");
   return <button type="button" tabIndex={-1} className={classes} data-map-node={node.node_id} style={loadOf(node, view)} title={label} aria-label={label} onClick={() => view.open(node.node_id)} />;
@@ -110,14 +108,12 @@ function reachOf({ known, reached, unreachable }: Flow): string {
   return reached > 0 ? `Reached by ${nodesOf(reached)}` : "Not called yet";
 }
 
-// `state` is undefined for a provider that only other nodes have.
 function ProviderCard({ name, state, flow, view }: { name: string; state: ProviderStatus | undefined; flow: Flow; view: View }) {
-  const badge = state && stateOfProvider(state);
   return (
     <li className="map-box" data-map-provider={name} {...asEnd(name, view)}>
       <span className="names">
         <Link to={`/providers?q=${encodeURIComponent(name)}`}>{name}</Link>
-        {badge && <Badge tone={badge.tone}>{badge.text}</Badge>}
+        {state && <VerdictBadge of={state.verdict} />}
       </span>
       <span className="number">{perMinute(flow.rate)}</span>
       <span className={flow.unreachable > 0 ? "map-note bad" : "map-note"}>{reachOf(flow)}</span>

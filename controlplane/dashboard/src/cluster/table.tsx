@@ -13,18 +13,18 @@ import {
 import { Fragment, useMemo, useState } from "react";
 
 import type { ClusterNode } from "../api/responses.gen";
-import { Badge, Chip, Empty, Time } from "../components/basics";
+import { Chip, Empty, Time } from "../components/basics";
 import { kSorting } from "../components/table";
+import { rankOf, titleOf, toneOf, VerdictBadge } from "../components/verdict";
 import { millis } from "../format";
 import { useNarrow } from "../media";
 import { useParam } from "../router";
-import { healthOf, nameOf } from "./nodes";
+import { nameOf } from "./nodes";
 
 const kFeatures = tableFeatures({ ...kSorting, columnFilteringFeature, globalFilteringFeature, filteredRowModel: createFilteredRowModel() });
 type NodeRow = Row<typeof kFeatures, ClusterNode>;
 
 const column = createColumnHelper<typeof kFeatures, ClusterNode>();
-const kRank: Record<string, number> = { bad: 0, warn: 1, info: 2, idle: 3, ok: 4 };
 // A larger cluster is grouped by zone, and each group shows only its hubs and unhealthy nodes until it is expanded.
 const kFlatMax = 24;
 const kUnhealthyShown = 10;
@@ -51,21 +51,12 @@ function Name({ node, open }: { node: ClusterNode; open: (id: string) => void })
   );
 }
 
-function Health({ node }: { node: ClusterNode }) {
-  const health = healthOf(node);
-  return (
-    <Badge tone={health.tone} title={health.title}>
-      {health.text}
-    </Badge>
-  );
-}
-
 const dash = <span className="muted">–</span>;
 
 function columns(open: (id: string) => void) {
   return column.columns([
     column.accessor("node_id", { header: "Node", cell: ({ row }) => <Name node={row.original} open={open} /> }),
-    column.accessor((node) => kRank[healthOf(node).tone] ?? 9, { id: "health", header: "Health", cell: ({ row }) => <Health node={row.original} /> }),
+    column.accessor((node) => rankOf(node.verdict), { id: "health", header: "Health", cell: ({ row }) => <VerdictBadge of={row.original.verdict} /> }),
     column.accessor("region", { header: "Region", cell: (cell) => cell.getValue() || dash }),
     column.accessor("zone", { header: "Zone", cell: (cell) => cell.getValue() || dash }),
     column.accessor("sync_addr", {
@@ -98,7 +89,7 @@ interface Group {
   shown: NodeRow[];
 }
 
-const isHealthy = (row: NodeRow) => healthOf(row.original).tone === "ok";
+const isHealthy = (row: NodeRow) => toneOf(row.original.verdict) === "ok";
 
 function groupOf(node: ClusterNode, by: string): string {
   const region = node.region || "No region";
@@ -147,7 +138,7 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
   const expand = (name: string) => setExpanded([...expanded, name]);
   const narrow = useNarrow();
   const shown = useMemo(
-    () => nodes.filter((node) => health === "all" || (healthOf(node).tone === "ok") === (health === "healthy")),
+    () => nodes.filter((node) => health === "all" || (toneOf(node.verdict) === "ok") === (health === "healthy")),
     [nodes, health],
   );
   const defs = useMemo(() => columns(open), [open]);
@@ -159,7 +150,7 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
     state: { sorting, globalFilter: filter },
     globalFilterFn: (row, _, text: string) => {
       const n = row.original;
-      return [n.node_id, n.node_name, n.region, n.zone, n.sync_addr, n.version, n.role, healthOf(n).text, n.drained === true ? "drained" : ""]
+      return [n.node_id, n.node_name, n.region, n.zone, n.sync_addr, n.version, n.role, titleOf(n.verdict), n.drained ? "drained" : "", n.cordoned === true ? "cordoned" : ""]
         .join(" ")
         .toLowerCase()
         .includes(text.toLowerCase());
@@ -268,7 +259,7 @@ function Cards({ groups, open, expand }: { groups: Group[]; open: (id: string) =
             <li key={node.node_id} data-node={node.node_id}>
               <div className="card-top">
                 <Name node={node} open={open} />
-                <Health node={node} />
+                <VerdictBadge of={node.verdict} />
               </div>
               <div className="card-facts">
                 {(node.region !== "" || node.zone !== "") && <span>{[node.region, node.zone].filter(Boolean).join(" / ")}</span>}

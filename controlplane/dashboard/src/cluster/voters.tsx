@@ -3,13 +3,12 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type FormEvent } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
-import type { AddVotersResponse, ClusterNode, Voter } from "../api/responses.gen";
-import { ActionButton } from "../components/action";
+import type { AddVotersResponse } from "../api/responses.gen";
 import { Dialog, Field, Trouble } from "../components/basics";
 import { Actions } from "../keys/result";
 import { ConfirmDialog, Finished } from "./confirm";
 
-function PairDialog({ add, from, onClose }: { add: boolean; from: string[]; onClose: () => void }) {
+export function PairDialog({ add, from, onClose }: { add: boolean; from: string[]; onClose: () => void }) {
   const queries = useQueryClient();
   const [pair, setPair] = useState(from.slice(0, 2));
   const run = useMutation<Answer<AddVotersResponse>, ApiError>({
@@ -47,7 +46,7 @@ function PairDialog({ add, from, onClose }: { add: boolean; from: string[]; onCl
   );
 }
 
-function RecoverDialog({ nodes, cluster, onClose }: { nodes: string[]; cluster: string; onClose: () => void }) {
+export function RecoverDialog({ nodes, cluster, onClose }: { nodes: string[]; cluster: string; onClose: () => void }) {
   const [node, setNode] = useState(nodes[0] ?? "");
   return (
     <ConfirmDialog<unknown> title="Recover without a majority" word={cluster} action="Make it the only voter" path="voters/unsafe-recover" body={{ cluster_id: cluster }} on={node} done={() => `${node} is the only voter now. Add two more when they are available.`} onClose={onClose}>
@@ -64,41 +63,5 @@ function RecoverDialog({ nodes, cluster, onClose }: { nodes: string[]; cluster: 
         )}
       </Field>
     </ConfirmDialog>
-  );
-}
-
-const kVotersMin = 3;
-
-interface Props {
-  voters: Voter[];
-  nodes: ClusterNode[];
-  cluster: string; // its id
-  led: boolean;
-}
-
-export function VoterActions({ voters, nodes, cluster, led }: Props) {
-  const [opened, setOpened] = useState<"add" | "remove" | "recover" | null>(null);
-  const voting = voters.filter((voter) => !voter.leaving).map((voter) => voter.node_id);
-  const alive = nodes.filter((node) => node.status === "alive" && node.role !== "guest" && node.role !== "leaf").map((node) => node.node_id);
-  const others = alive.filter((node) => !voting.includes(node));
-  const leader = voters.find((voter) => voter.leader)?.node_id;
-  const close = () => setOpened(null);
-  return (
-    <div className="toolbar">
-      <ActionButton needs="operate" className="small" disabled={others.length < 2} title={others.length < 2 ? "This needs two nodes that are not voters yet." : undefined} onClick={() => setOpened("add")}>
-        Add voters…
-      </ActionButton>
-      <ActionButton needs="operate" className="small" disabled={voting.length <= kVotersMin} title={voting.length <= kVotersMin ? "A cluster of three or more nodes has at least three voters." : undefined} onClick={() => setOpened("remove")}>
-        Remove voters…
-      </ActionButton>
-      {!led && (
-        <ActionButton needs="operate" className="small" onClick={() => setOpened("recover")}>
-          Recover without a majority…
-        </ActionButton>
-      )}
-      {opened === "add" && <PairDialog add from={others} onClose={close} />}
-      {opened === "remove" && <PairDialog add={false} from={voting.filter((node) => node !== leader).reverse()} onClose={close} />}
-      {opened === "recover" && <RecoverDialog nodes={alive} cluster={cluster} onClose={close} />}
-    </div>
   );
 }

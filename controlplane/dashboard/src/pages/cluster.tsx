@@ -1,56 +1,56 @@
 import { useCallback, useEffect, useRef, useState } from "react";
 
-import { useClusterNodes, useClusterStatus, useFailoverStatus, useNodeStatus, type Refresh } from "../api/hooks";
-import type { ClusterNode, GetClusterStatusResponse } from "../api/responses.gen";
+import { useClusterNodes, useFailoverStatus, useHealth, type Refresh } from "../api/hooks";
+import type { ClusterAction, ClusterNode, GetClusterStatusResponse, GetNodeStatusResponse, Verdict } from "../api/responses.gen";
 import type { FailoverStatus } from "../api/types";
-import { DrainDialog, RemoveDialog, SwitchoverDialog, UndrainDialog } from "../cluster/confirm";
+import { ActionButtons, ActionDialog } from "../cluster/actions";
+import { ContactDialog } from "../cluster/contact";
 import { NodeDrawer } from "../cluster/drawer";
+import { FaultList } from "../cluster/faults";
 import { JoinDialog } from "../cluster/join";
-import { kModes, stateOf } from "../cluster/nodes";
+import { kModes } from "../cluster/nodes";
 import { Picture } from "../cluster/picture";
 import { NodeTable } from "../cluster/table";
 import { ClusterTabs } from "../cluster/tabs";
-import { VoterActions } from "../cluster/voters";
 import { ActionButton } from "../components/action";
-import { Badge, Empty, Sentence, Skeleton, Tile, Trouble, type Tone } from "../components/basics";
+import { Badge, Empty, Sentence, Skeleton, Tile, Trouble } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
+import { explanationOf, titleOf, toneOf, VerdictBadge } from "../components/verdict";
 import { millis, span } from "../format";
 import { useParam } from "../router";
 
-const kReasonsShown = 8; // the loss of a zone gives one for each of its nodes
-const kKeys = [["cluster"], ["events"], ["node"]];
+const kKeys = [["cluster"], ["events"]];
 
-function Notice({ title, tone, texts }: { title: string; tone: Tone; texts: string[] }) {
-  if (texts.length === 0) return null;
+function Faults({ of, nodes }: { of: GetNodeStatusResponse; nodes: ClusterNode[] }) {
+  const linkOf = ({ subject = "" }: Verdict) => nodes.some(({ node_id }) => node_id === subject) && <Link to={`/cluster?node=${encodeURIComponent(subject)}`}>Open {subject}</Link>;
+  if (of.faults.length === 0) return null;
   return (
-    <div className={`notice tone-${tone}`}>
-      <div>
-        <strong>{title}</strong>
-        <ul>
-          {texts.slice(0, kReasonsShown).map((text) => (
-            <li key={text}>
-              <Sentence text={text} />
-            </li>
-          ))}
-          {texts.length > kReasonsShown && <li>and {texts.length - kReasonsShown} more</li>}
-        </ul>
-      </div>
-    </div>
+    <section className="card attention" aria-label="Needs attention">
+      <FaultList faults={of.faults} linkOf={linkOf} />
+    </section>
   );
 }
 
-function Tiles({ status }: { status: GetClusterStatusResponse }) {
-  const state = stateOf(status);
-  const away = status.node_count - status.healthy_count;
+function StatusTile({ of }: { of: Verdict }) {
+  return (
+    <Tile label="Status" tone={toneOf(of)} note={of.reason}>
+      <span data-verdict={of.code}>
+        <VerdictBadge of={of} />
+      </span>
+    </Tile>
+  );
+}
+
+function Tiles({ verdict, status, nodes }: { verdict: Verdict; status: GetClusterStatusResponse; nodes: ClusterNode[] }) {
+  const healthy = nodes.filter((node) => toneOf(node.verdict) === "ok").length;
+  const away = status.node_count - healthy;
   const withoutLeader = status.stand_in_id ? `${status.stand_in_id} stands in` : "None is elected";
   return (
     <dl className="tiles">
-      <Tile label="Status" tone={state.tone === "idle" ? undefined : state.tone} note={status.reasons.length === 0 ? "Nothing to report" : `${status.reasons.length} to look at`}>
-        <Badge tone={state.tone}>{state.text}</Badge>
-      </Tile>
-      <Tile label="Nodes healthy" tone={away === 0 ? "ok" : "warn"} note={away === 0 ? "All respond" : `${away} not healthy`}>
-        {status.healthy_count} / {status.node_count}
+      <StatusTile of={verdict} />
+      <Tile label="Nodes healthy" tone={away > 0 ? "warn" : "ok"} note={away > 0 ? `${away} not healthy` : "All respond"}>
+        {healthy} / {status.node_count}
       </Tile>
       <Tile label="Leader" note={status.leader_id === "" ? withoutLeader : `Term ${status.term}`}>
         {status.leader_id || "None"}
@@ -58,7 +58,12 @@ function Tiles({ status }: { status: GetClusterStatusResponse }) {
       <Tile label="Failover mode" note={kModes[status.failover_mode]}>
         {status.failover_mode.replace("_", "-")}
       </Tile>
-      <Tile label="Sync lag" tone={status.max_lag_ms > 5000 ? "warn" : undefined} note={status.converged ? "Converged" : "Catching up"}>
+      {status.primary_region !== undefined && (
+        <Tile label="Primary region" note={`Traffic goes to ${status.traffic_region || "no region"}`}>
+          {status.primary_region}
+        </Tile>
+      )}
+      <Tile label="Sync lag" note={status.converged ? "Converged" : "Catching up"}>
         {millis(status.max_lag_ms)}
       </Tile>
     </dl>
@@ -66,8 +71,8 @@ function Tiles({ status }: { status: GetClusterStatusResponse }) {
 }
 
 // Announces changes to users who cannot see the badge change.
-function Announce({ status }: { status: GetClusterStatusResponse }) {
-  const text = `Cluster ${status.state}: ${status.healthy_count} of ${status.node_count} nodes healthy`;
+function Announce({ of }: { of: Verdict }) {
+  const text = `${titleOf(of)}. ${of.reason}`;
   const [said, setSaid] = useState("");
   const first = useRef(true);
   useEffect(() => {
@@ -81,11 +86,10 @@ function Announce({ status }: { status: GetClusterStatusResponse }) {
   );
 }
 
-function Off({ refresh }: { refresh: Refresh }) {
-  const node = useNodeStatus(refresh);
-  const data = node.data?.data;
+function Off({ node }: { node: GetNodeStatusResponse }) {
   return (
     <>
+      <Faults of={node} nodes={[]} />
       <div className="card">
         <Empty title="Clustering is off on this node">
           <p>It serves on its own, so there is nothing to switch over or drain here.</p>
@@ -97,59 +101,40 @@ function Off({ refresh }: { refresh: Refresh }) {
           </p>
         </Empty>
       </div>
-      {data !== undefined && (
-        <section aria-label="This node">
-          <dl className="tiles">
-            <Tile label="This node" tone={data.reasons.length === 0 ? "ok" : "warn"} note={`Up for ${span(data.uptime_seconds)}`}>
-              {data.node_name || data.node_id}
-            </Tile>
-            <Tile label="Data plane" note={data.traffic_reason}>
-              {data.data_plane}
-            </Tile>
-            <Tile label="Store">{data.store_state}</Tile>
-            <Tile label="Version">{data.version}</Tile>
-          </dl>
-        </section>
-      )}
+      <section aria-label="This node">
+        <dl className="tiles">
+          <StatusTile of={node.verdict} />
+          <Tile label="This node" note={`Up for ${span(node.uptime_seconds)}`}>
+            {node.node_name || node.node_id}
+          </Tile>
+          <Tile label="Data plane" note={node.traffic_reason}>
+            {node.data_plane}
+          </Tile>
+          <Tile label="Store">{node.store_state}</Tile>
+          <Tile label="Version">{node.version}</Tile>
+        </dl>
+      </section>
     </>
   );
 }
 
-interface FailoverProps {
-  status: FailoverStatus | undefined;
-  nodes: ClusterNode[];
-  cluster: string; // its id
-  node: string;
-  whyNot: string;
-  onSwitch: () => void;
-}
-
-// The voters and what would prevent a takeover, as the answering node sees it.
-// If no switchover is possible here, only the reason is shown.
-function Failover({ status, nodes, cluster, node, whyNot, onSwitch }: FailoverProps) {
-  const voters = whyNot === "" ? (status?.voters ?? []) : [];
+// The voters and what would prevent a takeover, as the responding node sees it. A mode without a leader has no actions.
+function Failover({ status, onAction }: { status: FailoverStatus; onAction: (action: ClusterAction) => void }) {
+  const { actions = [], explain = [], voters = [] } = status;
+  const hasLeader = actions.length > 0;
   return (
     <section aria-labelledby="failover-title">
       <div className="card padded fields">
-        <div className="section-head flush">
-          <div>
-            <h2 id="failover-title">Failover</h2>
-            <p className="muted">{whyNot || "A switchover transfers leadership to the most up-to-date node. Drain is in a node's own panel."}</p>
-          </div>
-          <ActionButton needs="operate" onClick={onSwitch} disabled={whyNot !== ""}>
-            Switch over…
-          </ActionButton>
+        <div>
+          <h2 id="failover-title">Failover</h2>
+          <p className="muted">{hasLeader ? "A switchover transfers leadership to the most up-to-date node." : "This mode has no leader."} To take a node out of service, open its panel.</p>
         </div>
-        {voters.length > 0 && (
+        {hasLeader && (
           <dl className="facts">
             <dt>Voters</dt>
             <dd>
               {voters.map((voter) => (
-                <Badge
-                  key={voter.node_id}
-                  tone={voter.note !== "" ? "warn" : voter.connected || voter.self ? "ok" : "bad"}
-                  title={voter.note || (voter.connected || voter.self ? "Connected" : "Not connected")}
-                >
+                <Badge key={voter.node_id} tone={toneOf(voter.verdict)} title={explanationOf(voter.verdict) || titleOf(voter.verdict)}>
                   {voter.node_id}
                   {voter.leader ? " leads" : voter.leaving ? " is leaving" : ""}
                 </Badge>
@@ -157,115 +142,96 @@ function Failover({ status, nodes, cluster, node, whyNot, onSwitch }: FailoverPr
             </dd>
             <dt>Majority</dt>
             <dd>
-              {status?.quorum ?? 0} of {voters.length}
+              {status.quorum} of {voters.length}
             </dd>
           </dl>
         )}
-        {voters.length > 0 && <VoterActions voters={voters} nodes={nodes} cluster={cluster} led={(status?.leader_id ?? "") !== ""} />}
-        {voters.length + (status?.explain ?? []).length > 0 && (
-          <details className="disclosure">
-            <summary>Election details</summary>
-            <ul className="plain muted">
-              {voters.length > 0 && (
-                <li>
-                  {node || "This node"}: {status?.state}
-                  {status?.active === true ? ", holds the lease" : ""}
-                  {status?.drained === true ? ", drained" : ""}
-                </li>
-              )}
-              {status?.explain?.map((sentence) => (
-                <li key={sentence}>
-                  <Sentence text={sentence} />
-                </li>
-              ))}
-            </ul>
-          </details>
-        )}
+        {hasLeader && <ActionButtons of={actions} onAction={onAction} />}
+        <details className="disclosure">
+          <summary>Election details</summary>
+          <ul className="plain muted">
+            {hasLeader && (
+              <li>
+                {status.node_id}: {status.state}
+                {status.active === true ? ", holds the lease" : ""}
+                {status.drained === true ? ", drained" : ""}
+              </li>
+            )}
+            {explain.map((sentence) => (
+              <li key={sentence}>
+                <Sentence text={sentence} />
+              </li>
+            ))}
+          </ul>
+        </details>
       </div>
     </section>
   );
 }
 
-function On({ status, nodes, refresh }: { status: GetClusterStatusResponse; nodes: ClusterNode[]; refresh: Refresh }) {
+function On({ health, status, nodes, refresh }: { health: GetNodeStatusResponse; status: GetClusterStatusResponse; nodes: ClusterNode[]; refresh: Refresh }) {
   const [opened, setOpened] = useParam("node", "");
-  const [switching, setSwitching] = useState<string | null>(null);
-  const [draining, setDraining] = useState<string | null>(null);
-  const [undraining, setUndraining] = useState<string | null>(null);
-  const [removing, setRemoving] = useState<string | null>(null);
+  const [acting, setActing] = useState<{ action: ClusterAction; node: string } | null>(null);
   const failover = useFailoverStatus(refresh, true);
   const open = useCallback((id: string) => setOpened(id, true), [setOpened]);
-  const whyNot = failover.error?.notInThisVersion === true
-    ? "Switching over is not available on this version."
-    : status.failover_mode === "single_node"
-      ? "There is no leader, because failover_mode is single_node."
-      : "";
   const node = nodes.find((each) => each.node_id === opened);
   return (
     <>
-      <Announce status={status} />
-      <Notice title="Needs attention" tone={stateOf(status).tone} texts={status.reasons} />
-      <Notice title="Warnings" tone="warn" texts={status.warnings ?? []} />
-      <Tiles status={status} />
+      <Announce of={health.verdict} />
+      <Faults of={health} nodes={nodes} />
+      <Tiles verdict={health.verdict} status={status} nodes={nodes} />
       <Picture nodes={nodes} refresh={refresh} open={open} />
       <NodeTable nodes={nodes} opened={opened} open={open} />
-      <Failover status={failover.data?.data} nodes={nodes} cluster={status.cluster_id} node={failover.data?.node ?? ""} whyNot={whyNot} onSwitch={() => setSwitching("")} />
-      {node !== undefined && switching === null && draining === null && undraining === null && removing === null && (
-        <NodeDrawer
-          node={node}
-          refresh={refresh}
-          canSwitch={whyNot === ""}
-          whyNot={whyNot}
-          onSwitch={() => setSwitching(node.node_id)}
-          onDrain={() => setDraining(node.node_id)}
-          onUndrain={() => setUndraining(node.node_id)}
-          onRemove={() => setRemoving(node.node_id)}
-          onClose={() => setOpened("")}
-        />
-      )}
-      {switching !== null && <SwitchoverDialog target={switching} leader={status.leader_id} onClose={() => setSwitching(null)} />}
-      {removing !== null && <RemoveDialog node={removing} onClose={() => setRemoving(null)} />}
-      {undraining !== null && <UndrainDialog node={undraining} onClose={() => setUndraining(null)} />}
-      {draining !== null && <DrainDialog node={draining} onClose={() => setDraining(null)} />}
+      {failover.data !== undefined && <Failover status={failover.data.data} onAction={(action) => setActing({ action, node: "" })} />}
+      {failover.data === undefined && failover.error !== null && <Trouble error={failover.error} retry={() => void failover.refetch()} />}
+      {node !== undefined && acting === null && <NodeDrawer node={node} refresh={refresh} onAction={(action) => setActing({ action, node: node.node_id })} onClose={() => setOpened("")} />}
+      {acting !== null && <ActionDialog {...acting} status={status} onClose={() => setActing(null)} />}
     </>
   );
 }
 
 export default function Cluster() {
   const refresh = useRefresh();
-  const status = useClusterStatus(refresh);
-  const on = status.data?.data.enabled === true;
-  const nodes = useClusterNodes(refresh, on);
-  const [joining, setJoining] = useState(false);
-  const about = status.data !== undefined && status.data.data.enabled ? (
+  const health = useHealth(refresh);
+  const status = health.data?.data.cluster;
+  const nodes = useClusterNodes(refresh, status !== undefined);
+  const [dialog, setDialog] = useState<"join" | "contact" | null>(null);
+  const about = status && (
     <>
-      Cluster <span className="mono">{status.data.data.cluster_id.slice(0, 8) || "not bootstrapped yet"}</span>
+      Cluster <span className="mono">{status.cluster_id.slice(0, 8) || "not bootstrapped yet"}</span>
     </>
-  ) : undefined;
+  );
   let body;
-  if (status.data === undefined) {
-    body = status.error === null ? <Skeleton label="Loading the cluster" rows={8} /> : <Trouble error={status.error} retry={() => void status.refetch()} />;
-  } else if (!status.data.data.enabled) {
-    body = <Off refresh={refresh} />;
+  if (health.data === undefined) {
+    body = health.error === null ? <Skeleton label="Loading the cluster" rows={8} /> : <Trouble error={health.error} retry={() => void health.refetch()} />;
+  } else if (status === undefined) {
+    body = <Off node={health.data.data} />;
   } else if (nodes.data === undefined) {
     body = nodes.error === null ? <Skeleton label="Loading the nodes" rows={8} /> : <Trouble error={nodes.error} retry={() => void nodes.refetch()} />;
   } else {
-    body = <On status={status.data.data} nodes={nodes.data.data.nodes} refresh={refresh} />;
+    body = <On health={health.data.data} status={status} nodes={nodes.data.data.nodes} refresh={refresh} />;
   }
   return (
     <>
       <PageHead title="Cluster" about={about}>
         <div className="toolbar">
-          <RefreshBar refresh={refresh} query={on && nodes.data !== undefined ? nodes : status} keys={kKeys} />
-          {on && (
-            <ActionButton needs="access" className="primary" onClick={() => setJoining(true)}>
-              Add a node…
-            </ActionButton>
+          <RefreshBar refresh={refresh} query={status !== undefined && nodes.data !== undefined ? nodes : health} keys={kKeys} />
+          {status !== undefined && (
+            <>
+              <ActionButton needs="operate" onClick={() => setDialog("contact")}>
+                Contact a node…
+              </ActionButton>
+              <ActionButton needs="access" className="primary" onClick={() => setDialog("join")}>
+                Add a node…
+              </ActionButton>
+            </>
           )}
         </div>
       </PageHead>
-      {joining && <JoinDialog onClose={() => setJoining(false)} />}
+      {dialog === "join" && <JoinDialog onClose={() => setDialog(null)} />}
+      {dialog === "contact" && <ContactDialog onClose={() => setDialog(null)} />}
       <ClusterTabs current="/cluster" />
-      <StaleNotice refresh={refresh} query={status} />
+      <StaleNotice refresh={refresh} query={health} />
       {body}
     </>
   );

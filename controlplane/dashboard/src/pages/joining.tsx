@@ -9,6 +9,7 @@ import { ConfirmDialog } from "../cluster/confirm";
 import { GossipKeyDialog } from "../cluster/gossipkey";
 import { Invitations } from "../cluster/invitations";
 import { JoinDialog } from "../cluster/join";
+import { MembersKeys } from "../cluster/memberskeys";
 import { ClusterTabs } from "../cluster/tabs";
 import { ActionButton } from "../components/action";
 import { Badge, Empty, Skeleton, Trouble } from "../components/basics";
@@ -136,6 +137,7 @@ export default function Joining() {
           <div className="card">
             <GossipKeys open={setOpened} />
           </div>
+          <MembersKeys />
         </>
       )}
       <div className="section-head below" />

@@ -4,11 +4,11 @@ import { useState, type FormEvent } from "react";
 import { useList } from "../api/list";
 import type { LimitState, ListLimitsResponse } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
-import { Badge } from "../components/basics";
 import { Menu } from "../components/menu";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link } from "../components/shell";
 import { ListTable, Search, type Column } from "../components/table";
+import { VerdictBadge } from "../components/verdict";
 import { pageOf, personOf } from "../people/api";
 import { EditDialog } from "../policy/dialogs";
 import { addOf, kKinds, sectionOf } from "../policy/kinds";
@@ -17,20 +17,22 @@ import { SectionHead } from "../policy/section";
 import { useParam } from "../router";
 import { queryOf } from "../traffic/api";
 import { chartsOf, countedBy, requestsOf } from "../usage/behind";
-import { amountOf, isPerPerson, isRejecting, resetOf, stateOfLimit, UsedBar, whoseOf } from "../usage/budget";
+import { amountOf, isPerPerson, isRejecting, periodOf, resetOf, UsedBar, whoseOf } from "../usage/budget";
 
 const kKeys = [["limits"]];
 const kPeopleNamed = 3;
 const kBudgets = kKinds.find((kind) => kind.path === "budgets")!;
 const kUnits: Record<string, string> = { micro_usd: "", requests: " requests", tokens: " tokens", running: " concurrent requests" };
 
+const sizeOf = (limit: LimitState) => `${amountOf(limit, limit.max)}${kUnits[limit.unit] ?? ""}`;
+
 function State({ of }: { of: LimitState }) {
   const named = (of.people ?? []).slice(0, kPeopleNamed);
   const more = (of.people_over_budget ?? 0) + (of.people_near_limit ?? 0) - named.length;
   return (
     <>
-      <Badge tone={stateOfLimit(of).tone}>{stateOfLimit(of).text}</Badge>
-      {isRejecting(of) && of.resets_at && <div className="muted tiny-text">{resetOf(of)}</div>}
+      <VerdictBadge of={of.verdict} />
+      <div className="muted tiny-text">{resetOf(of)}</div>
       {named.map(({ user_path, used }) => (
         <div key={user_path} className="linked-line">
           <Link to={pageOf(personOf(user_path))}>{personOf(user_path)}</Link> {Math.floor(100 * used)}%
@@ -62,12 +64,15 @@ const kColumns: Column<LimitState>[] = [
     title: "Team or key",
     sort: "user_path",
     cell: (limit) => (
-      <span className="cell-cut name" title={limit.auth_key_id === "" ? "Shared by all keys at and below this path" : "This key alone"}>
-        {whoseOf(limit)}
-      </span>
+      <>
+        <span className="cell-cut name" title={limit.auth_key_id === "" ? "Shared by all keys at and below this path" : "This key alone"}>
+          {whoseOf(limit)}
+        </span>
+        <div className="muted tiny-text cramped wrap-any">{[limit.model_budget, sizeOf(limit), limit.window && periodOf(limit)].filter(Boolean).join(" ")}</div>
+      </>
     ),
   },
-  { title: "State", cell: (limit) => <State of={limit} /> },
+  { title: "State", sort: "verdict", cell: (limit) => <State of={limit} /> },
   { title: "Used", sort: "used", latestFirst: true, cell: (limit) => <Used of={limit} /> },
   {
     title: "Left",
@@ -82,7 +87,7 @@ const kColumns: Column<LimitState>[] = [
     ),
   },
   { title: "Forecast", number: true, roomy: true, cell: (limit) => (limit.forecast ? amountOf(limit, limit.forecast) : "–") },
-  { title: "Limit", sort: "max", number: true, roomy: true, cell: (limit) => `${amountOf(limit, limit.max)}${kUnits[limit.unit] ?? ""}${limit.credit ? ` with ${amountOf(limit, limit.credit)} credit` : ""}` },
+  { title: "Limit", sort: "max", number: true, roomy: true, cell: (limit) => `${sizeOf(limit)}${limit.credit ? ` with ${amountOf(limit, limit.credit)} credit` : ""}` },
   { title: "Per", sort: "window", roomy: true, cell: (limit) => limit.window || "–" },
 ];
 

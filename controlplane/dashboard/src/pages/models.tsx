@@ -2,16 +2,15 @@
 import { useList } from "../api/list";
 import { monthRange } from "../api/range";
 import type { ListServedModelsResponse, ServedModel } from "../api/responses.gen";
-import { Badge } from "../components/basics";
 import { Menu } from "../components/menu";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
+import { VerdictBadge } from "../components/verdict";
 import { compact, usd } from "../format";
 import { sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { queryOf } from "../traffic/api";
-import { healthOf } from "../traffic/health";
 import { Missing } from "../traffic/missing";
 import { chartsOf, requestsOf } from "../usage/behind";
 
@@ -33,7 +32,7 @@ const kColumns: Column<ServedModel>[] = [
     ),
   },
   { title: "Provider", sort: "provider", cell: (model) => <Cut text={model.provider} /> },
-  { title: "Health", sort: "health", cell: (model) => <Badge tone={healthOf(model.health).tone}>{healthOf(model.health).text}</Badge> },
+  { title: "Health", sort: "health", cell: (model) => <VerdictBadge of={model.verdict} /> },
   { title: "Attempts, 15 min", sort: "attempts", number: true, roomy: true, cell: ({ attempts, failed_attempts: failed }) => `${compact(attempts)}${failed > 0 ? `, ${compact(failed)} failed` : ""}` },
   { title: "Input / 1M", sort: "input_per_mtok", number: true, roomy: true, cell: (model) => priceOf(model.input_per_mtok, model.cost_source) },
   { title: "Output / 1M", sort: "output_per_mtok", number: true, roomy: true, cell: (model) => priceOf(model.output_per_mtok, model.cost_source) },

@@ -24,7 +24,7 @@ import { idOf, RequestDrawer } from "../traffic/request";
 import { RequestCard } from "../traffic/requestcard";
 import { SearchProgress, useRequestSearch } from "../traffic/search";
 import { requestsOf } from "../usage/behind";
-import { BudgetCell, BudgetTiles, spendCell, stateOfLimit, whoseOf } from "../usage/budget";
+import { BudgetCell, BudgetTiles, spendCell, whoseOf } from "../usage/budget";
 import { MonthExport, Periods, rangeOf } from "../usage/month";
 import { Top } from "../usage/top";
 
@@ -37,15 +37,7 @@ type Opened = { action: "block" } | { action: "unblock"; path: string } | { acti
 
 const kBudgetColumns: Column<LimitState>[] = [
   { title: "Of", cell: (limit) => <Cut text={whoseOf(limit)} /> },
-  {
-    title: "Used",
-    cell: (limit) => (
-      <>
-        <BudgetCell of={limit} />
-        {stateOfLimit(limit).tone !== "ok" && <div className="lacking tiny-text">{stateOfLimit(limit).text}</div>}
-      </>
-    ),
-  },
+  { title: "Used", cell: (limit) => <BudgetCell of={limit} /> },
 ];
 
 const kKeyColumns: Column<KeyUsage>[] = [

@@ -2,18 +2,17 @@ import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
-import { useEverywhere } from "../api/everywhere";
-import { useClusterStatus, usePolicy } from "../api/hooks";
+import { useHealth, usePolicy } from "../api/hooks";
 import { lastHours } from "../api/range";
-import type { GetProviderStatusResponse, TestProviderResponse, TestedKey, UsageGroup } from "../api/responses.gen";
-import { providerFaults } from "../cluster/faults";
+import type { ProviderStatus, TestProviderResponse, TestedKey, UsageGroup } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
-import { Badge, Empty, Skeleton, Trouble, type Tone } from "../components/basics";
+import { Badge, Empty, Skeleton, Trouble } from "../components/basics";
 import { Menu, type MenuItem } from "../components/menu";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { PageHead } from "../components/shell";
 import { Cut, Search, Table, type Column } from "../components/table";
 import { toast } from "../components/toast";
+import { explanationOf, rankOf, titleOf, VerdictBadge } from "../components/verdict";
 import { compact, millis, percent, spent } from "../format";
 import { Warnings } from "../keys/written";
 import { DeleteDialog, EditDialog } from "../policy/dialogs";
@@ -22,7 +21,6 @@ import { kKinds, type Entity } from "../policy/kinds";
 import { PolicyWarnings } from "../policy/warnings";
 import { useParam } from "../router";
 import { useProviderHealth } from "../traffic/api";
-import { seenBy, stateOfProvider, type SeenProvider } from "../traffic/health";
 import { Missing } from "../traffic/missing";
 import { ProviderTabs } from "../traffic/tabs";
 import { Whereto } from "../traffic/whereto";
@@ -31,32 +29,26 @@ import { requestsOf } from "../usage/behind";
 
 const kKeys = [["providers"], ["usage"], ["cluster"]];
 const kHours = 24;
-const kToneOrder: Tone[] = ["bad", "warn", "ok", "info", "idle"];
+const kFaultsShown = ["provider_unreachable", "provider_differs"];
 const kKind = kKinds.find((kind) => kind.path === "providers")!;
 
 type Opened = { action: "try" | "add" } | { action: "edit" | "delete"; of: Entity } | null;
 
-interface Row extends SeenProvider {
+interface Row extends ProviderStatus {
   usage: UsageGroup | undefined;
   stored: Entity | undefined;
   listed_models: unknown;
 }
 
-function notesOf(provider: Row): string[] {
-  const { problems = [], discovery_error, failed_attempts = 0, attempts = 0 } = provider;
-  return [
-    ...problems,
-    failed_attempts > 0 && `${compact(failed_attempts)} of ${compact(attempts)} attempts failed in the last 15 minutes.`,
-    // The problems include only the responding node's error.
-    discovery_error !== "" && !problems.some((problem) => problem.endsWith(discovery_error)) && `Its models cannot be read: ${discovery_error}`,
-    provider.source === "environment" && provider.only_on !== "" && `Only in the settings of ${provider.only_on}.`,
-  ].filter((note) => note !== false);
+function notesOf({ problems, verdict, only_on = [] }: Row): string[] {
+  const onlyOn = only_on.length === 0 ? "" : `Only in the settings of ${only_on.join(", ")}.`;
+  return [...problems, explanationOf(verdict), onlyOn].filter(Boolean);
 }
 
 const modelsOf = ({ discovered_models, listed_models }: Row) => (Array.isArray(listed_models) && listed_models.length) || discovered_models;
 const used = (of: (usage: UsageGroup) => number) => (row: Row) => (row.usage === undefined ? 0 : of(row.usage));
 
-// A cluster has few providers, and their state comes from every node, so this list is sorted here.
+// A cluster has few providers, so this list is sorted here.
 const kColumns: Column<Row>[] = [
   {
     title: "Name",
@@ -72,10 +64,10 @@ const kColumns: Column<Row>[] = [
   {
     title: "Health",
     sort: "health",
-    value: (row) => kToneOrder.indexOf(stateOfProvider(row).tone),
+    value: (row) => rankOf(row.verdict),
     cell: (row) => (
       <>
-        <Badge tone={stateOfProvider(row).tone}>{stateOfProvider(row).text}</Badge>
+        <VerdictBadge of={row.verdict} />
         {notesOf(row).map((note) => (
           <div key={note} className="note">
             {note}
@@ -114,30 +106,22 @@ function Tested({ keys }: { keys: TestedKey[] }) {
 
 export default function Providers() {
   const refresh = useRefresh();
-  const status = useEverywhere<GetProviderStatusResponse>("providers/status", refresh);
+  const status = useProviderHealth(refresh);
   const usage = useUsage({ group_by: "provider", with_attempts: "true" }, lastHours(kHours), refresh);
-  const faults = providerFaults(useClusterStatus(refresh).data?.data);
-  const health = useProviderHealth(refresh).data?.data.providers ?? [];
+  const faults = (useHealth(refresh).data?.data.faults ?? []).filter(({ code }) => kFaultsShown.includes(code)).map(({ reason }) => reason);
   const [search, setSearch] = useParam("q", "");
   const [sort, setSort] = useParam("sort", "health");
   const stored = (usePolicy("providers").data?.data.providers ?? []) as Entity[];
   const [opened, setOpened] = useState<Opened>(null);
-  const parts = status.data?.data ?? [];
-  const providers = seenBy(parts).map((provider): Row => {
-    const { health: state, attempts, failed_attempts, cause, problems } = health.find(({ name }) => name === provider.name) ?? provider;
-    return {
+  const providers = (status.data?.data.providers ?? []).map(
+    (provider): Row => ({
       ...provider,
-      health: state,
-      cause,
-      problems,
-      attempts,
-      failed_attempts,
       usage: usage.data?.data.groups.find(({ group }) => group === provider.name),
       stored: stored.find((entity) => entity.name === provider.name && entity.source !== "environment"),
       listed_models: stored.find((entity) => entity.name === provider.name)?.models,
-    };
-  });
-  const rows = providers.filter((row) => `${row.name} ${String(row.stored?.type ?? "")} ${stateOfProvider(row).text}`.toLowerCase().includes(search.trim().toLowerCase()));
+    }),
+  );
+  const rows = providers.filter((row) => `${row.name} ${String(row.stored?.type ?? "")} ${titleOf(row.verdict)}`.toLowerCase().includes(search.trim().toLowerCase()));
   const test = useMutation<Answer<TestProviderResponse>, ApiError, string>({
     mutationFn: (name) => post(`providers/${encodeURIComponent(name)}/test`),
     onMutate: (name) => toast(`Testing ${name}…`, null, true),
@@ -173,7 +157,7 @@ export default function Providers() {
       </div>
       <PolicyWarnings />
       {faults.length > 0 && <Warnings of={faults} />}
-      <Missing nodes={parts} what="Their provider health is not shown." />
+      <Missing nodes={status.data?.data.nodes ?? []} what="Their provider health is not shown." />
       {status.data === undefined ? (
         status.error === null ? (
           <Skeleton label="Loading providers" rows={6} />

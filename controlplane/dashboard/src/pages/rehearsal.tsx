@@ -3,23 +3,15 @@
 import { kOnce, usePolled } from "../api/hooks";
 import type { Outage, RehearseOutageResponse } from "../api/responses.gen";
 import { ClusterTabs } from "../cluster/tabs";
-import { Badge, Dialog, Empty, Skeleton, Trouble } from "../components/basics";
+import { Dialog, Empty, Skeleton, Trouble } from "../components/basics";
 import { PageHead } from "../components/shell";
 import { Table, type Column } from "../components/table";
-import { absolute, count, percent, usd } from "../format";
-import { costChange, nameOf, OutageView, remedyOf, stopsAllNodes, Unknown } from "../plans/outage";
+import { VerdictBadge } from "../components/verdict";
+import { absolute, count, usd } from "../format";
+import { costChange, nameOf, OutageView, Unknown } from "../plans/outage";
 import { useParam } from "../router";
 
 const idOf = ({ kind, name }: Outage): string => `${kind}:${name}`;
-
-const servedIn = (hour: RehearseOutageResponse): number => hour.requests - hour.failed_anyway;
-
-function Failed({ of, hour }: { of: Outage; hour: RehearseOutageResponse }) {
-  const served = servedIn(hour);
-  if (of.failed > 0) return <Badge tone="bad">{`${percent(of.failed, served)} fail`}</Badge>;
-  if (stopsAllNodes(of)) return <Badge tone="bad">All fail</Badge>;
-  return served === 0 ? <Badge tone="idle">Unknown</Badge> : <Badge tone="ok">None fail</Badge>;
-}
 
 function Outages({ of }: { of: RehearseOutageResponse }) {
   const [opened, setOpened] = useParam("outage", "");
@@ -35,10 +27,10 @@ function Outages({ of }: { of: RehearseOutageResponse }) {
         </button>
       ),
     },
-    { title: "Requests", sort: "failed", value: (outage) => outage.failed, latestFirst: true, cell: (outage) => <Failed of={outage} hour={of} /> },
+    { title: "Requests", sort: "failed", value: (outage) => outage.failed_share ?? 0, latestFirst: true, cell: (outage) => <VerdictBadge of={outage.verdict} /> },
     { title: "Rerouted", sort: "rerouted", value: (outage) => outage.rerouted, number: true, roomy: true, cell: (outage) => count(outage.rerouted) },
     { title: "Extra cost", sort: "cost", value: (outage) => outage.extra_cost_usd, number: true, roomy: true, cell: (outage) => costChange(outage.extra_cost_usd) },
-    { title: "First remedy", roomy: true, cell: (outage) => <span className="reason">{remedyOf(outage)}</span> },
+    { title: "First remedy", roomy: true, cell: (outage) => <span className="reason">{outage.verdict?.advice}</span> },
   ];
   const shown = of.outages.find((outage) => idOf(outage) === opened);
   return (
@@ -59,7 +51,7 @@ function Outages({ of }: { of: RehearseOutageResponse }) {
       <Unknown texts={of.unknown} />
       {shown !== undefined && (
         <Dialog drawer title={`Without ${nameOf(shown)}`} onClose={() => setOpened("")}>
-          <OutageView of={shown} requests={servedIn(of)} />
+          <OutageView of={shown} />
         </Dialog>
       )}
     </>

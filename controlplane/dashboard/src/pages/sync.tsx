@@ -4,25 +4,19 @@ import { useMutation } from "@tanstack/react-query";
 import { post, type Answer, type ApiError } from "../api/client";
 import { useEverywhere, type Part } from "../api/everywhere";
 import { useList } from "../api/list";
-import type { ListSyncConflictsResponse, SyncPeer, VerifiedNode, VerifySyncResponse } from "../api/responses.gen";
+import type { ListSyncConflictsResponse, VerifiedNode, VerifySyncResponse } from "../api/responses.gen";
 import type { SyncStatus } from "../api/types";
 import { ClusterTabs } from "../cluster/tabs";
 import { ActionButton } from "../components/action";
-import { Badge, Empty, Skeleton, Time, Trouble, type Tone } from "../components/basics";
+import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { PageHead } from "../components/shell";
 import { Pager, Search } from "../components/table";
-import { count, millis } from "../format";
+import { explanationOf, VerdictBadge } from "../components/verdict";
+import { count } from "../format";
 
 const kKeys = [["sync"], ["conflicts"]];
 const kVerifyWithinMs = 15_000;
-
-function stateOf(peer: SyncPeer): { tone: Tone; text: string } {
-  if (!peer.streaming) return { tone: "bad", text: peer.trouble || "No connection" };
-  if (peer.parked > 0) return { tone: "warn", text: `${count(peer.parked)} rows are not enforced there` };
-  if (!peer.synced) return { tone: "warn", text: `Reads ${count(peer.lag_entries)} changes, ${millis(peer.lag_ms)} behind` };
-  return { tone: "ok", text: "Up to date" };
-}
 
 function Nodes({ parts }: { parts: Part<SyncStatus>[] }) {
   return (
@@ -37,7 +31,8 @@ function Nodes({ parts }: { parts: Part<SyncStatus>[] }) {
             {(said?.peers ?? []).map((peer) => (
               <span key={peer.node_id} className="names">
                 From {peer.node_id}
-                <Badge tone={stateOf(peer).tone}>{stateOf(peer).text}</Badge>
+                <VerdictBadge of={peer.verdict} />
+                {explanationOf(peer.verdict)}
               </span>
             ))}
           </div>

@@ -4,7 +4,7 @@ import { Fragment, useState } from "react";
 
 import { get, type ApiError } from "../api/client";
 import { useList } from "../api/list";
-import type { LimitState, ListTeamsResponse, Team } from "../api/responses.gen";
+import type { ListTeamsResponse, Team } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Tile, Time, Trouble } from "../components/basics";
 import { Menu, type MenuItem } from "../components/menu";
@@ -27,7 +27,7 @@ import { useTeam } from "../session";
 import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
 import { chartsOf, requestsOf } from "../usage/behind";
-import { amountOf, BudgetCell, BudgetTiles, isRejecting, periodOf, runsOutOf, spendCell } from "../usage/budget";
+import { amountOf, BudgetCell, BudgetTiles, periodOf, spendCell } from "../usage/budget";
 import { MonthExport, Periods, rangeOf } from "../usage/month";
 import { kPromptCacheColumn, PromptCacheTile } from "../usage/promptcache";
 import { CostChart, stepOf, useSplit } from "../usage/timeline";
@@ -89,15 +89,6 @@ function Tiles({ of: team, period }: { of: Team; period: string }) {
         {count(team.people)}
       </Tile>
     </dl>
-  );
-}
-
-function TeamBudget({ of }: { of: LimitState | null }) {
-  return (
-    <>
-      <BudgetCell of={of} />
-      {of?.exhausted_at && !isRejecting(of) && <div className="lacking tiny-text">Runs out {runsOutOf(of)}</div>}
-    </>
   );
 }
 
@@ -168,7 +159,7 @@ export default function TeamsPage() {
       ),
     },
     { title: "Spend", sort: "cost_nano_usd", number: true, cell: spendCell },
-    { title: "Budget now", sort: "budget.used", latestFirst: true, cell: (team) => <TeamBudget of={team.budget} /> },
+    { title: "Budget now", sort: "budget.used", latestFirst: true, cell: (team) => <BudgetCell of={team.budget} /> },
     kPromptCacheColumn,
     { title: "Requests", sort: "requests", number: true, roomy: true, cell: (team) => compact(team.requests) },
     { title: "Keys", sort: "keys", number: true, roomy: true, cell: (team) => count(team.keys) },

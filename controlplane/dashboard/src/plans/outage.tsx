@@ -2,15 +2,12 @@
 import type { Outage, OutageFinding, OutageNodes } from "../api/responses.gen";
 import { Badge } from "../components/basics";
 import { Link } from "../components/shell";
-import { count, percent, usd } from "../format";
+import { VerdictBadge } from "../components/verdict";
+import { count, usd } from "../format";
 import { queryOf } from "../traffic/api";
 
 export const nameOf = ({ kind, name, similar }: Outage): string => `${kind} ${name}${similar > 0 ? ` (one of ${count(similar + 1)} leaves)` : ""}`;
-export const stopsAllNodes = ({ nodes }: Outage): boolean => nodes !== null && nodes.serving === 0;
 export const costChange = (dollars: number): string => (dollars === 0 ? "none" : `${dollars < 0 ? "−" : "+"}${usd(Math.abs(dollars))}`);
-
-const sentence = (text: string): string => (text === "" ? "" : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`);
-export const remedyOf = ({ nodes, findings }: Outage): string => sentence([nodes, ...findings].find((each) => each !== null && each.remedy !== "")?.remedy ?? "");
 
 export function Unknown({ texts }: { texts: string[] }) {
   return (
@@ -68,21 +65,12 @@ function FindingRow({ of }: { of: OutageFinding }) {
   );
 }
 
-function EffectOnRequests({ of, requests }: { of: Outage; requests: number }) {
-  if (requests === 0) return stopsAllNodes(of) ? "All requests fail." : "It is unknown how many requests fail.";
-  return (
-    <>
-      <strong>{`${count(of.failed)} of ${count(requests)} requests`}</strong> fail ({percent(of.failed, requests)}), and {count(of.rerouted)} go to another target.
-    </>
-  );
-}
-
-export function OutageView({ of, requests }: { of: Outage; requests: number }) {
+export function OutageView({ of }: { of: Outage }) {
   const more = of.total_findings - of.findings.length;
   return (
     <section className="fields" aria-label="Effect on traffic">
       <p>
-        <EffectOnRequests of={of} requests={requests} />
+        <VerdictBadge of={of.verdict} /> {of.verdict?.reason}
         {of.extra_cost_usd !== 0 && ` Their extra cost is about ${costChange(of.extra_cost_usd)}${of.lost_cache_usd > 0 ? `, with ${usd(of.lost_cache_usd)} for lost prompt caches` : ""}.`}
         {of.extra_cost_without_caches_usd > of.extra_cost_usd && ` If their new targets cache nothing, it is ${costChange(of.extra_cost_without_caches_usd)}.`}
       </p>

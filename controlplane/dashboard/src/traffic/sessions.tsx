@@ -5,8 +5,9 @@ import type { GetUsageSummaryResponse } from "../api/responses.gen";
 import { Empty, Skeleton, Trouble } from "../components/basics";
 import { Link } from "../components/shell";
 import { Cut } from "../components/table";
-import { count, usd } from "../format";
+import { count } from "../format";
 import { useUsage, type UsageQuery } from "../usage/api";
+import { spendCell } from "../usage/budget";
 import { Missing } from "./missing";
 
 const kSessionsMax = "100";
@@ -69,7 +70,7 @@ function SessionTable({ summary: { groups, total_groups }, open }: { summary: Ge
               <td className="number">{count(group.requests)}</td>
               <td className="number">{count(group.rejected)}</td>
               <td className="number">{count(group.total_tokens)}</td>
-              <td className="number">{usd(group.cost_usd)}</td>
+              <td className="number">{spendCell(group)}</td>
             </tr>
           ))}
         </tbody>

@@ -7,8 +7,9 @@ import { usePolicy, usePolled, type Refresh } from "../api/hooks";
 import type { ListServedModelsResponse, ProviderStatus, SaveEditsResponse, ServedModel } from "../api/responses.gen";
 import type { WrittenKey } from "../api/types";
 import { ActionButton } from "../components/action";
-import { Badge, Trouble } from "../components/basics";
+import { Trouble } from "../components/basics";
 import { Link } from "../components/shell";
+import { VerdictBadge } from "../components/verdict";
 import { kWait, newId, saving } from "../forms/edits";
 import { useWrite } from "../forms/write";
 import { rememberedKey, rememberKey } from "../keys/remembered";
@@ -16,7 +17,6 @@ import { Secret } from "../keys/result";
 import { EditDialog } from "../policy/dialogs";
 import { kKinds, type Entity } from "../policy/kinds";
 import { useProviderHealth } from "../traffic/api";
-import { stateOfProvider } from "../traffic/health";
 import { CodeSample } from "../traffic/sample";
 import { chat, type Reply } from "../traffic/stream";
 
@@ -58,7 +58,7 @@ function ProviderStep({ providers }: { providers: ProviderStatus[] }) {
         return (
           <div key={provider.name} className="notice tone-warn">
             <div>
-              <strong>{provider.name}</strong> <Badge tone="warn">{stateOfProvider(provider).text}</Badge> {provider.problems?.join(" ")}
+              <strong>{provider.name}</strong> <VerdictBadge of={provider.verdict} /> {provider.problems?.join(" ")}
             </div>
             {of !== undefined && (
               <ActionButton needs="write" onClick={() => setEditing({ of })}>

@@ -86,6 +86,7 @@ TEST_CASE("a team has its own routes and no others") {
   }
   CHECK(open == std::set<std::string>{"DELETE auth-keys/:id",
                                       "GET aliases",
+                                      "GET attention",  // it reads with the permissions of the caller
                                       "GET auth-keys",
                                       "GET auth-keys/:id",
                                       "GET budgets",

@@ -52,7 +52,7 @@ struct Voters {
   }
 
   roster::NodeView& node(size_t number) { return facts.members.nodes.at(number - 1); }
-  Texts Reasons() const { return FailoverReasons(facts); }
+  Texts Reasons() const { return faults::TextsOf(FailoverReasons(facts)); }
   Texts Warnings() const { return ZoneWarnings(facts, facts.members); }
   std::string State() const { return ClusterState(facts, "other"); }
 
@@ -101,6 +101,31 @@ TEST_CASE_METHOD(Voters, "a leader counts as missing after two promises, unless 
   CHECK(State() == "partitioned");
   facts.stand_in.serving.node_id = "n1";
   CHECK(State() == "other");
+}
+
+TEST_CASE_METHOD(Voters, "nobody is served without a leader, unless a node stands in") {
+  CHECK_FALSE(ServiceStop(facts, facts.members).has_value());
+  LoseLeader();
+  CHECK(ServiceStop(facts, facts.members).value_or(faults::Fault()).code == faults::Code::kNobodyServed);
+  facts.stand_in.serving.node_id = "n1";
+  CHECK_FALSE(ServiceStop(facts, facts.members).has_value());
+}
+
+TEST_CASE_METHOD(Voters, "nobody is served if every member reports that its data plane is down") {
+  facts.exclusive = false;
+  for (roster::NodeView& each : facts.members.nodes) {
+    each.had_data_plane = true;
+    each.data_plane = "down";
+  }
+  CHECK(ServiceStop(facts, facts.members).has_value());
+
+  SECTION("one runs") {
+    node(2).data_plane = "up";
+  }
+  SECTION("one may run without its control plane") {
+    node(2).status = roster::Status::kFailed;
+  }
+  CHECK_FALSE(ServiceStop(facts, facts.members).has_value());
 }
 
 TEST_CASE_METHOD(Voters, "a missing voter that is no longer a member comes with its repair") {

@@ -184,7 +184,7 @@ TEST_CASE("a fresh node that a cluster refuses waits and says why, and founds no
   const ClusterView view = rig.View("x");
   CHECK(view.cluster_id.empty());
   REQUIRE_FALSE(view.reasons.empty());
-  CHECK(view.reasons[0].find("x shares no secret with a") != std::string::npos);
+  CHECK(view.reasons[0].text.find("x shares no secret with a") != std::string::npos);
   CHECK(rig.Count("x", Event::Kind::kUnproven) == 1);
 }
 
@@ -208,7 +208,7 @@ TEST_CASE("a fresh node says why it is refused, whoever noticed it and whichever
   news.cluster_id = "c1";
   x.core->OnGossip(rig.now, rig.wall_ms, news, x.out);
   rig.Run(Duration::Seconds(30));
-  const std::vector<std::string> reasons = rig.View("x").reasons;
+  const std::vector<std::string> reasons = faults::TextsOf(rig.View("x").reasons);
   CHECK(std::count(reasons.begin(), reasons.end(), "b shares no secret with a") == 1);
 }
 
@@ -216,7 +216,7 @@ TEST_CASE("a node that awaits the cluster of its bucket bootstraps none, and joi
   Rig rig;
   const RigNode& x = StartAwaiting(rig, "x", "c1");
   rig.Run(Duration::Seconds(60));
-  const std::vector<std::string> reasons = rig.View("x").reasons;
+  const std::vector<std::string> reasons = faults::TextsOf(rig.View("x").reasons);
   REQUIRE_FALSE(reasons.empty());
   CHECK_THAT(reasons[0], Catch::Contains("waits for cluster c1 of its bucket"));
 

@@ -118,7 +118,7 @@ TEST_CASE("a node that has missed the switch advises wiping its own cluster") {
   rivals.OnSeen(kClaimedAt, {"n1", "old"});
   const Diagnosis diagnosis = rivals.Diagnose({.cluster_id = "new", .unused = true, .members = {{"n1", {}}}});
   REQUIRE(diagnosis.reasons.size() == 1);
-  CHECK(diagnosis.reasons.front().find("stop all nodes of this unused cluster") != std::string::npos);
+  CHECK(diagnosis.reasons.front().text.find("stop all nodes of this unused cluster") != std::string::npos);
 }
 
 TEST_CASE("a large rival does not displace its own claim") {

@@ -22,7 +22,7 @@ void Cluster(Rig& rig, const std::vector<std::string>& ids = {"a", "b", "c"}) {
 
 bool Says(const ClusterView& view, std::string_view text) {
   return std::any_of(view.reasons.begin(), view.reasons.end(),
-                     [&](const std::string& r) { return r.find(text) != std::string::npos; });
+                     [&](const faults::Fault& r) { return r.text.find(text) != std::string::npos; });
 }
 
 }  // namespace

@@ -1,0 +1,1 @@
+aurora_module(faults SOURCES faults.cc DEPS aurora::base)
