@@ -72,6 +72,8 @@ constexpr std::array kInfos = {
          "Read the status, the events and the log of that node."},
     Info{Code::kNodeCordoned, "node_cordoned", kWarning, kWarnings, "Node cordoned",
          "Uncordon the node when its maintenance is finished."},
+    Info{Code::kLeafFailed, "leaf_failed", kWarning, kNowhere, "Leaf failed",
+         "Start the node again, or remove it if it is off permanently."},
     Info{Code::kLeavesLost, "leaves_lost", kWarning, kWarnings, "Leaves unreachable",
          "Reconnect each of these nodes, or stop it and remove it."},
     Info{Code::kHubsOverloaded, "hubs_overloaded", kWarning, kWarnings, "Too few hubs", "Add hubs."},

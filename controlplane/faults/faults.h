@@ -42,6 +42,7 @@ enum class Code : uint8_t {
   kProviderDiffers,
   kNodeWarning,
   kNodeCordoned,
+  kLeafFailed,
   kLeavesLost,
   kHubsOverloaded,
   kOtherCluster,

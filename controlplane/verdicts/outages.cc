@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "controlplane/verdicts/verdict.h"
 
 namespace aurora::verdicts {
@@ -29,7 +30,7 @@ void JudgeOutage(int64_t served, v1::Outage& outage) {
   if (outage.has_nodes() && outage.nodes().serving() == 0) {
     outage.set_failed_share(1);
     verdict =
-        MakeVerdict("all_fail", Severity::kCritical, "All fail", "All requests fail, because no node serves.", remedy);
+        MakeVerdict("all_fail", Severity::kCritical, "All fail", "All requests fail. No node serves.", remedy);
     return;
   }
   if (served <= 0) {
@@ -38,15 +39,14 @@ void JudgeOutage(int64_t served, v1::Outage& outage) {
   }
 
   outage.set_failed_share(std::min(static_cast<double>(outage.failed()) / static_cast<double>(served), 1.0));
-  const std::string effect = absl::StrCat(outage.failed(), " of ", served, " requests fail, and ", outage.rerouted(),
-                                          " go to another target.");
+  const bool is_partial = outage.failed() > 0 && outage.failed() < served;
+  const std::string share = absl::StrFormat("%.*f%%", is_partial ? 1 : 0, FailedPercent(outage));
+  const std::string effect = absl::StrCat(outage.failed(), " of ", served, " requests fail (", share, "), and ",
+                                          outage.rerouted(), " go to another target.");
   if (outage.failed() == 0) {
     verdict = MakeVerdict("none_fail", Severity::kOk, "None fail", effect, remedy);
-  } else if (outage.failed() >= served) {
-    verdict = MakeVerdict("all_fail", Severity::kCritical, "All fail", effect, remedy);
   } else {
-    verdict =
-        MakeVerdict("some_fail", Severity::kCritical, absl::StrCat(FailedPercent(outage), "% fail"), effect, remedy);
+    verdict = MakeVerdict(is_partial ? "some_fail" : "all_fail", Severity::kCritical, share + " fail", effect, remedy);
   }
 }
 

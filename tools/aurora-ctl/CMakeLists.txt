@@ -10,9 +10,9 @@ aurora_module(ctl PCH messages
        commands/keys.cc commands/limits.cc commands/local.cc commands/prices.cc commands/shared.cc commands/status.cc
        traffic/budget_bills.cc traffic/monthly.cc traffic/report.cc traffic/usage.cc
           traffic/findings.cc traffic/log_pages.cc commands/dependents.cc commands/workflow_test.cc commands/backup_transfer.cc reference.cc
-       commands/objects.cc
+       commands/objects.cc result.cc
        commands/cordon.cc commands/kubernetes.cc commands/mcp.cc commands/people.cc commands/region.cc field_flags.cc
-       litellm_proxy.cc result.cc differences.cc undescribed.cc upgrade/changed_defaults.cc upgrade/check.cc upgrade/survey.cc
+       litellm_proxy.cc differences.cc undescribed.cc upgrade/changed_defaults.cc upgrade/check.cc upgrade/survey.cc
   DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardrails_config
        aurora::litellm aurora::idprovider aurora::openid aurora::protojson aurora::proto gRPC::grpc++
   PRIVATE_DEPS aurora::catalog aurora::fields aurora::json aurora::client_loopback aurora::kube_secrets CLI11::CLI11

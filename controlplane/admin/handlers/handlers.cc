@@ -34,7 +34,9 @@ int RankOfSeverity(std::string_view severity) {
 
 // True if the text has the id as a whole word, so that n1 is not found in n10 or in eu-n1.
 bool NamesNode(std::string_view text, std::string_view node_id) {
-  const auto continues_word = [](char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '-'; };
+  const auto continues_word = [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '-';
+  };
   for (size_t at = text.find(node_id); at != std::string_view::npos; at = text.find(node_id, at + 1)) {
     const size_t end = at + node_id.size();
     const bool begins = at == 0 || (!continues_word(text[at - 1]) && text[at - 1] != '.');

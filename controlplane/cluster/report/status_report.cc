@@ -171,6 +171,9 @@ faults::Faults StatusReport::FaultsOf(const roster::ClusterView& view) const {
     if (auto fault = roster::DataPlaneFault(node); fault.has_value() && fault->code == Code::kDataPlaneMissing) {
       found.push_back(*std::move(fault));
     }
+    if (node.role == "leaf" && node.status == roster::Status::kFailed) {
+      found.push_back({Code::kLeafFailed, "the leaf " + node.node_id + " has failed", node.node_id});
+    }
   }
   return found;
 }

@@ -91,7 +91,8 @@ def test_a_cordoned_leaf_finishes_its_requests_and_sends_its_clients_away(cluste
     until(lambda: "nodes uncordon leaf1" in hub.ctl("status", check=False).stdout, "the status names it")
     eventually(lambda: hub.ctl("status", check=False).returncode, 0)
 
-    assert json.loads(leaf.ctl("nodes", "uncordon").stdout) == {"node_id": "leaf1"}
+    back = json.loads(leaf.ctl("nodes", "uncordon").stdout)
+    assert (back["node_id"], back["result"]["code"]) == ("leaf1", "changed")
     eventually(lambda: ready(cluster), set(NAMES))
     assert cordon(hub, "absent") == [5]
 

@@ -135,14 +135,17 @@ def test_the_cluster_page_shows_five_hundred_nodes_by_zone(browser, balanced, tr
     real = trio.rest(trio.nodes[0], "GET", "cluster/nodes").json()["nodes"][-1]
     nodes = [{**real, "node_id": f"node-{i:03}", "node_name": "", "region": ("eu", "us")[i % 2], "zone": "abc"[i % 3], "is_leader": False,
               "role": "peer" if i < 12 else "leaf", "status": "suspect" if i >= 12 and i % 6 == 0 else "alive"} for i in range(500)]
-    reasons = [f"the leaf {n['node_id']} is suspect: it is connected to no hub" for n in nodes if n["status"] == "suspect"]
-    status = {**trio.status(trio.nodes[0]), "node_count": 500, "healthy_count": 500 - len(reasons), "state": "degraded", "reasons": reasons}
+    suspect = {"code": "node_suspect", "severity": "warning", "title": "Suspect", "reason": "", "advice": "Check it."}
+    nodes = [n | {"verdict": suspect} if n["status"] == "suspect" else n for n in nodes]
+    faults = [suspect | {"reason": f"the leaf {n['node_id']} is suspect: it is connected to no hub"} for n in nodes if n["status"] == "suspect"]
+    status = trio.rest(trio.nodes[0], "GET", "node/status?with_cluster=true").json() | {"faults": faults}
+    status["cluster"]["node_count"] = 500
     sign_in(browser, balanced.url, trio.nodes[0].token)
-    for path, body in (("nodes", {"nodes": nodes}), ("status", status)):
-        browser.send(fulfil={"url": f"**/api/v1/cluster/{path}", "status": 200, "contentType": "application/json", "body": json.dumps(body)})
+    for path, body in (("cluster/nodes", {"nodes": nodes}), ("node/status?*", status)):
+        browser.send(fulfil={"url": f"**/api/v1/{path}", "json": body})
     browser.call("reload")
     browser.see("tr.group:has-text('eu / a · 2 of 84 healthy')")
-    browser.see("text=and 74 more")
+    browser.see("text=and 78 more")
     assert (browser.count("tr.group"), browser.count("tr[data-node]")) == (6, 12 + 10)
     look(browser, "five-hundred")
     browser.click("tr.group:has-text('us / b') button")
@@ -181,11 +184,11 @@ def test_the_cluster_page_sorts_filters_groups_and_keeps_it_in_its_address(brows
     quiet(browser)
 
 
-def test_switching_over_and_draining_wait_for_the_typed_name(browser, balanced, trio):
+def test_an_action_on_a_node_waits_for_the_typed_name(browser, balanced, trio):
     sign_in(browser, balanced.url, trio.nodes[0].token, "cluster?node=n2")
-    browser.click("dialog.drawer >> text=/^Drain…/")
+    browser.click("dialog.drawer >> text=/^Cordon…/")
     browser.see("dialog >> text=Type n2 to confirm")
-    look(browser, "drain")
+    look(browser, "cordon")
     assert browser.call("isDisabled", "dialog button[type=submit]")
     browser.fill("dialog input", "n3")
     assert browser.call("isDisabled", "dialog button[type=submit]")
@@ -425,7 +428,7 @@ def test_the_keyboard_alone_reaches_a_node_and_comes_back(browser, balanced, tri
 
 def test_a_refusal_an_error_and_nothing_at_all_are_said_in_words(browser, balanced, trio):
     sign_in(browser, balanced.url, trio.nodes[0].token, "settings")
-    url = "**/api/v1/cluster/status"
+    url = "**/api/v1/node/status?*"
 
     def error(status, code, message):
         return {"url": url, "status": status, "contentType": "application/json",

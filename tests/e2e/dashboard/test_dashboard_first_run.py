@@ -209,13 +209,14 @@ def test_the_picture_of_two_hundred_nodes_fits_a_screen_and_names_the_sick_ones(
     nodes, traffic = [], []
     for i in range(200):
         place = {"region": ("eu-west", "us-east")[i % 2], "zone": "abc"[i % 3], "is_leader": i == 0}
-        nodes.append(real | place | {"node_id": f"gw-{i}", "status": "failed" if i == 77 else "alive"})
+        failed = {"status": "failed", "verdict": {"severity": "critical", "title": "Failed"}} if i == 77 else {}
+        nodes.append(real | place | failed | {"node_id": f"gw-{i}"})
         rate = 5 + i * 37 % 23 + 20 * (i % 2)
         links = [{"provider": name, "state": "reached", "requests_per_minute": n * rate} for name, n in shares.items()]
         links[-1] |= {"state": "unreachable", "requests_per_minute": 0} if i in (8, 14) else {}
         traffic.append({"node_id": f"gw-{i}", "requests_per_minute": 10 * rate, "providers": links})
     del traffic[77]
-    providers = [{"name": name, "enabled": True, "health": "healthy", "discovery_error": ""} for name in shares]
+    providers = [{"name": name, "enabled": True, "verdict": {"severity": "ok", "title": "Working"}} for name in shares]
 
     sign_in(browser, f"http://{node.host}:7949", node.token)
     browser.send(fulfil={"url": "**/cluster/nodes", "json": {"nodes": nodes}})

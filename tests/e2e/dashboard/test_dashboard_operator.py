@@ -236,15 +236,16 @@ def test_voters_are_added_and_removed_again(browser: Browser, led: Cluster, memb
     quiet(browser, "409", "503")
 
 
-def test_three_pages_name_a_node_that_cannot_use_a_provider(browser: Browser, sealed: Cluster) -> None:
+def test_the_providers_page_names_a_node_that_cannot_use_a_provider(browser: Browser, sealed: Cluster) -> None:
     node = sealed.nodes[0]
-    reason = "node n2 cannot reach provider openai (dns: no such name), but n1 can"
-    warning = "node n3 lacks provider azure, which the settings of n1 define"
-    status = sealed.status(node) | {"state": "degraded", "reasons": [reason], "warnings": [warning]}
-    sign_in(browser, f"http://{node.host}:7949", node.token, "cluster")
-    browser.send(fulfil={"url": "**/cluster/status", "json": status})
+    reasons = {
+        "provider_unreachable": "node n2 cannot reach provider openai (dns: no such name), but n1 can",
+        "provider_differs": "node n3 lacks provider azure, which the settings of n1 define",
+    }
+    sign_in(browser, f"http://{node.host}:7949", node.token, "keys")
+    faults = [{"code": code, "reason": reason} for code, reason in reasons.items()]
+    browser.send(fulfil={"url": "**/node/status?*", "json": {"faults": faults}})
 
-    for page in ("overview", "providers", "cluster"):
-        browser.goto(f"http://{node.host}:7949/admin/dashboard/{page}")
-        for text in (reason, warning):
-            browser.see(f"li:has-text('{text}')")
+    browser.click("nav >> text=Providers")
+    for text in reasons.values():
+        browser.see(f"li:has-text('{text}')")

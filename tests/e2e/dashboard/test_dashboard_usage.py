@@ -66,10 +66,14 @@ def saved(browser: Browser, what: str) -> tuple[str, list[dict[str, str]]]:
 
 def test_usage_without_a_price_is_never_shown_as_free(browser: Browser, shared: Node) -> None:
     secret = make_key(shared, "mixed", "/mixed")
-    assert shared.chat(secret).status == 200
+    body = {"model": "demo/demo", "messages": [{"role": "user", "content": "hello"}]}
+    headers = {"authorization": f"Bearer {secret}", "x-session-id": "free"}
+    assert shared.request(shared.proxy, "POST", "/v1/chat/completions", body, headers).status == 200
     logged(shared, "user_path=/mixed", 1)
     visit(browser, shared, "requests?path=/mixed")
     browser.see("[data-request] td:text-is('unpriced')")
+    browser.click("text=By session")
+    browser.see("[data-session=free] td:text-is('unpriced')")
     browser.goto(f"http://{shared.host}:7949/admin/dashboard/overview?path=/mixed")
     browser.see(".tile:has(dt:text-is('Cost')) .tile-value:text-is('unpriced')")
     browser.see("[aria-label='Spend by key'] td:text-is('unpriced')")

@@ -82,7 +82,15 @@ def test_one_click_shows_why_a_developer_is_blocked_and_which_key_spent_it(compa
     browser.press("Enter")
     browser.see("section[aria-label^='Spend in']")
     assert "batch" not in browser.text() and "Cursor" not in browser.text()
+    assert "Of all your personal keys and sessions together" in browser.text()
     check_looks(browser, "pasted")
+
+    browser.fill("#key", batch)
+    browser.press("Enter")
+    browser.see("text=Of this key only")
+    browser.click("button:text-is('Sign out')")
+    browser.see("text=You are signed out")
+    assert browser.call("inputValue", "#key") == "" and "batch" not in browser.text()
 
 
 def test_a_person_names_and_revokes_personal_keys(company, browser):
@@ -119,6 +127,34 @@ def test_a_reload_repeats_the_sign_in_and_stores_no_token(company, browser):
     browser.call("reload")
     browser.see("text=Sign in with your company account")
     assert browser.evaluate("history.state") is None
+
+
+def test_a_sign_out_revokes_the_pages_token_and_no_personal_key(company, browser):
+    key = create(company, "hal", "Cursor").json()["access_token"]
+    open_portal(company, browser, "hal")
+    browser.evaluate("{ const real = fetch; window.fetch = (url, init) => (window.sent = init, real(url, init)); }")
+    browser.click("button:text-is('Sign out')")
+    browser.see("text=You are signed out")
+    assert "hal@" not in browser.text() and browser.evaluate("history.state") is None
+    await_rejected(company, browser.evaluate("sent.body.get('token')"))
+    assert company.nodes[0].chat(key).status == 200
+
+
+def test_a_team_budget_that_has_rejected_a_request_is_named_until_it_is_raised(company, browser):
+    node, key = company.nodes[0], create(company, "ivy").json()["access_token"]
+    assert node.chat(key).status == 200
+    admin(node, "PUT", "budgets/path:/eng@total?wait=all", {"limit_usd": 0})
+    try:
+        until(lambda: node.chat(key).status == 429, "the team's budget rejects a request")
+        open_portal(company, browser, "ivy")
+        browser.see(".notice.bad:has-text('The shared budget of /eng')")
+
+        admin(node, "PUT", "budgets/path:/eng@total?wait=all", {"limit_usd": 1000})
+        open_portal(company, browser, "ivy")
+        browser.see(".notice:has-text('You can send requests')")
+        assert node.chat(key).status == 200
+    finally:
+        admin(node, "DELETE", "budgets/path:/eng@total?wait=all")
 
 
 def test_only_the_owners_page_manages_a_bounded_list(company):
