@@ -234,7 +234,8 @@ class AttentionList {
   void NoteMissingNodes(const v1::GetUsageSummaryResponse& usage) {
     Names missing;
     for (const v1::NodePart& node : usage.nodes()) {
-      if (!node.error().empty() && !node.gone()) {
+      const std::string& why = node.error().empty() ? node.silent() : node.error();
+      if (!why.empty() && !node.gone() && why != "it is no longer a member") {
         missing.push_back(node.node_id());
       }
     }

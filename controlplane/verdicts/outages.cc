@@ -29,8 +29,7 @@ void JudgeOutage(int64_t served, v1::Outage& outage) {
   v1::Verdict& verdict = *outage.mutable_verdict();
   if (outage.has_nodes() && outage.nodes().serving() == 0) {
     outage.set_failed_share(1);
-    verdict =
-        MakeVerdict("all_fail", Severity::kCritical, "All fail", "All requests fail. No node serves.", remedy);
+    verdict = MakeVerdict("all_fail", Severity::kCritical, "All fail", "All requests fail. No node serves.", remedy);
     return;
   }
   if (served <= 0) {

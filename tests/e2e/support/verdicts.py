@@ -19,8 +19,10 @@ from support.node import BIN
 ROOT = Path(__file__).resolve().parents[3]
 ROW = re.compile(r'Info\{Code::k\w+,\s+"(\w+)",\s+k(\w+),\s+k(\w+),\s+"([^"]+)",((?:\s+"[^"]+")+)\}')
 READ_PAGE = """[document.querySelector('[data-verdict] .badge')?.textContent,
-  [...document.querySelectorAll('[data-fault]')].map((row) => [row.dataset.fault, row.querySelector('.badge').textContent,
-    [...row.querySelectorAll('.fault-reason')].map((e) => e.textContent), row.querySelector('.fault-advice').textContent])]"""
+  [...document.querySelectorAll('[data-fault]')].map((row) => [
+    row.dataset.fault, row.querySelector('.badge').textContent,
+    [...row.querySelectorAll('.fault-reason')].map((e) => e.textContent),
+    row.querySelector('.fault-advice').textContent])]"""
 
 Status = dict[str, Any]
 Shown = tuple[str, list[tuple[str, str, str, str]]]  # the verdict's title; the code, title, reason and advice of faults
@@ -78,7 +80,9 @@ class GivenStatus:
 
     def give(self, status: Status) -> None:
         command = ["protoc", f"-I{ROOT}/proto", "--encode=aurora.v1.GetNodeStatusResponse", "aurora/v1/admin.proto"]
-        self.encoded = subprocess.run(command, input=text_format(status).encode(), capture_output=True, check=True).stdout
+        self.encoded = subprocess.run(
+            command, input=text_format(status).encode(), capture_output=True, check=True
+        ).stdout
 
 
 @contextmanager

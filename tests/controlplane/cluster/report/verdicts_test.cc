@@ -224,7 +224,8 @@ TEST_CASE("a drain or an undrain that changes nothing says so") {
 TEST_CASE("the id of a key gets its name, except in a command") {
   const NameOfKey name_of = [](const std::string& id) { return id == "7f3a" || id == "ci" ? "ci" : ""; };
   CHECK(WithKeyNames("Budget key:7f3a@month: used up", name_of) == "Budget key:7f3a@month (ci): used up");
-  CHECK(WithKeyNames("AuthKey 7f3a: x. Affected: key 7f3a.", name_of) == "AuthKey 7f3a (ci): x. Affected: key 7f3a (ci).");
+  CHECK(WithKeyNames("AuthKey 7f3a: x. Affected: key 7f3a.", name_of) ==
+        "AuthKey 7f3a (ci): x. Affected: key 7f3a (ci).");
   for (const char* const same : {"", "key ci and  key 9", "run `set key:7f3a@day 5` now", "key: key:@ ... key "}) {
     CHECK(WithKeyNames(same, name_of) == same);
   }
