@@ -53,7 +53,9 @@ def measured(cells: dict[str, str]) -> Figures:
 
 def figures_of(page: str, found: dict[str, Any]) -> Figures:
     cells, own = found["cells"], found["own"]
-    if counted := re.match(r"(\d+) [a-z]{4}|(?:No price for|Without) (\d+)", found["text"]):  # such as "2 client errors"
+    if counted := re.match(
+        r"(\d+) [a-z]{4}|(?:No price for|Without) (\d+)", found["text"]
+    ):  # such as "2 client errors"
         return {"requests": int(counted[1] or counted[2])}
     if own == "Errors":
         return {"requests": round((number(cells["Errors"]) or 0) * (number(cells["Requests"]) or 0) / 100)}

@@ -22,7 +22,12 @@ def visit(browser: Browser, node: Node, page: str, token: str = "") -> None:
 
 
 def is_called(path: str, method: str, shares_path: bool, sources: list[str]) -> bool:
-    """Whether a source spells the route. The part before a variable may come from a function."""
+    """Whether a source spells the route. The part before a variable, or a final action, may come from a function."""
+    parent, _, action = path.rpartition("/")
+    start = f"`{parent.split('/{')[0]}/${{"
+    if method == "post" and any(start in text and re.search(rf'"{action}"|\b{action}:', text) for text in sources):
+        return True
+
     *_, before, last = ["", *re.split(r"\{\w+\}", path)]
     if "{" not in path:
         spelled = rf'["`]{re.escape(path)}["`?$/]'
@@ -43,14 +48,14 @@ def test_each_admin_call_has_a_place_or_a_reason(shared: Node) -> None:
     placed, unplaced = set(), set()
     for address, operations in admin(shared, "GET", "openapi.json")["paths"].items():
         path = address.removeprefix("/admin/api/v1/")
-        is_of_entity = re.sub(r"/\{\w+\}$", "", path) in kinds
+        is_of_entity = re.sub(r"/\{\w+\}$", "", path) in kinds or path.startswith("plan/")
         for method, operation in operations.items():
-            has_place = is_of_entity or path.startswith("plan/") or is_called(path, method, len(operations) > 1, sources)
+            has_place = is_of_entity or is_called(path, method, len(operations) > 1, sources)
             (placed if has_place else unplaced).add(operation["operationId"])
 
     # The routes of the kinds have their own names for the calls that they share.
     rpcs = set(re.findall(r"rpc (\w+)\(", (ROOT / "proto/aurora/v1/admin.proto").read_text()))
-    unplaced |= {name for name in rpcs - placed if not re.fullmatch(r"\w+Entit(y|ies)|PlanChange", name)}
+    unplaced |= {name for name in rpcs - placed if not re.fullmatch(r"\w+Entit(y|ies)", name)}
     section = (ROOT / "docs/reference/dashboard.md").read_text().split("## Not in the dashboard")[1].split("\n## ")[0]
     rows = re.findall(r"^\| (`.*?) \| \w.* \|$", section, re.M)
     assert len(placed) > 100
