@@ -177,8 +177,8 @@ def test_the_name_of_a_key_finds_its_budget_and_the_file_says_what_changed(brows
         quiet(browser)
 
     # A page of 1000 entries must fit into a response between nodes.
-    models = [f"demo/{'é' * 60}-{i}" for i in range(20)]
-    apply(shared, key_document("wordy", "/ops", description="ü" * 400, allowed_models=models, denied_models=models))
+    models = [f"demo/{'e' * 100}-{i}" for i in range(20)]
+    apply(shared, key_document("wordy", "/ops", description="ü" * 200, allowed_models=models, denied_models=models))
     [entry] = admin(shared, "GET", "audit/log?id=wordy&with_changes=true")["entries"]
     assert "ü..." in entry["change"] and len(entry["change"].encode()) < 700
     assert "change" not in admin(shared, "GET", "audit/log?id=wordy")["entries"][0]

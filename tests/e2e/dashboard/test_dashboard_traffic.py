@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import json
-import signal
 from collections.abc import Iterator
 
 import pytest
 from support.browser import Balancer, Browser, balancer_of, why_none
 from support.cluster import Cluster
+from support.elastic import shut_down
 from support.node import until
 
 from dashboard.test_dashboard import LOOKS, look, quiet, sign_in
@@ -98,6 +98,9 @@ def test_a_node_that_does_not_answer_is_named(browser: Browser, own: Cluster) ->
         lists = [own.rest(node, "GET", "cluster/nodes").json()["nodes"] for node in own.nodes[:2]]
         return all(rows[2]["status"] == "failed" for rows in lists)
 
+    def status_of_second() -> str:
+        return str(own.rest(own.nodes[0], "GET", "cluster/nodes").json()["nodes"][1]["status"])
+
     own.nodes[2].kill("controlplane")
     balancer = balancer_of(own.nodes[:2])
     try:
@@ -121,8 +124,8 @@ def test_a_node_that_does_not_answer_is_named(browser: Browser, own: Cluster) ->
         browser.goto(f"{balancer.url}/admin/dashboard/backups")
         for name in ("n1", "n2"):
             browser.see(f"li[data-backup=nightly] >> text=On {name}")
-        own.nodes[1].kill("controlplane", signal.SIGTERM)
-        until(lambda: "left" in own.rest(own.nodes[0], "GET", "cluster/nodes").body.decode(), "n2 has left", 60)
+        shut_down(own.nodes[1])
+        until(lambda: status_of_second() == "left", status_of_second, 60)
         browser.goto(f"{balancer.url}/admin/dashboard/backups")
         browser.see("text=/the backups of n2.* could not be listed/")
         assert browser.count("li[data-backup]") == 1
