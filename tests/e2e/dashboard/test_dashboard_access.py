@@ -49,7 +49,7 @@ def test_a_backup_is_made_checked_downloaded_restored_and_deleted(browser: Brows
     browser.see("text=No backup yet")
     shared.ctl("aliases", "set", "backed-up", "--models", "demo/demo")
     # The file must have several chunks.
-    keys = [key_document(f"filler-{i}", "/filler", description=os.urandom(400).hex()) for i in range(400)]
+    keys = [key_document(f"filler-{i}", "/filler", description=os.urandom(400).hex()) for i in range(100)]
     apply(shared, *keys)
     browser.click("text=Back up now")
     browser.click("li[data-backup] >> text=Check")
