@@ -16,7 +16,7 @@ enum class TextTable : uint8_t {
   kSkippedTargets,
   kModels,  // that a provider has named, and that the catalog has a price for
   kOperations,
-  kHeaderNames,  // Clients choose them, and a full table only leaves them out of the request log.
+  kHeaderNames,     // Clients choose them, and a full table only leaves them out of the request log.
   kClientPrograms,  // The same holds for these.
   kPoolServers,
   kCount,
