@@ -85,7 +85,7 @@ def test_a_budget_rolls_over_at_midnight_in_its_zone(browser, tmp_path, monkeypa
         clock.move_to(midnight.timestamp() + 2)  # It is 18:30 in UTC.
         browser.see(f"{daily}:has(.badge:text-is('OK')):has(.share:text-is('0%')) >> {resets(midnight + timedelta(1))}")
         browser.goto(f"{url}/admin/dashboard/overview?refresh=2")
-        browser.see("[data-verdict]:not(:has-text('Budgets'))")
+        browser.see("[data-verdict=all_clear]")
         open_portal(browser, node, key)
         browser.see(".notice.ok:has-text('You can send requests'):has-text('$2.00 left')")
         assert node.chat(key).status == 200

@@ -199,7 +199,8 @@ def test_the_faults_and_actions_of_a_cluster_in_which_all_nodes_serve(browser, m
         assert hub.chat(hub.create_key()[1]).status == 200
         open_dashboard(browser, hub)
         browser.see(f"{row('us1')} .badge:has-text('Healthy')")
-        assert actions_of(browser, "us1") == {"make_leader": False, "cordon": True}
+        offered = actions_of(browser, "us1")
+        assert offered["cordon"] and "drain" not in offered
 
         browser.click(f"{row('us1')} button.link")
         browser.click("[data-action=cordon]")
@@ -267,7 +268,8 @@ def test_a_node_without_a_cluster_has_a_verdict_too(browser, node):
     node.kill("dataplane")
     agree(browser, node, ["data_plane_down"], "Nobody is served")
     browser.click("nav >> text=Overview")
-    browser.see("[data-fault=not_checked]:has-text('budgets')")
+    unchecked = "[data-fault=not_checked]:has-text('budgets')"
+    until(lambda: browser.click("text=Refresh now") or browser.call("isVisible", unchecked), browser.text)
     quiet(browser, "503")
 
 

@@ -6,6 +6,7 @@ With PORTAL_SCREENSHOTS=FOLDER, the page is saved there in both themes and at th
 import os
 
 import pytest
+from support.budgets import USD, spent
 from support.node import until
 from support.released import admin
 from support.sign_in import Visitor, direct, query_of, running_company
@@ -143,18 +144,18 @@ def test_a_sign_out_revokes_the_pages_token_and_no_personal_key(company, browser
 def test_a_team_budget_that_has_rejected_a_request_is_named_until_it_is_raised(company, browser):
     node, key = company.nodes[0], create(company, "ivy").json()["access_token"]
     assert node.chat(key).status == 200
-    admin(node, "PUT", "budgets/path:/eng@total?wait=all", {"limit_usd": 0})
+    team = "budgets/path:/eng@month?wait=all"
+    admin(node, "PUT", team, {"limit_usd": spent(node)["path:/eng@month"] / USD + 0.2})
     try:
-        until(lambda: node.chat(key).status == 429, "the team's budget rejects a request")
+        until(lambda: node.chat(key, text="word " * 1000).status == 429, "the team's budget rejects a request")
         open_portal(company, browser, "ivy")
         browser.see(".notice.bad:has-text('The shared budget of /eng')")
-
-        admin(node, "PUT", "budgets/path:/eng@total?wait=all", {"limit_usd": 1000})
-        open_portal(company, browser, "ivy")
-        browser.see(".notice:has-text('You can send requests')")
-        assert node.chat(key).status == 200
     finally:
-        admin(node, "DELETE", "budgets/path:/eng@total?wait=all")
+        admin(node, "PUT", team, {"limit_usd": 500})
+
+    open_portal(company, browser, "ivy")
+    browser.see(".notice:has-text('You can send requests')")
+    assert node.chat(key).status == 200
 
 
 def test_only_the_owners_page_manages_a_bounded_list(company):
