@@ -48,7 +48,7 @@ struct Shape {
   std::string_view method = {};
   Gives gives = Gives::kResponse;
   std::string_view patch = {};  // a JSON merge patch of the operation, for what differs from the method
-  std::string_view response = {};  // for a route without a method: its message in rest.proto
+  std::string_view response = {};  // the name of the message that a route without a method returns
 };
 
 struct Route {
