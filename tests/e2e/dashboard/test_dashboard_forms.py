@@ -268,6 +268,8 @@ OTHER_FORMS = {
 WITHOUT_TURNS = {
     "FormDialog": "It is the frame of the others.",
     "SignOutDialog": "It has no input, and a second sign-out keeps the first.",
+    "DeleteKeyDialog": "It has no input, and a revoked key cannot be edited.",
+    "ApproveDialog": "It has no input, and adds one pin to the server as that is stored when it saves.",
     "KeyStep": "It has no input, and each administrator gets a key of their own.",
     "Apply": "It is no dialog, and has its own test below.",
     "UndoButton": "It is no dialog, and has its own test below.",

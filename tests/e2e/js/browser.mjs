@@ -13,7 +13,8 @@ import { stripVTControlCharacters } from "node:util";
 import { chromium } from "playwright-core";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-const browser = await chromium.launch({ executablePath: process.argv[2], args: ["--no-sandbox", "--disable-dev-shm-usage", "--no-proxy-server"] });
+// Emulating a GPU, and drawing animations while a test waits, would take much of the tests' CPU time.
+const browser = await chromium.launch({ executablePath: process.argv[2], args: ["--no-sandbox", "--disable-dev-shm-usage", "--no-proxy-server", "--disable-gpu"] });
 const kHangsAfterMs = 60_000; // It only ends an action that hangs, and is no statement about speed.
 let context, page;
 let other = [];
@@ -23,7 +24,7 @@ async function open(options) {
   await context?.close();
   errors = [];
   answers = [];
-  context = await browser.newContext({ permissions: ["clipboard-read", "clipboard-write"], ...options });
+  context = await browser.newContext({ permissions: ["clipboard-read", "clipboard-write"], reducedMotion: "reduce", ...options });
   context.setDefaultTimeout(kHangsAfterMs);
   page = await context.newPage();
   page.on("pageerror", (error) => errors.push(String(error)));

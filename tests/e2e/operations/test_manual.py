@@ -148,6 +148,11 @@ def test_the_examples_of_a_page_run(shell: Shell, litellm: LiteLlmProxy, page: P
     check_output(script, shell.check(script))
 
 
+def is_group_running(group: int) -> bool:
+    listed = subprocess.run(["ps", "-eo", "pgid=,stat="], capture_output=True, text=True, check=True).stdout
+    return any(int(pgid) == group and state[0] != "Z" for pgid, state in map(str.split, listed.splitlines()))
+
+
 @pytest.mark.parametrize("page", list(filter(starts_nodes, PAGES)), ids=name_of)
 def test_the_examples_that_start_their_own_nodes_run(page: Path) -> None:
     script = "".join(blocks(page, "sh"))
@@ -161,6 +166,8 @@ def test_the_examples_that_start_their_own_nodes_run(page: Path) -> None:
             finally:
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(reader.pid, signal.SIGTERM)
+        # A node that shuts down still writes to the folder, which could then not be deleted.
+        until(lambda: not is_group_running(reader.pid), "the page's nodes have stopped", 90)
         assert reader.returncode == 0, [log.read_text() for log in Path(home).glob("*.log")]
     check_output(script, output)
 
