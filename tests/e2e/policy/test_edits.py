@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import time
 import uuid
 from collections.abc import Iterator
+from datetime import UTC, datetime
 
 import pytest
 from limits.test_budgets import await_spent, spend
 from support import policy_fields as fields
+from support.cluster import Cluster
 from support.edits import edit, in_effect, samples, save
 from support.node import Node, Response
 from support.plans import rest
@@ -219,3 +222,20 @@ def test_a_team_may_do_what_its_single_calls_may(empty: Node) -> None:
 )
 def test_a_malformed_call_is_rejected(shared: Node, body: object, message: str) -> None:
     assert message in error(rest(shared, "POST", "edits", body), 400)
+
+
+def test_the_edit_of_a_price_that_another_node_has_replaced_at_once_is_reported(trio: Cluster) -> None:
+    def add_version(node: Node, selector: str, seconds: int, rates: tuple[int, int]) -> None:
+        at = datetime.fromtimestamp(int(time.time()) + seconds, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+        price = {"selector": selector, "effective_from": at, "input_per_mtok": rates[0], "output_per_mtok": rates[1]}
+        admin(node, "POST", "model-pricing?wait=all", price)
+
+    n1, n2, _ = trio.nodes
+    # The later writer has not seen the input rate, has seen it, or has used the same node.
+    for selector, node, rates in (("lost", n2, (1, 50)), ("kept", n2, (5, 50)), ("in-turn", n1, (1, 50))):
+        add_version(n1, selector, -3600, (1, 2))
+        add_version(n1, selector, -2, (5, 2))
+        add_version(node, selector, 0, rates)
+
+    [lost] = admin(n1, "GET", "changes?overwritten=true")["changes"]
+    assert "has replaced this change of Pricing lost" in lost["overwritten"]

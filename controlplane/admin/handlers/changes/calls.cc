@@ -52,8 +52,9 @@ absl::Status ReadChanges(store::Reader& reader, ChangeView view, const v1::ListC
     filter.before_id = parts.second;
   }
   if (r.overwritten()) {
-    if (overwrites.empty()) {
-      return absl::OkStatus();
+    constexpr int64_t kLostPricesMs = 86'400'000;
+    if (!overwrites.has_contested_rows()) {
+      filter.since_ms = std::max(filter.since_ms, view.now_ms - kLostPricesMs);
     }
     filter.author = changes::AuthorOf(view.caller.actor, view.caller.token_id);
   }

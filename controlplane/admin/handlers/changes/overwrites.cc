@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "controlplane/admin/handlers/changes/view.h"
 #include "controlplane/admin/handlers/entities_impl.h"
+#include "controlplane/admin/handlers/policy/dated_rows.h"
 #include "controlplane/changes/undo/summary.h"
 #include "shared/json/parse.h"
 #include "shared/schema/kinds.h"
@@ -54,11 +55,48 @@ bool HasLostConflict(const v1::ChangedRow& change, const store::Entry& now) {
   return SettingsWithoutTimes(now.kind, own->spec) != SettingsWithoutTimes(now.kind, *now.resolved);
 }
 
+// Two edits of a price add two rows, so the store sees no conflict. One has lost if another node has added the latest
+// version at about the same time, and that lacks a value which this one has changed.
+bool HasLostPrice(store::Reader& reader, const v1::ChangedRow& change, int64_t written_s) {
+  constexpr int64_t kSameTimeSeconds = 300;
+  const auto listed = ListDated(reader, change.kind(), NameOfDated(change.id()));
+  if (!listed.ok() || listed->size() < 2) {
+    return false;
+  }
+  const store::Entry& latest = listed->back();
+  const store::Entry& own = (*listed)[listed->size() - 2];
+  const bool is_same_time =
+      HasBegun(latest.id, written_s + kSameTimeSeconds) && !HasBegun(latest.id, written_s - kSameTimeSeconds);
+  const auto is_of_own_node = [&change](const replication::Sibling& value) {
+    return value.dot.origin.node_uid == change.version().origin().node_uid();
+  };
+  if (own.id != change.id() || !is_same_time || std::ranges::any_of(latest.row.siblings, is_of_own_node)) {
+    return false;
+  }
+
+  const auto settings_of = [](const store::Entry& version) {
+    nlohmann::json settings = SettingsWithoutTimes(version.kind, version.resolved.value_or(""));
+    settings.erase("effective_from");
+    return settings;
+  };
+  const nlohmann::json before =
+      listed->size() > 2 ? settings_of((*listed)[listed->size() - 3]) : nlohmann::json::object();
+  const nlohmann::json stored = settings_of(latest);
+  const nlohmann::json wanted = settings_of(own);
+  for (auto field = wanted.begin(); field != wanted.end(); ++field) {
+    if (*field != before.value(field.key(), nlohmann::json()) &&
+        *field != stored.value(field.key(), nlohmann::json())) {
+      return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 absl::StatusOr<Overwrites> Overwrites::Read(store::Reader& reader) {
   AURORA_ASSIGN_OR_RETURN(std::vector<store::Entry> rows, reader.Conflicts({}, store::kListMax));
-  Overwrites overwrites;
+  Overwrites overwrites(reader);
   for (store::Entry& row : rows) {
     if (schema::IsInFiles(schema::InfoOfKind(row.kind)) || row.kind == schema::kWorkflowScope) {
       std::pair name(row.kind, row.id);
@@ -70,10 +108,15 @@ absl::StatusOr<Overwrites> Overwrites::Read(store::Reader& reader) {
 
 std::string Overwrites::Describe(const Caller& caller, const v1::ChangeRecord& change) const {
   constexpr size_t kNamedMax = 5;
+  constexpr int kRowsOfEditMax = 20;  // A whole list of prices is not looked up row by row.
+  const bool is_edit = change.rows_size() <= kRowsOfEditMax;
   std::vector<std::string> names;
   for (const v1::ChangedRow& row : change.rows()) {
     const auto now = contested_.find({row.kind(), row.id()});
-    if (now != contested_.end() && MaySee(caller, row) && HasLostConflict(row, now->second)) {
+    const bool has_lost = now != contested_.end() ? HasLostConflict(row, now->second)
+                                                  : is_edit && row.kind() == schema::kPricing &&
+                                                        HasLostPrice(*reader_, row, change.at_ms() / 1000);
+    if (has_lost && MaySee(caller, row)) {
       names.push_back(changes::NameOf(row));
     }
   }

@@ -1,5 +1,5 @@
 // Overwrites: finds the changes that have lost against a write on another node at the same time.
-// Source: docs/reference/admin-api.md#concurrent-writes. Thread: Read on the store's; a value after that.
+// Source: docs/reference/admin-api.md#concurrent-writes. Thread: the store's, while the reader is valid.
 // Bounds: the first store::kListMax rows with concurrent values.
 #pragma once
 
@@ -18,12 +18,15 @@ class Overwrites {
  public:
   static absl::StatusOr<Overwrites> Read(store::Reader& reader);
 
-  // True if no change can have lost.
-  bool empty() const { return contested_.empty(); }
+  // False if only changes of prices can have lost.
+  bool has_contested_rows() const { return !contested_.empty(); }
   // Returns whole sentences about the rows of the change that the caller may see; "" if none has lost.
   std::string Describe(const Caller& caller, const v1::ChangeRecord& change) const;
 
  private:
+  explicit Overwrites(store::Reader& reader) : reader_(&reader) {}
+
+  store::Reader* reader_;
   std::map<std::pair<std::string, std::string>, store::Entry> contested_;  // by kind and id
 };
 

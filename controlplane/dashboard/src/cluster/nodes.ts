@@ -6,6 +6,6 @@ export const nameOf = (node: ClusterNode) => (node.node_name === "" || node.node
 
 export const kModes: Record<string, string> = {
   single_node: "Independent nodes",
-  active_passive: "One node serves",
-  active_active: "All nodes serve",
+  active_passive: "One node takes the traffic",
+  active_active: "Ready nodes share the traffic",
 };

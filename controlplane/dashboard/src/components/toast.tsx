@@ -15,6 +15,9 @@ function show(next: typeof shown): void {
 
 export const dismissToast = () => show(null);
 
+// A toast must not vanish under a person who is about to use its Undo.
+const keepToast = () => clearTimeout(timer);
+
 export function toast(title: string, body: ReactNode, stays: boolean): void {
   show({ title, body });
   if (!stays) timer = setTimeout(dismissToast, kShownMs);
@@ -30,7 +33,7 @@ export function Toasts() {
   return (
     <div role="status" aria-label="Last action" className="toasts">
       {now !== null && (
-        <div className="toast">
+        <div className="toast" onFocus={keepToast} onPointerDown={keepToast}>
           <div className="card-top">
             <strong className="wrap-any">{now.title}</strong>
             <button type="button" className="ghost small" onClick={dismissToast}>
