@@ -15,12 +15,12 @@ def test_the_thirteen_settings_alone_form_one_cluster_in_any_start_order(members
     for node in nodes:
         view = node.get("status")
         assert set(view) == {"enabled", "cluster_id", "node_id", "node_name", "region", "zone", "failover_mode", "role", "leader_id", "term",
-                             "node_count", "healthy_count", "state", "reasons", "converged", "max_lag_ms", "warnings"}
+                             "node_count", "healthy_count", "state", "reasons", "converged", "max_lag_ms", "warnings", "verdict", "faults"}
         assert (view["node_id"], view["role"], view["leader_id"], view["term"], view["reasons"]) == (node.id, "single", "", 0, [])
         rows = node.get("nodes")["nodes"]
         assert [r["node_id"] for r in rows] == ["n1", "n2", "n3"]
         assert set(rows[0]) == {"node_id", "node_name", "region", "zone", "status", "role", "is_leader", "drained", "data_plane", "advertise_url",
-                                "gossip_addr", "sync_addr", "last_heartbeat", "lag_ms", "version"}
+                                "gossip_addr", "sync_addr", "last_heartbeat", "lag_ms", "version", "verdict", "actions"}
         assert [r["gossip_addr"] for r in rows] == [f"{n.host}:7946" for n in nodes]
         assert [r["sync_addr"] for r in rows] == [f"{n.host}:7947" for n in nodes]
 

@@ -65,7 +65,7 @@ std::set<std::string> RefusedRoutes(const Rest& rest, const std::string& token) 
 
 TEST_CASE("a viewer reads by every route, and changes nothing by any") {
   Rest rest;
-  std::set<std::string> changes;
+  std::set<std::string> changes = {"GET backups/:name/download"};  // A backup holds the encrypted secrets.
   for (const auto& [name, route] : EveryRoute()) {
     if (route->method != http::Method::kGet && name != "POST explain" && name != "POST import/litellm" &&
         name != "POST auth-keys/find") {
@@ -127,6 +127,7 @@ TEST_CASE("a team has its own routes and no others") {
                                       "POST rate-limits",
                                       "GET teams",
                                       "POST teams",
+                                      "POST edits",
                                       "GET people",
                                       "PUT people/*name/block",
                                       "DELETE people/*name/block",
