@@ -48,7 +48,7 @@ v1::Verdict StateOfProvider(const v1::ProviderStatus& provider) {
   }
 
   // A key that was rejected a moment ago has not yet lowered the health, so the cause comes first.
-  const v1::Verdict by_health = JudgeHealth(provider.health());
+  v1::Verdict by_health = JudgeHealth(provider.health());
   if (!provider.cause().empty()) {
     v1::Verdict by_cause = VerdictOfState(provider.cause(), JudgeHealth("failing"));
     if (SeverityOf(by_health) == Severity::kCritical) {
