@@ -209,6 +209,7 @@ Reply<v1::ApplyResponse> BudgetReconciler::AfterApply(Reply<v1::ApplyResponse> r
   };
 }
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDelete): The analyzer destroys a callback that is passed by value twice.
 Reply<v1::SaveEditsResponse> BudgetReconciler::AfterEdits(std::vector<std::string> budgets,
                                                           Reply<v1::SaveEditsResponse> reply) {
   return [this, budgets = std::move(budgets), reply = std::move(reply)](absl::StatusOr<v1::SaveEditsResponse> saved) {
@@ -224,6 +225,7 @@ Reply<v1::SaveEditsResponse> BudgetReconciler::AfterEdits(std::vector<std::strin
     });
   };
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDelete)
 
 Reply<v1::RepriceUsageResponse> BudgetReconciler::AfterReprice(Reply<v1::RepriceUsageResponse> reply) {
   return [this, reply = std::move(reply)](absl::StatusOr<v1::RepriceUsageResponse> page) mutable {

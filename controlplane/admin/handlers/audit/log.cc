@@ -136,6 +136,7 @@ Reply<v1::GetAuditResponse> OrFromCopy(traffic::Worker& worker, AuditKeeper& kee
 
 }  // namespace
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): The analyzer loses a std::function that a lambda captures.
 void AuditCalls::Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply) {
   const std::string node_id = deps_.config->cluster.node_id;
   const auto page = PageOf(r.page_size(), "");
@@ -174,6 +175,7 @@ void AuditCalls::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::
                    [this, query](v1::ListAuditResponse* all) { return ListAbsent(services_.audit(), query, all); }));
   });
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 void AuditCalls::Own(const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
   AfterWrites(*deps_.store, worker_, std::move(reply), [this, seq = r.seq()]() -> absl::StatusOr<v1::GetAuditResponse> {

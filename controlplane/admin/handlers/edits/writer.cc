@@ -55,9 +55,9 @@ absl::Status EditWriter::Write(const ParsedEdit& edit) {
   }
 
   // Only the writes show whether the edit would change anything, and so whether a conflict matters.
-  const absl::Status conflict = FindEditConflict(deps_, caller_, tx_.reader, edit, old, now_ms_);
+  absl::Status conflict = FindEditConflict(deps_, caller_, tx_.reader, edit, old, now_ms_);
   const int changed_before = changed_rows_;
-  const absl::Status status = edit.plan.has_value() ? Put(edit, *edit.plan, old) : Delete(edit, old);
+  absl::Status status = edit.plan.has_value() ? Put(edit, *edit.plan, old) : Delete(edit, old);
   if (!conflict.ok() && (!status.ok() || changed_rows_ > changed_before)) {
     return conflict;
   }
