@@ -42,7 +42,7 @@ def test_a_second_cluster_runs_beside_the_first_with_its_own_demo_provider(up):
         assert spec["demo_provider"] == f"http://{net}.1:9400"
         chat = {"model": "demo", "messages": [{"role": "user", "content": "hello"}]}
         assert request((f"{net}.1", 8080), "POST", "/v1/chat/completions", chat, {"authorization": f"Bearer {spec['api_key']}"}, timeout=30).status == 200
-        assert b"chat/completions" in request((f"{net}.1", 9400), "GET", "/arrivals?since=0", timeout=30).body
+        assert len(request((f"{net}.1", 9400), "GET", "/arrivals?since=0", timeout=30).json()["arrivals"]) == 1
 
 
 def test_the_printed_curl_answers(up):
