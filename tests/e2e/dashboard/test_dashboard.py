@@ -341,7 +341,7 @@ def test_a_key_is_made_shown_once_rotated_and_revoked_with_what_each_node_says(b
     token = trio.nodes[0].token
     for method, path, _, status, headers, body in balanced.said[before:]:
         assert token.encode() not in body and token not in str(headers), (method, path)
-        shows = method == "POST" and re.search(r"/auth-keys\?|/rotate\?", path)
+        shows = method == "POST" and re.search(r"/edits\?|/rotate\?", path)
         for value in (secret, rotated):
             assert shows or value.encode() not in body, f"a secret in the answer to {method} {path}"
         if "/api/" in path:

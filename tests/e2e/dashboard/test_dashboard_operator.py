@@ -193,7 +193,7 @@ def test_accessible(browser: Browser, entry: Balancer, sealed: Cluster, width: i
         "sync": "[data-sync=n3]",
         "joining": "[data-gossip-key]",
         "files": "textarea",
-        "backups": "text=/No backup/",
+        "backups": "text=/No backup|[0-9] in all/",  # An earlier test may have left one on any node.
     }
     for page, there in pages.items():
         browser.goto(f"{entry.url}/admin/dashboard/{page}")

@@ -23,6 +23,7 @@ AuthKey:
 - {name: app, allowed_models: [shared], allowed_providers: [a]}
 - {name: revoked, allowed_providers: [a], deactivated_at: "2026-01-01T00:00:00Z"}
 Team: [{path: /eng, allowed_providers: [ab]}]
+ModelBudget: []
 Pricing: [{selector: own}]
 Capacity: [{name: quota, models: [ab/both]}]
 )";
