@@ -172,6 +172,7 @@ PAGES = {
     "Settings": "[data-key='cluster.node_id']",
 }
 FORMS = {"Providers": "Add a provider…", "API keys": "Create key", "Guardrails": "Add a workflow…"}
+TAB_OF_FORM = {"Providers": "Health", "Guardrails": "Workflows"}
 OF_ALL_NODES = {"Overview", "Teams", "Requests", "Audit log"}
 
 
@@ -201,8 +202,8 @@ def test_every_page_works_on_a_phone_while_a_node_does_not_answer(browser: Brows
                 browser.see(f"nav.tabs [aria-current=page]:text-is('{tab}')")
                 browser.gone(".skeleton")
                 look(browser, f"phone-{label.lower().replace(' ', '-')}-{tab.lower().replace(' ', '-')}")
-            if label == "Guardrails":
-                browser.click("nav.tabs >> text='Workflows'")
+            if label in TAB_OF_FORM:
+                browser.click(f"nav.tabs >> text='{TAB_OF_FORM[label]}'")
             if label in FORMS:
                 browser.click(f"main button.primary >> text={FORMS[label]}")
                 look(browser, f"phone-{label.lower().replace(' ', '-')}-form")
