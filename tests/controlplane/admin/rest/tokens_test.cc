@@ -51,7 +51,12 @@ std::set<std::string> RefusedRoutes(const Rest& rest, const std::string& token) 
   std::set<std::string> out;
   for (const auto& [name, route] : EveryRoute()) {
     const bool reads = route->method == http::Method::kGet;
-    const std::string body = reads ? "" : route->pattern == "apply" ? R"({"documents":[]})" : "{}";
+    std::string body = reads ? "" : "{}";
+    if (route->pattern == "apply") {
+      body = R"({"documents":[]})";
+    } else if (route->pattern == "edits") {
+      body = R"({"edits":[]})";
+    }
     const HttpAnswer answer = rest.CallAs(token, name.substr(0, name.find(' ')), PathOf(route->pattern), body);
     INFO(name << ": " << answer.body);
     CHECK(answer.status != 401);
