@@ -225,7 +225,7 @@ def test_a_file_that_is_cut_or_lacks_a_node_says_so(browser: Browser, shared: No
     visit(browser, shared, "changes")
     # A log without an end stands for one that is too long.
     page = {"entries": [{"seq": 1}] * 1000, "nodes": [{"node_id": "n9", "trouble": "down"}], "next_page_token": "1"}
-    browser.send(fulfil={"url": "**/audit/log?page_size=1000*", "json": page})
+    browser.send(fulfil={"url": "**/audit/log?*page_size=1000*", "json": page})
     file, rows = saved(browser, "changes")
     assert re.fullmatch(r"aurora-changes-[-\w]+-incomplete\.csv", file) and len(rows) == 10_000
     browser.see("text=/truncated to the latest 10,000 entries.* n9 did not respond/")
