@@ -312,7 +312,7 @@ def test_no_secret_is_in_the_traffic_of_the_dashboard_but_a_new_key_once(used):
                   **{f"log of {n.host}": (n.log("controlplane") + n.log("dataplane")).encode() for n in used.nodes}}
         assert leaks.found(secrets, places) == []
         shows = [place for _, place in leaks.found({"made": made[len("sk_aur_"):-4]}, places)]
-        assert len(shows) == 1 and re.match(rf"\d+: POST /admin/api/v1/auth-keys", shows[0]), shows
+        assert len(shows) == 1 and re.match(rf"\d+: POST /admin/api/v1/edits", shows[0]), shows
         assert int(shows[0].split(":")[0]) >= before
         assert len(leaks.found({"canary": CANARY}, places)) > 5, "nothing would have been found"
     finally:
