@@ -4,7 +4,7 @@
 add_compile_options(${AURORA_LIGHT_FLAGS})
 set(GEN ${CMAKE_CURRENT_BINARY_DIR})
 set(protos row sync limits kept sums forwarded objects hubs webhooks backup capacity budgets sessions local
-           changes failures plan replay reach regions restored revocations enrollment bucket verdict)
+           changes failures plan replay reach regions restored revocations enrollment bucket log_archive verdict)
 # These have or import the options of policy fields, which generate.py turns into the table of shared/fields.
 set(sources ${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/admin.pb.cc ${GEN}/aurora/v1/rest.pb.cc)
 set(schema_sources generate.py descriptors.py policy_schema.py response_types.py aurora/v1/options.proto
@@ -34,7 +34,7 @@ set_target_properties(aurora_proto PROPERTIES UNITY_BUILD_MODE GROUP)
 foreach(name limits objects capacity budgets sessions local failures plan replay reach restored revocations verdict)
   set_source_files_properties(${GEN}/aurora/v1/${name}.pb.cc PROPERTIES UNITY_GROUP both_processes)
 endforeach()
-foreach(name sync kept sums forwarded hubs webhooks backup changes bucket enrollment regions rest)
+foreach(name sync kept sums forwarded hubs webhooks backup changes bucket log_archive enrollment regions rest)
   set_source_files_properties(${GEN}/aurora/v1/${name}.pb.cc PROPERTIES UNITY_GROUP control_plane)
 endforeach()
 if(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)  # these are parsed once per row of a policy

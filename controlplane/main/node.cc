@@ -410,6 +410,7 @@ admin::Deps Node::Impl::HandlerDeps() {
   deps.is_loaded = [this] { return IsLoaded(); };
   if (bucket_ != nullptr) {
     deps.bucket = &bucket_->backups();
+    deps.former_logs = &bucket_->former_logs();
     deps.enforcement = bucket_->Extend(std::move(deps.enforcement));
   }
   return deps;

@@ -16,6 +16,10 @@
 #include "controlplane/service/executor.h"
 #include "shared/config/config.h"
 
+namespace aurora::traffic {
+class FormerLogs;
+}
+
 namespace aurora::service {
 
 class Clock {
@@ -53,7 +57,8 @@ struct Deps {
   bool IsLeaf() const { return cluster != nullptr && cluster->IsLeaf(); }
 
   const config::Config* config = nullptr;
-  peers::Peers* cluster = nullptr;  // It is null while clustering is off.
+  peers::Peers* cluster = nullptr;             // It is null while clustering is off.
+  traffic::FormerLogs* former_logs = nullptr;  // It is null without a bucket.
   std::shared_ptr<Clock> clock;
   std::shared_ptr<PolicyStore> store;
   // Returns an executor that runs one task at a time.

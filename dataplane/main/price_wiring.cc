@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <ctime>
+#include <memory>
+#include <utility>
 #include <vector>
 
 #include "dataplane/base/types/charge.h"
@@ -75,6 +77,7 @@ PriceWiring::PriceWiring(const PublishedSnapshots& snapshots, const MeteringWiri
                          limits::BudgetCorrector& budgets, ControlCalls& calls)
     : snapshots_(snapshots), metering_(metering), budgets_(budgets) {
   calls.Add(DataPlaneCall::kReprice, std::bind_front(&PriceWiring::ServeReprice, this));
+  calls.Add(DataPlaneCall::kRepriceBatches, std::bind_front(&PriceWiring::ServeRepriceBatches, this));
 }
 
 std::shared_ptr<const model::Snapshot> PriceWiring::SnapshotWithCatalog() const {
@@ -138,18 +141,23 @@ void PriceWiring::ReportModel(const model::UsageRecord& record) {
   metering_.writer().SaveEvent("warning", "model_without_price", text);
 }
 
-void PriceWiring::ServeReprice(const DataPlaneCall& call, const channel::Reply& reply) const {
-  metering::RepriceRange range{call.reprice().since_us(), call.reprice().until_us(), call.reprice().after_row()};
+struct PriceWiring::Repricing {
+  metering::RepriceRange range;
+  metering::ChargeFunction charge;
+  std::shared_ptr<std::vector<limits::CostChange>> changes;  // `range` collects them.
+};
+
+absl::StatusOr<PriceWiring::Repricing> PriceWiring::BeginRepricing(const DataPlaneCall::Reprice& asked) const {
+  metering::RepriceRange range{asked.since_us(), asked.until_us(), asked.after_row()};
   if (range.since_us < 0 || range.until_us < 0 || range.after < 0) {
-    reply(InvalidArgument("the range is malformed"));
-    return;
+    return InvalidArgument("the range is malformed");
   }
   const std::shared_ptr<const model::Catalog> catalog = snapshots_.Catalog();
   if (catalog == nullptr) {
-    reply(NoPolicyYet());
-    return;
+    return NoPolicyYet();
   }
-  const std::vector<std::string> selectors(call.reprice().selectors().begin(), call.reprice().selectors().end());
+
+  const std::vector<std::string> selectors(asked.selectors().begin(), asked.selectors().end());
   range.covers = [selection = snapshot::RepriceSelection(catalog, selectors)](const schema::UsageRow& row) mutable {
     return selection.Covers(row);
   };
@@ -162,17 +170,61 @@ void PriceWiring::ServeReprice(const DataPlaneCall& call, const channel::Reply& 
                           std::string(one.provider), std::string(one.model)});
     }
   };
+  const auto charge = [catalog, now_s = std::time(nullptr)](const model::Bill& bill) {
+    return Recalculate(*catalog, bill, now_s);
+  };
+  return Repricing{std::move(range), charge, changes};
+}
+
+void PriceWiring::CorrectBudgets(std::vector<limits::CostChange> changes, const channel::Result& response,
+                                 const channel::Reply& reply) const {
+  if (changes.empty()) {
+    reply(response);
+    return;
+  }
+  budgets_.Reprice(snapshots_.Latest(), std::move(changes), [reply, response](const absl::Status& recorded) {
+    reply(recorded.ok() || !response.ok() ? response : recorded);
+  });
+}
+
+void PriceWiring::ServeReprice(const DataPlaneCall& call, const channel::Reply& reply) const {
+  absl::StatusOr<Repricing> repricing = BeginRepricing(call.reprice());
+  if (!repricing.ok()) {
+    reply(repricing.status());
+    return;
+  }
   metering_.writer().Reprice(
-      std::move(range),
-      [catalog, now_s = std::time(nullptr)](const model::Bill& bill) { return Recalculate(*catalog, bill, now_s); },
-      [this, reply, changes](const absl::StatusOr<metering::Repriced>& done) {
-        const auto respond = [reply, done](const absl::Status& recorded) {
-          const absl::Status& status = done.ok() ? recorded : done.status();
-          status.ok() ? reply(JsonOf(*done)) : reply(status);
-        };
-        changes->empty() ? respond(absl::OkStatus())
-                         : budgets_.Reprice(snapshots_.Latest(), std::move(*changes), respond);
+      std::move(repricing->range), std::move(repricing->charge),
+      [this, reply, changes = repricing->changes](const absl::StatusOr<metering::Repriced>& done) {
+        CorrectBudgets(std::move(*changes), done.ok() ? channel::Result(JsonOf(*done)) : done.status(), reply);
       });
+}
+
+void PriceWiring::ServeRepriceBatches(const DataPlaneCall& call, const channel::Reply& reply) const {
+  const DataPlaneCall::RepriceBatches& asked = call.reprice_batches();
+  const absl::StatusOr<Repricing> repricing = BeginRepricing(asked.range());
+  if (!repricing.ok()) {
+    reply(repricing.status());
+    return;
+  }
+
+  v1::RepricedBatches response;
+  metering::Repriced counts;
+  for (const std::string& batch : asked.batches()) {
+    absl::StatusOr<std::string> priced = metering::RepriceBlob(batch, repricing->range, repricing->charge, counts);
+    if (!priced.ok()) {
+      reply(priced.status());
+      return;
+    }
+    response.add_batches(*std::move(priced));
+  }
+  response.set_counts(JsonOf(counts));
+
+  if (asked.corrects_budgets()) {
+    CorrectBudgets(std::move(*repricing->changes), response.SerializeAsString(), reply);
+  } else {
+    reply(response.SerializeAsString());
+  }
 }
 
 }  // namespace aurora::server

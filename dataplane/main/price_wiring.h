@@ -5,6 +5,7 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "dataplane/limits/driver/budget_corrector.h"
 #include "dataplane/main/control_calls.h"
@@ -29,6 +30,13 @@ class PriceWiring {
   std::shared_ptr<const model::Snapshot> SnapshotWithCatalog() const;  // null: there is none
   void ReportModel(const model::UsageRecord& record);
   void ServeReprice(const DataPlaneCall& call, const channel::Reply& reply) const;
+  void ServeRepriceBatches(const DataPlaneCall& call, const channel::Reply& reply) const;
+
+  struct Repricing;
+  absl::StatusOr<Repricing> BeginRepricing(const DataPlaneCall::Reprice& asked) const;
+  // Replies with `response` once the budgets have the changes.
+  void CorrectBudgets(std::vector<limits::CostChange> changes, const channel::Result& response,
+                      const channel::Reply& reply) const;
 
   const PublishedSnapshots& snapshots_;
   const MeteringWiring& metering_;

@@ -181,6 +181,7 @@ struct Storage {
   int64_t backup_keep = 7;
   std::string bucket_url;      // s3://BUCKET/PREFIX; empty = none
   std::string bucket_restore;  // the operator's confirmation of a restore that needs one
+  Duration bucket_prompts_max_age;  // 0 = logged prompts stay on their node
 
   std::string BackupDir() const { return backup_dir.empty() ? state_dir + "/backups" : backup_dir; }
 };

@@ -368,6 +368,8 @@ constexpr Setting kSettings[] = {
      "`s3://BUCKET/PREFIX`, where the cluster keeps its state so that nodes need no lasting disk"},
     {"storage.bucket_restore", Text(), "", TEXT(storage.bucket_restore),
      "Confirms a restore from the bucket with the code that `/readyz` shows"},
+    {"storage.bucket_prompts_max_age", Time(0, 3650 * kDay), "0s", TIME(storage.bucket_prompts_max_age),
+     "Retention of logged prompts and responses in the bucket; 0: they stay on their node"},
 
     {"log.level", Enum("debug|info|warn|error"), "info", INT(log.level), "Minimum log level"},
     {"log.format", Enum("json|text"), "json", INT(log.format), "One JSON object a line, or text; always to stderr"},

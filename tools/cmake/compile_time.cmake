@@ -14,7 +14,7 @@ set(AURORA_LIGHT_MODULES
     policyfile process protojson proxy_explain server_harness snapshot_cloud_auth streams_mesh sync_parts webhooks_queue
     webhooks_sender routing_pacing routing_reach routing_reach_driver signin_driver signin_oauth proxy_self_service
     guardrails_restored_driver objects_polling objects_rows gossip_throttle rolepage_file server_role streams_grpc
-    bucket_archive bucket_driver bucket_sources cluster_installation s3 waiting_room verdicts
+    bucket_archive bucket_driver bucket_log_archive bucket_sources cluster_installation s3 waiting_room verdicts
     streams_queue cluster_members cluster_members_parts cluster_report cluster_report_parts cluster_traffic_driver)
 
 # With AURORA_QUICK_BUILD these get -O1. They loop over all rows of a policy or run in a simulator, but not for a request.

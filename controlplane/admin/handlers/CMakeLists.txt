@@ -23,7 +23,7 @@ aurora_module(admin_handlers PCH messages
        plans/coverage.cc plans/outage_call.cc plans/unmetered.cc
        policy/undescribed.cc policy/ineffective.cc policy/team_deletion.cc policy/widening.cc policy/own_providers.cc
        listing.cc traffic/budgets.cc traffic/health.cc traffic/keys_and_limits.cc traffic/reports.cc
-       token.cc traffic/everywhere.cc traffic/findings.cc traffic/limits.cc
+       token.cc traffic/everywhere.cc traffic/findings.cc traffic/former_repricing.cc traffic/limits.cc
        traffic/mcp_tools.cc traffic/person_filter.cc traffic/providers.cc traffic/usage.cc peer_calls.cc
   DEPS aurora::policy_rbac aurora::policy_audit aurora::policy_backup aurora::base aurora::config aurora::crypto
        aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage aurora::admin_services

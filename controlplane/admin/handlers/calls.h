@@ -236,6 +236,10 @@ class TrafficCalls {
   void AskTraffic(Reply<Response> reply, Ask ask, Then then);
   void ListEverywhere(const v1::ListUsageRequest& r, size_t page_size, Reply<v1::ListUsageResponse> reply);
   void FindEverywhere(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply);
+  absl::StatusOr<v1::ExplainResponse> FindInBucket(traffic::RequestLog& log, const v1::ExplainRequest& r) const;
+  // These two reply once they have added the present names of the keys.
+  void ReplyWithKeyNames(v1::ListUsageResponse page, Reply<v1::ListUsageResponse> reply) const;
+  void ReplyWithKeyName(v1::ExplainResponse found, Reply<v1::ExplainResponse> reply) const;
 
   const Deps& deps_;
   traffic::Worker& worker_;

@@ -24,8 +24,10 @@ class DirectoryReader;
 }
 
 namespace aurora::traffic {
+class FormerLogs;
+class RequestLog;
 class Worker;
-}
+}  // namespace aurora::traffic
 
 namespace aurora::admin {
 
@@ -95,7 +97,8 @@ struct Deps {
   std::shared_ptr<people::DirectoryReader> directory = nullptr;  // set by Handlers; for the store's thread
   backup::BackupThread* backups = nullptr;
   std::string backup_dir;
-  BucketBackups* bucket = nullptr;  // null: there is no bucket
+  BucketBackups* bucket = nullptr;             // null: there is no bucket
+  traffic::FormerLogs* former_logs = nullptr;  // likewise
   // Returns false while an empty node is loading the bucket, and so must not act on its policy.
   std::function<bool()> is_loaded = [] { return true; };
   Rehearsal* rehearsal = nullptr;  // not null: writes are only planned, and must have no other effect either

@@ -77,6 +77,7 @@ absl::StatusOr<std::vector<store::Event>> SearchEvents(store::Reader& reader, co
 service::Deps ServiceDeps(const Deps& node) {
   service::Deps deps = SystemDeps(*node.config, *node.store, node.unix_ms);
   deps.cluster = node.cluster;
+  deps.former_logs = node.former_logs;
   deps.policy_path = node.policy_path;
   deps.traffic_path = node.traffic_path;
   deps.sums_path = node.sums_path;

@@ -343,12 +343,29 @@ class Grouper {
 
 absl::StatusOr<v1::RecentTraffic> ReadRecentTraffic(const std::string& traffic_path,
                                                     const v1::RecentTrafficRequest& request) {
+  AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(traffic_path, std::nullopt));
+  // If the oldest batch is damaged, it is not known which rows the bucket must supply.
+  const absl::StatusOr<int64_t> first_id = log.FirstId();
+  uv::LetLoopsGoFirst();
+  const auto scan = [&log](sums::Interval ids, bool newest_first, schema::UsageVisitor visit) {
+    return log.ForEach(ids, newest_first, visit);
+  };
+  AURORA_ASSIGN_OR_RETURN(v1::RecentTraffic traffic, GroupRecentTraffic(scan, request));
+  if (first_id.ok()) {
+    traffic.set_log_start_id(*first_id > 0 ? *first_id : request.until_us());
+  }
+  return traffic;
+}
+
+sums::Interval RecentIds(const v1::RecentTrafficRequest& request) {
+  return {request.until_us() - kWindowMinutes * kMinuteUs, request.for_outage() ? request.until_us() : INT64_MAX};
+}
+
+absl::StatusOr<v1::RecentTraffic> GroupRecentTraffic(RowScan scan, const v1::RecentTrafficRequest& request) {
   constexpr int64_t kRowsPerOffer = 64;
   constexpr int64_t kRowsPerClockRead = 4096;
   const Duration within = request.for_outage() ? kReadForOutageWithin : kReadRecentWithin;
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::microseconds(within.micros());
-  AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(traffic_path, std::nullopt));
-  uv::LetLoopsGoFirst();
   uv::CoreSharing core;
   Grouper grouper(request);
   int64_t rows = 0;
@@ -365,9 +382,8 @@ absl::StatusOr<v1::RecentTraffic> ReadRecentTraffic(const std::string& traffic_p
     }
     return read_seconds == 0;
   };
-  const sums::Interval hour = {request.until_us() - kWindowMinutes * kMinuteUs,
-                               request.for_outage() ? request.until_us() : INT64_MAX};
-  AURORA_RETURN_IF_ERROR(log.ForEach(hour, /*newest_first=*/true, visit));
+  const sums::Interval hour = RecentIds(request);
+  AURORA_RETURN_IF_ERROR(scan(hour, /*newest_first=*/true, visit));
   grouper.EncodeGroups();
 
   if (request.for_outage() && read_seconds == 0) {
@@ -380,7 +396,7 @@ absl::StatusOr<v1::RecentTraffic> ReadRecentTraffic(const std::string& traffic_p
       }
       return row.id - first_id < FirstTurns::kWithinUs;
     };
-    AURORA_RETURN_IF_ERROR(log.ForEach(hour, /*newest_first=*/false, visit_first));
+    AURORA_RETURN_IF_ERROR(scan(hour, /*newest_first=*/false, visit_first));
   }
   v1::RecentTraffic traffic = std::move(grouper).Finish();
   traffic.set_read_seconds(read_seconds);

@@ -6,9 +6,12 @@
 #include <cstddef>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "aurora/v1/replay.pb.h"
+#include "controlplane/admin/sums/intervals.h"
 #include "shared/base/time.h"
+#include "shared/schema/usage_table.h"
 
 namespace aurora::traffic {
 
@@ -18,5 +21,11 @@ inline constexpr size_t kRecentGroupsMax = 100'000;
 
 absl::StatusOr<v1::RecentTraffic> ReadRecentTraffic(const std::string& traffic_path,
                                                     const v1::RecentTrafficRequest& request);
+
+// The ids of the rows that a request is about.
+sums::Interval RecentIds(const v1::RecentTrafficRequest& request);
+// As ReadRecentTraffic, for the rows that `scan` visits.
+using RowScan = absl::FunctionRef<absl::Status(sums::Interval ids, bool newest_first, schema::UsageVisitor visit)>;
+absl::StatusOr<v1::RecentTraffic> GroupRecentTraffic(RowScan scan, const v1::RecentTrafficRequest& request);
 
 }  // namespace aurora::traffic

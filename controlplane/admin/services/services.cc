@@ -44,7 +44,7 @@ Reply<v1::RepriceUsageResponse> Services::AfterReprice(Reply<v1::RepriceUsageRes
     }
 
     // Until the hubs have copied the new totals, only this disk has the new prices.
-    handover_.Run(/*attempts=*/1, [reconcile, page] { reconcile(page); });
+    SpreadTotals([reconcile, page] { reconcile(page); });
   };
 }
 

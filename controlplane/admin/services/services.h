@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include "controlplane/admin/audit_copies/marks.h"
@@ -27,6 +28,8 @@ class Services final : public service::Service {
 
   // Call this before the node leaves its cluster. The hubs fetch its records, and those that it keeps of others.
   void HandOver(std::function<void()> done);
+  // Has the hubs fetch the usage totals that this node has changed.
+  void SpreadTotals(std::function<void()> done) { handover_.Run(/*attempts=*/1, std::move(done)); }
   // Returns a reply that first completes the repricing in the cluster, if it gets the last page.
   Reply<v1::RepriceUsageResponse> AfterReprice(Reply<v1::RepriceUsageResponse> reply);
 

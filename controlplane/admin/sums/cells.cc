@@ -261,12 +261,23 @@ Sums& Cells::At(Key key, int64_t time_s, bool failed) {
   return cells_[last].second;
 }
 
-void Cells::Add(const Cell& cell, const Sums& sums) {
+Sums& Cells::At(const Cell& cell) {
   Key key;
   for (size_t field = 0; field < kNames; ++field) {
     key.names[field] = selection_.names[field] ? IndexOf(field, cell.names[field]) : 0;
   }
-  At(key, cell.time_s, cell.failed).Add(sums, selection_.latencies);
+  return At(key, cell.time_s, cell.failed);
+}
+
+void Cells::Add(const Cell& cell, const Sums& sums) {
+  At(cell).Add(sums, selection_.latencies);
+}
+
+void Cells::Subtract(const Cell& cell, const Sums& sums, std::span<const Number> numbers) {
+  Sums& stored = At(cell);
+  for (const Number number : numbers) {
+    stored.numbers[number] -= std::min(stored[number], sums[number]);
+  }
 }
 
 absl::Status Cells::AddEncoded(std::string_view bytes, const Filter& filter, TimeRange range) {

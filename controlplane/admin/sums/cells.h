@@ -11,6 +11,7 @@
 
 #include <array>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -113,6 +114,8 @@ class Cells {
   explicit Cells(const Selection& selection = {});
 
   void Add(const Cell& cell, const Sums& sums);
+  // Lowers these numbers of the cell, but not below 0.
+  void Subtract(const Cell& cell, const Sums& sums, std::span<const Number> numbers);
   // Adds the encoded cells that match the filter and whose time is in the range. After an error some may be added.
   absl::Status AddEncoded(std::string_view bytes, const Filter& filter = {}, TimeRange range = {});
 
@@ -135,6 +138,7 @@ class Cells {
   };
 
   uint32_t IndexOf(size_t field, std::string_view name);
+  Sums& At(const Cell& cell);
   Sums& At(Key key, int64_t time_s, bool failed);
 
   Selection selection_;

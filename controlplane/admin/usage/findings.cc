@@ -153,6 +153,10 @@ absl::Status CompleteFindingsRequest(int64_t now_ms, v1::ListFindingsRequest* re
 absl::StatusOr<v1::ListFindingsResponse> CountFindings(const std::string& traffic_path,
                                                        const v1::ListFindingsRequest& request, Duration time_limit) {
   AURORA_ASSIGN_OR_RETURN(LogSearch log, LogSearch::Open(traffic_path, time_limit));
+  return CountFindings(log, request);
+}
+
+absl::StatusOr<v1::ListFindingsResponse> CountFindings(RequestLog& log, const v1::ListFindingsRequest& request) {
   const sums::Filter filter = FilterOf(request.filter());
   AURORA_ASSIGN_OR_RETURN(const sums::Grouping teams, sums::Grouping::Parse("subteam", filter.path));
   const int depth = request.group_by() == "user_path" ? INT32_MAX : teams.selection().path_depth;

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "aurora/v1/admin.pb.h"
+#include "controlplane/admin/usage/request_log.h"
 #include "shared/base/time.h"
 #include "shared/schema/usage_findings.h"
 
@@ -40,6 +41,7 @@ absl::Status CompleteFindingsRequest(int64_t now_ms, v1::ListFindingsRequest* re
 // Requires: CompleteFindingsRequest.
 absl::StatusOr<v1::ListFindingsResponse> CountFindings(const std::string& traffic_path,
                                                        const v1::ListFindingsRequest& request, Duration time_limit);
+absl::StatusOr<v1::ListFindingsResponse> CountFindings(RequestLog& log, const v1::ListFindingsRequest& request);
 void MergeFindings(v1::ListFindingsResponse part, v1::ListFindingsResponse* all);
 
 }  // namespace aurora::traffic

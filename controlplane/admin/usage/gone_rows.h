@@ -5,6 +5,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -17,9 +21,16 @@ namespace aurora::traffic {
 // Earlier ones share one part, with the node id "(N more)".
 inline constexpr size_t kGoneNodesNamedMax = 32;
 
+// What a query has found in the bucket. It is empty if there is none.
+struct ArchivedNodes {
+  std::map<std::string, int64_t> last_ids = {};  // of each node's rows
+  std::set<std::string> damaged = {};            // the nodes with a piece that could not be read
+  absl::Status problem = {};                     // why the bucket was not read in full
+};
+
 // Marks the nodes whose logs no longer have the rows with these ids. With `add_former` it also adds the nodes that had
-// such rows and were not asked, the latest first.
+// such rows and were not asked, the latest first. Rows that the bucket has supplied are not missing.
 absl::Status NoteGoneRows(sqlite::Database& sums_db, sums::Interval ids, bool add_former,
-                          std::vector<v1::NodePart>* nodes);
+                          std::vector<v1::NodePart>* nodes, const ArchivedNodes& archived = {});
 
 }  // namespace aurora::traffic

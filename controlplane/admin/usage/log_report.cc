@@ -9,6 +9,11 @@ namespace aurora::traffic {
 absl::StatusOr<int64_t> SumLog(const std::string& traffic_path, const v1::GetUsageSummaryRequest& request,
                                const sums::Grouping& grouping, Duration time_limit, sums::Cells* cells) {
   AURORA_ASSIGN_OR_RETURN(LogSearch log, LogSearch::Open(traffic_path, time_limit));
+  return SumLog(log, request, grouping, cells);
+}
+
+absl::StatusOr<int64_t> SumLog(RequestLog& log, const v1::GetUsageSummaryRequest& request,
+                               const sums::Grouping& grouping, sums::Cells* cells) {
   const sums::Filter filter = FilterOf(request.filter());
   const std::string& session = request.filter().session();
   const bool by_session = grouping.by_session();

@@ -1,6 +1,6 @@
-// This node's part of a report that the usage totals cannot provide: by session or by minute.
+// One log's part of a report that the usage totals cannot provide: by session or by minute.
 // Source: docs/internals/request-log.md#queries. Thread: any. Bounds: it stops beyond kCellsMax cells.
-// Errors: those of LogSearch.
+// Errors: those of the log.
 #pragma once
 
 #include <cstdint>
@@ -9,12 +9,15 @@
 #include "absl/status/statusor.h"
 #include "aurora/v1/admin.pb.h"
 #include "controlplane/admin/sums/grouping.h"
+#include "controlplane/admin/usage/request_log.h"
 #include "shared/base/time.h"
 
 namespace aurora::traffic {
 
-// Returns what LogSearch::ForEach does.
+// Returns what RequestLog::ForEach does.
 absl::StatusOr<int64_t> SumLog(const std::string& traffic_path, const v1::GetUsageSummaryRequest& request,
                                const sums::Grouping& grouping, Duration time_limit, sums::Cells* cells);
+absl::StatusOr<int64_t> SumLog(RequestLog& log, const v1::GetUsageSummaryRequest& request,
+                               const sums::Grouping& grouping, sums::Cells* cells);
 
 }  // namespace aurora::traffic

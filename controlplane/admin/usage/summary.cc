@@ -291,6 +291,22 @@ void Summary::AddResponse(const std::string& node_id, const absl::StatusOr<std::
   }
 }
 
+FormerScope Summary::ScopeOfFormerRows() const {
+  return FormerScope::Beside({report_.nodes.begin(), report_.nodes.end()}, request_.node_id());
+}
+
+absl::Status Summary::AddFormerRows(RequestLog& log) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t unread_id, SumLog(log, request_, grouping_, &cells_));
+  if (cells_.size() > kCellsMax) {
+    return TooManyGroups();
+  }
+  if (unread_id > 0) {
+    return Unavailable("the time ran out at " + sums::TimeLabel(TimeUnit::kMinute, unread_id / kSecondUs) +
+                       "; try again, or use a shorter time range");
+  }
+  return absl::OkStatus();
+}
+
 std::optional<sums::TimeRange> Summary::RangeOf(const Block& block) const {
   const auto node = responded_.find(block.source);
   const bool in_log = node != responded_.end() && block.last_id >= node->second.first_id;

@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "aurora/v1/admin.pb.h"
 #include "controlplane/admin/sums/grouping.h"
+#include "controlplane/admin/usage/former_logs.h"
 #include "controlplane/admin/usage/own_sums.h"
 
 namespace aurora::traffic {
@@ -58,6 +59,9 @@ class Summary {
   const std::string& question() const { return question_; }
   bool needs_log() const { return grouping_.needs_log(); }
   void AddResponse(const std::string& node_id, const absl::StatusOr<std::string>& response);
+  // With needs_log, and after all responses: these two add the rows that the nodes no longer have.
+  FormerScope ScopeOfFormerRows() const;
+  absl::Status AddFormerRows(RequestLog& log);
   // `caught_up_ms`: when this node last had all blocks of a node, or 0.
   absl::StatusOr<Report> Finish(absl::FunctionRef<int64_t(const std::string&)> caught_up_ms);
 

@@ -158,7 +158,7 @@ std::optional<std::pair<int64_t, int64_t>> StatusesOf(std::string_view pattern) 
 
 // Besides a status, a list can ask for the requests that a figure of the summary counts.
 constexpr auto kResults = std::to_array<std::string_view>(
-    {"rejected", "client_error", "provider_error", "failed_attempt", "rescued", "unpriced"});
+    {"rejected", "client_error", "provider_error", "failed_attempt", "rescued", "unpriced", "cancelled"});
 
 bool IsResult(std::string_view status) {
   return std::ranges::find(kResults, status) != kResults.end();
@@ -170,6 +170,9 @@ bool HasResult(const schema::UsageRow& row, std::string_view result) {
   }
   if (result == "rescued") {
     return schema::RescueOf(row) != schema::Rescue::kNone;
+  }
+  if (result == "cancelled") {
+    return row.outcome == "cancelled";
   }
   if (result == "unpriced") {
     return schema::IsUnpriced(row);
@@ -224,14 +227,14 @@ class RequestSearch {
     return request_id.starts_with(text_) || NamesCaller(key, path);
   }
 
-  // The terms that all matching rows of the index have, if there are any.
-  Terms TermsIn(LogSearch& log) const {
+  // Gives the query the terms that the matching rows have, if there are any.
+  void Narrow(LogQuery& query) const {
     if (!request_id_.empty()) {
-      return Terms::OfRequestIdPrefix(request_id_);
+      query.terms = Terms::OfRequestIdPrefix(request_id_);
+    } else if (!text_.empty() && !text_statuses_.has_value()) {
+      query.terms = Terms::OfRequestIdPrefix(text_);
+      query.is_wanted_caller = [this](auto key, auto path) { return NamesCaller(key, path); };
     }
-    const bool only_ids = !text_.empty() && !text_statuses_.has_value() &&
-                          !log.MayHaveCaller([this](auto key, auto path) { return NamesCaller(key, path); });
-    return only_ids ? Terms::OfRequestIdPrefix(text_) : Terms();
   }
 
  private:
@@ -248,43 +251,39 @@ class RequestSearch {
 };
 
 // Visits the rows with this request id that started in the query's time range.
-absl::Status ForRequestId(const std::string& path, const std::string& request_id, LogQuery query,
-                          schema::UsageVisitor visit) {
-  AURORA_ASSIGN_OR_RETURN(LogSearch log, LogSearch::Open(path, kQueryWithin));
+absl::Status ForRequestId(RequestLog& log, const std::string& request_id, LogQuery query, schema::UsageVisitor visit) {
   query.terms = Terms::OfRequestId(request_id);
   query.text = request_id;
   const auto matching = [&](const schema::UsageRow& row) { return row.request_id != request_id || visit(row); };
   AURORA_ASSIGN_OR_RETURN(const int64_t unread_id, log.ForEach(query, matching));
   return unread_id == 0 ? absl::OkStatus()
-                        : ResourceExhausted("the lookup takes too long while the request log is being indexed; try "
-                                            "again in a minute, or use `aurora-ctl requests list --search ID`");
+                        : ResourceExhausted("the lookup takes too long while the request log is being indexed or "
+                                            "fetched; try again, or use `aurora-ctl requests list --search ID`");
 }
 
 // Visits the row with this log id, if it is in this log.
-absl::Status ForLogId(const std::string& path, const std::string& log_id, schema::UsageVisitor visit) {
+absl::Status ForLogId(RequestLog& log, const std::string& log_id, schema::UsageVisitor visit) {
   const size_t separator = log_id.find(kLogIdSeparator);
   int64_t id = 0;
   if (!absl::SimpleAtoi(log_id.substr(0, separator), &id) || id < 1) {
     return absl::OkStatus();
   }
   const std::string node_id = log_id.substr(separator + 1);
-  AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(path, kQueryWithin));
-  return log.ForEach({id - 1, id}, /*newest_first=*/true,
-                     [&](const schema::UsageRow& row) { return row.node_id != node_id || visit(row); });
+  const auto matching = [&](const schema::UsageRow& row) { return row.node_id != node_id || visit(row); };
+  return log.ForEach({.first_id = id, .last_id = id}, matching).status();
 }
 
-// Whether no other request has the same id and start time, and with `by_key` also the same key.
-absl::StatusOr<bool> IsUnambiguous(const std::string& path, const v1::UsageEntry& entry, bool by_key) {
+}  // namespace
+
+absl::StatusOr<bool> IsUnambiguous(RequestLog& log, const v1::UsageEntry& entry, bool by_key) {
   const int64_t start = MicrosOf(entry.started_at());
   int rows = 0;
-  AURORA_RETURN_IF_ERROR(ForRequestId(path, entry.request_id(), {start, start + 1}, [&](const schema::UsageRow& row) {
+  AURORA_RETURN_IF_ERROR(ForRequestId(log, entry.request_id(), {start, start + 1}, [&](const schema::UsageRow& row) {
     rows += !by_key || row.auth_key_id == entry.auth_key_id() ? 1 : 0;
     return true;
   }));
   return rows == 1;
 }
-
-}  // namespace
 
 absl::Status CheckWithout(const std::string& without) {
   constexpr auto kAllowed = std::to_array<std::string_view>({"", "auth_key", "provider", "alias", "tag", "subpath"});
@@ -301,11 +300,17 @@ absl::Status CheckStatusPattern(const std::string& pattern) {
              : InvalidArgument(
                    "status: \"" + pattern.substr(0, 60) +
                    "\" is not allowed; give a status such as 429 or a class such as 5xx, or one of rejected, "
-                   "client_error, provider_error, failed_attempt, rescued and unpriced");
+                   "client_error, provider_error, failed_attempt, cancelled, rescued and unpriced");
 }
 
 absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v1::ListUsageRequest& r,
                                                 size_t page_size) {
+  const Duration time_limit = r.time_limit_ms() > 0 ? Duration::Millis(r.time_limit_ms()) : kQueryWithin;
+  AURORA_ASSIGN_OR_RETURN(LogSearch log, LogSearch::Open(path, time_limit));
+  return ListUsage(log, r, page_size);
+}
+
+absl::StatusOr<v1::ListUsageResponse> ListUsage(RequestLog& log, const v1::ListUsageRequest& r, size_t page_size) {
   int64_t before = INT64_MAX;
   if (const std::string& token = r.page_token(); !token.empty()) {
     const auto parsed = std::from_chars(token.data(), token.data() + token.size(), before);
@@ -314,8 +319,6 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
     }
   }
   const bool resumable = r.time_limit_ms() > 0;
-  AURORA_ASSIGN_OR_RETURN(LogSearch log,
-                          LogSearch::Open(path, resumable ? Duration::Millis(r.time_limit_ms()) : kQueryWithin));
   const sums::Filter filter = FilterOf(r.filter());
   const RequestSearch search(r);
   const FindingFilter finding = FindingFilter::Of(r);
@@ -343,11 +346,14 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
     return !is_full();
   };
   const std::string& session = r.filter().session();
-  const LogQuery query = {.since_us = MicrosOf(r.since()),
-                          .until_us = r.has_until() ? MicrosOf(r.until()) : INT64_MAX,
-                          .last_id = before - 1,
-                          .terms = session.empty() ? search.TermsIn(log) : Terms::OfSession(session),
-                          .text = finding.empty() ? std::string(TextOfMatches(filter, session)) : finding.Text()};
+  LogQuery query = {.since_us = MicrosOf(r.since()),
+                    .until_us = r.has_until() ? MicrosOf(r.until()) : INT64_MAX,
+                    .last_id = before - 1,
+                    .terms = Terms::OfSession(session),
+                    .text = finding.empty() ? std::string(TextOfMatches(filter, session)) : finding.Text()};
+  if (session.empty()) {
+    search.Narrow(query);
+  }
   AURORA_ASSIGN_OR_RETURN(const int64_t unread_id, log.ForEach(query, add));
   AURORA_RETURN_IF_ERROR(log.Describe(out.add_nodes()));
   if (ranking.sorts()) {
@@ -366,6 +372,11 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
 
 absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::string& request_id,
                                          const std::string& user_path) {
+  AURORA_ASSIGN_OR_RETURN(LogSearch log, LogSearch::Open(path, kQueryWithin));
+  return FindUsage(log, request_id, user_path);
+}
+
+absl::StatusOr<v1::UsageEntry> FindUsage(RequestLog& log, const std::string& request_id, const std::string& user_path) {
   sums::Filter filter;
   filter.path = user_path;
   std::optional<v1::UsageEntry> entry;
@@ -375,8 +386,8 @@ absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::str
     }
     return !entry.has_value();
   };
-  AURORA_RETURN_IF_ERROR(request_id.contains(kLogIdSeparator) ? ForLogId(path, request_id, find)
-                                                              : ForRequestId(path, request_id, {}, find));
+  AURORA_RETURN_IF_ERROR(request_id.contains(kLogIdSeparator) ? ForLogId(log, request_id, find)
+                                                              : ForRequestId(log, request_id, {}, find));
   if (!entry.has_value()) {
     return NotFound("request_id: \"" + request_id.substr(0, 100) + "\" is in no usage log");
   }
@@ -396,7 +407,12 @@ absl::Status FindTexts(const std::string& path, bool for_team, v1::ExplainRespon
   const v1::UsageEntry& row = out->served();
   s.BindText(1, row.request_id()).Bind(2, MicrosOf(row.started_at())).BindText(3, row.auth_key_id());
   AURORA_ASSIGN_OR_RETURN(const bool found, s.Bind(4, int64_t{for_team ? 1 : 0}).Step());
-  AURORA_ASSIGN_OR_RETURN(const bool certain, found ? IsUnambiguous(path, row, !s.IsNull(2)) : false);
+  if (!found) {
+    return absl::OkStatus();
+  }
+
+  AURORA_ASSIGN_OR_RETURN(LogSearch log, LogSearch::Open(path, kQueryWithin));
+  AURORA_ASSIGN_OR_RETURN(const bool certain, IsUnambiguous(log, row, !s.IsNull(2)));
   if (certain) {
     out->set_request_text(std::string(s.Text(0)));
     out->set_answer_text(std::string(s.Text(1)));

@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "aurora/v1/admin.pb.h"
+#include "controlplane/admin/usage/request_log.h"
 
 namespace aurora::traffic {
 
@@ -18,6 +19,7 @@ namespace aurora::traffic {
 // `time_limit_ms` has passed, the page is short and has a token. A request without that limit gets an error instead.
 absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v1::ListUsageRequest& r,
                                                 size_t page_size);
+absl::StatusOr<v1::ListUsageResponse> ListUsage(RequestLog& log, const v1::ListUsageRequest& r, size_t page_size);
 // InvalidArgument unless it is empty, a status such as 429, a class such as 5xx, or a result such as rejected.
 absl::Status CheckStatusPattern(const std::string& pattern);
 // InvalidArgument unless it is empty or a value of ListUsageRequest.without.
@@ -25,6 +27,9 @@ absl::Status CheckWithout(const std::string& without);
 // The row with this log id, or the latest request with this id, at or below `user_path`; "" = of anybody.
 absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::string& request_id,
                                          const std::string& user_path);
+absl::StatusOr<v1::UsageEntry> FindUsage(RequestLog& log, const std::string& request_id, const std::string& user_path);
+// Whether no other request has the same id and start time, and with `by_key` also the same key.
+absl::StatusOr<bool> IsUnambiguous(RequestLog& log, const v1::UsageEntry& entry, bool by_key);
 // Adds the logged prompt and response of the usage row `out->served()`. Clients choose request ids, so texts are found
 // by id, start time and key. If another request shares all three, nothing is added. Texts that an older version logged
 // have no key, so their owner is not certain and `for_team` gets none of them.

@@ -258,6 +258,9 @@ void UsageKeeper::Repriced(int64_t since_us) {
   if (const absl::StatusOr<Files*> files = Opened(); files.ok()) {
     state_->Warn((*files)->own->Repriced(since_us, deps().unix_ms()));
   }
+  if (deps().former_logs != nullptr) {
+    deps().former_logs->OnOwnLogChanged();
+  }
 }
 
 absl::StatusOr<std::string> UsageKeeper::Request(bool all) {
@@ -306,11 +309,12 @@ absl::StatusOr<std::string> UsageKeeper::RespondToPeerWithSummary(const std::str
   return chunks_.Offer(std::move(response), deps().unix_ms());
 }
 
-void UsageKeeper::NoteGoneRows(sums::Interval ids, const std::string& node_id, std::vector<v1::NodePart>* nodes) {
+void UsageKeeper::NoteGoneRows(sums::Interval ids, const std::string& node_id, const traffic::ArchivedNodes& archived,
+                               std::vector<v1::NodePart>* nodes) {
   // No node would still have older rows.
   ids.after = std::max(ids.after, deps().unix_ms() * 1000 - deps().config->storage.traffic_max_age.micros());
   if (const absl::StatusOr<Files*> files = Opened(); files.ok()) {  // otherwise Count reports the error
-    traffic::NoteGoneRows((*files)->blocks.db(), ids, node_id.empty(), nodes).IgnoreError();
+    traffic::NoteGoneRows((*files)->blocks.db(), ids, node_id.empty(), nodes, archived).IgnoreError();
   }
 }
 
@@ -327,8 +331,8 @@ void UsageKeeper::Start(peers::Dispatcher& calls) {
                [this](const auto& wanted, const auto& reply) { reply(chunks_.Respond(wanted)); });
 }
 
-absl::StatusOr<traffic::Report> UsageKeeper::Finish(traffic::Summary& summary, const std::string& node_id,
-                                                    peers::Responses answers) {
+absl::Status UsageKeeper::AddResponses(traffic::Summary& summary, const std::string& node_id,
+                                       peers::Responses answers) {
   const std::string& self = deps().config->cluster.node_id;
   if (node_id.empty() || node_id == self) {
     AURORA_ASSIGN_OR_RETURN(std::string own, RespondWithSummary(summary.question()));
@@ -337,14 +341,30 @@ absl::StatusOr<traffic::Report> UsageKeeper::Finish(traffic::Summary& summary, c
   for (const auto& [id, answer] : answers) {
     summary.AddResponse(id, answer);
   }
+  return absl::OkStatus();
+}
+
+void UsageKeeper::FinishWithFormerRows(const std::shared_ptr<traffic::Summary>& summary, const std::string& node_id,
+                                       const Reply<traffic::Report>& reply) {
+  const auto finish = [this, summary, node_id, reply](const traffic::ArchivedNodes& archived) {
+    OnWorker(queries_, reply, [this, summary, node_id, archived] { return Finish(*summary, node_id, archived); });
+  };
+  traffic::ReadFormerLogs(
+      deps().former_logs, summary->ScopeOfFormerRows(), traffic::kSearchWithin,
+      [summary](traffic::FormerLog& log) { return summary->AddFormerRows(log); }, finish);
+}
+
+absl::StatusOr<traffic::Report> UsageKeeper::Finish(traffic::Summary& summary, const std::string& node_id,
+                                                    const traffic::ArchivedNodes& archived) {
   AURORA_ASSIGN_OR_RETURN(traffic::Report report, summary.Finish([this](const std::string& id) {
     return state_->files == nullptr ? 0 : state_->files->feed.CaughtUpMs(id);
   }));
-  if (report.nodes.empty()) {
+  if (report.nodes.empty() && !archived.last_ids.contains(node_id)) {
     return NotFound("node_id: \"" + node_id.substr(0, 100) + "\" is not a member");
   }
   if (summary.needs_log()) {
-    NoteGoneRows({traffic::MicrosOf(report.since) - 1, traffic::MicrosOf(report.until)}, node_id, &report.nodes);
+    NoteGoneRows({traffic::MicrosOf(report.since) - 1, traffic::MicrosOf(report.until)}, node_id, archived,
+                 &report.nodes);
   }
   return report;
 }
@@ -359,9 +379,20 @@ void UsageKeeper::Compute(v1::GetUsageSummaryRequest request, const ReportOption
   }
   using Begun = std::shared_ptr<traffic::Summary>;
   const auto finish = [this, reply, node_id = request.node_id()](const Begun& summary, peers::Responses answers) {
-    OnWorker(queries_, reply, [this, summary, node_id, answers = std::move(answers)]() mutable {
-      return Finish(*summary, node_id, std::move(answers));
-    });
+    const auto on_added = [this, summary, node_id, reply](const absl::StatusOr<bool>& added) {
+      if (!added.ok()) {
+        reply(added.status());
+      } else if (summary->needs_log() && deps().former_logs != nullptr) {
+        FinishWithFormerRows(summary, node_id, reply);
+      } else {
+        reply(Finish(*summary, node_id, {}));
+      }
+    };
+    OnWorker<bool>(queries_, on_added,
+                   [this, summary, node_id, answers = std::move(answers)]() mutable -> absl::StatusOr<bool> {
+                     AURORA_RETURN_IF_ERROR(AddResponses(*summary, node_id, std::move(answers)));
+                     return true;
+                   });
   };
   const bool alone = deps().cluster == nullptr || request.node_id() == deps().config->cluster.node_id;
   Reply<Begun> ask = [this, reply, finish, alone, node_id = request.node_id()](absl::StatusOr<Begun> summary) {

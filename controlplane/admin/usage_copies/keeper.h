@@ -14,6 +14,7 @@
 
 #include "aurora/v1/kept.pb.h"
 #include "controlplane/admin/usage/block_reads.h"
+#include "controlplane/admin/usage/gone_rows.h"
 #include "controlplane/admin/usage_copies/chunks.h"
 #include "controlplane/admin/usage_copies/file_state.h"
 #include "controlplane/service/fetcher.h"
@@ -50,7 +51,8 @@ class UsageKeeper final : public service::Service, public Fetcher {
   void Summarize(const v1::GetUsageSummaryRequest& request, const ReportOptions& options, Reply<SharedReport> reply);
   // On the worker's thread: completes the nodes of a result from the request logs, which has the rows with these ids of
   // one node or, with "", of all.
-  void NoteGoneRows(sums::Interval ids, const std::string& node_id, std::vector<v1::NodePart>* nodes);
+  void NoteGoneRows(sums::Interval ids, const std::string& node_id, const traffic::ArchivedNodes& archived,
+                    std::vector<v1::NodePart>* nodes);
   // On the worker's thread: the costs of requests since this time have changed.
   void Repriced(int64_t since_us);
   // On the worker's thread, and valid until its next task.
@@ -74,8 +76,11 @@ class UsageKeeper final : public service::Service, public Fetcher {
   absl::StatusOr<std::string> RespondWithSummary(const std::string& question);
   absl::StatusOr<std::string> RespondToPeerWithSummary(const std::string& question);
   void Compute(v1::GetUsageSummaryRequest request, const ReportOptions& options, Reply<traffic::Report> reply);
+  absl::Status AddResponses(traffic::Summary& summary, const std::string& node_id, peers::Responses answers);
+  void FinishWithFormerRows(const std::shared_ptr<traffic::Summary>& summary, const std::string& node_id,
+                            const Reply<traffic::Report>& reply);
   absl::StatusOr<traffic::Report> Finish(traffic::Summary& summary, const std::string& node_id,
-                                         peers::Responses answers);
+                                         const traffic::ArchivedNodes& archived);
   // Runs `then` on the worker's thread, once the members are up to date.
   void WithMembers(std::function<void()> then);
 

@@ -59,6 +59,7 @@ void Absorb(const v1::BucketRecords& more, v1::BucketRecords& records) {
   AbsorbByKey(more.totals(), *records.mutable_totals(), key_of_total, MergeTotal);
   records.mutable_usage()->MergeFrom(more.usage());
   records.mutable_audit()->MergeFrom(more.audit());
+  records.mutable_changes()->MergeFrom(more.changes());
 }
 
 bool HasEdits(const v1::BucketRecords& records) {

@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "controlplane/bucket/archive/head.h"
+#include "controlplane/bucket/driver/own_cluster.h"
 #include "controlplane/policy/backup/schedule.h"
 #include "shared/base/status.h"
 #include "shared/config/stored/write_file.h"
@@ -141,17 +141,8 @@ absl::StatusOr<std::vector<v1::Backup>> Backups::ListNow() {
   return backups;
 }
 
-absl::Status Backups::CheckOwnBucket() {
-  AURORA_ASSIGN_OR_RETURN(const StoredHead stored, ReadHead(connection_.vault()));
-  AURORA_ASSIGN_OR_RETURN(const auto reader, store::Reader::Open(config_.storage.state_dir + "/aurora.db"));
-  if (stored.is_lost) {
-    return Unavailable("the object `head` is missing or damaged");
-  }
-  return CheckSameCluster(stored.head, reader->Meta(schema::kMetaClusterId).value_or("none"));
-}
-
 absl::Status Backups::UploadNow(const v1::Backup& backup) {
-  AURORA_RETURN_IF_ERROR(CheckOwnBucket());
+  AURORA_RETURN_IF_ERROR(CheckOwnBucket(config_, connection_.vault()));
   v1::BucketBackup index;
   index.set_description(backup.SerializeAsString());
   absl::Status status = UploadPieces(backup.name(), index);
@@ -261,7 +252,7 @@ absl::Status Backups::DeleteNow(const std::string& name) {
     return NotFound("it has no such backup");
   }
 
-  AURORA_RETURN_IF_ERROR(CheckOwnBucket());
+  AURORA_RETURN_IF_ERROR(CheckOwnBucket(config_, connection_.vault()));
   AURORA_RETURN_IF_ERROR(objects.Delete(IndexOf(name)));
   for (const s3::Listed& object : listed) {
     AURORA_RETURN_IF_ERROR(objects.Delete(object.name));

@@ -45,7 +45,6 @@ class Backups final : public admin::BucketBackups {
   absl::Status UploadIfDue(const v1::Backup& backup);
   absl::Status FetchNow(const std::string& name);
   absl::Status DeleteNow(const std::string& name);
-  absl::Status CheckOwnBucket();
 
   const config::Config& config_;
   store::Store& store_;

@@ -50,6 +50,8 @@ Service::Service(Deps deps)
       waiter_(deps_.mailbox),
       revocations_(deps_.loop, deps_.mailbox, [this] { Wake(); }),
       backups_(deps_.config, deps_.store, traffic_, is_stopped_),
+      log_writer_(deps_.config, traffic_, is_stopped_, uv::Loop::Now()),
+      log_queries_(deps_.config, traffic_, is_stopped_, log_writer_),
       finish_limit_(deps_.loop, [this] { OnFinished(); }) {}
 
 void Service::Start(const peers::Dispatcher& calls) {
@@ -92,6 +94,7 @@ void Service::Run(const peers::Dispatcher& calls) {
   if (!status.ok()) {
     log::Warn("the bucket lacks some of this node's last changes", {{"why", status}});
   }
+  log_writer_.AwaitFinish();
   (void)deps_.mailbox.Post([this] { OnFinished(); });  // Otherwise the time limit ends the wait.
 }
 
@@ -138,12 +141,16 @@ void Service::Tick() {
   if (writes) {
     backups_.Tick(uv::Loop::Now());
   }
+  if (!is_finishing_) {
+    log_writer_.Tick(uv::Loop::Now(), writes);
+  }
 }
 
 void Service::Finish(const std::function<void()>& done) {
   const auto begin = [this, done] {
     on_finished_ = done;
     finish_limit_.Start(kFinishWithin);
+    log_writer_.Finish();
     is_finishing_ = true;
     Wake();
   };
@@ -168,6 +175,8 @@ void Service::Stop() {
     thread_.join();
   }
   backups_.Stop();
+  log_queries_.Stop();
+  log_writer_.Stop();
   revocations_.Stop();
 }
 
@@ -181,7 +190,8 @@ std::string Service::Warning() const {
   const Keeper::Report report = report_;
   lock.unlock();
   if (report.problem.empty()) {
-    return report.writes ? backups_.Problem() : "";
+    const std::string of_backups = report.writes ? backups_.Problem() : "";
+    return of_backups.empty() ? log_writer_.Problem() : of_backups;
   }
   return absl::StrCat(deps_.config.cluster.node_id, " cannot use the bucket ", deps_.config.storage.bucket_url, ": ",
                       report.problem);

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "controlplane/bucket/driver/backups.h"
+#include "controlplane/bucket/driver/log_queries.h"
 #include "controlplane/bucket/driver/loop_waiter.h"
 #include "controlplane/bucket/driver/revocation_waits.h"
 #include "controlplane/bucket/sources/cluster_node.h"
@@ -55,6 +56,7 @@ class Service final : public metrics::Source {
 
   RevocationWaits& revocations() { return revocations_; }
   admin::BucketBackups& backups() { return backups_; }
+  traffic::FormerLogs& former_logs() { return log_queries_; }
 
  private:
   void CollectInto(metrics::Families& families) const override;
@@ -74,6 +76,8 @@ class Service final : public metrics::Source {
   LoopWaiter waiter_;
   RevocationWaits revocations_;
   Backups backups_;
+  LogWriter log_writer_;
+  LogQueries log_queries_;
 
   // Only the control loop uses these two.
   std::function<void()> on_finished_;

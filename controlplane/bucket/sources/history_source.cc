@@ -5,6 +5,7 @@
 
 #include "aurora/v1/backup.pb.h"
 #include "aurora/v1/kept.pb.h"
+#include "controlplane/changes/history/history.h"
 
 namespace aurora::bucket {
 namespace {
@@ -62,7 +63,23 @@ absl::Status HistorySource::Merge(const v1::BucketRecords& records) {
       AddExcerpt(std::move(log), request);
     }
   }
-  return Call(node_id_, peers::kRestoreRecords, request).status();
+  AURORA_RETURN_IF_ERROR(Call(node_id_, peers::kRestoreRecords, request).status());
+  return MergeChanges(records);
+}
+
+absl::Status HistorySource::MergeChanges(const v1::BucketRecords& records) {
+  const int64_t expired_ms = node_.UnixMs() - changes::kHistoryDays * traffic::kDayMs;
+  for (const std::string& bytes : records.changes()) {
+    v1::ChangesRequest delivery;
+    if (!delivery.mutable_record()->ParseFromString(bytes)) {
+      return DataLoss("the record of a change is malformed");
+    }
+    if (delivery.record().at_ms() >= expired_ms) {
+      AURORA_RETURN_IF_ERROR(Call(node_id_, peers::kChanges, delivery).status());
+      merged_changes_.insert(delivery.record().id());
+    }
+  }
+  return absl::OkStatus();
 }
 
 void HistorySource::Seek(const v1::BucketCoverage& known) {
@@ -71,6 +88,9 @@ void HistorySource::Seek(const v1::BucketCoverage& known) {
   newest_entries_ = {known.audit().begin(), known.audit().end()};
   logs_after_.clear();
   reads_own_log_only_ = known.usage_until_ms() > 0;
+  changes_after_.Clear();
+  changes_since_ms_ = since_ms;
+  merged_changes_.clear();
 }
 
 absl::StatusOr<std::optional<v1::BucketCoverage>> HistorySource::Read(v1::BucketRecords& out) {
@@ -78,7 +98,8 @@ absl::StatusOr<std::optional<v1::BucketCoverage>> HistorySource::Read(v1::Bucket
   coverage.set_usage_until_ms(node_.UnixMs());
   AURORA_ASSIGN_OR_RETURN(const bool has_all_usage, ReadUsage(out));
   AURORA_ASSIGN_OR_RETURN(const bool has_all_entries, ReadAudit(out));
-  if (!has_all_usage || !has_all_entries) {
+  AURORA_ASSIGN_OR_RETURN(const bool has_all_changes, ReadChanges(out));
+  if (!has_all_usage || !has_all_entries || !has_all_changes) {
     return std::optional<v1::BucketCoverage>();
   }
 
@@ -128,6 +149,23 @@ absl::StatusOr<bool> HistorySource::ReadAudit(v1::BucketRecords& out) {
   // The last range of logs has no end.
   logs_after_ = response->range().until() > logs_after_ ? response->range().until() : "";
   return logs_after_.empty();
+}
+
+absl::StatusOr<bool> HistorySource::ReadChanges(v1::BucketRecords& out) {
+  v1::ChangesRequest request;
+  *request.add_cursors() = changes_after_;
+  absl::StatusOr<v1::ChangesResponse> page = Call(node_id_, peers::kChanges, request);
+  AURORA_RETURN_IF_ERROR(WithContext("the list of changes of this node", page.status()));
+  changes_after_ = page->cursor();
+
+  for (v1::ChangeRecord& record : *page->mutable_records()) {
+    if (merged_changes_.erase(record.id()) > 0 || record.at_ms() < changes_since_ms_) {
+      continue;
+    }
+    changes::LeaveOutSecrets(record);
+    out.add_changes(record.SerializeAsString());
+  }
+  return page->records().empty();
 }
 
 absl::StatusOr<std::vector<backup::Member>> HistorySource::Members() {

@@ -1,14 +1,17 @@
-// HistorySource: the usage totals and audit logs that this hub keeps of all nodes. It calls the node's own handlers, as
-// a backup does. Thread: the keeper's. Bounds: the headers of all blocks and a number for each log are in memory.
-// Errors: those of the handlers. Always: it does not return what it has merged since the last Seek.
+// HistorySource: the usage totals, audit logs and records of changes that this hub keeps of all nodes. It calls the
+// node's own handlers, as a backup does. Thread: the keeper's. Bounds: the headers of all blocks, a number for each log
+// and the ids of the changes are in memory. Errors: those of the handlers.
+// Always: it does not return what it has merged since the last Seek, and no earlier value that holds a secret.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "aurora/v1/changes.pb.h"
 #include "controlplane/admin/backup/usage_collector.h"
 #include "controlplane/bucket/sources/cluster_node.h"
 #include "controlplane/peers/dispatcher.h"
@@ -24,9 +27,11 @@ class HistorySource final : public Source, backup::Nodes, backup::RecordSink {
   absl::StatusOr<std::optional<v1::BucketCoverage>> Read(v1::BucketRecords& out) override;
 
  private:
-  // Both return true if there is no more.
+  absl::Status MergeChanges(const v1::BucketRecords& records);
+  // These three return true if there is no more.
   absl::StatusOr<bool> ReadUsage(v1::BucketRecords& out);
   absl::StatusOr<bool> ReadAudit(v1::BucketRecords& out);
+  absl::StatusOr<bool> ReadChanges(v1::BucketRecords& out);
 
   // The collector of usage reaches this node and `collected_` through these.
   absl::StatusOr<std::vector<backup::Member>> Members() override;
@@ -49,6 +54,10 @@ class HistorySource final : public Source, backup::Nodes, backup::RecordSink {
   std::map<std::string, int64_t> newest_entries_;  // by the uid of the log
   std::string logs_after_;
   bool reads_own_log_only_ = false;
+
+  v1::ChangeCursor changes_after_;
+  int64_t changes_since_ms_ = 0;
+  std::set<std::string> merged_changes_;  // by id
 };
 
 }  // namespace aurora::bucket

@@ -14,11 +14,17 @@ namespace {
 constexpr int64_t kHoldsSecrets = 1;
 constexpr int64_t kErases = 2;
 constexpr int64_t kAutomatic = 4;
+constexpr int64_t kLacksSecrets = 8;
+
+constexpr std::string_view kSecretLeftOut = "its earlier value had a secret, which the bucket does not keep";
 
 int64_t TraitsOf(const v1::ChangeRecord& record) {
   const bool secrets = std::any_of(record.rows().begin(), record.rows().end(),
                                    [](const v1::ChangedRow& row) { return !row.key_ids().empty(); });
-  return (secrets ? kHoldsSecrets : 0) | (record.no_history() || !record.retired_key_ids().empty() ? kErases : 0) |
+  const bool lacks_secrets =
+      std::ranges::any_of(record.rows(), [](const v1::ChangedRow& row) { return row.permanent() == kSecretLeftOut; });
+  return (secrets ? kHoldsSecrets : 0) | (lacks_secrets ? kLacksSecrets : 0) |
+         (record.no_history() || !record.retired_key_ids().empty() ? kErases : 0) |
          (record.automatic() ? kAutomatic : 0);
 }
 
@@ -80,6 +86,14 @@ void FitRecord(v1::ChangeRecord& record) {
   }
 }
 
+void LeaveOutSecrets(v1::ChangeRecord& record) {
+  for (v1::ChangedRow& row : *record.mutable_rows()) {
+    if (!row.key_ids().empty()) {
+      EraseEarlierValue(kSecretLeftOut, row);
+    }
+  }
+}
+
 std::string AuthorOf(std::string_view actor, std::string_view token_id) {
   return std::string(token_id).append(" ").append(actor);
 }
@@ -91,6 +105,11 @@ absl::Status History::Add(v1::ChangeRecord record) {
       EraseSecrets(eraser, record);
       return true;
     }));
+  }
+  if ((TraitsOf(record) & kHoldsSecrets) != 0) {
+    AURORA_ASSIGN_OR_RETURN(sqlite::Statement remove,
+                            db_.Prepare("DELETE FROM change_record WHERE id = ?1 AND traits & ?2"));
+    AURORA_RETURN_IF_ERROR(remove.BindText(1, record.id()).Bind(2, kLacksSecrets).Run());
   }
   AURORA_ASSIGN_OR_RETURN(
       sqlite::Statement insert,

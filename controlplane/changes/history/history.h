@@ -21,6 +21,8 @@ inline constexpr size_t kRecordBytesMax = 900'000;  // it must fit into a frame 
 
 // Drops the largest earlier values, and then rows, until the record has at most kRecordBytesMax.
 void FitRecord(v1::ChangeRecord& record);
+// Drops the earlier values that hold a secret. Call it before the record goes to the bucket.
+void LeaveOutSecrets(v1::ChangeRecord& record);
 
 std::string AuthorOf(std::string_view actor, std::string_view token_id);
 
@@ -40,7 +42,7 @@ class History {
 
   explicit History(sqlite::Database& db) : db_(db) {}
 
-  // Does nothing if the record is known.
+  // Does nothing if the record is known, unless it restores earlier values that the bucket had left out.
   absl::Status Add(v1::ChangeRecord record);
   // Deletes the oldest records beyond the three bounds.
   absl::Status Prune(int64_t now_ms);

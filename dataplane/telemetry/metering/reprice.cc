@@ -83,6 +83,14 @@ bool RepriceRows(const RepriceRange& range, const ChargeFunction& charge, std::v
   return out.changed > changed_before;
 }
 
+std::string EncodeRows(const std::vector<schema::UsageRow>& rows) {
+  schema::UsageBatchEncoder encoder;
+  for (const schema::UsageRow& row : rows) {
+    encoder.Add(row);
+  }
+  return std::string(encoder.Finish());
+}
+
 // Computes the next batch behind `last` anew, and moves `last` to it. Returns the number of its rows; 0 = there is
 // none.
 absl::StatusOr<int64_t> RepriceBatch(sqlite::Database& db, const RepriceRange& range, const ChargeFunction& charge,
@@ -105,13 +113,10 @@ absl::StatusOr<int64_t> RepriceBatch(sqlite::Database& db, const RepriceRange& r
   AURORA_RETURN_IF_ERROR(schema::DecodeUsageBatch(blob, &rows));
   std::vector<RepricedRequest> changes;
   if (RepriceRows(range, charge, rows, out, changes)) {
-    schema::UsageBatchEncoder encoder;
-    for (const schema::UsageRow& row : rows) {
-      encoder.Add(row);
-    }
+    const std::string data = EncodeRows(rows);
     AURORA_ASSIGN_OR_RETURN(sqlite::Statement update,
                             db.Prepare("UPDATE usage_batch SET data = ?2 WHERE last_id = ?1"));
-    AURORA_RETURN_IF_ERROR(update.Bind(1, last).BindBlob(2, encoder.Finish()).Run());
+    AURORA_RETURN_IF_ERROR(update.Bind(1, last).BindBlob(2, data).Run());
   }
   AURORA_RETURN_IF_ERROR(std::move(tx).Commit());
   for (const RepricedRequest& change : changes) {
@@ -121,6 +126,18 @@ absl::StatusOr<int64_t> RepriceBatch(sqlite::Database& db, const RepriceRange& r
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> RepriceBlob(std::string_view blob, const RepriceRange& range, const ChargeFunction& charge,
+                                        Repriced& out) {
+  std::vector<schema::UsageRow> rows;
+  AURORA_RETURN_IF_ERROR(schema::DecodeUsageBatch(blob, &rows));
+  std::vector<RepricedRequest> changes;
+  const bool has_changed = RepriceRows(range, charge, rows, out, changes);
+  for (const RepricedRequest& change : changes) {
+    range.on_change(change);
+  }
+  return has_changed ? EncodeRows(rows) : "";
+}
 
 model::TokenCounts TokensOf(const schema::UsageRow& row) {
   return {.input = row.input_tokens,

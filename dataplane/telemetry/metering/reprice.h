@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -48,6 +49,10 @@ using ChargeFunction = std::function<model::Charge(const model::Bill& bill)>;
 // Each batch is a transaction of its own. `pause` is called between two of them.
 absl::StatusOr<Repriced> Reprice(sqlite::Database& db, const RepriceRange& range, const ChargeFunction& charge,
                                  const std::function<absl::Status()>& pause);
+
+// Returns the batch with its new costs, or "" if none has changed. It ignores `range.after`.
+absl::StatusOr<std::string> RepriceBlob(std::string_view blob, const RepriceRange& range, const ChargeFunction& charge,
+                                        Repriced& out);
 
 model::TokenCounts TokensOf(const schema::UsageRow& row);
 

@@ -29,6 +29,9 @@ void PrintExplanation(Session& session, const v1::ExplainResponse& response) {
       head.erase(part);
     }
   }
+  if (response.has_served() && response.status() == 0) {  // The row below shows it as cancelled.
+    head.erase("status");
+  }
   PrintEntity(session.out, session.format, head);
   if (response.has_served()) {
     session.out << "\n";

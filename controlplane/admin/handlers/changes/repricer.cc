@@ -1,6 +1,8 @@
 #include "controlplane/admin/handlers/changes/repricer.h"
 
 #include <algorithm>
+#include <array>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -10,6 +12,8 @@
 #include "controlplane/admin/handlers/access/serve.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/traffic/former_repricing.h"
+#include "controlplane/admin/usage/former_logs.h"
 #include "shared/fields/stored_form.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
@@ -92,7 +96,32 @@ void Repricer::Schedule(int64_t at_ms, Order order) {
   orders_.emplace(at_ms, std::move(order));
 }
 
+// It looks several times, because the node may not have the new prices yet, and the bucket may fail.
+void Repricer::FollowBucket(int64_t now_ms) {
+  constexpr std::array<int64_t, 3> kLookAfterMs = {2000, 30'000, 600'000};
+  traffic::FormerLogs* const logs = handlers_.deps().former_logs;
+  first_tick_ms_ = first_tick_ms_ == 0 ? now_ms : first_tick_ms_;
+  if (logs == nullptr || looks_at_bucket_ == kLookAfterMs.size() ||
+      now_ms < first_tick_ms_ + kLookAfterMs[looks_at_bucket_]) {
+    return;
+  }
+
+  using Afterwards = traffic::FormerLogs::Afterwards;
+  const Afterwards afterwards = ++looks_at_bucket_ == kLookAfterMs.size() ? Afterwards::kForget : Afterwards::kRemember;
+  logs->executor().PostOrDrop([this, logs, afterwards] {
+    if (const std::optional<sums::Interval> starts = logs->FindOwnRepriced(afterwards).value_or(std::nullopt)) {
+      Order order{.caller = {"aurora", ""}, .request = {}, .is_for_own_log = true};
+      order.caller.node_id = handlers_.deps().config->cluster.node_id;
+      SetMillis(starts->after / 1000, order.request.mutable_since());
+      SetMillis(starts->last / 1000 + 1, order.request.mutable_until());
+      Schedule(0, std::move(order));
+    }
+  });
+}
+
 void Repricer::Tick(int64_t now_ms) {
+  FollowBucket(now_ms);
+
   std::vector<Order> due;
   {
     const std::lock_guard lock(mutex_);
@@ -117,10 +146,14 @@ void Repricer::Spread(Order order) {
 
 void Repricer::Send(const Order& order) {
   const auto on_page = [this, order](const absl::StatusOr<v1::RepriceUsageResponse>& page) {
+    if (page.ok() && order.is_for_own_log && page->next_page_token().starts_with(kFormerPageMark)) {
+      return;
+    }
     if (!page.ok()) {
+      const std::string when = order.is_for_own_log ? "like their copies in the bucket" : "after an undo";
       const std::string since = protojson::FormatTime(order.request.since().seconds(), 0);
       handlers_.deps().store->AppendEvent("warning", "reprice_failed",
-                                          "requests were not repriced after an undo (" +
+                                          "requests were not repriced " + when + " (" +
                                               std::string(Std(page.status().message())) +
                                               "); run `aurora-ctl usage reprice --since " + since + "`");
     } else if (!page->next_page_token().empty()) {

@@ -5,8 +5,6 @@
 #include <mutex>
 #include <utility>
 
-#include <google/protobuf/util/time_util.h>
-
 #include "absl/strings/str_cat.h"
 #include "controlplane/admin/handlers/access/method_table.h"
 #include "controlplane/admin/handlers/backup/exact.h"
@@ -151,28 +149,23 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
 
   // The logs are read afterwards, as FindMissingRequests requires.
   void CollectTotals() {
-    using google::protobuf::util::TimeUtil;
     traffic_query_.set_until_us(deps_.unix_ms() * 1000);
     traffic_query_.set_user_paths(caller_.role == access::kTeam ? caller_.user_path : "");
-    v1::GetUsageSummaryRequest query;
-    *query.mutable_since() = TimeUtil::MicrosecondsToTimestamp(traffic_query_.until_us() - kReplayedUs);
-    query.mutable_filter()->set_user_path(traffic_query_.user_paths());
 
-    const auto add_totals = Await([this](const absl::StatusOr<v1::GetUsageSummaryResponse>& usage) {
-      if (usage.ok()) {
-        requests_in_totals_ = usage->total().requests();
-      } else {
-        plan_.add_unknown(absl::StrCat("whether the logs have all requests: ", usage.status().message()));
+    const auto add_totals = Await([this](const absl::StatusOr<RequestTotals>& totals) {
+      if (!totals.ok()) {
+        plan_.add_unknown(absl::StrCat("whether the logs have all requests: ", totals.status().message()));
       }
     });
-    calls_.traffic_.Handle(caller_, query,
-                           [this, add_totals](const absl::StatusOr<v1::GetUsageSummaryResponse>& usage) {
-                             CollectTrafficBySize();
-                             add_totals(usage);
-                           });
+    ReadRequestTotals(deps_, calls_.traffic_, caller_,
+                      {.since_us = traffic_query_.until_us() - kReplayedUs, .user_paths = traffic_query_.user_paths()},
+                      [this, add_totals](const absl::StatusOr<RequestTotals>& totals) {
+                        CollectTrafficBySize(totals.value_or(RequestTotals()));
+                        add_totals(totals);
+                      });
   }
 
-  void CollectTrafficBySize() {
+  void CollectTrafficBySize(const RequestTotals& totals) {
     v1::RecentTrafficRequest& query = traffic_query_;
     v1::ContextWindowsRequest windows;
     for (const RehearsedRow& row : rehearsal_.rows()) {
@@ -183,10 +176,15 @@ class PlanCalls::Planning : public std::enable_shared_from_this<Planning> {
       }
     }
 
-    const auto add_traffic = Await([this](const NodeTraffic& traffic) {
+    const auto take = Await([this](const NodeTraffic& traffic, int64_t in_totals) {
       replay_.mutable_traffic()->Add(traffic.parts.begin(), traffic.parts.end());
       plan_.mutable_unknown()->Add(traffic.unknown.begin(), traffic.unknown.end());
+      requests_in_totals_ = in_totals;
     });
+    const auto add_traffic = [this, totals, take](const NodeTraffic& traffic) {
+      NarrowRequestTotals(calls_.traffic_, caller_, totals, {traffic.parts.begin(), traffic.parts.end()},
+                          [take, traffic](int64_t in_totals) { take(traffic, in_totals); });
+    };
     OnWorker<bool>(
         calls_.replays_,
         [this, add_traffic](const absl::StatusOr<bool>&) {

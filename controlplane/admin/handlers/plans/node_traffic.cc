@@ -1,5 +1,6 @@
 #include "controlplane/admin/handlers/plans/node_traffic.h"
 
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -9,6 +10,7 @@
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/recent/recent_traffic.h"
 #include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/admin/usage/former_logs.h"
 #include "controlplane/peers/calls.h"
 #include "controlplane/service/on_worker.h"
 
@@ -19,6 +21,64 @@ constexpr size_t kPeerTrafficBytesMax = size_t{900} << 10;  // A response betwee
 constexpr size_t kOwnTrafficBytesMax = size_t{12} << 20;
 constexpr size_t kAllPeersTrafficBytesMax = size_t{24} << 20;
 constexpr Duration kContextWindowsWithin = Duration::Seconds(3);
+
+void DescribeOwnNode(const config::Config& config, v1::RecentTraffic& recent) {
+  recent.set_region(config.cluster.region);
+  recent.mutable_node()->set_id(config.cluster.node_id);
+  recent.mutable_node()->set_priority(config.cluster.priority);
+  for (const config::ProviderConfig& provider : config.providers) {
+    recent.mutable_node()->add_providers(provider.name);
+  }
+}
+
+// The former nodes of a region become one part, which has the providers of this node.
+absl::Status AddFormerTraffic(const config::Config& config, const v1::RecentTrafficRequest& query,
+                              traffic::FormerLog& log, NodeTraffic& all) {
+  AURORA_ASSIGN_OR_RETURN(const std::set<std::string> regions, log.Regions(traffic::RecentIds(query)));
+  for (const std::string& region : regions) {
+    const auto scan = [&log, &region](sums::Interval ids, bool newest_first, schema::UsageVisitor visit) {
+      return log.ScanRegion(region, ids, newest_first, visit);
+    };
+    AURORA_ASSIGN_OR_RETURN(v1::RecentTraffic recent, traffic::GroupRecentTraffic(scan, query));
+    DescribeOwnNode(config, recent);
+    recent.set_region(region);
+    recent.mutable_node()->set_id("former nodes " + region);
+    all.parts.push_back(recent.SerializeAsString());
+  }
+  return absl::OkStatus();
+}
+
+void CompleteFromBucket(const Deps& deps, v1::RecentTrafficRequest query, const NodeTraffic& present,
+                        std::function<void(const NodeTraffic&)> done) {
+  const auto all = std::make_shared<NodeTraffic>(present);
+  const auto add = [&deps, query = std::move(query), all](traffic::FormerScope scope, const auto& then) {
+    traffic::ReadFormerLogs(
+        deps.former_logs, std::move(scope), traffic::kReadForOutageWithin,
+        [&deps, query, all](traffic::FormerLog& log) { return AddFormerTraffic(*deps.config, query, log, *all); },
+        then);
+  };
+  const auto finish = [all, done = std::move(done)](const traffic::ArchivedNodes& archived) {
+    if (!archived.problem.ok()) {
+      all->unknown.push_back(absl::StrCat("the requests of former nodes: ", archived.problem.message()));
+    }
+    done(*all);
+  };
+
+  // The parts are large, so they are not decoded on the control loop.
+  const auto find_present = [all] {
+    traffic::FormerScope scope;
+    for (const std::string& bytes : all->parts) {
+      v1::RecentTraffic part;
+      part.ParseFromString(bytes);
+      scope.present[part.node().id()] = part.log_start_id();
+    }
+    return scope;
+  };
+  const auto on_scope = [add, finish](absl::StatusOr<traffic::FormerScope> scope) {
+    scope.ok() ? add(*std::move(scope), finish) : finish({.problem = scope.status()});
+  };
+  OnWorker<traffic::FormerScope>(deps.former_logs->executor(), on_scope, find_present);
+}
 
 // Awaits the part of this node and those of its peers.
 class TrafficCollection {
@@ -51,21 +111,18 @@ void ReadOwnTraffic(const Deps& deps, traffic::Worker& reader, const v1::RecentT
                     Reply<v1::RecentTraffic> reply) {
   OnWorker(reader, std::move(reply), [&deps, query]() -> absl::StatusOr<v1::RecentTraffic> {
     AURORA_ASSIGN_OR_RETURN(v1::RecentTraffic recent, traffic::ReadRecentTraffic(deps.traffic_path, query));
-    const config::Config& config = *deps.config;
-    recent.set_region(config.cluster.region);
-    recent.mutable_node()->set_id(config.cluster.node_id);
-    recent.mutable_node()->set_priority(config.cluster.priority);
-    for (const config::ProviderConfig& provider : config.providers) {
-      recent.mutable_node()->add_providers(provider.name);
-    }
+    DescribeOwnNode(*deps.config, recent);
     return recent;
   });
 }
 
 void CollectTraffic(const Deps& deps, traffic::Worker& reader, v1::RecentTrafficRequest query,
                     std::function<void(const NodeTraffic&)> done) {
-  const auto collection = std::make_shared<TrafficCollection>(std::move(done));
   query.set_bytes_max(kOwnTrafficBytesMax);
+  if (deps.former_logs != nullptr) {
+    done = [&deps, query, done](const NodeTraffic& present) { CompleteFromBucket(deps, query, present, done); };
+  }
+  const auto collection = std::make_shared<TrafficCollection>(std::move(done));
   ReadOwnTraffic(deps, reader, query, [collection](const absl::StatusOr<v1::RecentTraffic>& own) {
     collection->Add({{"this node", own.ok() ? absl::StatusOr<std::string>(own->SerializeAsString()) : own.status()}});
   });

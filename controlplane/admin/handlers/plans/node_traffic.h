@@ -1,4 +1,5 @@
 // What plans and rehearsals share: they collect the grouped requests of all nodes for this node's data plane.
+// The bucket supplies those of former nodes.
 // Thread: any; a callback runs on that of the last response. Errors: a node that fails is listed as unknown.
 #pragma once
 

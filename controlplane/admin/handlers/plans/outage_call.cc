@@ -81,13 +81,12 @@ class OutageCall : public std::enable_shared_from_this<OutageCall> {
     now_us_ = deps_.unix_ms() * 1000;
     query_.set_until_us(now_us_);
 
-    v1::GetUsageSummaryRequest last_hour;
-    last_hour.mutable_since()->set_seconds(now_us_ / 1'000'000 - kHourSeconds);
-    parts_.traffic.Handle(caller_, last_hour, Then(&OutageCall::OnLastHour));
+    ReadRequestTotals(deps_, parts_.traffic, caller_, {.since_us = now_us_ - kHourSeconds * 1'000'000},
+                      Then(&OutageCall::OnLastHour));
   }
 
-  void OnLastHour(const absl::StatusOr<v1::GetUsageSummaryResponse>& usage) {
-    requests_of_hour_ = usage.ok() ? usage->total().requests() : 0;
+  void OnLastHour(const absl::StatusOr<RequestTotals>& totals) {
+    totals_ = totals.value_or(RequestTotals());
 
     // Whole hours are summed already, so this reads no log.
     const int64_t this_hour_s = now_us_ / 1'000'000 / kHourSeconds * kHourSeconds;
@@ -104,8 +103,8 @@ class OutageCall : public std::enable_shared_from_this<OutageCall> {
     }
     for (int i = 0; usage.ok() && i < usage->groups_size(); ++i) {
       const v1::UsageGroup& hour = usage->groups(i);
-      if (const auto start = protojson::ParseTime(hour.group()); start.ok() && hour.requests() > requests_of_hour_) {
-        requests_of_hour_ = hour.requests();
+      if (const auto start = protojson::ParseTime(hour.group()); start.ok() && hour.requests() > totals_.requests) {
+        totals_ = {.requests = hour.requests()};
         query_.set_until_us((start->seconds + kHourSeconds) * 1'000'000);
       }
     }
@@ -140,6 +139,11 @@ class OutageCall : public std::enable_shared_from_this<OutageCall> {
   void OnTraffic(const NodeTraffic& traffic) {
     replay_.mutable_traffic()->Add(traffic.parts.begin(), traffic.parts.end());
     out_.mutable_unknown()->Add(traffic.unknown.begin(), traffic.unknown.end());
+    NarrowRequestTotals(parts_.traffic, caller_, totals_, replay_.traffic(), Then(&OutageCall::OnRequestsOfHour));
+  }
+
+  void OnRequestsOfHour(const int64_t& requests) {
+    requests_of_hour_ = requests;
     WithDirectory(deps_, Then(&OutageCall::OnDirectory));
   }
 
@@ -217,6 +221,7 @@ class OutageCall : public std::enable_shared_from_this<OutageCall> {
   SharedOutageScenarios scenarios_;
   std::map<std::string, int32_t> priorities_;  // by node id
   int64_t now_us_ = 0;
+  RequestTotals totals_;
   int64_t requests_of_hour_ = 0;  // by the usage reports
   v1::RecentTrafficRequest query_;
   v1::OutageReplayRequest replay_;

@@ -85,7 +85,7 @@ sums::Interval IdsOfPage(const v1::ListUsageRequest& r, const v1::ListUsageRespo
 
 // Adds to the error of a lookup the nodes that may have served the request. On the worker's thread.
 absl::Status WithUnsearchedNodes(const absl::Status& error, const std::string& self, const PeerAnswers& answers,
-                                 UsageKeeper& usage) {
+                                 const traffic::ArchivedNodes& archived, UsageKeeper& usage) {
   std::vector<v1::NodePart> nodes(1);
   nodes.front().set_node_id(self);
   std::vector<std::string> silent;
@@ -95,14 +95,18 @@ absl::Status WithUnsearchedNodes(const absl::Status& error, const std::string& s
       silent.push_back(node_id);
     }
   }
-  usage.NoteGoneRows({0, INT64_MAX}, "", &nodes);
+  usage.NoteGoneRows({0, INT64_MAX}, "", archived, &nodes);
   std::vector<std::string> gone;
   for (const v1::NodePart& part : nodes) {
     if (part.gone()) {
       gone.push_back(part.node_id());
     }
   }
-  return {error.code(),
+  if (!archived.problem.ok()) {
+    silent.push_back(absl::StrCat("the bucket (", archived.problem.message(), ")"));
+  }
+  // A script must not conclude that the request does not exist.
+  return {archived.problem.ok() ? error.code() : absl::StatusCode::kUnavailable,
           absl::StrCat(
               error.message(), silent.empty() ? "" : "; no response from ", absl::StrJoin(silent, ", "),
               gone.empty() ? "" : "; not searched, because they have stopped or left: ", absl::StrJoin(gone, ", "))};
@@ -134,44 +138,70 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListUsageRequest& r, Reply<
 }
 
 void TrafficCalls::ListEverywhere(const v1::ListUsageRequest& r, size_t page_size, Reply<v1::ListUsageResponse> reply) {
+  using Response = v1::ListUsageResponse;
   const auto request = std::make_shared<v1::ListUsageRequest>(r);
-  auto finish = [this, request, page_size, reply = std::move(reply)](absl::StatusOr<v1::ListUsageResponse> page) {
-    if (!page.ok()) {
-      reply(page.status());
-      return;
-    }
-    const int64_t next_id = IdOfToken(page->next_page_token(), 0);
-    const bool is_sorted = !request->sort().empty();
-    if (next_id > 0 && (is_sorted || std::cmp_less(page->entries_size(), page_size))) {
-      *page->mutable_searched_back_to() = google::protobuf::util::TimeUtil::MicrosecondsToTimestamp(next_id);
-    }
-    const sums::Interval ids = IdsOfPage(*request, *page);
-    if (is_sorted) {
-      page->clear_next_page_token();
-    }
-    ReplyWithGoneRows(worker_, services_.usage(), ids, request->node_id(), *std::move(page), reply);
+  const auto merge = [page_size, ranking = traffic::Ranking(r)](Response part, Response* all) {
+    traffic::Merge(std::move(part), page_size, ranking, all);
   };
-  Everywhere<v1::ListUsageRequest, v1::ListUsageResponse>(
-      {deps_, worker_}, peers::kListUsage, r, [this](const auto& own, auto done) { Own(own, std::move(done)); },
-      [page_size, ranking = traffic::Ranking(r)](v1::ListUsageResponse part, v1::ListUsageResponse* all) {
-        traffic::Merge(std::move(part), page_size, ranking, all);
-      },
-      std::move(finish));
+  const auto add_former = [request, page_size, merge](traffic::FormerLog& log, Response& all) -> absl::Status {
+    AURORA_ASSIGN_OR_RETURN(Response part, traffic::ListUsage(log, *request, page_size));
+    merge(std::move(part), &all);
+    return absl::OkStatus();
+  };
+
+  const auto finish = [this, request, page_size, reply](Response page, const traffic::ArchivedNodes& archived) {
+    const int64_t next_id = IdOfToken(page.next_page_token(), 0);
+    const bool is_sorted = !request->sort().empty();
+    if (next_id > 0 && (is_sorted || std::cmp_less(page.entries_size(), page_size))) {
+      *page.mutable_searched_back_to() = google::protobuf::util::TimeUtil::MicrosecondsToTimestamp(next_id);
+    }
+    const sums::Interval ids = IdsOfPage(*request, page);
+    if (is_sorted) {
+      page.clear_next_page_token();
+    }
+    const Reply<Response> name_keys = [this, reply](absl::StatusOr<Response> noted) {
+      noted.ok() ? ReplyWithKeyNames(*std::move(noted), reply) : reply(noted.status());
+    };
+    ReplyWithGoneRows(worker_, services_.usage(), {ids, request->node_id(), archived}, std::move(page),
+                      archived.last_ids.empty() ? reply : name_keys);
+  };
+
+  Everywhere<v1::ListUsageRequest, Response>(
+      {deps_, worker_}, peers::kListUsage, r, [this](const auto& own, auto done) { Own(own, std::move(done)); }, merge,
+      [this, request, reply = std::move(reply), add_former, finish](absl::StatusOr<Response> present) {
+        // Earlier rows belong to a later page.
+        const int64_t first_id = present.ok() && request->sort().empty() ? IdOfToken(present->next_page_token(), 0) : 0;
+        AddFormerRows(deps_, {request->node_id(), first_id, Duration::Millis(request->time_limit_ms())},
+                      std::move(present), reply, add_former, finish);
+      });
 }
 
-// This node's log is asked first, then all others.
+// This node's log is asked first, then all others, and then the bucket.
 void TrafficCalls::FindEverywhere(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
   using Response = v1::ExplainResponse;
-  const auto finish = [this, reply](const absl::Status& own, const PeerAnswers& answers) {
+  const auto finish = [this, r, reply](const absl::Status& own, const PeerAnswers& answers) {
     for (const auto& [node_id, found] : answers) {
       if (Response response; found.ok() && response.ParseFromString(*found)) {
         reply(std::move(response));
         return;
       }
     }
-    OnWorker(worker_, reply, [this, own, answers]() -> absl::StatusOr<Response> {
-      return WithUnsearchedNodes(own, deps_.config->cluster.node_id, answers, services_.usage());
-    });
+
+    const auto former = std::make_shared<absl::StatusOr<Response>>();
+    const auto find = [this, r, former](traffic::FormerLog& log) {
+      *former = FindInBucket(log, r);
+      return absl::IsNotFound(former->status()) ? absl::OkStatus() : former->status();
+    };
+    const auto respond = [this, reply, own, answers, former](const traffic::ArchivedNodes& archived) {
+      if (former->ok()) {
+        ReplyWithKeyName(**former, reply);
+        return;
+      }
+      OnWorker(worker_, reply, [this, own, answers, archived]() -> absl::StatusOr<Response> {
+        return WithUnsearchedNodes(own, deps_.config->cluster.node_id, answers, archived, services_.usage());
+      });
+    };
+    traffic::ReadFormerLogs(deps_.former_logs, {}, traffic::kQueryWithin, find, respond);
   };
   Own(r, [cluster = deps_.cluster, r, finish, reply = std::move(reply)](absl::StatusOr<Response> own) {
     if (cluster != nullptr && (absl::IsNotFound(own.status()) || absl::IsResourceExhausted(own.status()))) {

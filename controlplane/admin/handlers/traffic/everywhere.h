@@ -10,6 +10,7 @@
 
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/admin/usage/former_logs.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/admin/usage_copies/keeper.h"
 #include "controlplane/service/on_worker.h"
@@ -60,17 +61,59 @@ struct Asker {
   traffic::Worker& worker;
 };
 
+// The rows that a result from the request logs should have, and what the bucket has supplied of them.
+struct CoveredRows {
+  sums::Interval ids;
+  std::string node_id;  // "" = all
+  traffic::ArchivedNodes archived;
+};
+
 // Completes the nodes of a result from the request logs, and replies. See UsageKeeper::NoteGoneRows.
 template <class Response>
-void ReplyWithGoneRows(traffic::Worker& worker, UsageKeeper& usage, sums::Interval ids, const std::string& node_id,
-                       Response all, Reply<Response> reply) {
+void ReplyWithGoneRows(traffic::Worker& worker, UsageKeeper& usage, CoveredRows rows, Response all,
+                       Reply<Response> reply) {
   OnWorker(worker, std::move(reply),
-           [&usage, ids, node_id, all = std::move(all)]() mutable -> absl::StatusOr<Response> {
+           [&usage, rows = std::move(rows), all = std::move(all)]() mutable -> absl::StatusOr<Response> {
              std::vector<v1::NodePart> nodes(all.nodes().begin(), all.nodes().end());
-             usage.NoteGoneRows(ids, node_id, &nodes);
+             usage.NoteGoneRows(rows.ids, rows.node_id, rows.archived, &nodes);
              all.mutable_nodes()->Assign(nodes.begin(), nodes.end());
              return std::move(all);
            });
+}
+
+// What is asked of the bucket.
+struct FormerQuestion {
+  std::string node_id;  // "" = all
+  int64_t first_id = 0;
+  Duration time_limit = traffic::kSearchWithin;
+};
+
+// Completes the result of the present nodes with the rows that only the bucket has.
+// `add`: absl::Status(traffic::FormerLog&, Response& all). `done`: void(Response, const traffic::ArchivedNodes&).
+template <class Response, class Add, class Done>
+void AddFormerRows(const Deps& deps, const FormerQuestion& question, absl::StatusOr<Response> present,
+                   const Reply<Response>& reply, Add add, Done done) {
+  const std::string& node_id = question.node_id;
+  // A node that is no member may be a former one.
+  const absl::Status unknown = present.status();
+  if (!unknown.ok() && (!absl::IsNotFound(unknown) || node_id.empty())) {
+    reply(unknown);
+    return;
+  }
+
+  const auto all = std::make_shared<Response>(std::move(present).value_or(Response()));
+  traffic::FormerScope scope = traffic::FormerScope::Beside(all->nodes(), node_id);
+  scope.first_id = question.first_id;
+  traffic::ReadFormerLogs(
+      deps.former_logs, std::move(scope), question.time_limit,
+      [all, add = std::move(add)](traffic::FormerLog& log) { return add(log, *all); },
+      [all, unknown, node_id, reply, done = std::move(done)](const traffic::ArchivedNodes& archived) {
+        if (unknown.ok() || (archived.problem.ok() && archived.last_ids.contains(node_id))) {
+          done(std::move(*all), archived);
+        } else {
+          reply(unknown);
+        }
+      });
 }
 
 // What is asked of the other nodes.

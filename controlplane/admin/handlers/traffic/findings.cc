@@ -35,20 +35,27 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListFindingsRequest& r, Rep
     reply(status);
     return;
   }
-  const auto arrange = [this, request, reply](absl::StatusOr<Response> all) {
-    const absl::Status status = all.ok() ? Arrange(QueryOf(request, "-requests"), &*all) : all.status();
-    if (!status.ok()) {
+  const auto arrange = [this, request, reply](Response all, const traffic::ArchivedNodes& archived) {
+    if (const absl::Status status = Arrange(QueryOf(request, "-requests"), &all); !status.ok()) {
       reply(status);
       return;
     }
-    *all->mutable_since() = request.since();
-    *all->mutable_until() = request.until();
+    *all.mutable_since() = request.since();
+    *all.mutable_until() = request.until();
     const sums::Interval ids = {traffic::MicrosOf(request.since()) - 1, traffic::MicrosOf(request.until())};
-    ReplyWithGoneRows(worker_, services_.usage(), ids, request.node_id(), *std::move(all), reply);
+    ReplyWithGoneRows(worker_, services_.usage(), {ids, request.node_id(), archived}, std::move(all), reply);
+  };
+  const auto add_former = [request](traffic::FormerLog& log, Response& all) -> absl::Status {
+    AURORA_ASSIGN_OR_RETURN(Response part, traffic::CountFindings(log, request));
+    traffic::MergeFindings(std::move(part), &all);
+    return absl::OkStatus();
   };
   Everywhere<v1::ListFindingsRequest, Response>(
       {deps_, worker_}, peers::kListFindings, request,
-      [this](const auto& own, auto done) { Own(own, std::move(done)); }, traffic::MergeFindings, arrange);
+      [this](const auto& own, auto done) { Own(own, std::move(done)); }, traffic::MergeFindings,
+      [this, node_id = request.node_id(), reply, add_former, arrange](absl::StatusOr<Response> present) {
+        AddFormerRows(deps_, {node_id}, std::move(present), reply, add_former, arrange);
+      });
 }
 
 }  // namespace aurora::admin

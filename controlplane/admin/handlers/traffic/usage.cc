@@ -4,14 +4,17 @@
 #include <map>
 #include <set>
 
+#include "absl/strings/strip.h"
 #include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/audit/audited.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/people/named_usage.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
+#include "controlplane/admin/handlers/traffic/former_repricing.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/services/services.h"
 #include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/admin/usage/index/log_search.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/policy/rbac/rights.h"
@@ -119,12 +122,16 @@ v1::ExplainResponse Explained(v1::UsageEntry entry) {
   return out;
 }
 
+std::string TeamsOfLookup(const v1::ExplainRequest& request) {
+  return request.auth_key().starts_with(kOnlyPath) ? request.auth_key().substr(kOnlyPath.size()) : "";
+}
+
 // `teams`: "" = of any path.
-absl::StatusOr<v1::UsageEntry> FindUsageOfTeams(const std::string& file, const std::string& request_id,
+absl::StatusOr<v1::UsageEntry> FindUsageOfTeams(traffic::RequestLog& log, const std::string& request_id,
                                                 std::string_view teams) {
   absl::StatusOr<v1::UsageEntry> entry;
   for (const std::string& team : access::TeamPaths(teams)) {
-    entry = traffic::FindUsage(file, request_id, team);
+    entry = traffic::FindUsage(log, request_id, team);
     if (!absl::IsNotFound(entry.status())) {
       break;
     }
@@ -171,23 +178,26 @@ void TrafficCalls::Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageRespons
   }
   AskTraffic<Response>(
       std::move(reply), [path = deps_.traffic_path, r, size = page->size] { return traffic::ListUsage(path, r, size); },
-      [store = deps_.store](Response answer, Reply<Response> done) {
-        std::set<std::string> ids;
-        for (const v1::UsageEntry& entry : answer.entries()) {
-          ids.insert(entry.auth_key_id());
-        }
-        if (ids.empty()) {
-          done(std::move(answer));
-          return;
-        }
-        auto both = std::make_shared<std::pair<Response, Reply<Response>>>(std::move(answer), std::move(done));
-        FindKeyNames(*store, ids, [both](const Names& names) {
-          for (v1::UsageEntry& entry : *both->first.mutable_entries()) {
-            entry.set_auth_key_name(NameOf(names, entry.auth_key_id()));
-          }
-          both->second(std::move(both->first));
-        });
-      });
+      [this](Response answer, Reply<Response> done) { ReplyWithKeyNames(std::move(answer), std::move(done)); });
+}
+
+void TrafficCalls::ReplyWithKeyNames(v1::ListUsageResponse page, Reply<v1::ListUsageResponse> reply) const {
+  std::set<std::string> ids;
+  for (const v1::UsageEntry& entry : page.entries()) {
+    ids.insert(entry.auth_key_id());
+  }
+  if (ids.empty()) {
+    reply(std::move(page));
+    return;
+  }
+
+  const auto named = std::make_shared<v1::ListUsageResponse>(std::move(page));
+  FindKeyNames(*deps_.store, ids, [named, reply = std::move(reply)](const Names& names) {
+    for (v1::UsageEntry& entry : *named->mutable_entries()) {
+      entry.set_auth_key_name(NameOf(names, entry.auth_key_id()));
+    }
+    reply(std::move(*named));
+  });
 }
 
 void TrafficCalls::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Reply<v1::RepriceUsageResponse> reply) {
@@ -195,8 +205,10 @@ void TrafficCalls::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Rep
   const int64_t since = r.since().seconds() * 1'000'000 + r.since().nanos() / 1000;
   const int64_t until =
       r.has_until() ? r.until().seconds() * 1'000'000 + r.until().nanos() / 1000 : deps_.unix_ms() * 1000;
-  const bool numbers = r.page_token().find_first_not_of("0123456789") == std::string::npos;
-  if (!r.has_since() || since < 0 || until < since || !numbers || r.page_token().size() > 18) {
+  absl::string_view token = r.page_token();
+  const bool is_in_bucket = deps_.former_logs != nullptr && absl::ConsumePrefix(&token, Absl(kFormerPageMark));
+  const bool numbers = token.find_first_not_of("0123456789") == absl::string_view::npos;
+  if (!r.has_since() || since < 0 || until < since || !numbers || token.size() > 18) {
     reply(InvalidArgument(!r.has_since()  ? "since: is required, such as 2026-07-28T10:00:00Z"
                           : until < since ? "until: is before since"
                           : since < 0     ? "since: is before 1970"
@@ -212,9 +224,21 @@ void TrafficCalls::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Rep
   call.mutable_reprice()->set_since_us(since);
   call.mutable_reprice()->set_until_us(until);
   *call.mutable_reprice()->mutable_selectors() = r.selectors();
-  call.mutable_reprice()->set_after_row(r.page_token().empty() ? 0 : std::stoll(r.page_token()));
+  call.mutable_reprice()->set_after_row(token.empty() ? 0 : std::stoll(std::string(token)));
+  if (is_in_bucket) {
+    RepriceFormerRows({deps_, worker_, services_}, call.reprice(), services_.AfterReprice(std::move(reply)));
+    return;
+  }
+
+  Reply<Response> then_in_bucket = [this, reply = std::move(reply)](absl::StatusOr<Response> page) {
+    if (page.ok() && page->next_page_token().empty()) {
+      ContinueInBucket(deps_, *std::move(page), reply);
+    } else {
+      reply(std::move(page));
+    }
+  };
   AskTraffic<Response>(
-      services_.AfterReprice(std::move(reply)),
+      services_.AfterReprice(std::move(then_in_bucket)),
       [&config = *deps_.config, call]() -> absl::StatusOr<Response> {
         AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::CallDataPlane(config, call));
         Response out;
@@ -250,20 +274,37 @@ void TrafficCalls::Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> r
   AskTraffic<Response>(
       std::move(reply),
       [path = deps_.traffic_path, r]() -> absl::StatusOr<Response> {
-        const std::string team = r.auth_key().starts_with(kOnlyPath) ? r.auth_key().substr(kOnlyPath.size()) : "";
-        AURORA_ASSIGN_OR_RETURN(v1::UsageEntry entry, FindUsageOfTeams(path, r.request_id(), team));
+        const std::string team = TeamsOfLookup(r);
+        AURORA_ASSIGN_OR_RETURN(traffic::LogSearch log, traffic::LogSearch::Open(path, traffic::kQueryWithin));
+        AURORA_ASSIGN_OR_RETURN(v1::UsageEntry entry, FindUsageOfTeams(log, r.request_id(), team));
         Response out = Explained(std::move(entry));
         AURORA_RETURN_IF_ERROR(traffic::FindTexts(path, !team.empty(), &out));
         return out;
       },
-      [store = deps_.store](Response answer, Reply<Response> done) {
-        auto both = std::make_shared<std::pair<Response, Reply<Response>>>(std::move(answer), std::move(done));
-        FindKeyNames(*store, {both->first.auth_key_id()}, [both](const Names& names) {
-          both->first.set_auth_key_name(NameOf(names, both->first.auth_key_id()));
-          both->first.mutable_served()->set_auth_key_name(both->first.auth_key_name());
-          both->second(std::move(both->first));
-        });
-      });
+      [this](Response answer, Reply<Response> done) { ReplyWithKeyName(std::move(answer), std::move(done)); });
+}
+
+absl::StatusOr<v1::ExplainResponse> TrafficCalls::FindInBucket(traffic::RequestLog& log,
+                                                               const v1::ExplainRequest& r) const {
+  AURORA_ASSIGN_OR_RETURN(v1::UsageEntry entry, FindUsageOfTeams(log, r.request_id(), TeamsOfLookup(r)));
+  v1::ExplainResponse out = Explained(std::move(entry));
+  AURORA_RETURN_IF_ERROR(deps_.former_logs->FindTexts(out));
+
+  const bool has_texts = !out.request_text().empty() || !out.answer_text().empty();
+  if (has_texts && !traffic::IsUnambiguous(log, out.served(), /*by_key=*/true).value_or(false)) {
+    out.clear_request_text();
+    out.clear_answer_text();
+  }
+  return out;
+}
+
+void TrafficCalls::ReplyWithKeyName(v1::ExplainResponse found, Reply<v1::ExplainResponse> reply) const {
+  const auto named = std::make_shared<v1::ExplainResponse>(std::move(found));
+  FindKeyNames(*deps_.store, {named->auth_key_id()}, [named, reply = std::move(reply)](const Names& names) {
+    named->set_auth_key_name(NameOf(names, named->auth_key_id()));
+    named->mutable_served()->set_auth_key_name(named->auth_key_name());
+    reply(std::move(*named));
+  });
 }
 
 void TrafficCalls::Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {

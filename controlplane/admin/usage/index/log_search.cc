@@ -14,7 +14,13 @@ namespace aurora::traffic {
 class LogSearch::Pass {
  public:
   Pass(LogSearch& search, const LogQuery& query, schema::UsageVisitor visit)
-      : search_(search), query_(query), visit_(visit) {}
+      : search_(search),
+        query_(query),
+        visit_(visit),
+        // No id is below the start of its request.
+        first_id_(std::max(query.first_id, query.since_us)),
+        uses_terms_(!query.terms.ranges.empty() &&
+                    (query.is_wanted_caller == nullptr || !search.MayHaveCaller(query.is_wanted_caller))) {}
 
   absl::StatusOr<int64_t> Run() {
     int64_t last_id = query_.last_id;
@@ -34,9 +40,9 @@ class LogSearch::Pass {
       return absl::OkStatus();
     }
     last_id = std::min(last_id - segment.longest_us, query_.until_us) + segment.longest_us;
-    if (!query_.terms.ranges.empty()) {
+    if (uses_terms_) {
       if (auto ids = postings_.Find(*search_.index_, segment, query_.terms); ids.ok()) {
-        std::erase_if(*ids, [&](int64_t id) { return id > last_id || id < query_.since_us; });
+        std::erase_if(*ids, [&](int64_t id) { return id > last_id || id < first_id_; });
         return schema::ForUsageRows(*search_.log_.db(), *ids, std::bind_front(&Pass::Visit, this), proceed_);
       }
     } else if (SumsSuffice(segment) && OfferSums(segment).value_or(false)) {
@@ -63,7 +69,7 @@ class LogSearch::Pass {
   }
 
   absl::Status Scan(sums::Interval ids) {
-    ids.after = std::max(ids.after, query_.since_us - 1);  // No id is below the start of its request.
+    ids.after = std::max(ids.after, first_id_ - 1);
     if (ended_ || ids.last <= ids.after) {
       return absl::OkStatus();
     }
@@ -87,6 +93,8 @@ class LogSearch::Pass {
   LogSearch& search_;
   const LogQuery& query_;
   const schema::UsageVisitor visit_;
+  const int64_t first_id_;
+  const bool uses_terms_;
   const schema::UsageProgress proceed_ = [this](int64_t id) { return Proceed(id); };
   PostingReader postings_;
   bool advanced_ = false;

@@ -77,6 +77,8 @@ absl::Status PostingWriter::WriteCallers(sqlite::Database& index, const Segment&
 Terms Terms::OfSession(std::string_view session) {
   Terms terms;
   if (!session.empty()) {
+    terms.kind = Kind::kSession;
+    terms.value = session;
     terms.ranges.emplace_back(SessionTerm(session), SessionTerm(session));
   }
   return terms;
@@ -85,6 +87,8 @@ Terms Terms::OfSession(std::string_view session) {
 Terms Terms::OfRequestId(std::string_view id) {
   const std::string term = RequestTerm(id);
   Terms terms;
+  terms.kind = Kind::kRequestId;
+  terms.value = id;
   for (const size_t size : kTermSizes) {
     if (size < term.size()) {
       terms.ranges.emplace_back(term.substr(0, size), term.substr(0, size));
@@ -96,6 +100,7 @@ Terms Terms::OfRequestId(std::string_view id) {
 
 Terms Terms::OfRequestIdPrefix(std::string_view prefix) {
   Terms terms = OfRequestId(prefix);
+  terms.kind = Kind::kRequestIdPrefix;
   terms.ranges.back().second += '\xff';  // No request id has this byte.
   return terms;
 }

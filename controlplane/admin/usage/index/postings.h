@@ -35,7 +35,10 @@ struct Terms {
   static Terms OfRequestId(std::string_view id);
   static Terms OfRequestIdPrefix(std::string_view prefix);
 
-  std::vector<std::pair<std::string, std::string>> ranges;  // with both ends
+  enum class Kind : uint8_t { kNone, kSession, kRequestId, kRequestIdPrefix };
+  Kind kind = Kind::kNone;
+  std::string value;
+  std::vector<std::pair<std::string, std::string>> ranges;  // of the index, with both ends
 };
 
 class PostingReader {
