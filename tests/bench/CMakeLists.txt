@@ -12,8 +12,9 @@ if(NOT AURORA_SANITIZE)
   aurora_binary(translation_cost SOURCES translation_cost.cc DEPS aurora::translate_translator)
   aurora_binary(validation_cost SOURCES validation_cost.cc DEPS aurora::http_payload simdjson::simdjson)
   aurora_binary(find_spans SOURCES find_spans.cc DEPS aurora::guardrails_detect)
+  aurora_binary(fill_bucket SOURCES fill_bucket.cc DEPS aurora::bucket_log_archive aurora::s3)
   aurora_binary(fill_log SOURCES fill_log.cc DEPS aurora::schema)
-  set_target_properties(fill_log find_spans translation_cost validation_cost
+  set_target_properties(fill_bucket fill_log find_spans translation_cost validation_cost
                         PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)
 endif()
 

@@ -105,6 +105,9 @@ def test_a_client_that_gives_up_has_that_outcome_and_its_wait(shared):
     assert row["outcome"] == "cancelled"
     assert row["error"] == f"The client gave up after {row['latency_us'] // 1000 / 1000:g} s."
     assert ctl(shared, "requests", "list", "--key", key_id).stdout.splitlines()[1].split()[1] == "cancelled"
+    assert rows(shared, key_id, "--status", "cancelled") == [row]
+    shown = [line.split() for line in ctl(shared, "requests", "get", row["log_id"]).stdout.splitlines()]
+    assert ["status", "cancelled"] in shown and ["status", "0"] not in shown
 
 
 def test_a_visit_to_the_key_page_is_no_request(shared):
