@@ -1,4 +1,4 @@
-import gc, shutil, signal
+import gc, shutil, signal, zlib
 from pathlib import Path
 
 import pytest
@@ -9,12 +9,14 @@ from support.node import Node, spawned
 from support.periods import DAY, stay_within
 
 # Started last, one of these would run on alone. Files that compute alternate with files that wait for timeouts.
-LONG_FILES = ["test_bucket_faults.py", "test_bucket_restore.py",
+LONG_FILES = ["test_bucket_faults.py", "test_bucket_restore.py", "test_bucket_log.py",
               "test_cluster_netns.py", "test_dashboard.py", "test_failover.py", "test_agents.py", "test_failover_voters.py",
               "test_backup.py", "test_dashboard_operator.py", "test_cluster.py", "test_dashboard_policy.py", "test_dashboard_forms.py",
               "test_cluster_peers.py", "test_new_user.py", "test_failover_lb.py", "test_sync_scale.py", "test_joining.py",
-              "test_sync.py", "test_settings.py", "test_rotation.py"]
+              "test_sync.py", "test_dashboard_fields.py", "test_settings.py", "test_rotation.py", "test_dashboard_links.py",
+              "test_plan_fields.py"]
 MAIN_PATHS = set(Path(__file__).with_name("main_paths.txt").read_text().splitlines())
+LONG_TESTS = set(Path(__file__).with_name("long_tests.txt").read_text().splitlines())
 
 
 def pytest_configure(config):
@@ -47,11 +49,17 @@ def pytest_runtest_setup(item):
         pytest.fail("tools/test installs no browser; list another test in main_paths.txt")
 
 
+def pytest_itemcollected(item):
+    if f"{item.path.parent.name}/{item.path.name}::{item.name}" in LONG_TESTS:
+        item.add_marker(pytest.mark.long)
+
+
 def pytest_collection_modifyitems(config, items):
     if config.getoption("--except-main-paths"):
         items[:] = [item for item in items if not is_main_path(item)]
     place = {name: k for k, name in enumerate(LONG_FILES)}
-    items.sort(key=lambda item: place.get(item.path.name, len(place)))
+    # The other files are mixed, or all the browsers of one folder would run at once.
+    items.sort(key=lambda item: (place.get(item.path.name, len(place)), zlib.crc32(item.path.name.encode())))
 
 
 @pytest.fixture(scope="module", autouse=True)
