@@ -258,7 +258,7 @@ bucket:
 
 persistence:
   # One claim per pod. false: an emptyDir, so a deleted pod comes back as a new node and gets policy from the others, or from
-  # `bucket`; its request log is lost. All of `persistence` but retentionPolicy is immutable once installed
+  # `bucket`, which alone keeps its request log. All of `persistence` but retentionPolicy is immutable once installed
   # (README, "Immutable fields").
   enabled: true
   # Room for usage (AURORA_STORAGE_TRAFFIC_MAX_BYTES, 2 GiB by default), 0.5 GiB that stays free, policy and usage sums.
