@@ -1,4 +1,4 @@
-"""A clone compiles with Clang's precompiled header after the clone that filled the compiler cache was removed."""
+"""Clones agree on the checksum of a precompiled header, and each compiles after the one before it was removed."""
 
 import os
 import shutil
@@ -10,7 +10,7 @@ from pathlib import Path
 COMPILE_PCH = Path(__file__).resolve().parents[2] / "tools/cmake/compile-pch"
 
 
-def build(clone, value):
+def build(compiler, clone, value):
     """Returns the header's checksum."""
     clone.mkdir()
     for name, text in {
@@ -22,7 +22,7 @@ def build(clone, value):
         os.utime(clone / name, (1, 1))  # ccache stores nothing that depends on a file of this second
     env = {**os.environ, "CCACHE_DIR": f"{clone.parent}/cache", "CCACHE_BASEDIR": str(clone), "CCACHE_NOHASHDIR": "1"}
     env |= {"CCACHE_SLOPPINESS": "pch_defines,time_macros,include_file_ctime", "CCACHE_PCH_EXTSUM": "1"}
-    command = [COMPILE_PCH, "ccache", "clang++-22", "-Xclang", "-fno-pch-timestamp", "-include", clone / "a.h", "-c"]
+    command = [COMPILE_PCH, "ccache", *compiler, "-include", clone / "a.h", "-c"]
     for arguments in ("-x c++-header -MD -MF a.d -o a.h.gch pch.cc", "-o a.o a.cc"):
         subprocess.run([*command, *arguments.split()], cwd=clone, env=env, check=True)
     checksum = (clone / "a.h.gch.sum").read_text()
@@ -32,5 +32,8 @@ def build(clone, value):
 
 if not (shutil.which("ccache") and shutil.which("clang++-22")):
     sys.exit(77)
-with tempfile.TemporaryDirectory() as folder:
-    assert build(Path(folder, "first"), 1) == build(Path(folder, "second"), 1) != build(Path(folder, "third"), 2)
+for compiler in (["clang++-22", "-Xclang", "-fno-pch-timestamp"], ["c++"]):
+    with tempfile.TemporaryDirectory() as folder:
+        values = {"first": 1, "second": 1, "third": 2}
+        first, second, third = (build(compiler, Path(folder, name), value) for name, value in values.items())
+        assert first == second != third, compiler
