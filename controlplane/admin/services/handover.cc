@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "aurora/v1/kept.pb.h"
+#include "controlplane/admin/usage/former_logs.h"
 #include "shared/log/log.h"
 
 namespace aurora::admin {
@@ -23,6 +24,11 @@ bool AnyIsUnfinished(const peers::Responses& hubs) {
 
 void Handover::Start(peers::Dispatcher& calls) {
   calls.Handle(peers::kHandover, [this](const v1::HandoverRequest& request, const Reply<v1::HandoverResponse>& reply) {
+    // A repricing ends with this call, and the next list must show its costs.
+    if (deps_.former_logs != nullptr) {
+      deps_.former_logs->OnBucketChanged();
+    }
+
     usage_.Fetch(request.node_id(), [this, request, reply](const absl::Status& usage) {
       audit_.Fetch(request.node_id(), [usage, reply](const absl::Status& audit) {
         if (usage.ok() && audit.ok()) {

@@ -1,6 +1,6 @@
 // FormerLogs: the rows that no present node has, as the cluster's bucket keeps them. controlplane/bucket has the real
 // ones. Source: docs/internals/request-log.md#in-the-bucket.
-// Thread: executor and OnOwnLogChanged on any. The other calls wait for the bucket, so only the executor may make them.
+// Thread: executor and the On calls on any. The others wait for the bucket, so only the executor may make them.
 // Errors: those of the bucket; DeadlineExceeded if it is too slow.
 #pragma once
 
@@ -68,6 +68,8 @@ class FormerLogs {
   virtual absl::StatusOr<std::optional<sums::Interval>> FindOwnRepriced(Afterwards afterwards) = 0;
   // Rows of this node's own log have new costs.
   virtual void OnOwnLogChanged() = 0;
+  // Another node may have repriced rows in the bucket.
+  virtual void OnBucketChanged() = 0;
 };
 
 // Has `read` query the former logs on their executor, and then calls `done` with what it has learnt, including any

@@ -33,6 +33,7 @@ class LogQueries final : public traffic::FormerLogs {
                                                    const traffic::PriceBatches& price) override;
   absl::StatusOr<std::optional<sums::Interval>> FindOwnRepriced(Afterwards afterwards) override;
   void OnOwnLogChanged() override { writer_.UploadSoon(); }
+  void OnBucketChanged() override { cache_.ForgetList(); }
 
   void Stop();
 

@@ -98,6 +98,7 @@ def test_repricing_reaches_former_nodes_and_totals_and_budgets_follow(deployment
         result = tasks[1].ctl("usage", "reprice", "--since", "1h")
         assert (result["changed"], result["not_repriced_nano_usd"]) == (len(ids), 0)
         for task in tasks:
+            assert {row["cost_nano_usd"] for row in listed(task)} == {usd * 10**9}
             check_costs(task, ids, usd)
     assert tasks[0].ctl("usage", "reprice", "--since", "1h")["changed"] == 0
 
