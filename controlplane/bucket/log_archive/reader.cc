@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "controlplane/admin/usage/block_reads.h"
 #include "controlplane/bucket/log_archive/piece.h"
 #include "shared/base/status.h"
 
@@ -175,6 +176,7 @@ class Reader::Pass {
     }
   }
 
+  // A search may end for lack of time only once its next page would begin at an earlier row.
   bool MayStop() const { return limit_ == Limit::kStopsInTime && last_id_ < query_.last_id; }
 
   Reader& reader_;

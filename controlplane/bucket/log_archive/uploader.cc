@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controlplane/admin/usage/block_reads.h"
 #include "controlplane/admin/usage/index/segments.h"
 #include "controlplane/bucket/log_archive/piece.h"
 #include "controlplane/bucket/log_archive/prompts.h"

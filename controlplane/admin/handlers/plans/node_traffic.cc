@@ -48,14 +48,21 @@ absl::Status AddFormerTraffic(const config::Config& config, const v1::RecentTraf
   return absl::OkStatus();
 }
 
-void CompleteFromBucket(const Deps& deps, v1::RecentTrafficRequest query, const NodeTraffic& present,
+traffic::FormerScope ScopeBeside(const NodeTraffic& present) {
+  traffic::FormerScope scope;
+  for (const std::string& bytes : present.parts) {
+    v1::RecentTraffic part;
+    part.ParseFromString(bytes);
+    scope.present[part.node().id()] = part.log_start_id();
+  }
+  return scope;
+}
+
+void CompleteFromBucket(const Deps& deps, const v1::RecentTrafficRequest& query, const NodeTraffic& present,
                         std::function<void(const NodeTraffic&)> done) {
   const auto all = std::make_shared<NodeTraffic>(present);
-  const auto add = [&deps, query = std::move(query), all](traffic::FormerScope scope, const auto& then) {
-    traffic::ReadFormerLogs(
-        deps.former_logs, std::move(scope), traffic::kReadForOutageWithin,
-        [&deps, query, all](traffic::FormerLog& log) { return AddFormerTraffic(*deps.config, query, log, *all); },
-        then);
+  const auto add = [&deps, query, all](traffic::FormerLog& log) {
+    return AddFormerTraffic(*deps.config, query, log, *all);
   };
   const auto finish = [all, done = std::move(done)](const traffic::ArchivedNodes& archived) {
     if (!archived.problem.ok()) {
@@ -64,20 +71,15 @@ void CompleteFromBucket(const Deps& deps, v1::RecentTrafficRequest query, const 
     done(*all);
   };
 
-  // The parts are large, so they are not decoded on the control loop.
-  const auto find_present = [all] {
-    traffic::FormerScope scope;
-    for (const std::string& bytes : all->parts) {
-      v1::RecentTraffic part;
-      part.ParseFromString(bytes);
-      scope.present[part.node().id()] = part.log_start_id();
+  const auto read = [&deps, add, finish](absl::StatusOr<traffic::FormerScope> scope) {
+    if (scope.ok()) {
+      traffic::ReadFormerLogs(deps.former_logs, *std::move(scope), traffic::kReadForOutageWithin, add, finish);
+    } else {
+      finish({.problem = scope.status()});
     }
-    return scope;
   };
-  const auto on_scope = [add, finish](absl::StatusOr<traffic::FormerScope> scope) {
-    scope.ok() ? add(*std::move(scope), finish) : finish({.problem = scope.status()});
-  };
-  OnWorker<traffic::FormerScope>(deps.former_logs->executor(), on_scope, find_present);
+  // The parts are large, so they are not decoded on the control loop.
+  OnWorker<traffic::FormerScope>(deps.former_logs->executor(), read, [all] { return ScopeBeside(*all); });
 }
 
 // Awaits the part of this node and those of its peers.
