@@ -48,6 +48,14 @@ absl::Status NoNumber(std::string_view text) {
   return NotAllowed(text, "a number such as 12.5");
 }
 
+// `small` has three decimals, so it needs fewer or more to be accepted.
+absl::Status Ambiguous(std::string_view text, const std::string& small, const std::string& large) {
+  std::string shortest = small.substr(0, small.find_last_not_of('0') + 1);
+  shortest.resize(shortest.size() - (shortest.ends_with('.') ? 1 : 0));
+  return InvalidArgument("\"" + std::string(config::Trim(text)) + "\" can mean " + shortest + " or " + large +
+                         "; write " + (shortest == small ? small + "0" : shortest) + " or " + large);
+}
+
 // The same number with a point before its decimals, and nothing else but digits.
 absl::StatusOr<std::string> Plain(std::string_view text) {
   std::string out;
@@ -79,11 +87,7 @@ absl::StatusOr<std::string> Plain(std::string_view text) {
   }
   std::string small = sign + std::string(front.empty() ? "0" : front) + "." + out.substr(last + 1);
   if (HasGroups(out, decimal) && front != "0") {
-    const std::string large = sign + Without(out, decimal);
-    std::string short_small = small.substr(0, small.find_last_not_of('0') + 1);
-    short_small.resize(short_small.size() - (short_small.ends_with('.') ? 1 : 0));
-    return InvalidArgument("\"" + std::string(config::Trim(text)) + "\" can mean " + short_small + " or " + large +
-                           "; write " + short_small + " or " + large);
+    return Ambiguous(text, small, sign + Without(out, decimal));
   }
   return small;
 }

@@ -252,6 +252,7 @@ TEST_CASE("numbers mean what people write, and what can mean two is asked back")
     CHECK(!ReadNumber(text).ok());
   }
   CHECK(ReadNumber("1.000").status().message() == "\"1.000\" can mean 1 or 1000; write 1 or 1000");
+  CHECK(ReadNumber("3.375").status().message() == "\"3.375\" can mean 3.375 or 3375; write 3.3750 or 3375");
   CHECK(ReadWhole("10,500").status().message() == "\"10,500\" can mean 10.5 or 10500; write 10.5 or 10500");
   CHECK(*ReadWhole("3.0") == 3);
   CHECK(ReadWhole("3.5").status().message() == "\"3.5\" is not allowed, want a whole number");
