@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "aurora/v1/spend.pb.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/base/types/deployments.h"
 #include "dataplane/snapshot/builder/reprice_selection.h"
@@ -71,6 +72,28 @@ model::Charge Recalculate(const model::Catalog& catalog, model::Bill bill, int64
   return model::ChargeOf(catalog, facts, bill);
 }
 
+// Charges a few made-up requests, so that multipliers, surcharges and estimates apply as they do to real ones.
+void FillRates(const model::Catalog& catalog, int64_t now_s, v1::ModelRates::Model& rates) {
+  constexpr int64_t kTokens = 10'000;
+  const auto charge = [&](model::TokenCounts tokens) {
+    tokens.input += 1;  // A request without tokens may be free.
+    const model::Bill bill = {rates.provider(), rates.model(), rates.unix_s(), /*failed=*/false, &tokens};
+    return Recalculate(catalog, bill, now_s);
+  };
+  const model::Charge base = charge({});
+  const auto rate = [&](const model::TokenCounts& tokens) {
+    return static_cast<double>(charge(tokens).nano_usd - base.nano_usd) / kTokens;
+  };
+
+  rates.set_is_priced(base.source != model::CostSource::kNone);
+  rates.set_input(rate({.input = kTokens}));
+  rates.set_output(rate({.output = kTokens}));
+  rates.set_cache_read(rate({.input = kTokens, .cached_input = kTokens}));
+  rates.set_cache_write(rate({.input = kTokens, .cache_creation_input = kTokens}));
+  rates.set_cache_write_1h(
+      rate({.input = kTokens, .cache_creation_input = kTokens, .cache_creation_1h_input = kTokens}));
+}
+
 }  // namespace
 
 PriceWiring::PriceWiring(const PublishedSnapshots& snapshots, const MeteringWiring& metering,
@@ -78,6 +101,7 @@ PriceWiring::PriceWiring(const PublishedSnapshots& snapshots, const MeteringWiri
     : snapshots_(snapshots), metering_(metering), budgets_(budgets) {
   calls.Add(DataPlaneCall::kReprice, std::bind_front(&PriceWiring::ServeReprice, this));
   calls.Add(DataPlaneCall::kRepriceBatches, std::bind_front(&PriceWiring::ServeRepriceBatches, this));
+  calls.Add(DataPlaneCall::kListRates, std::bind_front(&PriceWiring::ServeRates, this));
 }
 
 std::shared_ptr<const model::Snapshot> PriceWiring::SnapshotWithCatalog() const {
@@ -139,6 +163,19 @@ void PriceWiring::ReportModel(const model::UsageRecord& record) {
                            (has_price ? "" : ", or set self_hosted on a provider that is your own server");
   log::Warn(text, {{"event", "model_without_price"}});
   metering_.writer().SaveEvent("warning", "model_without_price", text);
+}
+
+void PriceWiring::ServeRates(const DataPlaneCall& call, const channel::Reply& reply) const {
+  const std::shared_ptr<const model::Catalog> catalog = snapshots_.Catalog();
+  v1::ModelRates rates;
+  if (catalog == nullptr || !rates.ParseFromString(call.list_rates())) {
+    reply(catalog == nullptr ? NoPolicyYet() : InvalidArgument("the list of models is malformed"));
+    return;
+  }
+  for (v1::ModelRates::Model& model : *rates.mutable_models()) {
+    FillRates(*catalog, std::time(nullptr), model);
+  }
+  reply(rates.SerializeAsString());
 }
 
 struct PriceWiring::Repricing {

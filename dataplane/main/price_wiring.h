@@ -31,6 +31,7 @@ class PriceWiring {
   void ReportModel(const model::UsageRecord& record);
   void ServeReprice(const DataPlaneCall& call, const channel::Reply& reply) const;
   void ServeRepriceBatches(const DataPlaneCall& call, const channel::Reply& reply) const;
+  void ServeRates(const DataPlaneCall& call, const channel::Reply& reply) const;
 
   struct Repricing;
   absl::StatusOr<Repricing> BeginRepricing(const DataPlaneCall::Reprice& asked) const;

@@ -22,6 +22,7 @@ void Directory::AddKey(std::string_view id, const v1::AuthKeyResolved& key, bool
                             .user_path = spec.user_path(),
                             .owner = owner,
                             .contact = shared ? signin::PersonSegment(spec.owner()) : "",
+                            .metadata = spec.metadata().text(),
                             .names_people = NamesPeople(spec),
                             .serves_tokens = serves_tokens,
                             .enabled = key.enabled(),

@@ -20,7 +20,8 @@ class Directory {
     std::string name;
     std::string user_path;
     Owner owner;
-    std::string contact;  // the `owner` of a key that others use too
+    std::string contact;   // the `owner` of a key that others use too
+    std::string metadata;  // a JSON object, or ""
     bool names_people = false;
     bool serves_tokens = false;  // server.jwt maps to it
     bool enabled = false;

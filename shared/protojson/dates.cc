@@ -60,7 +60,7 @@ absl::StatusOr<Time> ReadTime(std::string_view name, std::string_view text) {
   const std::string_view trimmed = config::Trim(text);
   AURORA_ASSIGN_OR_RETURN(const std::optional<int64_t> day, ReadDay(trimmed));
   if (day.has_value()) {
-    const bool ends = name == "expires_at" || name == "not_after" || name == "until";
+    const bool ends = name == "expires_at" || name == "not_after" || name.ends_with("until");
     constexpr int64_t kLastSecond = 253'402'300'799;  // of the year 9999, which people write for "never"
     return Time{std::min((*day + (ends ? 1 : 0)) * kDaySeconds, kLastSecond), 0};
   }

@@ -2,7 +2,9 @@
 // lost. Source: docs/internals/request-log.md. Thread: none of its own. Errors: as in aurora_db.h.
 // Tables:
 //    segment(first_id, last_id, ...)   consecutive batches of one day; the stamps are those of usage_stamp
-//    posting(segment, term, row_id, more_ids)   the rows with a request id or session; more_ids has 8 bytes for each
+//    posting(segment, term, row_id, more_ids)   the rows with a request id, session or path; more_ids has 8 bytes for
+//    each.
+//        The term "n" has instead the number of rows that a step has indexed with their paths.
 //    session_sums(segment, cells)   controlplane/admin/sums/cells.h
 //    caller(auth_key_id, user_path, day)   each pair that occurs, with its last day
 #pragma once

@@ -71,6 +71,11 @@ struct UsageRow {
   int64_t us_only = 0;               // as in TokenCounts; only for repricing
   std::string_view client_program;
   std::string_view server;
+  // Keyed hashes of a long prompt (dataplane/http/payload/conversation.h). 0: it has no such part, or is short.
+  int64_t opening_hash = 0;
+  int64_t system_hash = 0;
+  int64_t tools_hash = 0;
+  std::string_view cache_diagnosis;
 };
 
 enum class UsageForm : uint8_t {
@@ -169,6 +174,10 @@ inline constexpr UsageField kUsageFields[] = {
     {"us_only", &UsageRow::us_only, UsageForm::kNumber, Shown::kNowhere},
     {"client_program", &UsageRow::client_program, UsageForm::kName, Shown::kEverywhere},
     {"server", &UsageRow::server, UsageForm::kName, Shown::kEverywhere},
+    {"opening_hash", &UsageRow::opening_hash, UsageForm::kNumber, Shown::kNowhere},
+    {"system_hash", &UsageRow::system_hash, UsageForm::kNumber, Shown::kNowhere},
+    {"tools_hash", &UsageRow::tools_hash, UsageForm::kNumber, Shown::kNowhere},
+    {"cache_diagnosis", &UsageRow::cache_diagnosis, UsageForm::kText, Shown::kInApi},
 };
 
 // A stored row ends before this field if it and all later ones are 0 or "".

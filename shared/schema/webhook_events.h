@@ -19,6 +19,7 @@ struct WebhookEvent {
 inline constexpr std::array kWebhookEvents = {
     WebhookEvent{"budget_alert", "budget", ": ", false},
     WebhookEvent{"budget_spent", "budget", ": ", false},
+    WebhookEvent{"spend_spike", "spend", " is far above its usual day", true},
     WebhookEvent{"provider_unreachable", "provider", " cannot be reached", true},
     WebhookEvent{"provider_reachable", "provider", " can be reached again", true},
     WebhookEvent{"model_failing", "model", " keeps failing", true},

@@ -24,6 +24,7 @@ if(AURORA_TESTS)
   find_package(Python3 ${python_wanted} REQUIRED COMPONENTS Interpreter)
 endif()
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+find_path(XXHASH_INC xxhash.h REQUIRED)  # Only its header is used.
 pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 # Protobuf (module mode, before gRPC): shared/schema's row envelope and the policy messages need it in both

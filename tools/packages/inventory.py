@@ -17,7 +17,14 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-HEADERS = ("libcli11-dev", "libmsgpack-cxx-dev", "libtomlplusplus-dev", "node-llhttp", "nlohmann-json3-dev")
+HEADERS = (
+    "libcli11-dev",
+    "libmsgpack-cxx-dev",
+    "libtomlplusplus-dev",
+    "libxxhash-dev",
+    "node-llhttp",
+    "nlohmann-json3-dev",
+)
 FROM_SOURCE = ("libsimdjson-dev", "prometheus-cpp-dev")  # tools/source-packages
 COMMON_LICENCES = Path("/usr/share/common-licenses")
 SYSTEM = Path("/")

@@ -25,9 +25,10 @@ aurora_module(admin_handlers PCH messages
        listing.cc traffic/budgets.cc traffic/health.cc traffic/keys_and_limits.cc traffic/reports.cc
        token.cc traffic/everywhere.cc traffic/findings.cc traffic/former_repricing.cc traffic/limits.cc
        traffic/mcp_tools.cc traffic/person_filter.cc traffic/providers.cc traffic/usage.cc peer_calls.cc
+       spend/cache_misses.cc spend/months.cc spend/rates.cc spend/spike_watch.cc spend/why.cc
   DEPS aurora::policy_rbac aurora::policy_audit aurora::policy_backup aurora::base aurora::config aurora::crypto
        aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage aurora::admin_services
        aurora::verdicts
   PRIVATE_DEPS aurora::json aurora::admin_backup aurora::aws aurora::catalog aurora::log aurora::protojson aurora::schema aurora::sqlite
        aurora::signin aurora::changes_alarm aurora::changes_history aurora::changes_undo aurora::admin_recent
-       aurora::people aurora::policyfile)
+       aurora::people aurora::policyfile aurora::admin_causes)

@@ -220,6 +220,8 @@ class TrafficCalls {
   void Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v1::ListKeyUsageResponse> reply);
   void Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::ListTeamsResponse> reply);
   void Handle(const Caller& c, const v1::ListFindingsRequest& r, Reply<v1::ListFindingsResponse> reply);
+  void Handle(const Caller& c, const v1::CompareUsageRequest& r, Reply<v1::CompareUsageResponse> reply);
+  void Handle(const Caller& c, const v1::ListCacheMissesRequest& r, Reply<v1::ListCacheMissesResponse> reply);
   void Handle(const Caller& c, const v1::ListPeopleRequest& r, Reply<v1::ListPeopleResponse> reply);
   void Handle(const Caller& c, const v1::GetPersonRequest& r, Reply<v1::GetPersonResponse> reply);
 

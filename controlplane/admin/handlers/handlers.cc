@@ -10,6 +10,7 @@
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/policy/placeholder_key.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
+#include "controlplane/admin/handlers/spend/spike_watch.h"
 #include "controlplane/admin/handlers/traffic/attention.h"
 #include "controlplane/admin/services/services.h"
 #include "controlplane/admin/services/system.h"
@@ -160,6 +161,7 @@ Handlers::Handlers(Deps deps)
   backup_scheduler_ = std::make_unique<BackupScheduler>(deps_, *backup_);
   audit_.emplace(deps_, *worker_, *services_, *peer_calls_);
   traffic_.emplace(deps_, *worker_, *trials_, *services_);
+  spike_watch_ = std::make_unique<SpikeWatch>(deps_, *traffic_);
   plans_.emplace(deps_, *traffic_, *trials_);
   attention_ = std::make_unique<AttentionReader>(*this);
   HandlePeerCalls();
@@ -194,6 +196,9 @@ void Handlers::Tick() {
   const bool is_leaf = deps_.cluster != nullptr && deps_.cluster->IsLeaf();
   if (!is_leaf && backfill_.TakeTurn(deps_.unix_ms())) {
     BackfillPlaceholderKey(deps_);
+  }
+  if (!is_leaf) {
+    spike_watch_->Tick(deps_.unix_ms());
   }
   backup_scheduler_->Tick();
   repricer_->Tick(deps_.unix_ms());

@@ -29,6 +29,7 @@ namespace aurora::admin {
 class AttentionReader;
 class BackupResponder;
 class BackupScheduler;
+class SpikeWatch;
 
 template <class Calls, class Request>
 concept Handles = requires(Calls& calls, const Caller& c, const Request& r) { calls.Handle(c, r, nullptr); };
@@ -107,6 +108,7 @@ class Handlers {
   std::unique_ptr<BackupResponder> backup_responder_;
   std::unique_ptr<BackupScheduler> backup_scheduler_;
   std::unique_ptr<Repricer> repricer_;
+  std::unique_ptr<SpikeWatch> spike_watch_;
   std::unique_ptr<traffic::Worker> worker_;
   std::unique_ptr<traffic::Worker> trials_;  // for tests of providers, as one that hangs must not hold up other calls
   std::unique_ptr<ReferenceFinder> references_;

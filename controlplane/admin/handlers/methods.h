@@ -17,7 +17,7 @@
   X(RecordPersonalKey) \
   X(TestWebhook) X(ListMcpTools) X(SignOutPerson) X(ListChanges) X(UndoChange) X(PlanChange) \
   X(UnsafeRecover) X(ListAdminTokens) X(GetAdminToken) X(CreateAdminToken) X(RotateAdminToken) X(RevokeAdminToken) \
-  X(ListKeyUsage) X(ListTeams) X(ListFindings) X(ListServedModels) \
+  X(ListKeyUsage) X(ListTeams) X(ListFindings) X(ListServedModels) X(CompareUsage) X(ListCacheMisses) \
   X(ListPeople) X(GetPerson) X(BlockPerson) X(UnblockPerson) X(ListObjects) X(AssignObjects) \
   X(CordonNode) X(UncordonNode) X(SwitchRegion) X(CreateInvitation) X(ListInvitations) X(RevokeInvitation) \
   X(ContactNode) X(WhoAmI) X(FindAuthKey) X(SaveEdits) X(RehearseOutage)

@@ -14,7 +14,8 @@ namespace {
 constexpr uint64_t kCellsVersion = 1;
 constexpr uint32_t kNotSeen = UINT32_MAX;
 constexpr uint64_t kTagsBit = uint64_t{1} << 20;
-static_assert(uint64_t{2} << kPlaceOfTags == kTagsBit);
+constexpr uint64_t kCredentialBit = uint64_t{1} << 22;
+static_assert(uint64_t{2} << kPlaceOfTags == kTagsBit && uint64_t{2} << kPlaceOfCredential == kCredentialBit);
 
 void PutVarint(uint64_t n, std::string& out) {
   for (; n >= 0x80; n >>= 7) {
@@ -67,11 +68,11 @@ class CellReader {
     return names;
   }
 
-  // Looks ahead from the end of the mask, because the tags decide where the numbers before them are added.
-  size_t PeekTags(uint64_t mask, size_t most) {
+  // Looks ahead from the end of the mask, because this name decides where the numbers before it are added.
+  size_t PeekName(uint64_t mask, uint64_t bit, size_t most) {
     CellReader ahead = *this;
-    for (int n = std::popcount((mask & (kTagsBit - 1)) >> 1); n > 0; --n) {
-      ahead.Varint(INT64_MAX);
+    for (int n = std::popcount((mask & (bit - 1)) >> 1); n > 0 && !ahead.done(); ++ahead.at_) {
+      n -= static_cast<uint8_t>(*ahead.at_) < 0x80 ? 1 : 0;
     }
     const size_t index = ahead.Varint(most);
     return ahead.ok() ? index : Fail();
@@ -88,7 +89,7 @@ class CellReader {
     const int64_t last_start_s = time_s + static_cast<int64_t>(Varint(kTimeMaxS));
     if (sums != nullptr) {
       sums->last_start_s = std::max(sums->last_start_s, last_start_s);
-      sums->numbers[kPlaceOfTags] = 0;
+      sums->numbers[kPlaceOfTags] = sums->numbers[kPlaceOfCredential] = 0;
     }
     for (uint64_t n = Varint(Latencies::kBuckets); n > 0; --n) {
       const uint64_t bucket = Varint(Latencies::kBuckets - 1);
@@ -112,9 +113,11 @@ class CellReader {
   bool ok_ = true;
 };
 
-void PutSums(int64_t time_s, bool failed, uint32_t tags, const Sums& sums, std::string& out) {
+void PutSums(int64_t time_s, bool failed, const std::array<uint32_t, kNames>& names, const Sums& sums,
+             std::string& out) {
   std::array<int64_t, kNumbers> numbers = sums.numbers;
-  numbers[kPlaceOfTags] = tags;
+  numbers[kPlaceOfTags] = names[kTags];
+  numbers[kPlaceOfCredential] = names[kCredential];
 
   uint64_t mask = failed ? 1 : 0;
   for (size_t i = 0; i < kNumbers; ++i) {
@@ -221,8 +224,9 @@ bool Filter::Matches(const Cell& cell) const {
 }
 
 size_t Cells::KeyHash::operator()(const Key& key) const {
-  uint64_t hash = static_cast<uint64_t>(key.time_s) * 2 + (key.failed ? 1 : 0) + (uint64_t{key.names[kTags]} << 40);
-  for (size_t i = 0; i < kTags; i += 2) {
+  uint64_t hash = static_cast<uint64_t>(key.time_s) * 2 + (key.failed ? 1 : 0);
+  static_assert(kNames % 2 == 0);
+  for (size_t i = 0; i < kNames; i += 2) {
     hash = (std::rotl(hash, 23) ^ (uint64_t{key.names[i]} << 32 | key.names[i + 1])) * 0x9e3779b97f4a7c15ULL;
   }
   return hash ^ hash >> 32;
@@ -284,7 +288,7 @@ absl::Status Cells::AddEncoded(std::string_view bytes, const Filter& filter, Tim
   CellReader reader(bytes);
   reader.Head();
   std::vector<std::string_view> names = reader.Names();
-  const size_t no_tags = names.size();
+  const size_t no_name = names.size();
   names.emplace_back();
   // Each name is looked up once: as a path, which may be cut, and as anything else.
   std::vector<uint32_t> known(2 * names.size(), kNotSeen);
@@ -293,13 +297,16 @@ absl::Status Cells::AddEncoded(std::string_view bytes, const Filter& filter, Tim
   while (!reader.done()) {
     cell.time_s = static_cast<int64_t>(reader.Varint(kTimeMaxS));
     for (size_t field = 0; field < kTags; ++field) {
-      indexes[field] = reader.Varint(no_tags - 1);
+      indexes[field] = reader.Varint(no_name - 1);
       cell.names[field] = names[indexes[field]];
     }
     const uint64_t mask = reader.Varint(UINT64_MAX);
     cell.failed = (mask & 1) != 0;
-    indexes[kTags] = (mask & kTagsBit) == 0 ? no_tags : reader.PeekTags(mask, no_tags - 1);
+    indexes[kTags] = (mask & kTagsBit) == 0 ? no_name : reader.PeekName(mask, kTagsBit, no_name - 1);
     cell.names[kTags] = names[indexes[kTags]];
+    const bool has_credential = selection_.names[kCredential] && (mask & kCredentialBit) != 0;
+    indexes[kCredential] = has_credential ? reader.PeekName(mask, kCredentialBit, no_name - 1) : no_name;
+    cell.names[kCredential] = names[indexes[kCredential]];
     if (!reader.ok() || cell.time_s < range.since_s || cell.time_s >= range.until_s || !filter.Matches(cell)) {
       reader.AddSums(mask, cell.time_s, false, nullptr);
       continue;
@@ -331,7 +338,7 @@ std::string Cells::Encode() const {
     for (size_t field = 0; field < kTags; ++field) {
       PutVarint(key.names[field], out);
     }
-    PutSums(key.time_s, key.failed, key.names[kTags], sums, out);
+    PutSums(key.time_s, key.failed, key.names, sums, out);
   }
   return out;
 }

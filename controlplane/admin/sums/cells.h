@@ -1,11 +1,12 @@
-// Cells: sums of usage rows by time, key, path, endpoint, provider, model, alias and tags. The same table counts rows,
-// merges stored blocks and computes reports; a Selection says what it keeps apart.
+// Cells: sums of usage rows by time, key, path, endpoint, provider, model, alias, tags and credential. The same table
+// counts rows, merges stored blocks and computes reports; a Selection says what it keeps apart.
 // Source: docs/internals/usage-totals.md.
 // Thread: one at a time. Units: Unix seconds, UTC. Encoding, in varints: a version (1), the TimeUnit, the number of
 // names, each name as its length and bytes, then the cells. A cell is its time, the indexes of its first six names, a
 // mask, the numbers that the mask lists, its last start since its time, the number of latency buckets, and each bucket
 // with its count. Bit 0 of the mask says that the requests failed, bit i + 1 that number i is not 0. Numbers that a
-// reader does not know are skipped. The index of the tags has the place of a number, with bit 20.
+// reader does not know are skipped. The indexes of the tags and of the credential have the places of numbers,
+// with the bits 20 and 22.
 // Errors: DataLoss for bytes that no encoder wrote. Always: sums saturate instead of overflowing.
 #pragma once
 
@@ -30,7 +31,7 @@ inline constexpr int64_t kTimeMaxS = 253'402'300'800;  // the year 10000
 
 // The values are stored, and sent between nodes. Add new ones at the end.
 enum class TimeUnit : uint8_t { kMinute, kHour, kDay, kMonth, kNone };
-enum Name : uint8_t { kKey, kPath, kEndpoint, kProvider, kModel, kAlias, kTags, kNames };
+enum Name : uint8_t { kKey, kPath, kEndpoint, kProvider, kModel, kAlias, kTags, kCredential, kNames };
 enum Number : uint8_t {
   kRequests,
   kAttempts,
@@ -54,6 +55,7 @@ enum Number : uint8_t {
   kRescuedByFallback,
   kPlaceOfTags,  // This number is always 0, because the encoding has the tags in its place.
   kRescuedByNode,
+  kPlaceOfCredential,  // It is always 0 too.
   kNumbers
 };
 
@@ -98,8 +100,8 @@ struct Filter {
 
 struct Selection {
   TimeUnit unit = TimeUnit::kHour;
-  std::array<bool, kNames> names = {true, true, true, true, true, true, true};  // the others become ""
-  int path_depth = 0;                                                           // 0: the whole path
+  std::array<bool, kNames> names = {true, true, true, true, true, true, true, true};  // the others become ""
+  int path_depth = 0;                                                                 // 0: the whole path
   bool by_failed = true;
   bool latencies = true;  // adding them up takes a third of the time
 };

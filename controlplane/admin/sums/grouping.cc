@@ -13,7 +13,8 @@
 namespace aurora::sums {
 namespace {
 
-constexpr size_t kDimensionsMax = 4;
+constexpr size_t kDimensionsMax = 6;
+constexpr std::string_view kAnyMetadata = "metadata.FIELD";
 constexpr std::string_view kPathTree = "path_tree";
 
 std::string Quoted(std::string_view text) {
@@ -73,13 +74,16 @@ absl::StatusOr<Grouping> Grouping::Parse(std::string_view group_by, std::string_
                                                {"session", kEndpoint},
                                                {"tag", kTags},
                                                {kPerson, kPath},
-                                               {kNearestTeam, kPath}});
+                                               {kNearestTeam, kPath},
+                                               {"credential", kCredential},
+                                               {kAnyMetadata, kPath}});
   Grouping out;
   out.top_size_ = top_path.size();
   for (size_t begin = 0; !group_by.empty() && begin <= group_by.size();) {
     const std::string_view name = group_by.substr(begin, group_by.find(',', begin) - begin);
     begin += name.size() + 1;
-    const auto* const found = std::find_if(known.begin(), known.end(), [&](const auto& d) { return d.name == name; });
+    const std::string_view field = name.starts_with(kMetadata) ? name.substr(kMetadata.size()) : "";
+    const auto* const found = std::ranges::find(known, field.empty() ? name : kAnyMetadata, &Dimension::name);
     if (found == known.end()) {
       std::string allowed;
       for (const Dimension& dimension : known) {
@@ -87,11 +91,14 @@ absl::StatusOr<Grouping> Grouping::Parse(std::string_view group_by, std::string_
       }
       return InvalidArgument("group_by: " + Quoted(name) + " is unknown; allowed are " + allowed);
     }
-    if (out.Find(name) < out.size() || out.size() == kDimensionsMax) {
+    const auto is_same = [&](const Dimension& other) {
+      return other.name == found->name && other.metadata_field == field;
+    };
+    if (std::ranges::any_of(out.dimensions_, is_same) || out.size() == kDimensionsMax) {
       return InvalidArgument("group_by: " + Quoted(group_by) + " is not allowed; give at most " +
                              std::to_string(kDimensionsMax) + " groupings, each once");
     }
-    out.dimensions_.push_back(*found);
+    out.dimensions_.emplace_back(*found).metadata_field = field;
   }
   if (out.by_session() && out.Find("endpoint") < out.size()) {
     return InvalidArgument("group_by: session and endpoint are not allowed together");
@@ -105,6 +112,10 @@ size_t Grouping::Find(std::string_view name) const {
   return static_cast<size_t>(found - dimensions_.begin());
 }
 
+bool Grouping::needs_directory() const {
+  return std::min({Find(kPerson), Find(kNearestTeam), Find(kAnyMetadata)}) < size();
+}
+
 Selection Grouping::selection() const {
   Selection out{.unit = TimeUnit::kNone, .names = {}, .by_failed = false};
   for (const Dimension& dimension : dimensions_) {
@@ -116,6 +127,7 @@ Selection Grouping::selection() const {
     if (dimension.field != kNames) {
       out.names[dimension.field] = true;
     }
+    out.names[kKey] = out.names[kKey] || !dimension.metadata_field.empty();
   }
   return out;
 }
@@ -123,6 +135,10 @@ Selection Grouping::selection() const {
 void Grouping::SetValue(const Dimension& dimension, const Cell& cell, std::string& value) {
   if (dimension.field == kNames) {
     value = TimeLabel(dimension.unit, cell.time_s);
+    return;
+  }
+  if (!dimension.metadata_field.empty()) {
+    value.assign(cell.names[kKey]).append(1, kKeyAndPathSeparator).append(cell.names[kPath]);
     return;
   }
   const std::string_view name = cell.names[dimension.field];

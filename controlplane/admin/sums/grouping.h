@@ -20,6 +20,9 @@ inline constexpr std::string_view kOtherValues = "(other)";
 // The values of these dimensions are whole paths, which the node that was asked then replaces by their names.
 inline constexpr std::string_view kPerson = "person";
 inline constexpr std::string_view kNearestTeam = "nearest_team";
+// "metadata.FIELD" has a key's id and a path with kKeyAndPathSeparator between, until that node replaces them too.
+inline constexpr std::string_view kMetadata = "metadata.";
+inline constexpr char kKeyAndPathSeparator = '\n';
 
 // "2026-11", "2026-11-05", or an RFC 3339 time for hours and minutes.
 std::string TimeLabel(TimeUnit unit, int64_t unix_s);
@@ -36,6 +39,10 @@ class Grouping {
   size_t size() const { return dimensions_.size(); }
   // The position of a dimension, or size().
   size_t Find(std::string_view name) const;
+  // Returns the field of `metadata` that the dimension at this position groups by, or "".
+  std::string_view MetadataField(size_t position) const { return dimensions_[position].metadata_field; }
+  // Whether some values must be replaced by names from the directory.
+  bool needs_directory() const;
   // Clients choose these ids, so no stored sum has them. In the cells of such a report they replace the endpoint.
   bool by_session() const { return Find("session") < size(); }
   // The report is computed from the request logs alone.
@@ -47,6 +54,7 @@ class Grouping {
     Name field;  // kNames: it is a time
     TimeUnit unit = TimeUnit::kNone;
     int path_depth = 0;
+    std::string metadata_field = {};
   };
 
   static void SetValue(const Dimension& dimension, const Cell& cell, std::string& value);

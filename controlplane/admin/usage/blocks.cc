@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_format.h"
 #include "shared/base/status.h"
 #include "shared/schema/sums_db.h"
 
@@ -402,9 +403,12 @@ absl::Status Blocks::Prune(int64_t days_since_ms, int64_t hours_since_ms) {
   std::erase_if(folded_rows_, [](const auto& cached) { return !cached.second.all().empty(); });
   const int64_t first_day = std::max<int64_t>(days_since_ms / kDayMs, 0);
   AURORA_RETURN_IF_ERROR(Set("first_day", first_day));
-  return db_.Execute("DELETE FROM block WHERE day < " + std::to_string(first_day) +
-                     "; DELETE FROM hourly WHERE id IN (SELECT id FROM block WHERE day < " +
-                     std::to_string(hours_since_ms / kDayMs) + ")");
+  const int64_t first_hourly_day = hours_since_ms / kDayMs;
+  return db_.Execute(absl::StrFormat(
+      "DELETE FROM block WHERE day < %d; DELETE FROM hourly WHERE id IN (SELECT id FROM block WHERE day < %d AND "
+      "(day < %d OR '01' NOT IN (strftime('%%d', day * 86400, 'unixepoch'), "
+      "strftime('%%d', (day + 1) * 86400, 'unixepoch'))))",
+      first_day, first_hourly_day, first_hourly_day - kMonthEdgeDays));
 }
 
 }  // namespace aurora::traffic

@@ -22,6 +22,9 @@ namespace aurora::traffic {
 // The blocks of a node that is no member are folded once its last request is this old.
 inline constexpr int64_t kFoldAfterMs = 2 * kDayMs;
 
+// The first and the last day of a month keep their hours for so much longer, for months that begin in a time zone.
+inline constexpr int64_t kMonthEdgeDays = 100;
+
 // Empty if no node would write this header.
 std::optional<Block> BlockOf(const v1::UsageBlockHeader& header, int64_t now_ms);
 // Whether a holder of these blocks of the same day takes this one. If so, `replaced` has those that it overlaps.

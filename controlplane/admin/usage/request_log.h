@@ -23,10 +23,12 @@ struct LogQuery {
   int64_t until_us = INT64_MAX;
   int64_t first_id = 0;
   int64_t last_id = INT64_MAX;
-  // These three only spare work, so the visitor must still check each row.
+  // These four only spare work, so the visitor must still check each row.
   Terms terms = {};
   // If set, the rows of such callers are wanted whether or not they have the terms.
   std::function<bool(std::string_view key, std::string_view path)> is_wanted_caller = {};
+  // If set, only the rows of such callers' conversations are wanted. It is not set together with the one above.
+  std::function<bool(std::string_view key, std::string_view path)> is_only_caller = {};
   std::string text = {};  // as in schema::ForEachUsageRow
   // If set, it may get the encoded sums of sessions by day instead of their rows. False ends the search.
   std::function<bool(std::string_view cells)> take_sessions = {};

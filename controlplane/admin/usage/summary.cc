@@ -133,6 +133,9 @@ absl::Status SetRange(int64_t now_ms, int64_t hours_since_ms, v1::GetUsageSummar
   if (since > until) {
     return InvalidArgument("since: is after until");
   }
+  if (!request->time_zone().empty()) {
+    return absl::OkStatus();
+  }
   if (since < hours_since_ms * 1000 && since < until) {
     SetSeconds(since / kDayUs * sums::kDayS, request->mutable_since());
   }
@@ -369,6 +372,10 @@ absl::Status Summary::AddBlock(const Block& block) {
   AURORA_ASSIGN_OR_RETURN(const std::string bytes,
                           by_hour ? ReadCells(*db_, block, true) : ReadRollup(*db_, block, rollup));
   AURORA_ASSIGN_OR_RETURN(const TimeUnit unit, sums::UnitOfEncoded(bytes));
+  if (unit == TimeUnit::kDay && !request_.time_zone().empty() && (cuts(range.since_s) || cuts(range.until_s))) {
+    return FailedPrecondition("time_zone: the hours of " + sums::TimeLabel(unit, block.day * sums::kDayS) +
+                              " are no longer kept, so this month is only available in UTC");
+  }
   AURORA_RETURN_IF_ERROR(cells_.AddEncoded(bytes, filter_, {sums::StartOf(unit, range.since_s), range.until_s}));
   return cells_.size() <= kCellsMax ? absl::OkStatus() : TooManyGroups();
 }

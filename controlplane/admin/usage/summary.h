@@ -27,7 +27,7 @@ int64_t MicrosOf(const google::protobuf::Timestamp& time);
 sums::Filter FilterOf(const v1::UsageFilter& filter);
 
 // Sets `since` and `until` of a request from its period or the defaults. A time before `hours_since_ms`, of which only
-// days are kept, is widened to a whole day.
+// days are kept, is widened to a whole day, unless it is the end of a month in a `time_zone`.
 absl::Status SetRange(int64_t now_ms, int64_t hours_since_ms, v1::GetUsageSummaryRequest* request);
 
 // This node's encoded response to the encoded question "GetUsageSummary".

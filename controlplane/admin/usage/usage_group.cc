@@ -33,8 +33,8 @@ constexpr std::array kGroupFields = {AURORA_GROUP_FIELD(kRequests, requests),
                                      AURORA_GROUP_FIELD(kEstimated, estimated),
                                      AURORA_GROUP_FIELD(kEstimatedCostNanoUsd, estimated_cost_nano_usd)};
 #undef AURORA_GROUP_FIELD
-// The gain and the loss of prompt caching share one field, and kPlaceOfTags has none.
-static_assert(kGroupFields.size() == sums::kNumbers - 3);
+// The gain and the loss of prompt caching share one field, and the places of two names have none.
+static_assert(kGroupFields.size() == sums::kNumbers - 4);
 
 }  // namespace
 

@@ -88,9 +88,10 @@ bool IsProviderError(const schema::UsageRow& row, const std::vector<schema::Usag
 }
 
 sums::Cell CellOf(const schema::UsageRow& row) {
-  return {row.started_at_us / 1'000'000,
-          {row.auth_key_id, row.user_path, row.endpoint, row.provider, row.model, row.alias, row.tags},
-          IsFailed(row)};
+  return {
+      row.started_at_us / 1'000'000,
+      {row.auth_key_id, row.user_path, row.endpoint, row.provider, row.model, row.alias, row.tags, row.credential_id},
+      IsFailed(row)};
 }
 
 void RowAdder::AddBySession(schema::UsageRow row, std::string_view wanted) {
@@ -135,6 +136,7 @@ void RowAdder::Add(const schema::UsageRow& row) {
   for (size_t i = 0; i + 1 < attempts_.size(); ++i) {
     cell.names[sums::kProvider] = attempts_[i].provider;
     cell.names[sums::kModel] = attempts_[i].model;
+    cell.names[sums::kCredential] = attempts_[i].credential_id;
     if (filter_.Matches(cell)) {
       sums::Sums sums;
       sums.numbers[sums::kAttempts] = 1;

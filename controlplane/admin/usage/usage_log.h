@@ -38,6 +38,11 @@ class UsageLog {
 
 // A text that each row has which matches the filter and the session. It may be empty, and points into the arguments.
 std::string_view TextOfMatches(const sums::Filter& filter, std::string_view session);
+// It names the row in the whole cluster.
+inline constexpr char kLogIdSeparator = '@';
+inline std::string LogIdOf(const schema::UsageRow& row) {
+  return std::to_string(row.id) + kLogIdSeparator + std::string(row.node_id);
+}
 // The time from the start of the request to its id.
 int64_t LengthUs(const schema::UsageRow& row);
 bool IsFailed(const schema::UsageRow& row);

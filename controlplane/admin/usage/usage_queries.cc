@@ -117,13 +117,12 @@ void FillDeclaredFields(const schema::UsageRow& row, v1::UsageEntry* e) {
 }
 
 // A client's request id cannot contain this character.
-constexpr char kLogIdSeparator = '@';
 
 // The caller fills in the present name of the key.
 void FillEntry(const schema::UsageRow& row, v1::UsageEntry* e) {
   FillDeclaredFields(row, e);
   e->set_id(row.id);
-  e->set_log_id(std::to_string(row.id) + kLogIdSeparator + std::string(row.node_id));
+  e->set_log_id(LogIdOf(row));
   if (row.status == 0 && row.outcome == "cancelled" && row.error.empty()) {
     const int64_t waited_ms = row.latency_us / 1000;
     e->set_error(absl::StrCat("The client gave up after ", static_cast<double>(waited_ms) / 1000, " s."));

@@ -10,6 +10,7 @@
 #include "controlplane/admin/usage/gone_rows.h"
 #include "controlplane/admin/usage/hourly_totals.h"
 #include "controlplane/admin/usage/summary.h"
+#include "controlplane/admin/usage/turns.h"
 #include "controlplane/admin/usage/weeks.h"
 #include "controlplane/service/on_worker.h"
 #include "shared/base/status.h"
@@ -309,6 +310,22 @@ absl::StatusOr<std::string> UsageKeeper::RespondToPeerWithSummary(const std::str
   return chunks_.Offer(std::move(response), deps().unix_ms());
 }
 
+absl::StatusOr<std::string> UsageKeeper::RespondWithTurns(const v1::TurnsRequest& request) {
+  AURORA_ASSIGN_OR_RETURN(const v1::ConversationTurns turns, traffic::ReadOwnTurns(deps().traffic_path, request));
+  return chunks_.Offer(turns.SerializeAsString(), deps().unix_ms());
+}
+
+void UsageKeeper::AskForTurns(const v1::TurnsRequest& request, std::function<void(peers::Responses)> done) {
+  if (deps().cluster == nullptr) {
+    done({});
+    return;
+  }
+  deps().cluster->CallNodes("", peers::kConversationTurns, request,
+                            [this, done = std::move(done)](peers::Responses answers) {
+                              FetchChunks(*deps().cluster, std::move(answers), done);
+                            });
+}
+
 void UsageKeeper::NoteGoneRows(sums::Interval ids, const std::string& node_id, const traffic::ArchivedNodes& archived,
                                std::vector<v1::NodePart>* nodes) {
   // No node would still have older rows.
@@ -326,6 +343,7 @@ void UsageKeeper::Start(peers::Dispatcher& calls) {
   };
 
   calls.Handle(peers::kGetUsageSummary, on_worker(&UsageKeeper::RespondToPeerWithSummary));
+  calls.Handle(peers::kConversationTurns, on_worker(&UsageKeeper::RespondWithTurns));
   calls.Handle(peers::kUsageBlocks, on_worker(&UsageKeeper::RespondWithBlocks));
   calls.Handle(peers::kResponseChunk,
                [this](const auto& wanted, const auto& reply) { reply(chunks_.Respond(wanted)); });

@@ -53,6 +53,8 @@ class UsageKeeper final : public service::Service, public Fetcher {
   // one node or, with "", of all.
   void NoteGoneRows(sums::Interval ids, const std::string& node_id, const traffic::ArchivedNodes& archived,
                     std::vector<v1::NodePart>* nodes);
+  // Calls `done`, on any thread, with the encoded v1::ConversationTurns of each other node.
+  void AskForTurns(const v1::TurnsRequest& request, std::function<void(peers::Responses)> done);
   // On the worker's thread: the costs of requests since this time have changed.
   void Repriced(int64_t since_us);
   // On the worker's thread, and valid until its next task.
@@ -75,6 +77,7 @@ class UsageKeeper final : public service::Service, public Fetcher {
   absl::StatusOr<v1::UsageBlocksResponse> RespondWithBlocks(const v1::UsageBlocksRequest& request);
   absl::StatusOr<std::string> RespondWithSummary(const std::string& question);
   absl::StatusOr<std::string> RespondToPeerWithSummary(const std::string& question);
+  absl::StatusOr<std::string> RespondWithTurns(const v1::TurnsRequest& request);
   void Compute(v1::GetUsageSummaryRequest request, const ReportOptions& options, Reply<traffic::Report> reply);
   absl::Status AddResponses(traffic::Summary& summary, const std::string& node_id, peers::Responses answers);
   void FinishWithFormerRows(const std::shared_ptr<traffic::Summary>& summary, const std::string& node_id,

@@ -104,6 +104,8 @@ constexpr std::array kCalls = {
     CallRule{"ListObjects", kRead},
     CallRule{"AssignObjects", kWrite},  // A team could otherwise take what another one has stored before Aurora.
     CallRule{"ListFindings", kRead, true},
+    CallRule{"CompareUsage", kRead, true},
+    CallRule{"ListCacheMisses", kRead, true},
     CallRule{"ListServedModels", kRead, true},
     CallRule{"RepriceUsage", kWrite},
     CallRule{"GetCatalogModel", kRead, true},

@@ -19,6 +19,7 @@ enum class TextTable : uint8_t {
   kHeaderNames,     // Clients choose them, and a full table only leaves them out of the request log.
   kClientPrograms,  // The same holds for these.
   kPoolServers,
+  kCacheDiagnoses,
   kCount,
 };
 

@@ -167,6 +167,7 @@ struct AuthKey : ModelRules {
   std::string person_header;  // in lower case; "": no header names the person of a request
   std::string owner;          // the segment that its requests add to user_path; "": none, or the path ends in it
   uint64_t owner_hash = 0;    // as signin::Session::person; 0: it has no owner, or is shared
+  uint64_t prompt_key = 0;    // It follows from the secret, and keys the hashes of prompts on all nodes.
   std::vector<std::string> tools;          // patterns of MCP tools
   RequestTags tags;
   CountedLimits counted;  // of this key alone; budgets are in Snapshot::shared_limits

@@ -137,6 +137,13 @@ inline constexpr std::array<std::string_view, 8> kQueueCauseNames = {
 // How a request has avoided a failure. The numbers are stored in traffic.db (shared/schema/usage_attempts.h).
 enum class Rescue : uint8_t { kNone, kRetry, kFallback, kNode };
 
+// Keyed hashes of the parts of a long prompt (dataplane/http/payload/conversation.h). 0: it has no such part.
+struct PromptHashes {
+  uint32_t opening = 0;
+  uint32_t system = 0;
+  uint32_t tools = 0;
+};
+
 struct UsageRecord {
   FixedString<64> request_id;
   FixedString<64> upstream_request_id;  // the provider's
@@ -183,6 +190,8 @@ struct UsageRecord {
   InternedText<TextTable::kHeaderNames> omitted_headers;     // as in schema::UsageRow
   InternedText<TextTable::kClientPrograms> client_program;
   InternedText<TextTable::kPoolServers> server;  // of the last attempt, if its provider is a pool
+  InternedText<TextTable::kCacheDiagnoses> cache_diagnosis;
+  PromptHashes prompt;
   uint32_t queue_ms = 0;  // all of its waits for capacity; a part of latency_us
   uint64_t term = 0;  // the leader's term when the request was admitted; 0 = the cluster has no leader
   int64_t started_unix_us = 0;

@@ -4,6 +4,9 @@
 #include <cstring>
 #include <iterator>
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_skip.h"
 
@@ -97,6 +100,27 @@ class Hash {
   size_t left_;
 };
 
+// It is several times faster than Hash, whose values must stay those of earlier releases.
+class KeyedHash {
+ public:
+  explicit KeyedHash(uint64_t key) : value_(key) {}
+
+  size_t added() const { return added_; }
+  bool full() const { return added_ == kHashedBytesMax; }
+  // False: it has enough.
+  bool Add(std::string_view text) {
+    text = text.substr(0, kHashedBytesMax - added_);
+    added_ += text.size();
+    value_ = text.empty() ? value_ : XXH3_64bits_withSeed(text.data(), text.size(), value_);
+    return !full();
+  }
+  uint32_t value() const { return added_ == 0 ? 0 : std::max(static_cast<uint32_t>(value_), 1U); }
+
+ private:
+  uint64_t value_;
+  size_t added_ = 0;
+};
+
 std::string_view RoleOf(std::string_view body, size_t message) {
   Cursor cursor(body, message);
   for (std::string_view name; cursor.Member(name); cursor.Skip()) {
@@ -107,7 +131,8 @@ std::string_view RoleOf(std::string_view body, size_t message) {
   return {};
 }
 
-void AddTexts(std::string_view body, size_t begin, size_t end, Hash& hash) {
+template <class AnyHash>
+void AddTexts(std::string_view body, size_t begin, size_t end, AnyHash& hash) {
   std::string_view name;
   for (size_t at = body.find('"', begin); at < end; at = body.find('"', at)) {
     Cursor cursor(body, at);
@@ -121,8 +146,9 @@ void AddTexts(std::string_view body, size_t begin, size_t end, Hash& hash) {
   }
 }
 
-// The cursor stands at the first message.
-void AddOpening(std::string_view body, Cursor& cursor, Hash& hash) {
+// The cursor stands at the first message. Returns where the system messages before the opening end.
+template <class AnyHash>
+size_t AddOpening(std::string_view body, Cursor& cursor, AnyHash& hash) {
   size_t begin = cursor.at();
   for (int i = 0; i < kSystemMessagesMax && cursor.Peek() == '{'; ++i) {
     begin = cursor.at();
@@ -132,6 +158,7 @@ void AddOpening(std::string_view body, Cursor& cursor, Hash& hash) {
     }
     cursor.Take(',');
   }
+  const size_t opening = begin;
   AddTexts(body, begin, cursor.at(), hash);
   // Codex sends its preamble as messages of their own.
   const int messages = hash.added() < kPreambleBytesMin ? 1 : kOpeningMessagesMax;
@@ -140,6 +167,14 @@ void AddOpening(std::string_view body, Cursor& cursor, Hash& hash) {
     cursor.Skip();
     AddTexts(body, begin, cursor.at(), hash);
   }
+  return opening;
+}
+
+// Claude Code begins its system prompt with a line that differs between requests, and that Anthropic does not cache.
+std::string_view WithoutAttribution(std::string_view system) {
+  constexpr size_t kWithinBytes = 64;
+  const size_t line = system.substr(0, kWithinBytes).find("x-anthropic-billing-header:");
+  return line == std::string_view::npos ? system : system.substr(std::min(system.find('"', line), system.size()));
 }
 
 uint64_t HashOfOpening(std::string_view body, Hash hash) {
@@ -175,6 +210,24 @@ uint64_t ConversationOf(std::string_view body, std::string_view person, std::str
 
 uint64_t AnyConversationOf(std::string_view body) {
   return HashOfOpening(body, Hash(kCachedBytesMin));
+}
+
+model::PromptHashes HashPrompt(std::string_view body, const PromptParts& parts, uint64_t key) {
+  const auto text_of = [body](ByteRange range) { return body.substr(range.begin, range.end - range.begin); };
+  KeyedHash tools(key);
+  tools.Add(text_of(parts.tools));
+  KeyedHash system(key);
+  system.Add(WithoutAttribution(text_of(parts.system)));
+
+  KeyedHash opening(key);
+  const std::string_view messages = text_of(parts.messages).substr(0, kHashedBytesMax);
+  if (Cursor cursor(messages, 0); cursor.Take('[')) {
+    const size_t first = cursor.at();
+    system.Add(messages.substr(first, AddOpening(messages, cursor, opening) - first));
+  } else {
+    opening.Add(messages);
+  }
+  return {.opening = opening.value(), .system = system.value(), .tools = tools.value()};
 }
 
 }  // namespace aurora::llm

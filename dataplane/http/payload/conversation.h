@@ -9,6 +9,9 @@
 #include <cstdint>
 #include <string_view>
 
+#include "dataplane/base/types/usage_record.h"
+#include "dataplane/http/payload/json_scan.h"
+
 namespace aurora::llm {
 
 // Providers cache no prompt below 1024 tokens, and these are hardly shorter than 3 bytes each.
@@ -23,5 +26,10 @@ inline constexpr size_t kConversationTextMax = 65536;
 uint64_t ConversationOf(std::string_view body, std::string_view person = {}, std::string_view session = {});
 // For self-hosted servers, which cache prompts of any length. Conversations with a common preamble share the number.
 uint64_t AnyConversationOf(std::string_view body);
+
+// Returns hashes by which a report finds the turns of a conversation, and what has changed between them. Without `key`,
+// they cannot confirm a guess at a text. At most kHashedBytesMax of each part count.
+inline constexpr size_t kHashedBytesMax = size_t{1} << 20;
+model::PromptHashes HashPrompt(std::string_view body, const PromptParts& parts, uint64_t key);
 
 }  // namespace aurora::llm

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/http/payload/conversation.h"
 #include "dataplane/http/payload/json_impl.h"
+#include "dataplane/http/payload/json_skip.h"
 #include "shared/http/message.h"
 
 namespace aurora::llm {
@@ -16,7 +18,8 @@ constexpr simdjson::error_code kOk = simdjson::SUCCESS;
 
 class Scanner {
  public:
-  Scanner(std::string_view text, RequestScan& out) : text_(text), out_(out) {}
+  Scanner(std::string_view text, bool finds_prompt, RequestScan& out)
+      : text_(text), finds_prompt_(finds_prompt), out_(out) {}
 
   void Walk(json::Document& document) {
     json::Object object;
@@ -36,6 +39,9 @@ class Scanner {
       if (item.unescaped_key().get(key) != kOk || item.value().get(value) != kOk) {
         Fail(ScanError::kInvalidJson, "");
         return;
+      }
+      if (finds_prompt_) [[unlikely]] {
+        NotePromptPart(key, value);
       }
       if (!Field(key, value)) {
         return;
@@ -63,6 +69,26 @@ class Scanner {
     }
     const auto begin = static_cast<size_t>(token.data() - text_.data());
     return {static_cast<uint32_t>(begin), static_cast<uint32_t>(begin + size)};
+  }
+
+  [[gnu::noinline]] void NotePromptPart(std::string_view key, Value& value) {
+    const auto begin = static_cast<uint32_t>(value.raw_json_token().data() - text_.data());
+    const auto whole = [this, begin]() -> ByteRange {
+      const bool is_skippable = text_[begin] == '"' || text_[begin] == '[' || text_[begin] == '{';
+      const size_t end = is_skippable ? SkipJson(text_, begin) : kNoEnd;
+      return end == kNoEnd ? ByteRange() : ByteRange{begin, static_cast<uint32_t>(end)};
+    };
+
+    if (key == "tools" || key == "toolConfig") {
+      // Gemini has both, and its toolConfig only chooses among the tools.
+      out_.prompt.tools = key == "tools" || out_.prompt.tools.end == 0 ? whole() : out_.prompt.tools;
+    } else if (key == "system" || key == "instructions" || key == "systemInstruction" || key == "system_instruction") {
+      out_.prompt.system = whole();
+    } else if (key == "messages" || key == "input" || key == "contents") {
+      out_.prompt.messages = whole();
+    } else if (key == "diagnostics" || key == "prompt_cache_options") {
+      out_.may_ask_diagnosis = true;
+    }
   }
 
   // Reads one top-level member. False: stop. Keys are compared by length first, because most members are none of these.
@@ -268,6 +294,7 @@ class Scanner {
   }
 
   std::string_view text_;
+  const bool finds_prompt_;
   RequestScan& out_;
   bool saw_model_ = false;
   bool saw_stream_ = false;
@@ -278,18 +305,29 @@ class Scanner {
 
 namespace {
 
+// Inlined, most of simdjson's assertions are decided at compile time.
+[[gnu::flatten]] void ScanText(JsonParser& parser, std::string_view text, bool finds_prompt, RequestScan& out) {
+  out = RequestScan{};
+  json::Document document;
+  if (!json::Parse(parser, text, document)) {
+    out.error = ScanError::kInvalidJson;
+    return;
+  }
+  Scanner(text, finds_prompt, out).Walk(document);
+}
+
 // False: read the whole body, because something that is read was cut.
 bool ScanOutline(JsonParser& parser, std::string_view text, RequestScan& out) {
   JsonOutline& outline = parser.impl().outline;
   if (!outline.Build(text)) {
     return false;
   }
-  ScanWhole(parser, outline.text(), out);
+  ScanText(parser, outline.text(), /*finds_prompt=*/true, out);
   const bool cut_user = outline.cut_a_string() && out.user.data() != nullptr && out.user.empty();
   if (cut_user || out.empty_settings || outline.IsCut(out.model_at.begin + 1) || outline.IsCut(out.usage_at.begin)) {
     return false;
   }
-  for (ByteRange* range : {&out.model_at, &out.usage_at}) {
+  for (ByteRange* range : {&out.model_at, &out.usage_at, &out.prompt.tools, &out.prompt.system, &out.prompt.messages}) {
     *range = {outline.InBody(range->begin), outline.InBody(range->end)};
   }
   out.abridged = outline.Abridge(text);
@@ -314,15 +352,8 @@ std::string TakeAbridged(JsonParser& parser, std::string_view abridged) {
   return parser.impl().outline.TakeAbridged(abridged);
 }
 
-// Inlined, most of simdjson's assertions are decided at compile time.
-[[gnu::flatten]] void ScanWhole(JsonParser& parser, std::string_view text, RequestScan& out) {
-  out = RequestScan{};
-  json::Document document;
-  if (!json::Parse(parser, text, document)) {
-    out.error = ScanError::kInvalidJson;
-    return;
-  }
-  Scanner(text, out).Walk(document);
+void ScanWhole(JsonParser& parser, std::string_view text, RequestScan& out) {
+  ScanText(parser, text, /*finds_prompt=*/text.size() >= kCachedBytesMin, out);
 }
 
 std::string_view UsageEditText(UsageEdit edit, bool empty_object) {

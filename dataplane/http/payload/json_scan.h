@@ -33,6 +33,13 @@ enum class UsageEdit : uint8_t {
   kReplaceFlag,     // include_usage is false or null: replace that value
 };
 
+// Where a prompt of at least kCachedBytesMin has the parts that a provider caches first. A missing part is empty.
+struct PromptParts {
+  ByteRange tools;
+  ByteRange system;    // unless it is among the messages
+  ByteRange messages;  // or the input
+};
+
 struct RequestScan {
   ScanError error = ScanError::kNone;
   std::string_view param;  // with `error`: the field that caused it, if there is one
@@ -42,6 +49,7 @@ struct RequestScan {
   bool empty_object = false;
   bool has_tools = false;
   bool has_thread = false;
+  bool may_ask_diagnosis = false;  // It has a member with which a client asks why the prompt cache has missed.
   bool has_input_or_system = false;  // Chat Completions has neither
   uint32_t max_tokens = 0;  // the largest output that the client allows; 0 = not known
   uint32_t choices = 1;     // outputs that may each have that size; 0 = not known
@@ -57,6 +65,7 @@ struct RequestScan {
   // long as `model`.
   std::string_view abridged;
   std::span<const std::string_view> middles;  // These parts of the body are what `abridged` lacks.
+  PromptParts prompt;
   ByteRange bulk;                             // as llm::BulkOf, or empty if the scan has not met it
 };
 

@@ -1,6 +1,7 @@
 #include "dataplane/snapshot/builder/convert.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -291,6 +292,7 @@ absl::StatusOr<KeyAndSecrets> ConvertAuthKey(std::string_view id, std::string_vi
     }
     model::KeySecret secret;
     std::copy(s.sha256().begin(), s.sha256().end(), reinterpret_cast<char*>(secret.sha256.data()));
+    std::memcpy(&key->prompt_key, secret.sha256.data(), sizeof key->prompt_key);
     secret.not_after_ms = s.has_not_after() ? Millis(s.not_after()) : 0;
     secret.key = key;
     out.secrets.push_back(std::move(secret));

@@ -169,6 +169,10 @@ absl::Status TrafficFile::Add(std::span<const ClientUsage* const> records, std::
     row.omitted_headers = r.omitted_headers.view();
     row.client_program = r.client_program.view();
     row.server = r.server.view();
+    row.opening_hash = r.prompt.opening;
+    row.system_hash = r.prompt.system;
+    row.tools_hash = r.prompt.tools;
+    row.cache_diagnosis = r.cache_diagnosis.view();
     row.queue_ms = r.queue_ms;
     row.queue_cause = model::kQueueCauseNames[static_cast<size_t>(r.queue_cause)];
     row.session = r.session.view();

@@ -17,6 +17,13 @@ static int CheckInput(const uint8_t* data, size_t size) {
   const std::string_view longer = std::string_view(body).substr(0, kCachedBytesMin + size);
   AURORA_CHECK(ConversationOf(longer) == ConversationOf(longer));
   RequestScan scan;
+  ScanRequest(parser, longer, scan);
+  if (scan.error == ScanError::kNone) {
+    for (const ByteRange part : {scan.prompt.tools, scan.prompt.system, scan.prompt.messages}) {
+      AURORA_CHECK(part.begin <= part.end && part.end <= longer.size());
+    }
+    AURORA_CHECK(HashPrompt(longer, scan.prompt, 1).opening == HashPrompt(longer, scan.prompt, 1).opening);
+  }
   ScanRequest(parser, std::string_view(text).substr(0, size), scan);
   if (scan.error != ScanError::kNone) {
     return 0;

@@ -8,6 +8,21 @@
 
 namespace aurora::admin {
 
+namespace {
+
+// The first minutes of a period say nothing about its rate, so they count as a thirtieth of it: a day of a month.
+double SpentPerSecond(int64_t spent, CalendarPeriod period, int64_t now_s) {
+  const auto [since_s, until_s] = period;
+  return static_cast<double>(spent) / static_cast<double>(std::max(now_s - since_s, (until_s - since_s) / 30));
+}
+
+}  // namespace
+
+int64_t ForecastOf(int64_t spent, CalendarPeriod period, int64_t now_s) {
+  const auto [since_s, until_s] = period;
+  return spent + std::llround(SpentPerSecond(spent, period, now_s) * static_cast<double>(until_s - now_s));
+}
+
 void SetForecast(int64_t now_s, v1::LimitState& limit) {
   if (limit.window().empty() || limit.window() == "minute" || limit.window() == kTotalPeriod) {
     return;
@@ -20,13 +35,10 @@ void SetForecast(int64_t now_s, v1::LimitState& limit) {
     return;
   }
   const int64_t spent = std::max<int64_t>(limit.max() - limit.left() - limit.set_aside(), 0);
-
-  // The first minutes of a period say nothing about its rate, so they count as a thirtieth of it: a day of a month.
-  const int64_t elapsed_s = std::max(now_s - since_s, (until_s - since_s) / 30);
-  const double per_second = static_cast<double>(spent) / static_cast<double>(elapsed_s);
-  limit.set_forecast(spent + std::llround(per_second * static_cast<double>(until_s - now_s)));
+  limit.set_forecast(ForecastOf(spent, {since_s, until_s}, now_s));
 
   if (spent < limit.max() && limit.forecast() > limit.max()) {
+    const double per_second = SpentPerSecond(spent, {since_s, until_s}, now_s);
     limit.mutable_exhausted_at()->set_seconds(now_s +
                                               std::llround(static_cast<double>(limit.max() - spent) / per_second));
   }

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "aurora/v1/admin.pb.h"
+#include "shared/base/calendar_period.h"
 
 namespace aurora::admin {
 
@@ -14,6 +15,8 @@ inline constexpr std::string_view kTeamOverBudget = "team_over_budget";
 inline constexpr std::string_view kNearLimit = "near_limit";
 inline constexpr std::string_view kWithinBudget = "active";
 
+// Returns what will have been spent at the end of the period, at the mean rate so far.
+int64_t ForecastOf(int64_t spent, CalendarPeriod period, int64_t now_s);
 // Sets `resets_at` of a calendar limit, and `forecast` and `exhausted_at` of a budget.
 void SetForecast(int64_t now_s, v1::LimitState& limit);
 bool IsRejecting(const v1::LimitState& budget);

@@ -28,7 +28,7 @@ void WithPersonFilter(const Deps& deps, Request request, const Reply<Response>& 
   });
 }
 
-// As UsageKeeper::Summarize, with names in the dimensions person and nearest_team.
+// As UsageKeeper::Summarize, with names in the dimensions person, nearest_team and metadata.FIELD.
 void SummarizeByName(const Deps& deps, const v1::GetUsageSummaryRequest& request, const sums::Grouping& grouping,
                      const Reply<std::shared_ptr<const traffic::Report>>& reply);
 

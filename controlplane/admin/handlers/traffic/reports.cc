@@ -9,6 +9,7 @@
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/people/named_usage.h"
+#include "controlplane/admin/handlers/spend/months.h"
 #include "controlplane/admin/handlers/traffic/budgets.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/handlers/traffic/person_filter.h"
@@ -389,6 +390,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
       return;
     }
     const auto out = std::make_shared<Response>(ResponseOf(request, **report));
+    AddForecast(request.period(), **report, deps_.unix_ms() / 1000, *out);
     // Only a search or a sort needs the names of all keys.
     const bool names_first = by_key && (!query.search.empty() || query.sort.ends_with("name"));
     const int32_t left_out = out->total_groups();
@@ -404,8 +406,10 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
       return names_first ? Arrange(query, named) : absl::OkStatus();
     });
   };
-  WithPersonFilter(deps_, request, reply, [this, grouping = *grouping, respond](const auto& complete) {
-    SummarizeByName(deps_, complete, grouping, respond);
+  WithPersonFilter(deps_, request, reply, [this, grouping = *grouping, respond, reply](const auto& complete) {
+    WithMonthInZone(deps_, complete, [this, grouping, respond, reply](const auto& dated) {
+      dated.ok() ? SummarizeByName(deps_, *dated, grouping, respond) : reply(dated.status());
+    });
   });
 }
 
@@ -444,8 +448,10 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<
   // Any spelling of a name has an instance of a default, so only a stored budget shows that the path is meant.
   const auto has_budget = std::make_shared<bool>(false);
   const auto is_empty = [has_budget](const Response& out) { return out.parent().requests() == 0 && !*has_budget; };
-  const auto build = [r, paths, has_budget](Spending& spending, Budgets& budgets) -> absl::StatusOr<Response> {
+  const auto build = [r, paths, has_budget, period = request.period(), now_s = deps_.unix_ms() / 1000](
+                         Spending& spending, Budgets& budgets) -> absl::StatusOr<Response> {
     Response out;
+    AddForecast(period, *spending.report, now_s, out);
     *has_budget = budgets.OfPath(TopOfPaths(paths)) != nullptr;
     RespellPeople(spending, budgets);
     TeamTree(paths, spending, budgets).Fill(r.recursive(), &out);

@@ -1,6 +1,7 @@
 #include "controlplane/admin/usage/index/log_search.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <google/protobuf/util/time_util.h>
@@ -19,8 +20,12 @@ class LogSearch::Pass {
         visit_(visit),
         // No id is below the start of its request.
         first_id_(std::max(query.first_id, query.since_us)),
-        uses_terms_(!query.terms.ranges.empty() &&
-                    (query.is_wanted_caller == nullptr || !search.MayHaveCaller(query.is_wanted_caller))) {}
+        uses_terms_(!query.terms.ranges.empty() && (query.is_wanted_caller == nullptr ||
+                                                    search.PathsOfCallers(query.is_wanted_caller) == StringSet())) {
+    if (query.is_only_caller != nullptr) {
+      path_terms_ = search.PathsOfCallers(query.is_only_caller).transform(Terms::OfConversationsOn);
+    }
+  }
 
   absl::StatusOr<int64_t> Run() {
     int64_t last_id = query_.last_id;
@@ -40,8 +45,10 @@ class LogSearch::Pass {
       return absl::OkStatus();
     }
     last_id = std::min(last_id - segment.longest_us, query_.until_us) + segment.longest_us;
-    if (uses_terms_) {
-      if (auto ids = postings_.Find(*search_.index_, segment, query_.terms); ids.ok()) {
+    const bool uses_paths =
+        path_terms_.has_value() && PostingReader::HasPaths(*search_.index_, segment).value_or(false);
+    if (uses_terms_ || uses_paths) {
+      if (auto ids = FindIds(segment, uses_paths); ids.ok()) {
         std::erase_if(*ids, [&](int64_t id) { return id > last_id || id < first_id_; });
         return schema::ForUsageRows(*search_.log_.db(), *ids, std::bind_front(&Pass::Visit, this), proceed_);
       }
@@ -49,6 +56,17 @@ class LogSearch::Pass {
       return absl::OkStatus();
     }
     return Scan({segment.first_id - 1, last_id});
+  }
+
+  absl::StatusOr<std::vector<int64_t>> FindIds(const Segment& segment, bool uses_paths) {
+    AURORA_ASSIGN_OR_RETURN(std::vector<int64_t> ids,
+                            postings_.Find(*search_.index_, segment, uses_paths ? *path_terms_ : query_.terms));
+    if (uses_paths && uses_terms_) {
+      AURORA_ASSIGN_OR_RETURN(const std::vector<int64_t> others,
+                              postings_.Find(*search_.index_, segment, query_.terms));
+      std::erase_if(ids, [&others](int64_t id) { return !std::ranges::binary_search(others, id, std::greater()); });
+    }
+    return ids;
   }
 
   bool SumsSuffice(const Segment& segment) const {
@@ -95,6 +113,7 @@ class LogSearch::Pass {
   const schema::UsageVisitor visit_;
   const int64_t first_id_;
   const bool uses_terms_;
+  std::optional<Terms> path_terms_;
   const schema::UsageProgress proceed_ = [this](int64_t id) { return Proceed(id); };
   PostingReader postings_;
   bool advanced_ = false;
@@ -126,17 +145,22 @@ absl::StatusOr<int64_t> LogSearch::ForEach(const LogQuery& query, schema::UsageV
   return log_.db() == nullptr ? 0 : Pass(*this, query, visit).Run();
 }
 
-bool LogSearch::MayHaveCaller(absl::FunctionRef<bool(std::string_view, std::string_view)> matches) {
-  const auto find = [&]() -> absl::StatusOr<bool> {
+std::optional<StringSet> LogSearch::PathsOfCallers(
+    absl::FunctionRef<bool(std::string_view, std::string_view)> matches) {
+  StringSet paths;
+  const auto find = [&]() -> absl::Status {
     AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, index_->Prepare("SELECT auth_key_id, user_path FROM caller"));
     while (true) {
       AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
-      if (!more || matches(s.Text(0), s.Text(1))) {
-        return more;
+      if (!more) {
+        return absl::OkStatus();
+      }
+      if (matches(s.Text(0), s.Text(1))) {
+        paths.emplace(s.Text(1));
       }
     }
   };
-  return index_ == nullptr || find().value_or(true);
+  return index_ != nullptr && find().ok() ? std::optional(std::move(paths)) : std::nullopt;
 }
 
 absl::Status LogSearch::Describe(v1::NodePart* part) {

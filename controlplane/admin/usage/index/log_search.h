@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,8 +32,8 @@ class LogSearch final : public RequestLog {
   class Pass;
 
   absl::Status OpenIndex(const std::string& path);
-  // False only if no indexed row has such a key and path.
-  bool MayHaveCaller(absl::FunctionRef<bool(std::string_view key, std::string_view path)> matches);
+  // Returns the paths of the indexed rows that have such a key and path, or nothing if that is not known.
+  std::optional<StringSet> PathsOfCallers(absl::FunctionRef<bool(std::string_view key, std::string_view path)> matches);
 
   UsageLog log_;
   std::unique_ptr<sqlite::Database> index_;  // null: there are no segments

@@ -12,8 +12,8 @@
 namespace aurora::traffic {
 namespace {
 
-// A term is a letter for its kind, and a request id or the hash of a session. A request id is cut to the first of these
-// sizes that distinguishes it from those written with it: eight characters of a random id are enough.
+// A term is a letter for its kind, and a request id or the hash of a session or a path. A request id is cut to the
+// first of these sizes that distinguishes it from those written with it: eight characters of a random id are enough.
 constexpr std::array<size_t, 3> kTermSizes = {1 + 8, 1 + 16, 1 + 32};
 
 std::string RequestTerm(std::string_view id) {
@@ -23,6 +23,24 @@ std::string RequestTerm(std::string_view id) {
 std::string SessionTerm(std::string_view session) {
   const uint64_t hash = schema::UsageBatchChecksum(session);
   return std::string("s").append(reinterpret_cast<const char*>(&hash), sizeof hash);
+}
+
+std::string PathTerm(std::string_view path) {
+  return SessionTerm(path).replace(0, 1, "p");
+}
+
+// Returns "" for a row of no conversation.
+std::string ConversationTerm(const schema::UsageRow& row) {
+  if (!row.session.empty()) {
+    return SessionTerm(row.session);
+  }
+  return row.opening_hash == 0 ? "" : SessionTerm(std::to_string(row.opening_hash));
+}
+
+// The terms of a sample are those up to this one.
+std::string LastTermOfSample(uint32_t one_in) {
+  const uint32_t first_bytes = 0x10000 / one_in - 1;
+  return std::string{'s', static_cast<char>(first_bytes >> 8), static_cast<char>(first_bytes)}.append(8, '\xff');
 }
 
 std::string_view Shortened(std::string_view term, std::string_view previous, std::string_view next) {
@@ -38,9 +56,11 @@ std::string_view Shortened(std::string_view term, std::string_view previous, std
 
 void PostingWriter::Add(const schema::UsageRow& row) {
   ids_[RequestTerm(row.request_id)].push_back(row.id);
-  if (!row.session.empty()) {
-    ids_[SessionTerm(row.session)].push_back(row.id);
+  if (std::string term = ConversationTerm(row); !term.empty()) {
+    ids_[std::move(term)].push_back(row.id);
+    ids_[PathTerm(row.user_path)].push_back(row.id);
   }
+  ++rows_;
   if (const auto key = paths_.find(row.auth_key_id); key == paths_.end() || !key->second.contains(row.user_path)) {
     paths_[std::string(row.auth_key_id)].insert(std::string(row.user_path));
   }
@@ -59,6 +79,7 @@ absl::Status PostingWriter::Write(sqlite::Database& index, const Segment& segmen
     insert.Bind(1, segment.id).BindBlob(2, term).Bind(3, ids.front());
     AURORA_RETURN_IF_ERROR(insert.BindBlob(4, {reinterpret_cast<const char*>(more.data()), more.size_bytes()}).Run());
   }
+  AURORA_RETURN_IF_ERROR(insert.Bind(1, segment.id).BindBlob(2, "n").Bind(3, segment.last_id).Bind(4, rows_).Run());
   return WriteCallers(index, segment);
 }
 
@@ -84,6 +105,25 @@ Terms Terms::OfSession(std::string_view session) {
   return terms;
 }
 
+Terms Terms::OfSample(uint32_t one_in) {
+  Terms terms;
+  terms.ranges.emplace_back("s", LastTermOfSample(one_in));
+  return terms;
+}
+
+Terms Terms::OfConversationsOn(const StringSet& paths) {
+  Terms terms;
+  for (const std::string& path : paths) {
+    terms.ranges.emplace_back(PathTerm(path), PathTerm(path));
+  }
+  return terms;
+}
+
+bool IsInSample(const schema::UsageRow& row, uint32_t one_in) {
+  const std::string term = ConversationTerm(row);
+  return !term.empty() && term <= LastTermOfSample(one_in);
+}
+
 Terms Terms::OfRequestId(std::string_view id) {
   const std::string term = RequestTerm(id);
   Terms terms;
@@ -103,6 +143,13 @@ Terms Terms::OfRequestIdPrefix(std::string_view prefix) {
   terms.kind = Kind::kRequestIdPrefix;
   terms.ranges.back().second += '\xff';  // No request id has this byte.
   return terms;
+}
+
+absl::StatusOr<bool> PostingReader::HasPaths(sqlite::Database& index, const Segment& segment) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          index.Prepare("SELECT total(more_ids) FROM posting WHERE segment = ?1 AND term = ?2"));
+  AURORA_RETURN_IF_ERROR(s.Bind(1, segment.id).BindBlob(2, "n").Step().status());
+  return s.Int64(0) == segment.rows;
 }
 
 absl::StatusOr<std::vector<int64_t>> PostingReader::Find(sqlite::Database& index, const Segment& segment,

@@ -1,4 +1,5 @@
-// Postings: which rows of a segment have a request id or a session. Source: docs/internals/request-log.md#the-index.
+// Postings: which rows of a segment have a request id, a session, or a conversation on a user path.
+// Source: docs/internals/request-log.md#the-index.
 // Thread: that of the database. Errors: those of SQLite.
 // Always: a lookup returns every matching row, and may return others, because terms are shortened.
 #pragma once
@@ -26,12 +27,15 @@ class PostingWriter {
   absl::Status WriteCallers(sqlite::Database& index, const Segment& segment) const;
 
   StringMap<std::vector<int64_t>> ids_;  // by term
-  StringMap<StringSet> paths_;           // by key
+  int64_t rows_ = 0;
+  StringMap<StringSet> paths_;  // by key
 };
 
 // The terms of one lookup.
 struct Terms {
   static Terms OfSession(std::string_view session);  // none for ""
+  static Terms OfSample(uint32_t one_in);            // of the rows for which IsInSample holds
+  static Terms OfConversationsOn(const StringSet& paths);
   static Terms OfRequestId(std::string_view id);
   static Terms OfRequestIdPrefix(std::string_view prefix);
 
@@ -41,10 +45,17 @@ struct Terms {
   std::vector<std::pair<std::string, std::string>> ranges;  // of the index, with both ends
 };
 
+// Chooses one session in `one_in`, with all its rows. A conversation without a session counts as one.
+// Requires: `one_in` is from 1 to kSampleMax.
+inline constexpr uint32_t kSampleMax = 4096;
+bool IsInSample(const schema::UsageRow& row, uint32_t one_in);
+
 class PostingReader {
  public:
   // The row ids in descending order. Every call must have the same `index`.
   absl::StatusOr<std::vector<int64_t>> Find(sqlite::Database& index, const Segment& segment, const Terms& terms);
+  // False if version 0.6.0, which has no terms for paths, has indexed any of the rows.
+  static absl::StatusOr<bool> HasPaths(sqlite::Database& index, const Segment& segment);
 
  private:
   sqlite::Statement select_;

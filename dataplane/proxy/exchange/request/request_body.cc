@@ -91,6 +91,10 @@ void RequestBody::TakeScan(const llm::RequestScan& scan) {
   if (constexpr uint32_t kBulkBytesMin = 64 << 10; scan.bulk.end - scan.bulk.begin >= kBulkBytesMin) [[unlikely]] {
     findings().bulk = scan.bulk;
   }
+  if (scan.prompt.messages.end > 0 && !conversation().empty()) [[unlikely]] {
+    findings().prompt = scan.prompt;
+    findings_->may_ask_diagnosis = scan.may_ask_diagnosis;
+  }
   may_mix_protocols_ = (scan.has_input_or_system || scan.has_tools) &&
                        route_->endpoint == model::Endpoint::kChatCompletions &&
                        (scan.has_input_or_system || dialect::MayHaveFlatTools(abridged()));
@@ -180,6 +184,7 @@ void RequestBody::ReplaceBody(std::string_view body, memory::BodyBuffer* edited)
     findings_->abridged.clear();
     findings_->middles.clear();
     findings_->bulk = {};
+    findings_->prompt = {};
     findings_->media_bytes.reset();
   }
   if (edited != nullptr) {
@@ -234,7 +239,10 @@ void RequestBody::EditBody(std::span<const steps::Edit> edits, memory::BodyBuffe
   if (findings_ != nullptr) {
     findings_->other_models.reset();
     findings_->middles.clear();
-    findings_->bulk = {PositionAfter(edits, findings_->bulk.begin), PositionAfter(edits, findings_->bulk.end)};
+    llm::PromptParts& prompt = findings_->prompt;
+    for (llm::ByteRange* range : {&findings_->bulk, &prompt.tools, &prompt.system, &prompt.messages}) {
+      *range = {PositionAfter(edits, range->begin), PositionAfter(edits, range->end)};
+    }
     AddToAbridged(edits, body(), findings_->abridged);
   }
 }

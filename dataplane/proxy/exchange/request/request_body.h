@@ -70,6 +70,11 @@ class RequestBody : public RequestHead {
   std::string_view conversation() const {
     return route_->affinity == routes::Affinity::kByConversation && !multipart_ ? body() : std::string_view();
   }
+  // Null unless the body is a turn of a conversation that is long enough for a prompt cache.
+  const llm::PromptParts* prompt_parts() const {
+    return findings_ != nullptr && findings_->prompt.messages.end > 0 ? &findings_->prompt : nullptr;
+  }
+  bool may_ask_diagnosis() const { return findings_ != nullptr && findings_->may_ask_diagnosis; }
   // The body without its bulk, for members that are looked up by their path.
   llm::HollowObject Hollow() const {
     const std::string_view whole = body();
@@ -135,6 +140,8 @@ class RequestBody : public RequestHead {
     std::string abridged;
     std::vector<llm::ByteRange> middles;
     llm::ByteRange bulk;
+    llm::PromptParts prompt;
+    bool may_ask_diagnosis = false;
     std::optional<uint64_t> media_bytes;  // The body is so much larger than PromptBytes.
     std::string second_model;
     dialect::Files files;

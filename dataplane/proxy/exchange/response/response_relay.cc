@@ -163,6 +163,9 @@ void ResponseRelay::BeginMetering(const http::Head& head, const model::Model* li
   if (request_.metering() != routes::Metering::kFree && BillingTerms::MayBeIn(head, *provider_, listed)) [[unlikely]] {
     held().terms.emplace(head, *provider_);
   }
+  if (request_.may_ask_diagnosis()) [[unlikely]] {
+    held().diagnosis = std::make_unique<CacheDiagnosis>();
+  }
 }
 
 ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source& source, const CacheLookup* cache,
@@ -331,6 +334,9 @@ ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
     if (held_->video != nullptr) {
       held_->video->OnBytes(bytes);
     }
+    if (held_->diagnosis != nullptr) {
+      held_->diagnosis->OnBytes(bytes);
+    }
   }
   if (held_ != nullptr && held_->terms.has_value() && !reads_events()) [[unlikely]] {
     held_->terms->OnBytes(bytes);
@@ -394,18 +400,27 @@ void ResponseRelay::Skip(std::string_view bytes) {
   }
 }
 
-void ResponseRelay::Report(model::UsageRecord& record, settlement::Ending& ending) {
-  if (reading_ == Reading::kJson) {
-    meter_.End(carry_, tokens_);
-  }
-  if (held_ != nullptr && held_->units.has_value()) [[unlikely]] {
+void ResponseRelay::ReportHeld(model::UsageRecord& record, settlement::Ending& ending) {
+  if (held_->units.has_value()) {
     held_->units->AddTo(tokens_.units);
     if (request_.rules().endpoint == model::Endpoint::kImages && tokens_.image_output == 0) {
       tokens_.image_output = tokens_.output;  // gpt-image-1 reports no details of its output
     }
   }
-  if (held_ != nullptr && held_->terms.has_value()) [[unlikely]] {
+  if (held_->terms.has_value()) {
     ending.response_model = held_->terms->End(tokens_.tier);
+  }
+  if (held_->diagnosis != nullptr) {
+    record.cache_diagnosis = held_->diagnosis->reason();
+  }
+}
+
+void ResponseRelay::Report(model::UsageRecord& record, settlement::Ending& ending) {
+  if (reading_ == Reading::kJson) {
+    meter_.End(carry_, tokens_);
+  }
+  if (held_ != nullptr) [[unlikely]] {
+    ReportHeld(record, ending);
   }
   if (translation_ != nullptr && translation_->failure() != nullptr) [[unlikely]] {
     // It has the provider's own words, which may quote the request.

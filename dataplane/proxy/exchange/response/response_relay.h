@@ -29,6 +29,7 @@
 #include "dataplane/proxy/exchange/filter_chain.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/response/billing_terms.h"
+#include "dataplane/proxy/exchange/response/cache_diagnosis.h"
 #include "dataplane/proxy/exchange/response/cache_lookup.h"
 #include "dataplane/proxy/exchange/response/paced_inflater.h"
 #include "dataplane/proxy/exchange/response/video_bill.h"
@@ -153,6 +154,7 @@ class ResponseRelay {
     std::optional<llm::UnitCounter> paid_tools;
     std::optional<BillingTerms> terms;
     std::unique_ptr<VideoBill> video;
+    std::unique_ptr<CacheDiagnosis> diagnosis;
     bool counts_operation = false;  // see settlement::Ending
   };
 
@@ -160,6 +162,7 @@ class ResponseRelay {
   void ChooseReading(const http::Head& head, const Source& source, std::string_view id, bool plain);
   void RelayHeaders(const http::Head& head, const Source& source, std::string_view id, Outbox& out);
   void BeginTranslated(const http::Head& head, Duration pause);
+  void ReportHeld(model::UsageRecord& record, settlement::Ending& ending);
   void BeginMetering(const http::Head& head, const model::Model* listed);
   void BeginUnits(const model::Model* listed);
   Result Decompress(std::string_view bytes, Outbox& out);

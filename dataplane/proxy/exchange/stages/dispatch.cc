@@ -6,6 +6,7 @@
 
 #include "dataplane/base/types/unknown_names.h"
 #include "dataplane/http/headers/allow_list.h"
+#include "dataplane/http/payload/conversation.h"
 #include "dataplane/proxy/admission/body_memory.h"
 #include "dataplane/proxy/exchange/attempts/attempt_end.h"
 #include "dataplane/proxy/exchange/attempts/correcting.h"
@@ -136,6 +137,11 @@ void Dispatch::ChooseTarget() {
   if (is_first_attempt && attempts_.targets().HasSeveralCredentials()) {
     attempts_.mutable_route().requester.conversation =
         admission::ConversationOf(request.conversation(), client_.admission.key(), client_.record());
+  }
+
+  // The prompt is as the filters have left it. A translation changes each part only if the client has.
+  if (const llm::PromptParts* const parts = request.prompt_parts(); parts != nullptr && is_first_attempt) [[unlikely]] {
+    client_.record().prompt = llm::HashPrompt(request.body(), *parts, client_.admission.key().prompt_key);
   }
 
   if (routing_.queued != nullptr && routing_.queued->granted.has_value()) {

@@ -83,7 +83,9 @@ TEST_CASE("groupings combine, in the order given") {
   CHECK(Costs("month,hour,alias", Below("/search/alice")) == "2024-02 2024-02-29T23:00:00Z fast 1; ");
   CHECK(Costs("team,").starts_with("group_by: \"\" is unknown; allowed are model, provider"));
   CHECK(Costs("team,team").find("each once") != std::string::npos);
-  CHECK(Costs("team,model,day,alias,provider").find("at most 4") != std::string::npos);
+  CHECK(Costs("team,model,day,alias,provider,credential,metadata.a").find("at most 6") != std::string::npos);
+  CHECK(Costs("metadata.a,metadata.a").find("each once") != std::string::npos);
+  CHECK(Costs("metadata.").find("is unknown") != std::string::npos);
 }
 
 TEST_CASE("a report from its rollup equals the one from all cells") {

@@ -6,6 +6,7 @@
 #include "controlplane/admin/usage/index/indexer.h"
 #include "controlplane/admin/usage/index/log_search.h"
 #include "controlplane/admin/usage/log_report.h"
+#include "controlplane/admin/usage/turns.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "shared/schema/traffic_index_db.h"
 #include "tests/controlplane/admin/usage/usage_node.h"
@@ -92,6 +93,7 @@ class IndexedLog {
       row.request_id = logged.request_id;
       row.session = logged.session;
       row.user_path = logged.path;
+      row.input_tokens = kCachedTokensMin;
       row.cost_nano_usd = logged.cost;
       batch.Add(row);
     }
@@ -146,8 +148,33 @@ void CheckSessions(const IndexedLog& log, int64_t since_s, int64_t until_s, cons
   CHECK(reported == expected);
 }
 
+void CheckTurns(const IndexedLog& log, const std::string& path, uint32_t sample) {
+  std::vector<int64_t> expected;
+  for (const Logged& row : log.Rows()) {
+    schema::UsageRow of_session;
+    of_session.session = row.session;
+    if (IsInSample(of_session, sample) && row.path.starts_with(path)) {
+      expected.push_back(row.start_us);
+    }
+  }
+  v1::UsageFilter filter;
+  filter.set_user_path(path);
+  v1::TurnsRequest request;
+  request.set_until_us(INT64_MAX);
+  request.set_filter(filter.SerializeAsString());
+  request.set_sample(sample);
+  v1::ConversationTurns read;
+  LogSearch search = Must(LogSearch::Open(log.path(), Duration::Seconds(60)));
+  REQUIRE(AddTurns(search, request, read).ok());
+  CHECK(!expected.empty());
+  CHECK(std::ranges::equal(read.turns(), expected, {}, &v1::Turn::started_at_us));
+}
+
 void CheckQueries(IndexedLog& log) {
   const std::vector<Logged> rows = log.Rows();
+  CheckTurns(log, "", 2);
+  CheckTurns(log, "/red", 1);
+  CheckTurns(log, "/red", 2);
   CheckSessions(log, 0, kNow / 1000, "");
   for (int i = 0; i < 3; ++i) {
     const Logged& one = rows[static_cast<size_t>(log.Below(std::ssize(rows)))];
@@ -179,6 +206,15 @@ TEST_CASE("queries are exact after every step of indexing", "[usage]") {
   do {
     CheckQueries(log);
   } while (!Must(log.Step()));
+}
+
+TEST_CASE("queries are exact with an index of 0.6.0, which has no paths", "[usage]") {
+  IndexedLog log;
+  log.Index();
+  REQUIRE(Must(schema::OpenTrafficIndex(log.index_path()))
+              .Execute("DELETE FROM posting WHERE segment % 2 = 0 AND term >= x'6e' AND term < x'71'")
+              .ok());
+  CheckQueries(log);
 }
 
 TEST_CASE("queries are exact when the log changes behind the index, and the index follows", "[usage]") {

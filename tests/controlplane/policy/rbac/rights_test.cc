@@ -69,14 +69,16 @@ TEST_CASE("an admin may use every call, and an operator all that a viewer may") 
 }
 
 TEST_CASE("a team may use what can be bounded by a user path, and names of models") {
-  CHECK(Open(kTeam) ==
-        std::set<std::string>{
-            "Apply",        "CreateAuthKey",    "DeactivateAuthKey", "DeleteAuthKey", "DeleteEntity", "Explain",
-            "GetAlias",     "GetAuthKey",       "GetCatalogModel",   "GetEntity",     "GetModel",     "GetUsageSummary",
-            "ListAliases",  "ListAuthKeys",     "ListEntities",      "ListLimits",    "ListModels",   "ListUsage",
-            "PutEntity",    "RotateAuthKey",    "UpdateAuthKey",     "WhoAmI",        "ListKeyUsage", "ListTeams",
-            "ListFindings", "ListServedModels", "ListChanges",       "UndoChange",    "PlanChange",   "ListPeople",
-            "GetPerson",    "BlockPerson",      "UnblockPerson",     "FindAuthKey",   "SaveEdits"});
+  CHECK(
+      Open(kTeam) ==
+      std::set<std::string>{
+          "Apply",          "CreateAuthKey",    "DeactivateAuthKey", "DeleteAuthKey", "DeleteEntity", "Explain",
+          "GetAlias",       "GetAuthKey",       "GetCatalogModel",   "GetEntity",     "GetModel",     "GetUsageSummary",
+          "ListAliases",    "ListAuthKeys",     "ListEntities",      "ListLimits",    "ListModels",   "ListUsage",
+          "PutEntity",      "RotateAuthKey",    "UpdateAuthKey",     "WhoAmI",        "ListKeyUsage", "ListTeams",
+          "ListFindings",   "ListServedModels", "ListChanges",       "UndoChange",    "PlanChange",   "ListPeople",
+          "GetPerson",      "BlockPerson",      "UnblockPerson",     "FindAuthKey",   "SaveEdits",    "CompareUsage",
+          "ListCacheMisses"});
 }
 
 TEST_CASE("a deployer may apply and undo, and reads only policy and the status") {

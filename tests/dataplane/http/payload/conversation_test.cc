@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "absl/strings/str_replace.h"
 #include "dataplane/http/payload/json_parser.h"
 #include "tests/support/test.h"
 
@@ -60,6 +61,41 @@ TEST_CASE("a damaged body ends the search", "[conversation]") {
     Of(body + kLong);
   }
   CHECK(Of(std::string(kCachedBytesMin, ' ')) == 0);
+}
+
+model::PromptHashes HashesOf(std::string body, uint64_t key = 1) {
+  const size_t size = body.size();
+  body.append(kJsonPadding, '"');
+  JsonParser parser;
+  RequestScan scan;
+  ScanRequest(parser, std::string_view(body).substr(0, size), scan);
+  REQUIRE(scan.error == ScanError::kNone);
+  return HashPrompt(std::string_view(body).substr(0, size), scan.prompt, key);
+}
+
+TEST_CASE("each hash of a prompt changes with its own part, and with the key", "[conversation]") {
+  // The longer text makes the scan use an outline.
+  const std::string filler(GENERATE(kCachedBytesMin, size_t{300'000}), 'x');
+  const std::string form = GENERATE(
+      R"({"messages":[{"role":"user","content":"OPENING"},{"content":"LATER"}],"system":"SYSTEM","tools":["TOOLS"]})",
+      R"({"tools":["TOOLS"],"messages":[{"role":"system","content":"SYSTEM"},{"content":"OPENING"},"LATER"]})",
+      R"({"instructions":"SYSTEM","input":[{"content":"OPENING"},{},{},{},{},{},{},{},{},"LATER"],"tools":["TOOLS"]})",
+      R"({"systemInstruction":{"text":"SYSTEM"},"contents":[{"text":"OPENING"},"LATER"],"tools":[{"a":"TOOLS"}]})");
+  const auto changed_by = [&](const std::string& part, uint64_t key = 1) {
+    const auto hashes = [&](const std::string& text, uint64_t with) {
+      return HashesOf(absl::StrReplaceAll(text, {{"SYSTEM", filler}, {"TOOLS", filler}, {"LATER", filler}}), with);
+    };
+    const model::PromptHashes a = hashes(form, 1);
+    const model::PromptHashes b = hashes(absl::StrReplaceAll(form, {{part, part + "2"}}), key);
+    return std::string(a.opening != b.opening ? "o" : "") + (a.system != b.system ? "s" : "") +
+           (a.tools != b.tools ? "t" : "");
+  };
+  CAPTURE(form, filler.size());
+  CHECK(changed_by("OPENING") == "o");
+  CHECK(changed_by("SYSTEM") == "s");
+  CHECK(changed_by("TOOLS") == "t");
+  CHECK(changed_by("LATER").empty());
+  CHECK(changed_by("LATER", 2) == "ost");
 }
 
 }  // namespace
