@@ -8,11 +8,14 @@ aurora_module(ctl PCH messages
        commands/catalog.cc commands/changes.cc traffic/commands.cc plans/review.cc plans/text.cc plans/rehearse.cc
        traffic/explain.cc commands/export.cc commands/failover.cc commands/import.cc commands/members_key.cc commands/invitations.cc
        commands/keys.cc commands/limits.cc commands/local.cc commands/prices.cc commands/shared.cc commands/status.cc
-       traffic/budget_bills.cc traffic/monthly.cc traffic/report.cc traffic/usage.cc
+       traffic/budget_bills.cc traffic/monthly.cc traffic/report.cc traffic/usage.cc traffic/causes.cc traffic/grouping.cc
           traffic/findings.cc traffic/log_pages.cc commands/dependents.cc commands/workflow_test.cc commands/backup_transfer.cc reference.cc
        commands/objects.cc result.cc
        commands/cordon.cc commands/kubernetes.cc commands/mcp.cc commands/people.cc commands/region.cc field_flags.cc
        litellm_proxy.cc differences.cc undescribed.cc upgrade/changed_defaults.cc upgrade/check.cc upgrade/survey.cc
+       reconcile/account.cc reconcile/anthropic.cc reconcile/command.cc reconcile/corrections.cc reconcile/findings.cc
+       reconcile/ledger.cc reconcile/openai.cc reconcile/price_checks.cc reconcile/records.cc reconcile/statement.cc
+       reconcile/stored_prices.cc reconcile/vendor_api.cc
   DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardrails_config
        aurora::litellm aurora::idprovider aurora::openid aurora::protojson aurora::proto gRPC::grpc++
   PRIVATE_DEPS aurora::catalog aurora::fields aurora::json aurora::client_loopback aurora::kube_secrets CLI11::CLI11

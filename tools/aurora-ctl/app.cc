@@ -23,6 +23,7 @@
 #include "tools/aurora-ctl/mistakes.h"
 #include "tools/aurora-ctl/plans/rehearse.h"
 #include "tools/aurora-ctl/plans/review.h"
+#include "tools/aurora-ctl/reconcile/command.h"
 #include "tools/aurora-ctl/reference.h"
 #include "tools/aurora-ctl/set.h"
 
@@ -387,6 +388,7 @@ class Builder {
         ->capture_default_str();
     CLI::App* usage = Group("usage", "Report usage, costs and limits");
     AddLimits(*usage, action_);
+    reconcile::AddReconcile(*usage, action_);
     CLI::App* requests = Group("requests", "Inspect the request log");
     AddReports(*usage, *requests, f_.list, action_);
     Leaf(requests, "get", "Show who sent a request and how it was handled",

@@ -222,6 +222,7 @@ struct TrafficFlags {
   std::string model;
   std::string node;
   std::string period;
+  std::string time_zone;
   std::string alias;
   std::string tag;
   std::string person;

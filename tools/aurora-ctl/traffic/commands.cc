@@ -9,9 +9,10 @@
 
 #include <CLI/CLI.hpp>
 
-#include "absl/strings/str_join.h"
 #include "tools/aurora-ctl/flags.h"
 #include "tools/aurora-ctl/help.h"
+#include "tools/aurora-ctl/traffic/causes.h"
+#include "tools/aurora-ctl/traffic/grouping.h"
 #include "tools/aurora-ctl/traffic/monthly.h"
 
 namespace aurora::ctl {
@@ -24,15 +25,6 @@ struct ReportFlags {
   bool recursive = false;
   int limit = 100;
 };
-
-std::string GroupBy(const std::vector<std::string>& words) {
-  std::vector<std::string> names;
-  names.reserve(words.size());
-  for (const std::string& word : words) {
-    names.push_back(word == "key" ? "auth_key" : word);
-  }
-  return absl::StrJoin(names, ",");
-}
 
 void AddFindingFlags(CLI::App* command, TrafficFlags& flags) {
   command->add_option("--guardrail", flags.guardrail, "Only with a finding of this guardrail");
@@ -68,15 +60,11 @@ void AddReports(CLI::App& usage, CLI::App& requests, ListFlags& list, std::funct
   CLI::App* const summary = leaf(usage, "summary", "Show requests, tokens and cost by team, person, model, key or time",
                                  [f](Session& s) { return UsageSummary(s, f->traffic, GroupBy(f->group_by)); });
   AddTrafficFlags(summary, f->traffic);
-  summary->add_option("--group-by", f->group_by, "Up to four, separated by commas")
-      ->delimiter(',')
-      ->allow_extra_args(false)
-      ->transform(
-          CLI::IsMember({"model", "provider", "key", "auth_key", "user_path", "hour", "day", "month", "minute", "team",
-                         "subteam", "path_tree", "alias", "endpoint", "session", "tag", "person", "nearest_team"},
-                        CLI::ignore_case));
+  AddGroupByFlag(*summary, f->group_by, "Up to six, separated by commas");
+  AddTimeZoneFlag(*summary, f->traffic.time_zone);
   AddListFlags(summary, list);
   AddMonthlyExport(usage, action);
+  AddCauseReports(usage, action);
 
   CLI::App* const keys = leaf(usage, "keys", "Show this month's spend, the budget and the last use of each key",
                               [f](Session& s) { return UsageKeys(s, f->traffic.user_path, f->state); });

@@ -1,5 +1,5 @@
-// aurora-ctl usage export: a month by team, person and model, as one CSV file.
-// Source: docs/reference/teams-and-people.md#export-a-month.
+// aurora-ctl usage export: a month by team, person, model and provider, as one CSV file.
+// Source: docs/reference/spend.md#charge-back.
 #pragma once
 
 #include <functional>

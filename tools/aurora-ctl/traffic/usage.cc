@@ -17,7 +17,7 @@
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
 #include "tools/aurora-ctl/commands/commands.h"
-#include "tools/aurora-ctl/times.h"
+#include "tools/aurora-ctl/traffic/filter.h"
 #include "tools/aurora-ctl/traffic/findings.h"
 #include "tools/aurora-ctl/traffic/log_pages.h"
 #include "tools/aurora-ctl/traffic/report.h"
@@ -117,38 +117,6 @@ void ShowPromptCache(Format format, Json& rows) {
   }
 }
 
-// Fills in the parts that both requests have.
-template <class Request>
-absl::Status Fill(Session& session, const TrafficFlags& flags, Request* request) {
-  AURORA_ASSIGN_OR_RETURN(const TimeRange range, ReadTimeRange(flags.since, flags.until, session.err));
-  range.CopyTo(*request);
-  if (!flags.key.empty()) {
-    AURORA_ASSIGN_OR_RETURN(const std::string id, UsedKeyId(session, flags.key));
-    request->mutable_filter()->set_auth_key_id(id);
-  }
-  v1::UsageFilter* const filter = request->mutable_filter();
-  filter->set_user_path(flags.user_path);
-  filter->set_provider(flags.provider);
-  filter->set_model(flags.model);
-  filter->set_alias(flags.alias);
-  filter->set_tag(flags.tag);
-  filter->set_person(flags.person);
-  filter->set_session(flags.session);
-  filter->set_errors(flags.errors);
-  request->set_period(PeriodOf(flags.period));
-  if constexpr (requires { request->set_status(flags.status); }) {
-    request->set_status(flags.status);
-    request->set_search(flags.search);
-  }
-  if constexpr (requires { request->set_rule(flags.rule); }) {
-    request->set_guardrail(flags.guardrail);
-    request->set_rule(flags.rule);
-    request->set_effect(flags.effect);
-  }
-  request->set_node_id(flags.node);
-  return absl::OkStatus();
-}
-
 // Nothing was found: that may be because the provider is misspelt.
 void WarnOfProvider(Session& session, const std::string& name) {
   if (name.empty()) {
@@ -172,6 +140,14 @@ void SortByTime(const Session& session, const std::string& group_by, Json& group
   const bool by_time = names.count("minute") + names.count("hour") + names.count("day") + names.count("month") > 0;
   if (by_time && session.list.sort.empty() && (session.format == Format::kTable || session.format == Format::kWide)) {
     SortRows("group", groups);
+  }
+}
+
+template <class Response>
+void NoteForecast(Session& session, const Response& response) {
+  if (response.forecast_nano_usd() > 0 && (session.format == Format::kTable || session.format == Format::kWide)) {
+    session.err << "at this rate the month will cost "
+                << Dollars(static_cast<double>(response.forecast_nano_usd()) / 1e9) << "\n";
   }
 }
 
@@ -213,7 +189,8 @@ Json ShownRequest(Format format, Json entry) {
 int UsageSummary(Session& session, const TrafficFlags& flags, const std::string& group_by) {
   v1::GetUsageSummaryRequest request;
   request.set_group_by(group_by);
-  if (const absl::Status bad = Fill(session, flags, &request); !bad.ok()) {
+  request.set_time_zone(flags.time_zone);
+  if (const absl::Status bad = FillFromFlags(session, flags, &request); !bad.ok()) {
     return session.Fail(kUsage, Std(bad.message()));
   }
   v1::GetUsageSummaryResponse response;
@@ -233,15 +210,16 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
   ShowPromptCache(session.format, rows);
   std::vector<Column> columns = kGroupColumns;
   columns[1].wide = group_by.find("auth_key") == std::string::npos;  // people know their keys by name
-  const std::vector<std::string> names = absl::StrSplit(group_by, ',');
+  // A dot in a column's member would lead into an object.
+  const std::vector<std::string> members = absl::StrSplit(absl::StrReplaceAll(group_by, {{".", "_"}}), ',');
   const std::vector<std::string> titles =
       absl::StrSplit(absl::StrReplaceAll(absl::AsciiStrToUpper(group_by), {{"_", "-"}}), ',');
-  if (names.size() > 1) {  // a column for each
+  if (members.size() > 1) {  // a column for each
     columns.erase(columns.begin());
-    for (size_t i = 0; i < names.size(); ++i) {
-      columns.insert(columns.begin() + static_cast<std::ptrdiff_t>(i), {titles[i], names[i]});
+    for (size_t i = 0; i < members.size(); ++i) {
+      columns.insert(columns.begin() + static_cast<std::ptrdiff_t>(i), {titles[i], members[i]});
       for (Json& row : rows) {
-        row[names[i]] = i < row["values"].size() ? row["values"][i] : Json(i == 0 ? "TOTAL" : "");
+        row[members[i]] = i < row["values"].size() ? row["values"][i] : Json(i == 0 ? "TOTAL" : "");
       }
     }
   }
@@ -249,6 +227,7 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
   if (flags.since.empty() && flags.period.empty() && response.has_since() && session.format == Format::kTable) {
     session.err << "since " << protojson::FormatTime(response.since().seconds(), 0) << "; use --since 30d for more\n";
   }
+  NoteForecast(session, response);
   WarnOfMissing(session, response.nodes());
   return kOk;
 }
@@ -315,6 +294,7 @@ int UsageTeams(Session& session, const TrafficFlags& flags, bool recursive) {
          {"SAVED-USD", "prompt_cache_savings_usd"},
          {"ESTIMATED", "estimated", true},
          {"FORECAST-USD", "budget.forecast_usd"}});
+  NoteForecast(session, response);
   WarnOfMissing(session, response.nodes());
   return kOk;
 }
@@ -322,7 +302,7 @@ int UsageTeams(Session& session, const TrafficFlags& flags, bool recursive) {
 int GuardrailFindings(Session& session, const TrafficFlags& flags, const std::string& group_by) {
   v1::ListFindingsRequest request;
   request.set_group_by(group_by);
-  if (const absl::Status bad = Fill(session, flags, &request); !bad.ok()) {
+  if (const absl::Status bad = FillFromFlags(session, flags, &request); !bad.ok()) {
     return session.Fail(kUsage, Std(bad.message()));
   }
   v1::ListFindingsResponse response;
@@ -355,7 +335,7 @@ int GuardrailFindings(Session& session, const TrafficFlags& flags, const std::st
 
 int RequestsList(Session& session, const TrafficFlags& flags, int limit) {
   v1::ListUsageRequest request;
-  if (const absl::Status bad = Fill(session, flags, &request); !bad.ok()) {
+  if (const absl::Status bad = FillFromFlags(session, flags, &request); !bad.ok()) {
     return session.Fail(kUsage, Std(bad.message()));
   }
   if (const absl::Status bad = SetRanking(flags, limit, request); !bad.ok()) {
@@ -386,7 +366,7 @@ int RequestsTail(Session& session, const TrafficFlags& flags, const Watch& watch
   std::map<std::string, int64_t> newest;  // the last printed id of each node
   bool first = true;
   v1::ListUsageRequest request;
-  if (const absl::Status bad = Fill(session, flags, &request); !bad.ok()) {
+  if (const absl::Status bad = FillFromFlags(session, flags, &request); !bad.ok()) {
     return session.Fail(kUsage, Std(bad.message()));
   }
   // New requests are at the top of the log, so later rounds do not search all of it.
