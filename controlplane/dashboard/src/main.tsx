@@ -20,6 +20,7 @@ import "./styles/conversation.css";
 
 const Overview = onDemand(() => import("./pages/overview"));
 const Cluster = onDemand(() => import("./pages/cluster"));
+const Spend = onDemand(() => import("./pages/spend"));
 const Findings = onDemand(() => import("./pages/findings"));
 const Teams = onDemand(() => import("./pages/teams"));
 const People = onDemand(() => import("./pages/people"));
@@ -67,6 +68,7 @@ function Page() {
     if (path === "/settings") navigate(`${kBase}/settings/routing`, true);
   }, [path, team]);
   if (path === "/overview") return <Overview />;
+  if (path === "/spend") return <Spend />;
   if (path === "/cluster") return <Cluster />;
   if (path === "/running") return <Running />;
   if (path === "/events") return <Events />;

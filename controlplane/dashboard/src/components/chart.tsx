@@ -31,7 +31,7 @@ interface Props {
   points: Point[];
   show: (value: number) => string;
   lines?: boolean;
-  links?: string[]; // for each point, the page with its requests
+  links?: string[]; // for each point, the page behind it
   note?: string; // what the chart leaves out
   least?: number; // minimum of the top line; for counts, half of it should be a whole number
 }

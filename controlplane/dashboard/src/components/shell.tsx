@@ -22,7 +22,7 @@ interface Page {
 
 const kPagesByTask: Record<string, Page[]> = {
   Monitor: [
-    { path: "/overview", label: "Overview", icon: "M3 12l3.5-4 3 2.5L15 4M3 15.5h12" },
+    { path: "/overview", label: "Overview", icon: "M3 12l3.5-4 3 2.5L15 4M3 15.5h12", also: ["/spend"] },
     { path: "/requests", label: "Requests", icon: "M3 4.5h12M3 9h12M3 13.5h7", also: ["/running"] },
   ],
   Organize: [

@@ -10,7 +10,6 @@ import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
 import { compact, count, millis, percent, spent, usd } from "../format";
 import { useHistory } from "../history/api";
-import { useKeyName } from "../keys/name";
 import { useParam } from "../router";
 import { useTeam } from "../session";
 import { useRequests } from "../traffic/api";
@@ -18,7 +17,8 @@ import { CsvButton, scopeOf } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
 import { readSheet, sheetColumns, useUsage, type UsageQuery } from "../usage/api";
 import { Attention } from "../usage/attention";
-import { requestsOf } from "../usage/behind";
+import { causesOf, requestsOf } from "../usage/behind";
+import { FilterButtons, useUsageFilter } from "../usage/filter";
 import { PromptCacheTile } from "../usage/promptcache";
 import { partlyPriced, stepOf, Timeline, useSplit, withoutUnpriced } from "../usage/timeline";
 import { kPromptCache, Top } from "../usage/top";
@@ -108,15 +108,9 @@ export default function Overview() {
   const refresh = useRefresh();
   const choice = useRange("24h");
   const { range } = choice;
-  const [provider, setProvider] = useParam("provider", "");
-  const [model, setModel] = useParam("model", "");
-  const [alias, setAlias] = useParam("alias", "");
-  const [key, setKey] = useParam("key", "");
-  const [path, setPath] = useParam("path", "");
-  const [tag, setTag] = useParam("tag", "");
+  const { filter, narrowed, setProvider, setModel, setAlias, setKey, setPath, setTag } = useUsageFilter();
   const [wanted, setSplit] = useParam("by", "");
   const by = wanted in kSplits ? wanted : "";
-  const filter = { provider, model, alias, auth_key_id: key, user_path: path, tag };
   const step = stepOf(range);
   const time = useUsage({ ...filter, group_by: step }, range, refresh);
   const split = useSplit(by, filter, range, refresh);
@@ -124,14 +118,6 @@ export default function Overview() {
   const changes = useHistory(kChangesMarked, refresh).data?.data.changes ?? [];
   const summary = time.data?.data;
   const firstRun = useFirstRun(summary);
-  const narrowed = [
-    { label: "Provider", value: provider, set: setProvider },
-    { label: "Model", value: model, set: setModel },
-    { label: "Alias", value: alias, set: setAlias },
-    { label: "Key", value: useKeyName(key), set: setKey },
-    { label: "Team", value: path, set: setPath },
-    { label: "Tag", value: tag, set: setTag },
-  ].filter(({ value }) => value !== "");
   const sheet = by === "" ? step : `${step},${by}`;
   const top = { filter, range, refresh };
   const hasNothing = firstRun.shown && summary?.total.requests === 0 && narrowed.length === 0;
@@ -155,11 +141,8 @@ export default function Overview() {
                 </option>
               ))}
             </select>
-            {narrowed.map(({ label, value, set }) => (
-              <button key={label} type="button" onClick={() => set("", true)} title={`Show every ${label.toLowerCase()} again`}>
-                {label} {value} ✕
-              </button>
-            ))}
+            <FilterButtons narrowed={narrowed} />
+            <Link to={causesOf(filter, range)}>Why has the cost changed?</Link>
           </div>
           <CsvButton key={JSON.stringify([range, filter, by])} name={`usage-by-${sheet.replace(",", "-and-")}`} scope={scopeOf(range, filter)} columns={sheetColumns(sheet)} read={() => readSheet(sheet, range, filter)} />
         </div>

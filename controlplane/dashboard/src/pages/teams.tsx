@@ -11,7 +11,7 @@ import { Menu, type MenuItem } from "../components/menu";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link } from "../components/shell";
 import { Cut, ListTable, Search, type Column } from "../components/table";
-import { compact, count, spentNano } from "../format";
+import { compact, count, spentNano, usd } from "../format";
 import { CreateDialog } from "../keys/dialogs";
 import { SignOutDialog } from "../keys/signout";
 import { pageOf, peopleOf, teamOf } from "../people/api";
@@ -26,7 +26,7 @@ import { kBase, navigate, useParam } from "../router";
 import { useTeam } from "../session";
 import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
-import { chartsOf, requestsOf } from "../usage/behind";
+import { causesOf, chartsOf, requestsOf } from "../usage/behind";
 import { amountOf, BudgetCell, BudgetTiles, periodOf, spendCell } from "../usage/budget";
 import { MonthExport, Periods, rangeOf } from "../usage/month";
 import { kPromptCacheColumn, PromptCacheTile } from "../usage/promptcache";
@@ -65,13 +65,18 @@ function Crumbs({ path, root, period }: { path: string; root: string; period: st
   );
 }
 
-function Tiles({ of: team, period }: { of: Team; period: string }) {
+function Tiles({ of: team, period, forecast }: { of: Team; period: string; forecast: number }) {
   const { budget, person_budget: each } = team;
   return (
     <dl className="tiles">
       <Tile label="Spend" note={team.unpriced > 0 ? `Without ${compact(team.unpriced)} unpriced` : "With all paths below"}>
         {spentNano(team)}
       </Tile>
+      {budget === null && forecast > 0 && (
+        <Tile label="Forecast" note={<Link to={causesOf({ user_path: team.user_path }, rangeOf(period))}>Compare with last month</Link>}>
+          {usd(forecast / 1e9)}
+        </Tile>
+      )}
       {budget !== null && <BudgetTiles of={budget} />}
       {budget === null && team.user_path !== "/" && (
         <Tile label="Budget now" note="None on this path">
@@ -203,7 +208,7 @@ export default function TeamsPage() {
       </div>
       <Missing nodes={data?.nodes ?? []} />
       {period === "this_month" && <PeopleAtLimit path={path} refresh={refresh} />}
-      {data !== undefined && <Tiles of={data.parent} period={period} />}
+      {data !== undefined && <Tiles of={data.parent} period={period} forecast={data.forecast_nano_usd ?? 0} />}
       <section aria-label="Paths">
         <ListTable
           list={list}

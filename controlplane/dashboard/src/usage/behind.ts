@@ -27,6 +27,8 @@ export function requestsOf(filter: UsageQuery, range: Range, outcome = ""): stri
 
 export const chartsOf = (filter: UsageQuery, range: Range): string => `/overview?${queryOf(parametersOf(filter, range))}`;
 
+export const causesOf = (filter: UsageQuery, range: Range): string => `/spend?${queryOf(parametersOf(filter, range))}`;
+
 // A report by team has a row for each path below `top`, and one for the requests on `top` itself.
 export function filterOfPath(path: string, top: string): UsageQuery {
   const isOwnRow = path === "" || path === "/" || path === top.replace(/^\/?(.*?)\/*$/, "/$1");

@@ -7,9 +7,9 @@ import { CsvButton, type Sheet } from "../traffic/csv";
 import { readSheet, type UsageQuery } from "./api";
 
 const kMonthsOffered = 25;
-const kGrouping = "nearest_team,person,model";
-const kSummed = ["requests", "input_tokens", "output_tokens", "cost_usd", "cost_nano_usd", "unpriced", "estimated", "estimated_cost_nano_usd"] as const;
-const kColumns = ["month", "team", "person", "model", "requests", "input_tokens", "output_tokens", "cost_usd", "unpriced_requests", "estimated_requests", "estimated_cost_usd"];
+const kGrouping = "nearest_team,person,model,provider";
+const kSummed = ["requests", "input_tokens", "output_tokens", "cost_usd", "cost_nano_usd", "unpriced", "estimated", "estimated_cost_nano_usd", "cached_input_tokens", "cache_creation_input_tokens"] as const;
+const kColumns = ["month", "team", "person", "model", "requests", "input_tokens", "output_tokens", "cost_usd", "unpriced_requests", "estimated_requests", "estimated_cost_usd", "provider", "cached_input_tokens", "cache_creation_input_tokens"];
 
 export function Periods({ period, choose }: { period: string; choose: (period: string) => void }) {
   const months = Array.from({ length: kMonthsOffered - 2 }, (_, i) => new Date(monthRange(i + 2).since));
@@ -60,9 +60,9 @@ async function readListed({ list, parameters }: Narrowed, period: string, filter
 function sumBelow(paths: Set<string>, groups: UsageGroup[]): UsageGroup[] {
   const rows = new Map<string, UsageGroup>();
   for (const group of groups) {
-    const segments = (group.values[3] ?? "").split("/");
+    const segments = (group.values[4] ?? "").split("/");
     if (!segments.some((_, i) => paths.has(segments.slice(0, i + 1).join("/")))) continue;
-    const id = JSON.stringify(group.values.slice(0, 3));
+    const id = JSON.stringify(group.values.slice(0, 4));
     const row = rows.get(id);
     if (row === undefined) rows.set(id, { ...group });
     else for (const field of kSummed) row[field] = (row[field] ?? 0) + (group[field] ?? 0);

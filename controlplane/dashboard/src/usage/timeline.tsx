@@ -5,7 +5,7 @@ import type { Change, GetUsageSummaryResponse, UsageGroup } from "../api/respons
 import { Chart, kColours, type Point, type Series } from "../components/chart";
 import { compact, count, millis, spent, usd } from "../format";
 import { useUsage, type UsageQuery } from "./api";
-import { requestsOf } from "./behind";
+import { causesOf, requestsOf } from "./behind";
 
 export type Step = "minute" | "hour" | "day";
 
@@ -22,6 +22,7 @@ export function stepOf({ hours, since, until }: Range): Step {
 
 export interface Slot {
   range: Range;
+  whole: Range; // with the parts of its step that lie outside the report
   label: string;
   title: string;
   groups: UsageGroup[];
@@ -47,7 +48,8 @@ export function slotsOf(summary: GetUsageSummaryResponse, step: Step, changes: C
     const made = changes.filter((change) => Math.floor(Date.parse(change.at) / size) * size === at).map((change) => `${change.actor} ${change.summary}`);
     // The first and the last step may lie partly outside the range.
     const range = { hours: 0, since: new Date(Math.max(at, Date.parse(summary.since))).toISOString(), until: new Date(Math.min(at + size, Date.parse(summary.until))).toISOString() };
-    slots.push({ range, label: label.format(at), title: `${title.format(at)}${step === "day" ? " UTC" : ""}`, groups: found.get(at) ?? [], changes: made });
+    const whole = { hours: 0, since: new Date(at).toISOString(), until: new Date(at + size).toISOString() };
+    slots.push({ range, whole, label: label.format(at), title: `${title.format(at)}${step === "day" ? " UTC" : ""}`, groups: found.get(at) ?? [], changes: made });
   }
   return slots;
 }
@@ -123,10 +125,11 @@ export function Timeline({ all, split, step, changes, filter }: { all: GetUsageS
   const parts = split && slotsOf(split, step, changes);
   const linksOf = (some: Slot[]) => some.map(({ range }) => requestsOf(filter, range));
   const [links, linksOfParts] = [linksOf(slots), linksOf(parts ?? slots)];
+  const causes = (parts ?? slots).map(({ whole }) => causesOf(filter, whole));
   return (
     <section className="two" aria-label="Over time">
       <Chart links={linksOfParts} title="Requests" {...(parts === undefined ? requestsInAll(slots) : ofValues(parts, (group) => group.requests))} show={compact} />
-      {split === undefined ? <Chart links={links} title="Cost" {...costInAll(slots)} show={usd} note={all.total.unpriced > 0 ? withoutUnpriced(all.total) : undefined} least={0.0002} /> : <CostChart links={linksOfParts} split={split} step={step} title="Cost" changes={changes} />}
+      {split === undefined ? <Chart links={causes} title="Cost" {...costInAll(slots)} show={usd} note={all.total.unpriced > 0 ? withoutUnpriced(all.total) : undefined} least={0.0002} /> : <CostChart links={causes} split={split} step={step} title="Cost" changes={changes} />}
       <Chart links={links} title="Latency" lines {...latency(slots)} show={millis} note="Of successful requests" />
       <Chart links={linksOfParts} title="Tokens" {...(parts === undefined ? tokensInAll(slots) : ofValues(parts, (group) => group.total_tokens))} show={compact} />
     </section>
