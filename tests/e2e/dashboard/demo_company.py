@@ -112,6 +112,21 @@ def history(node: str, now_s: int) -> Iterator[usage_rows.Row]:
         at_s += 1 + rng.expovariate(per_hour * growth / HOUR)
 
 
+def agents(now_s: int) -> Iterator[usage_rows.Row]:
+    """Ann has used a coding agent today, with breaks, and Bob's has changed its model."""
+    for number in range(8):
+        key, at_s = KEYS[number % 2], now_s - (10 - number) * HOUR
+        for turn in range(1, 30):
+            has_paused, has_switched = key is KEYS[0] and turn % 6 == 5, key is KEYS[1] and turn >= 20
+            model, tokens = MODELS[has_switched], 60_000 + 3000 * turn
+            cached = 0 if has_paused or (has_switched and turn == 20) else tokens - 3000
+            cost = int(1000 * ((tokens - 0.9 * cached) * model.input_usd + 500 * model.output_usd))
+            at_s += 400 if has_paused else 20
+            head = (at_s * 10**6 + number, key.name, f"{key.team}/{key.owner}", model.provider, model.name)
+            row = usage_rows.Row(*head, 200, "success", 5_000_000, tokens, 500, cost)
+            yield row._replace(session=f"session-{number}", cached_input_tokens=cached)
+
+
 def key_spec(key: Key) -> dict[str, str]:
     digest = hashlib.sha256(secret_of(key.name).encode()).hexdigest()
     return {"name": key.name, "user_path": key.team, "owner": key.owner, "sha256": digest}
@@ -125,7 +140,7 @@ def populate(company: Company, now_s: int) -> None:
 
     total = 0
     for node, name in zip(company.nodes, NAMES, strict=True):
-        rows = list(history(name, now_s))
+        rows = sorted([*history(name, now_s), *(agents(now_s) if node is first else ())])
         usage_rows.write(f"{node.state}/traffic.db", name, rows)
         total += len(rows)
     until(lambda: all(summed(node.state) >= total for node in company.nodes), "the history is summed", 120)

@@ -48,6 +48,7 @@ SHOTS = {
     "requests": Shot("requests", "[data-request]"),
     "overview": Shot("overview?range=30d&by=model", "figure canvas", 965),
     "usage": Shot("overview?range=30d&by=subteam", "figure canvas", 895, top=678),
+    "spend": Shot("spend", "main :text('lifetime')", 820, top=0),
     "guardrails": Shot("findings?range=30d", "tbody tr"),
     "changes": Shot("history", "main :text('research')"),
     "teams": Shot("teams", "[data-team='/eng']", 810),

@@ -13,6 +13,7 @@ from support.browser import Browser, why_none
 from support.caching_provider import CachingProvider, turn
 from support.node import Node, until
 from support.vendors import running
+from usage.test_month_end import PADDING, Agent
 
 from dashboard.test_dashboard import look, quiet, sign_in
 
@@ -131,6 +132,27 @@ def test_the_prompt_cache_is_shown_by_team_model_and_request(browser: Browser, n
     browser.see("dt:text-is('Credential') + dd:text-is('east')")
     browser.see("dd:text-is('990,000 tokens read, 9,000 written, $2.96 saved')")
     look(browser, "prompt-cache-request")
+    quiet(browser)
+
+
+def test_a_bar_of_the_cost_leads_to_its_causes_and_the_missed_caches(browser: Browser, node: Node) -> None:
+    provider = CachingProvider()
+    try:
+        provider.register(node, "east")
+        agent = Agent(make_key(node, "agent", "/eng/ann"), "clock")
+        agent.send(node)
+        agent.send(node, hit=False, system=f"It is 12:01. {PADDING}")
+    finally:
+        provider.stop()
+    logged(node, "", 2)
+    visit(browser, node, "overview?range=7d")
+    plot = "figure:has(h2:text-is('Cost')) .u-over"
+    browser.see(plot)
+    width = browser.evaluate("document.querySelector('.u-over').clientWidth")
+    browser.call("click", plot, {"position": {"x": 0.9 * width, "y": 50}})
+    browser.see("[aria-label='Causes of the difference'] tr:has-text('/eng/ann'):has-text('more requests, 0 to 2')")
+    browser.see("[aria-label='Missed prompt caches'] tr:has-text('clock'):has-text('A changed system prompt')")
+    look(browser, "spend")
     quiet(browser)
 
 

@@ -62,6 +62,7 @@ RUN_BY = {
     "docs/guides/containers.md": ("tests/deploy/compose/cases.py", 2),
     "docs/guides/ecs.md": ("tests/deploy/test_ecs.py", 2),
     "docs/reference/remote-guardrails.md": ("tests/e2e/drills/real_presidio.py", 1),
+    "docs/guides/month-end.md": ("tests/e2e/usage/test_reconcile.py", 1),
     "docs/guides/install.md": ("tests/deploy/boot", 1),
     "docs/guides/kubernetes.md": ("tests/deploy/kube/cases.py", 6),
     "docs/guides/local-models.md": ("tests/e2e/operations/soak_manual.py", 4),

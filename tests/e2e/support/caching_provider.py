@@ -28,6 +28,9 @@ class CachingProvider(Scripted):  # type: ignore[misc]
         usage = {"input_tokens": PLAIN_TOKENS, "output_tokens": 0}
         usage |= {"cache_read_input_tokens": int(read), "cache_creation_input_tokens": int(written)}
         message = {"id": "msg_1", "type": "message", "role": "assistant", "content": [], "usage": usage}
+        if b"previous_message_id" in body and read == b"0":
+            reason = {"type": "messages_changed", "cache_missed_input_tokens": int(written)}
+            message["diagnostics"] = {"cache_miss_reason": reason}
         fault = self.faults.pop(0) if self.faults else ""
         error = {"type": "rate_limit_error" if fault == "429" else "overloaded_error", "message": "Try again."}
         if fault == "429":

@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import functools
 import json
+import re
 import uuid
 from typing import Any
 
 from support.day.accounting import Prefix
-from support.day.traffic import CLAUDE, FIRST_TOKENS, TURN_TOKENS, Request
+from support.day.traffic import CLAUDE, FIRST_TOKENS, OTHER_CLAUDE, TURN_TOKENS, Request
 
 BYTES_PER_TOKEN = 4
 MAX_TOKENS, SHORT_MAX_TOKENS, SHORT_TOKENS = 32_000, 512, 500
@@ -92,6 +93,25 @@ def items(model: str, turn: int, same_start: bool, last: bool) -> bytes:
     return encode(later_items(model, turn, mark) if turn else first_items(model, same_start, mark))[1:-1]
 
 
+def plant(request: Request, body: bytes) -> bytes:
+    """Makes the changes that the agent has made so far."""
+    changes = request.changes
+    match request.planted:
+        case "model" if changes % 2:
+            return body.replace(CLAUDE.encode(), b"anthropic-primary/" + OTHER_CLAUDE.encode(), 1)
+        case "tools":
+            return body.replace(b'"description":"~preamble ', b'"description":"~preamble %d ' % changes, 1)
+        case "system_prompt":
+            return re.sub(rb'"(text|instructions)":"~preamble ', rb"\g<0>12:%02d " % changes, body)
+        case "no_cache_marks":
+            return body.replace(b"," + encode(MARK)[1:-1], b"")
+        case "cleared" if changes:
+            return re.sub(rb'("(?:content|output)":"~\S+ )[^~]*', rb"\1cleared", body, count=3 * changes)
+        case "edited" if changes:
+            return body.replace(b"~reply ", b"~reply edited ", changes)
+    return body
+
+
 def build(request: Request) -> tuple[str, dict[str, str], bytes]:
     """Returns the path, the headers and the body."""
     model, claude = request.group.model, request.group.model == CLAUDE
@@ -109,7 +129,8 @@ def build(request: Request) -> tuple[str, dict[str, str], bytes]:
     name, last = request.conversation.encode(), request.turn
     history = b",".join(items(model, n, request.same_start, n == last).replace(b"@", name) for n in range(last + 1))
     parts = (model.encode(), b"messages" if claude else b"input", history, preamble(model), encode(members)[1:])
-    return "/v1/messages?beta=true" if claude else "/v1/responses", headers, b'{"model":"%b","%b":[%b],%b,%b' % parts
+    body = plant(request, b'{"model":"%b","%b":[%b],%b,%b' % parts)
+    return "/v1/messages?beta=true" if claude else "/v1/responses", headers, body
 
 
 def read(body: bytes) -> tuple[str, list[Prefix]]:
@@ -124,7 +145,7 @@ def read(body: bytes) -> tuple[str, list[Prefix]]:
         (shared if content.startswith(b"preamble ") else own).append((content, marked))
     if shared:
         own.insert(0, (b"".join(content for content, _ in shared), any(marked for _, marked in shared)))
-    prefixes, digest, size = [], 0, 0
+    prefixes, digest, size = [], int(OTHER_CLAUDE.encode() in body[:100]), 0  # Each model has its own cache.
     for content, marked in own:
         digest, size = hash((digest, content)), size + len(content)
         prefixes.append(Prefix(digest, size // BYTES_PER_TOKEN, marked))

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from support.day.client import PERSON_HEADER
 from support.day.scenarios import Scenario
+from support.day.traffic import OTHER_CLAUDE
 from support.elastic import elastic, new_key
 from support.faults.client import Address
 from support.node import Node, free_address
@@ -55,7 +56,7 @@ def write_policy(node: Node, scenario: Scenario, mock: Address, ca: str) -> dict
             "type": provider.vendor,
             "base_url": f"https://{mock[0]}:{mock[1]}{BASE_PATHS.get(provider.vendor, '')}",
             "ca_file": ca,
-            "models": [model],
+            "models": [model, OTHER_CLAUDE] if provider.vendor == "anthropic" else [model],
             "credentials": [{"id": f"account{i}", "api_key": key} for i, key in enumerate(provider.credentials)],
         }
         admin(node, "PUT", f"providers/{provider.name}", spec)

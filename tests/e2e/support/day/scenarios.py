@@ -29,6 +29,7 @@ class Scenario:
     none_fails: bool = False  # Otherwise as many requests may fail as of the direct client.
     guarded: bool = False  # The recommended guardrails apply.
     edited: bool = False  # An administrator makes harmless changes.
+    explained: bool = False  # The report of missed caches is compared with the causes that were planted.
     above_ideal: float | None = 3
     added_p99_s: float | None = 0.5
 
@@ -224,5 +225,20 @@ PEOPLE = [
 DAY = Scenario("day", 360, TWO_VENDORS, MIXED_TEAM, one_in_fifty)
 GUARDED_DAY = replace(DAY, name="guardrails", guarded=True, none_fails=True)
 EDITED_DAY = replace(DAY, name="edits", edited=True)
+PLANTED = ["", "pause", "tools", "system_prompt", "cleared", "edited"]
+MISSING_DAY = Scenario(
+    "cache-misses",
+    360,
+    [Provider("anthropic", 4), Provider("openai", 4)],
+    [
+        *(Agents(name=f"claude-{p}", count=4, first_turn=12, planted=p) for p in (*PLANTED, "model", "no_cache_marks")),
+        *(Agents(name=f"codex-{p}", model=GPT, count=4, first_turn=12, planted=p) for p in PLANTED),
+        SHORT,
+    ],
+    share_gets(0.01, Error(429, retry_after=20)),
+    explained=True,
+    above_ideal=None,
+    added_p99_s=None,
+)
 
-SCENARIOS = {s.name: s for s in (DAY, GUARDED_DAY, EDITED_DAY, *CACHE, *PACING, *PEOPLE)}
+SCENARIOS = {s.name: s for s in (DAY, GUARDED_DAY, EDITED_DAY, MISSING_DAY, *CACHE, *PACING, *PEOPLE)}

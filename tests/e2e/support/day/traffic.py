@@ -7,7 +7,8 @@ from dataclasses import dataclass
 
 TURN_S = 12
 FIRST_TOKENS, TURN_TOKENS, LAST_TURN = 50_000, 2000, 50
-CLAUDE, GPT = "claude-sonnet-4-5", "gpt-5"
+CLAUDE, OTHER_CLAUDE, GPT = "claude-sonnet-4-5", "claude-sonnet-4-6", "gpt-5"
+CHANGE_EVERY, LONG_PAUSE_S = 6, 300
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -42,6 +43,8 @@ class Request:
     session_id: bool = False
     same_start: bool = False
     silent_s: float = 0
+    planted: str = ""  # as in Agents
+    changes: int = 0  # The planted change has been made so often.
 
     @property
     def id(self) -> str:
@@ -59,6 +62,9 @@ class Agents(Group):
     same_start: bool = False
     silent_share: float = 0
     silent_s: float = 60
+    # What makes an agent miss the cache now and then: pause, model, tools, system_prompt, no_cache_marks, or a history
+    # that is cleared or edited.
+    planted: str = ""
 
     def plan(self, rng: random.Random, begin: float, end: float) -> list[list[Request]]:
         return [self.plan_agent(number, rng, begin, end) for number in range(self.count)]
@@ -81,9 +87,12 @@ class Agents(Group):
                 session_id=number < self.session_ids * self.count,
                 same_start=self.same_start,
                 silent_s=self.silent_s if rng.random() < self.silent_share else 0,
+                planted=self.planted,
+                changes=len(requests) // CHANGE_EVERY if self.planted else 0,
             )
             requests.append(request)
             due += TURN_S * rng.uniform(0.75, 1.25) + request.silent_s
+            due += LONG_PAUSE_S if self.planted == "pause" and len(requests) == 2 else 0
         return requests
 
 

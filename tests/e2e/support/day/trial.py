@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from support.collector import Collector
-from support.day import edits, export, gateway
+from support.day import edits, export, gateway, misses
 from support.day.client import TLS_BUFFER, Client, Result
 from support.day.figures import Figure, Measure, Side
 from support.day.provider import Mock
@@ -99,6 +99,7 @@ class Trial:
                 at_start = export.cpu_ns(nodes)
                 aurora, direct = asyncio.run(self.play(nodes, certificates))
                 of_export = export.figures(export.cpu_ns(nodes) - at_start, sink) if sink else []
+                of_misses = misses.figures(aurora, nodes[0]) if self.scenario.explained else []
                 peak = max(map(gateway.peak_memory_mib, nodes))
                 redacted = sum(map(gateway.redacted_requests, nodes))
                 if self.scenario.edited:
@@ -110,7 +111,7 @@ class Trial:
         lag = Figure("abandoned, because it lagged by, s", self.lag_s, None, OVERLOADED_S)
         figures = compare(self.scenario, aurora, direct) if lag.holds() else [lag]
         figures.append(Figure("peak memory of a data plane, MiB", round(peak), None, MEMORY_LIMIT_MIB))
-        figures += self.of_edits + of_export
+        figures += self.of_edits + of_export + of_misses
         if self.scenario.guarded:
             assert redacted > 0, "the guardrails have found nothing, so the run shows nothing about them"
             figures.append(Figure("redacted requests", redacted, None, None))
