@@ -110,6 +110,8 @@ TEST_CASE("a team has its own routes and no others") {
                                       "GET settings-file",  // it lists only the team's own entities
                                       "GET usage/keys",
                                       "GET usage/findings",
+                                      "GET usage/why",
+                                      "GET usage/cache-misses",
                                       "GET usage/teams",
                                       "GET usage/daily",
                                       "GET usage/log",

@@ -56,8 +56,9 @@ TEST_CASE("an admin may use every call, and an operator all that a viewer may") 
   CHECK(std::includes(operators.begin(), operators.end(), viewer.begin(), viewer.end()));
   for (const std::string& method : viewer) {
     INFO(method);
-    CHECK((method.starts_with("List") || method.starts_with("Get") || method == "Explain" || method == "VerifyAudit" ||
-           method == "WhoAmI" || method == "PlanChange" || method == "RehearseOutage" || method == "FindAuthKey"));
+    CHECK((method.starts_with("List") || method.starts_with("Get") || method == "Explain" || method == "CompareUsage" ||
+           method == "VerifyAudit" || method == "WhoAmI" || method == "PlanChange" || method == "RehearseOutage" ||
+           method == "FindAuthKey"));
   }
   std::set<std::string> more;
   std::set_difference(operators.begin(), operators.end(), viewer.begin(), viewer.end(),

@@ -75,8 +75,9 @@ model::PromptHashes HashesOf(std::string body, uint64_t key = 1) {
 
 TEST_CASE("each hash of a prompt changes with its own part, and with the key", "[conversation]") {
   // The longer text makes the scan use an outline.
-  const std::string filler(GENERATE(kCachedBytesMin, size_t{300'000}), 'x');
+  const std::string filler(GENERATE(as<size_t>{}, kCachedBytesMin, 300'000), 'x');
   const std::string form = GENERATE(
+      as<std::string>{},
       R"({"messages":[{"role":"user","content":"OPENING"},{"content":"LATER"}],"system":"SYSTEM","tools":["TOOLS"]})",
       R"({"tools":["TOOLS"],"messages":[{"role":"system","content":"SYSTEM"},{"content":"OPENING"},"LATER"]})",
       R"({"instructions":"SYSTEM","input":[{"content":"OPENING"},{},{},{},{},{},{},{},{},"LATER"],"tools":["TOOLS"]})",
