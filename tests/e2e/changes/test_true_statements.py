@@ -3,6 +3,7 @@
 import csv
 import json
 import time
+from collections import Counter
 
 import pytest
 from support.cluster import Cluster
@@ -102,7 +103,10 @@ def test_reports_by_model_list_neither_typing_errors_nor_aliases(node):
     assert [(group["requests"], group["errors"]) for group in by_alias if group["group"] == "chat"] == [(5, 2)]
 
     export = node.ctl("usage", "export", "--month", "this-month", "--team", "docs", "-f", "-").stdout
-    assert {row["model"]: row["requests"] for row in csv.DictReader(export.splitlines())} == {"": "4", "demo": "3"}
+    requests = Counter()
+    for row in csv.DictReader(export.splitlines()):  # A model has a row for each provider.
+        requests[row["model"]] += int(row["requests"])
+    assert requests == {"": 4, "demo": 3}
     assert "chta" in [entry["model"] for entry in admin(node, "GET", "usage/log?user_path=/docs")["entries"]]
 
 

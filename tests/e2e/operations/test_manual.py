@@ -264,7 +264,7 @@ def check_command(page: Path, words: list[str]) -> None:
     if program.startswith("aurora"):
         verbs = list(itertools.takewhile(lambda word: not word.startswith(("-", "https:")), words[1:]))
         usage = subprocess.run([f"{BIN}/{program}", *verbs, "--help"], capture_output=True, text=True).stdout
-        if "[OPTIONS] ID\n" in usage:
+        if re.search(r"\[OPTIONS\] (ID|VENDOR)\n", usage):
             verbs.pop()  # The last word is that argument.
         assert " ".join([program, *verbs]) in usage and all(flag in usage for flag in flags)
     if program.startswith("tools/"):

@@ -49,11 +49,13 @@ function Causes(asked: Asked) {
   const report = query.data?.data;
   if (report === undefined) return query.error === null ? <Skeleton label="Comparing the periods" rows={6} /> : <Trouble error={query.error} retry={() => void query.refetch()} />;
 
+  // Of the present month, only the whole days are compared.
+  const range = asked.period === "" ? asked.range : { hours: 0, since: report.since, until: report.until };
   const who = ({ user_path }: CostCause) =>
     user_path === "" ? (
       "All"
     ) : (
-      <Link to={requestsOf({ ...asked.filter, user_path }, asked.range)}>
+      <Link to={requestsOf({ ...asked.filter, user_path }, range)}>
         <Cut wide text={user_path} />
       </Link>
     );
@@ -67,7 +69,7 @@ function Causes(asked: Asked) {
     <>
       <Missing nodes={report.nodes} />
       <dl className="tiles">
-        <Tile label="Cost" to={requestsOf(asked.filter, asked.range)} note={spanOf(report.since, report.until)}>
+        <Tile label="Cost" to={requestsOf(asked.filter, range)} note={spanOf(report.since, report.until)}>
           {usd(report.cost_nano_usd / 1e9)}
         </Tile>
         <Tile label="Before" note={spanOf(report.earlier_since, report.earlier_until)}>
