@@ -93,13 +93,25 @@ Miss MissInPrompt(const v1::Turn& previous, const v1::Turn& turn) {
   return MissByVendor(turn.cache_diagnosis());
 }
 
-// Of several causes, it returns the one that would have made the request miss even without the others.
+// The turn has read all that the previous one has cached, which was much less than its prompt.
+bool LacksMarks(const v1::Turn& previous, const v1::Turn& turn) {
+  const int64_t marked = previous.read_tokens() + previous.written_tokens();
+  return previous.input_tokens() - marked >= kLostTokensMin && turn.read_tokens() >= marked;
+}
+
+// A guardrail can add to the system prompt, but changes the history only by redacting it.
+bool IsByGuardrail(const v1::Turn& previous, const v1::Turn& turn, Miss miss) {
+  if (turn.guardrails() == previous.guardrails() || miss == Miss::kTools) {
+    return false;
+  }
+  return miss == Miss::kSystem || turn.guardrails() == "redacted" || previous.guardrails() == "redacted";
+}
+
+// Returns the first cause that applies, in the order of the reference's table.
 Verdict JudgeMiss(const Step& step, const Rates& rates) {
   const v1::Turn& turn = *step.turn;
   const v1::Turn& previous = *step.previous;
-  const int64_t marked = previous.read_tokens() + previous.written_tokens();
-  if (rates.charges_for_writes() && previous.input_tokens() - marked >= kLostTokensMin &&
-      turn.read_tokens() >= marked) {
+  if (rates.charges_for_writes() && LacksMarks(previous, turn)) {
     return {Miss::kNoMarks};
   }
   if (turn.model() != previous.model() || turn.provider() != previous.provider()) {
@@ -119,8 +131,7 @@ Verdict JudgeMiss(const Step& step, const Rates& rates) {
   }
 
   const Miss miss = MissInPrompt(previous, turn);
-  if (turn.guardrails() != previous.guardrails() && miss != Miss::kTools &&
-      (miss == Miss::kSystem || turn.guardrails() == "redacted" || previous.guardrails() == "redacted")) {
+  if (IsByGuardrail(previous, turn, miss)) {
     return {miss == Miss::kUnknown ? Miss::kHistory : miss, Culprit::kGuardrail};
   }
   return {miss};
@@ -191,10 +202,7 @@ class Callers {
   // `common` has the team and the client program.
   void AddGroups(const v1::CacheMissGroup& common, int sample, std::vector<v1::CacheMissGroup>& groups) const {
     for (const auto& [verdict, sums] : sums_) {
-      const double own_cost = verdict.miss == Miss::kPause     ? cost_of_hour_
-                              : verdict.miss == Miss::kNoMarks ? cost_of_marks_
-                                                               : 0;
-      const double saving = std::max(sums.avoidable - own_cost, 0.0);
+      const double saving = std::max(sums.avoidable - CostOfRemedy(verdict.miss), 0.0);
       v1::CacheMissGroup& group = groups.emplace_back(common);
       group.set_cause(kMissTexts[std::to_underlying(verdict.miss)].name);
       group.set_caused_by(kCulpritNames[std::to_underlying(verdict.culprit)]);
@@ -211,6 +219,13 @@ class Callers {
   }
 
  private:
+  double CostOfRemedy(Miss miss) const {
+    if (miss == Miss::kPause) {
+      return cost_of_hour_;
+    }
+    return miss == Miss::kNoMarks ? cost_of_marks_ : 0;
+  }
+
   static bool IsAvoidable(const Step& step, Miss miss, const Rates& rates) {
     switch (miss) {
       case Miss::kPause:

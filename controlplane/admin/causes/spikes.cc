@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/time/civil_time.h"
 
 namespace aurora::causes {
 namespace {
@@ -16,10 +17,11 @@ namespace {
 constexpr size_t kUsualRank = 3;
 constexpr int64_t kSpikeTimes = 3;
 constexpr int64_t kSpikeNanoUsdMin = 20'000'000'000;
+constexpr int64_t kRecentDays = 3;
 constexpr int kNamedCauses = 3;
 
 bool IsWeekend(int64_t day_s) {
-  return (day_s / sums::kDayS + 3) % 7 >= 5;  // 1970 began on a Thursday.
+  return absl::GetWeekday(absl::CivilSecond() + day_s) >= absl::Weekday::saturday;
 }
 
 std::string SpikeDollars(int64_t nano_usd) {
@@ -49,14 +51,16 @@ std::vector<Spike> FindSpikes(const sums::Groups& groups, int64_t today_s) {
     }
     std::ranges::sort(costs_and_days, std::greater());
     const auto [usual, usual_day_s] = costs_and_days[kUsualRank - 1];
+
     // A level that the team has reached in the last days, such as before a weekend, is not reported again.
     const bool is_known = std::ranges::any_of(costs_and_days, [&](const auto& one) {
-      return one.second >= today_s - 3 * sums::kDayS && one.first >= cost / 2;
+      return one.second >= today_s - kRecentDays * sums::kDayS && one.first >= cost / 2;
     });
     const auto working_days =
         std::ranges::count_if(costs_and_days, [](const auto& one) { return one.first > 0 && !IsWeekend(one.second); });
-    if (std::cmp_greater_equal(working_days, kUsualRank) && cost / kSpikeTimes >= usual &&
-        cost - usual >= kSpikeNanoUsdMin && !is_known) {
+    const bool has_usual_day = std::cmp_greater_equal(working_days, kUsualRank);
+    const bool is_far_above = cost / kSpikeTimes >= usual && cost - usual >= kSpikeNanoUsdMin;
+    if (has_usual_day && is_far_above && !is_known) {
       spikes.push_back({team, today_s, cost, usual_day_s, usual});
     }
   }
