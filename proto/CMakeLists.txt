@@ -4,12 +4,13 @@
 add_compile_options(${AURORA_LIGHT_FLAGS})
 set(GEN ${CMAKE_CURRENT_BINARY_DIR})
 set(protos row sync limits kept sums forwarded objects hubs webhooks backup capacity budgets sessions local
-           changes failures plan replay reach regions restored revocations enrollment bucket log_archive spend verdict)
+           changes failures plan replay reach regions restored revocations enrollment bucket log_archive spend verdict
+           access erasure)
 # These have or import the options of policy fields, which generate.py turns into the table of shared/fields.
 set(sources ${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/admin.pb.cc ${GEN}/aurora/v1/rest.pb.cc)
 set(schema_sources generate.py descriptors.py policy_schema.py response_types.py aurora/v1/options.proto
                    aurora/v1/policy.proto aurora/v1/admin.proto aurora/v1/plan.proto aurora/v1/rest.proto
-                   aurora/v1/verdict.proto)
+                   aurora/v1/verdict.proto aurora/v1/erasure.proto aurora/v1/access.proto)
 list(TRANSFORM schema_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 set(AURORA_SCHEMA_SOURCES ${schema_sources} PARENT_SCOPE)
 add_custom_command(
@@ -31,7 +32,8 @@ target_link_libraries(aurora_proto PUBLIC protobuf::libprotobuf)
 add_library(aurora::proto ALIAS aurora_proto)
 # Small files compile together, in two units, so that the data plane links only the messages that it uses.
 set_target_properties(aurora_proto PROPERTIES UNITY_BUILD_MODE GROUP)
-foreach(name limits objects capacity budgets sessions local failures plan replay reach restored revocations spend verdict)
+foreach(name limits objects capacity budgets sessions local failures plan replay reach restored revocations spend verdict
+             access erasure)
   set_source_files_properties(${GEN}/aurora/v1/${name}.pb.cc PROPERTIES UNITY_GROUP both_processes)
 endforeach()
 foreach(name sync kept sums forwarded hubs webhooks backup changes bucket log_archive enrollment regions rest)

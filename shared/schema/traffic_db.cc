@@ -1,6 +1,7 @@
 #include "shared/schema/traffic_db.h"
 
 #include <array>
+#include <string>
 
 #include "shared/base/status.h"
 #include "shared/schema/migrate.h"
@@ -118,6 +119,8 @@ CREATE TABLE IF NOT EXISTS request_text (
 );
 CREATE INDEX IF NOT EXISTS request_text_by_request ON request_text (request_id);
 CREATE TABLE IF NOT EXISTS unpriced_model (provider TEXT NOT NULL, model TEXT NOT NULL);
+CREATE TABLE IF NOT EXISTS listed_retirement (provider TEXT, model TEXT, retires_at_s INTEGER, successor TEXT);
+CREATE TABLE IF NOT EXISTS erasure (id TEXT PRIMARY KEY, value BLOB NOT NULL, finished INTEGER NOT NULL);
 CREATE TABLE IF NOT EXISTS pending_charge (token INTEGER PRIMARY KEY, data BLOB NOT NULL);
 )sql";
 
@@ -143,12 +146,12 @@ INSERT INTO usage_stamp VALUES (-1, random(), random(), 0);
 
 constexpr std::array<std::string_view, kTrafficVersion> kTrafficScripts = {kVersion1, kVersion2, kVersion3};
 
-// Older programs name the columns that they write and read, so they leave this one NULL.
-absl::Status AddKeyOfTexts(sqlite::Database& db) {
+// Older programs name the columns that they write and read, so they leave such a column NULL.
+absl::Status AddColumnOfTexts(sqlite::Database& db, const std::string& name) {
   AURORA_ASSIGN_OR_RETURN(
       const int64_t there,
-      db.QueryInt64("SELECT count(*) FROM pragma_table_info('request_text') WHERE name = 'auth_key_id'"));
-  return there > 0 ? absl::OkStatus() : db.Execute("ALTER TABLE request_text ADD COLUMN auth_key_id TEXT");
+      db.QueryInt64("SELECT count(*) FROM pragma_table_info('request_text') WHERE name = '" + name + "'"));
+  return there > 0 ? absl::OkStatus() : db.Execute("ALTER TABLE request_text ADD COLUMN " + name + " TEXT");
 }
 
 absl::Status AddUsageStamps(sqlite::Database& db) {
@@ -161,7 +164,8 @@ absl::Status AddUsageStamps(sqlite::Database& db) {
 absl::Status AddTrafficTables(sqlite::Database& db) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db));
   AURORA_RETURN_IF_ERROR(db.Execute(kTrafficAdditions));
-  AURORA_RETURN_IF_ERROR(AddKeyOfTexts(db));
+  AURORA_RETURN_IF_ERROR(AddColumnOfTexts(db, "auth_key_id"));
+  AURORA_RETURN_IF_ERROR(AddColumnOfTexts(db, "user_path"));
   AURORA_RETURN_IF_ERROR(AddUsageStamps(db));
   return std::move(tx).Commit();
 }
@@ -183,6 +187,7 @@ absl::StatusOr<sqlite::Database> OpenTrafficForWrite(std::string_view path, std:
   options.synchronous = sqlite::Synchronous::kNormal;
   options.vfs = vfs;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenOwned(path, options, kTrafficScripts));
+  AURORA_RETURN_IF_ERROR(db.Execute("PRAGMA secure_delete=ON"));  // Erasures rely on it. It is Debian's default.
   AURORA_RETURN_IF_ERROR(AddTrafficTables(db));
   AURORA_RETURN_IF_ERROR(ExposeUsage(db));
   return db;

@@ -6,8 +6,11 @@
 //    discovered_model(provider, model, fetched_at_ms)   counter(name, value)
 //    request_audit(id, started_at_us, request_id, event, detail)
 //    discovery_error(provider, error)   the lists of models that cannot be read now
-//    request_text(id, at_us, bytes, request_id, request, answer, auth_key_id)   what workflows with `audit` keep
+//    request_text(id, at_us, bytes, request_id, request, answer, auth_key_id, user_path)   logged prompts; an erased
+//        one keeps only its id and time
+//    erasure(id, value, finished)   value: aurora.v1.Erasure (shared/erasure/log_eraser.h)
 //    unpriced_model(provider, model)   models without a price that keys with a budget use
+//    listed_retirement(provider, model, retires_at_s, successor)   the dates in the providers' own lists
 //    pending_charge(token, data)   jobs that are claimed and have no usage rows yet; data: aurora.v1.PendingCharge
 //    export_cursor, export_revision   only once records were exported (dataplane/telemetry/records/backlog.cc)
 //    usage_stamp(day, inserted, updated, deleted_id)   written by triggers: a new random number when a batch of that

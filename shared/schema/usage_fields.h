@@ -76,7 +76,13 @@ struct UsageRow {
   int64_t system_hash = 0;
   int64_t tools_hash = 0;
   std::string_view cache_diagnosis;
+  int64_t stopped = 0;       // kTruncated, kRefused or 0
+  std::string_view secrets;  // usage_secrets.h
 };
+
+// The values of UsageRow::stopped, as in model::Stopped.
+inline constexpr int64_t kTruncated = 1;
+inline constexpr int64_t kRefused = 2;
 
 enum class UsageForm : uint8_t {
   kText,
@@ -178,6 +184,8 @@ inline constexpr UsageField kUsageFields[] = {
     {"system_hash", &UsageRow::system_hash, UsageForm::kNumber, Shown::kNowhere},
     {"tools_hash", &UsageRow::tools_hash, UsageForm::kNumber, Shown::kNowhere},
     {"cache_diagnosis", &UsageRow::cache_diagnosis, UsageForm::kText, Shown::kInApi},
+    {"stopped", &UsageRow::stopped, UsageForm::kNumber, Shown::kNowhere},
+    {"secrets", &UsageRow::secrets, UsageForm::kText, Shown::kNowhere},
 };
 
 // A stored row ends before this field if it and all later ones are 0 or "".
