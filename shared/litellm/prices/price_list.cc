@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "absl/time/time.h"
 #include "shared/base/status.h"
 #include "shared/json/parse.h"
 #include "shared/litellm/advice.h"
@@ -52,7 +53,9 @@ std::string CatalogServiceOf(const Json& entry) {
   const bool is_partner = name.starts_with("vertex_ai-") && name.ends_with("_models");
   // Gemini's other models have the same prices there as in the service "gemini".
   const bool has_surcharge = name.starts_with("vertex_ai") && entry.contains("regional_endpoint_uplift_multiplier");
-  if (is_ranker || is_partner || has_surcharge) {
+  // Each service retires a model on a day of its own.
+  const bool retires = name.starts_with("vertex_ai") && entry.contains("deprecation_date");
+  if (is_ranker || is_partner || has_surcharge || retires) {
     return "vertex";
   }
   return MatchesAny(kSameNames, name) ? name : "";
@@ -127,6 +130,28 @@ Words ReasoningLevelsOf(const Json& entry) {
   return words;
 }
 
+// Without the prefix by which LiteLLM selects the service.
+std::string NameInService(const Json& entry, const std::string& name) {
+  return std::string(absl::StripPrefix(absl::StripPrefix(name, TextIn(entry, "litellm_provider") + "/"), "vertex_ai/"));
+}
+
+void AddRetirement(const Json& entry, Json& model) {
+  constexpr size_t kSuccessorBytesMax = 256;
+  const std::string day = TextIn(entry, "deprecation_date");
+  absl::Time parsed;
+  if (!absl::ParseTime("%E4Y-%m-%d", day, &parsed, /*err=*/nullptr) || parsed <= absl::UnixEpoch()) {
+    return;
+  }
+  model["retires_at"] = absl::FormatTime("%Y-%m-%dT00:00:00Z", parsed, absl::UTCTimeZone());
+  std::string successor = NameInService(entry, TextIn(entry, "successor_model"));
+  if (CatalogServiceOf(entry) == "azure") {  // The list has two names for it.
+    successor = std::string(absl::StripPrefix(absl::StripPrefix(successor, "azure/"), "azure_ai/"));
+  }
+  if (!successor.empty() && successor.size() <= kSuccessorBytesMax) {
+    model["successor"] = successor;
+  }
+}
+
 Json CatalogModelOf(const std::string& name, const Json& entry) {
   Json model = Json::object({{"id", name}});
   for (const auto& [ours, theirs] :
@@ -145,6 +170,7 @@ Json CatalogModelOf(const std::string& name, const Json& entry) {
   if (Json prices = PricesOf(name, entry); !prices.empty()) {
     model["prices"] = std::move(prices);
   }
+  AddRetirement(entry, model);
   return model;
 }
 
@@ -186,8 +212,7 @@ absl::StatusOr<PriceList> ReadPriceList(std::string_view text) {
   for (const auto& item : entries.items()) {
     const Json& entry = item.value();
     const std::string service = CatalogServiceOf(entry);
-    std::string name(
-        absl::StripPrefix(absl::StripPrefix(item.key(), TextIn(entry, "litellm_provider") + "/"), "vertex_ai/"));
+    std::string name = NameInService(entry, item.key());
     if (service.empty() || name.empty() || name.size() > kNameBytesMax || IsImageVariant(name)) {
       continue;
     }
