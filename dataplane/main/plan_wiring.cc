@@ -5,9 +5,12 @@
 #include <memory>
 #include <utility>
 
+#include "dataplane/guardrails/engine/secret_prints.h"
 #include "dataplane/main/limits_wiring.h"
+#include "dataplane/plan/driver/access.h"
 #include "dataplane/plan/driver/outages.h"
 #include "dataplane/plan/driver/planner.h"
+#include "dataplane/telemetry/metering/secrets.h"
 #include "shared/base/status.h"
 
 namespace aurora::server {
@@ -24,6 +27,15 @@ std::function<channel::Result()> PlanJob(std::string bytes, Evaluate evaluate) {
     AURORA_ASSIGN_OR_RETURN(const auto response, evaluate(request, std::time(nullptr)));
     return response.SerializeAsString();
   };
+}
+
+// Returns one fingerprint on each line.
+std::string FingerprintLines(const model::Catalog& catalog, const std::string& text) {
+  std::string lines;
+  for (const uint64_t fingerprint : guard::FingerprintsOfText(catalog.placeholder_key, text)) {
+    lines += metering::FingerprintText(fingerprint) + "\n";
+  }
+  return lines;
 }
 
 }  // namespace
@@ -49,6 +61,19 @@ PlanWiring::PlanWiring(const config::Config& config, uv::Loop& loop, const Publi
                 return catalog == nullptr ? NoPolicyYet() : plan::ProbeGuardrail(config, name, catalog);
               };
               Run(probe, reply);
+            });
+  calls.Add(DataPlaneCall::kListAccess, [this, &snapshots](const DataPlaneCall& call, const channel::Reply& reply) {
+    const std::shared_ptr<const model::Snapshot> snapshot = snapshots.Latest();
+    snapshot == nullptr
+        ? reply(NoPolicyYet())
+        : Run(PlanJob<v1::AccessQuery>(call.list_access(), std::bind_front(plan::SurveyAccess, snapshot)), reply);
+  });
+  calls.Add(DataPlaneCall::kFingerprintSecret,
+            [this, &snapshots](const DataPlaneCall& call, const channel::Reply& reply) {
+              const auto find = [text = call.fingerprint_secret(), catalog = snapshots.Catalog()] {
+                return catalog == nullptr ? channel::Result(NoPolicyYet()) : FingerprintLines(*catalog, text);
+              };
+              Run(find, reply);
             });
 }
 

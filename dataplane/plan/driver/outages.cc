@@ -4,11 +4,13 @@
 #include <chrono>
 #include <cmath>
 #include <map>
+#include <ranges>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "dataplane/base/types/aliases.h"
 #include "dataplane/plan/driver/sites.h"
 #include "dataplane/plan/driver/traffic.h"
 #include "dataplane/plan/outage/outages.h"
@@ -117,10 +119,56 @@ std::vector<double> BusySeconds(const Traffic& traffic) {
   return by_origin;
 }
 
+// Returns each "provider/model" that is this model, under whichever name.
+StringSet TargetsOfModel(const std::string& name, const Sites& sites) {
+  StringSet targets;
+  for (const Site& site : sites.all()) {
+    const auto add_if_named = [&](std::string_view provider, std::string_view id, std::string_view other_name) {
+      if (other_name == name || std::string(provider).append("/").append(other_name) == name) {
+        targets.insert(std::string(provider).append("/").append(id));
+      }
+    };
+    const model::Catalog& catalog = *site.policy.snapshot->catalog;
+    for (const model::Model& known : catalog.models) {
+      for (const std::string* const other_name : {&known.id, &known.upstream_id, &known.base_model}) {
+        add_if_named(catalog.providers[known.provider_index].name, known.id, *other_name);
+      }
+    }
+
+    // A provider need not list the models that aliases name and clients call.
+    model::ForEachAliasAndRule(catalog, [&](const model::Alias& alias) {
+      for (const std::string_view target : alias.targets | std::views::transform(&model::AliasTarget::model)) {
+        if (const size_t slash = target.find('/'); slash != std::string_view::npos) {
+          add_if_named(target.substr(0, slash), target.substr(slash + 1), target.substr(slash + 1));
+        }
+      }
+    });
+    for (const Group& group : site.groups) {
+      add_if_named(group.provider, group.model, group.model);
+    }
+  }
+  return targets;
+}
+
+absl::Status CheckModels(const v1::OutageReplayRequest& request, const Sites& sites) {
+  for (const v1::OutageReplayRequest::Scenario& scenario : request.scenarios()) {
+    for (const std::string& name : scenario.models()) {
+      if (TargetsOfModel(name, sites).empty()) {
+        return NotFound(absl::StrCat("model: no provider lists \"", ValidUtf8(name),
+                                     "\", no alias has it as a target, and no request of the hour has used it"));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
 // Also shows what becomes of the limits.
 Scenario ScenarioOf(const v1::OutageReplayRequest::Scenario& asked, const Sites& sites, const quota::Rules& rules,
                     v1::Outage& out) {
   Scenario scenario{.providers = {asked.providers().begin(), asked.providers().end()}};
+  for (const std::string& name : asked.models()) {
+    scenario.providers.merge(TargetsOfModel(name, sites));
+  }
   if (!out.has_nodes()) {
     return scenario;
   }
@@ -210,7 +258,8 @@ absl::StatusOr<v1::OutageReplayResponse> ReplayOutages(const config::Config& con
   });
 
   v1::OutageReplayResponse out;
-  if (const absl::Status status = CheckProviders(request, outages.Providers()); !status.ok()) {
+  absl::Status status = CheckProviders(request, outages.Providers());
+  if (status.Update(CheckModels(request, sites)); !status.ok()) {
     out.set_invalid(std::string(status.message()));
     return out;
   }

@@ -65,7 +65,7 @@ Cause CauseOfNoTarget(const Lane& lane, const StringSet& down) {
 
   const auto excluded = [&](bool forbidden) {
     return std::ranges::find_if(lane.excluded, [&](const Excluded& one) {
-      return one.forbidden == forbidden && !down.contains(one.provider_name);
+      return one.forbidden == forbidden && !down.contains(one.provider_name) && !down.contains(one.name);
     });
   };
   if (const auto other = excluded(true); other != lane.excluded.end()) {
@@ -76,7 +76,11 @@ Cause CauseOfNoTarget(const Lane& lane, const StringSet& down) {
   if (const auto other = excluded(false); other != lane.excluded.end()) {
     return {"no_target", other->name + " does not serve their endpoint", AddTarget(lane, "a target for that endpoint")};
   }
-  return {"no_target", "no other target is left", AddTarget(lane, "a target at another provider")};
+  const bool lost_provider =
+      std::ranges::any_of(lane.options, [&down](const Option& option) { return down.contains(option.provider_name); });
+  const bool lost_only_models = !lost_provider && !lane.options.empty() && lane.options.front().IsAmong(down);
+  return {"no_target", "no other target is left",
+          AddTarget(lane, lost_only_models ? "a target with another model" : "a target at another provider")};
 }
 
 Cause CauseOfNoRetry(const Lane& lane, const StringSet& down) {

@@ -30,7 +30,7 @@ struct Site {
 using Moves = std::vector<std::vector<double>>;
 
 struct Scenario {
-  StringSet providers = {};
+  StringSet providers = {};  // and single models, as in Option::IsAmong
   Moves moves = {};  // empty: all requests stay
   // No node serves before `serves_from`, and none from `serves_until` on. Both count from the first request.
   Duration serves_from = {};

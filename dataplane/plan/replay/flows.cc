@@ -108,11 +108,12 @@ void Solver::Prepare(Progress& progress, const StringSet& down) {
   progress.buckets.fill(kNoBucket);
   for (size_t i = 0; i < lane.options.size(); ++i) {
     const Option& option = lane.options[i];
-    if (down.contains(option.provider_name)) {
+    if (option.IsAmong(down)) {
       continue;
     }
     Stream& stream = progress.streams[option.for_long_prompts ? 1 : 0];
-    if (option.obstacle == Obstacle::kSearch || option.obstacle == Obstacle::kOversized ||
+    const bool is_unable = option.obstacle == Obstacle::kSearch || option.obstacle == Obstacle::kMedia;
+    if (is_unable || option.obstacle == Obstacle::kOversized ||
         (option.obstacle == Obstacle::kContextWindow && option.for_long_prompts)) {
       stream.skipped = i;
       continue;

@@ -51,7 +51,7 @@ class Flows {
   // Returns the index of its lane. `share`: of the group's requests.
   size_t Add(const Group& group, const Decision& decision, double share = 1);
 
-  // By lane. `down`: the providers that fail. `scale`: how much more traffic there is than was added.
+  // By lane. `down`: as in Option::IsAmong. `scale`: how much more traffic there is than was added.
   std::vector<Fate> Solve(const StringSet& down, double scale) const;
 
   const std::vector<Lane>& lanes() const { return lanes_; }

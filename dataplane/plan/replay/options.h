@@ -55,6 +55,9 @@ struct Option {
   bool lacks_modalities = false;
   bool lacks_price = false;
   bool translated = false;
+
+  // `down` has the names of providers, and "provider/model" of single models.
+  bool IsAmong(const StringSet& down) const { return down.contains(provider_name) || down.contains(name); }
 };
 
 // A target of the name that is no candidate.

@@ -15,6 +15,11 @@ Senders::Senders(const model::Snapshot& snapshot) {
   }
 }
 
+const model::KeySecret* Senders::SecretOf(std::string_view key_id) const {
+  const auto found = secrets_.find(key_id);
+  return found == secrets_.end() ? nullptr : found->second;
+}
+
 std::optional<Sender> Senders::Of(const Group& group) const {
   const auto found = secrets_.find(group.key_id);
   if (found == secrets_.end()) {

@@ -20,6 +20,8 @@ class Senders {
 
   // Absent if the key has been deleted.
   std::optional<Sender> Of(const Group& group) const;
+  // Null in the same case.
+  const model::KeySecret* SecretOf(std::string_view key_id) const;
 
  private:
   StringMap<const model::KeySecret*> secrets_;  // by key id
