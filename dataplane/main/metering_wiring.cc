@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "dataplane/telemetry/metering/earlier_run.h"
 #include "shared/log/log.h"
 #include "shared/rolepage/boottime.h"
 
@@ -45,13 +46,35 @@ void MeteringWiring::Start(std::function<void(const model::UsageRecord&)> on_unp
   options.on_records = [this](const metering::UsageRing& ring, size_t count, int64_t unix_s) {
     failures_.Add(ring, count, unix_s);
     guardrail_log_.Add(ring, count, uv::Loop::Now());
+    ReportSecrets(ring, count);
   };
+  RecallSecretEvents(options.path);
   std::vector<metering::UsageRing*> rings;
   rings.reserve(rings_.size());
   for (const auto& ring : rings_) {
     rings.push_back(ring.get());
   }
   writer_ = std::make_unique<metering::Writer>(std::move(options), std::move(rings));
+}
+
+void MeteringWiring::RecallSecretEvents(const std::string& traffic_path) {
+  for (const auto& event : metering::LoadEvents(traffic_path).value_or(std::vector<metering::DataPlaneEvent>())) {
+    if (event.type == metering::SecretEvents::kType) {
+      secret_events_.Recall(event.text, event.at_us);
+    }
+  }
+}
+
+void MeteringWiring::ReportSecrets(const metering::UsageRing& ring, size_t count) {
+  for (size_t i = 0; i < count; ++i) {
+    if (ring.At(i).secrets == nullptr) [[likely]] {
+      continue;
+    }
+    for (metering::SecretEvents::Event& event : secret_events_.Add(ring.At(i))) {
+      writer_->SaveEvent(event.sent ? "critical" : "warning", std::string(metering::SecretEvents::kType),
+                         std::move(event.text));
+    }
+  }
 }
 
 void MeteringWiring::Stop() {

@@ -13,6 +13,7 @@
 #include "dataplane/server/downstream/worker.h"
 #include "dataplane/telemetry/metering/failure_counts.h"
 #include "dataplane/telemetry/metering/guardrail_log.h"
+#include "dataplane/telemetry/metering/secrets.h"
 #include "dataplane/telemetry/metering/writer.h"
 #include "shared/config/config.h"
 #include "shared/rolepage/data_page.h"
@@ -37,6 +38,8 @@ class MeteringWiring {
 
  private:
   void ReportUsageHealth(metering::Options& options);
+  void RecallSecretEvents(const std::string& traffic_path);
+  void ReportSecrets(const metering::UsageRing& ring, size_t count);
 
   const config::Config& config_;
   rolepage::DataPage& page_;
@@ -44,6 +47,7 @@ class MeteringWiring {
   std::vector<std::unique_ptr<metering::UsageRing>> rings_;  // one per loop
   metering::FailureCounts failures_;
   metering::GuardrailLog guardrail_log_;
+  metering::SecretEvents secret_events_;
   std::unique_ptr<metering::Writer> writer_;
 };
 

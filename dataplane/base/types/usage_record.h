@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <cstring>
+#include <memory>
 #include <string_view>
 #include <type_traits>
 
@@ -137,6 +138,11 @@ inline constexpr std::array<std::string_view, 8> kQueueCauseNames = {
 // How a request has avoided a failure. The numbers are stored in traffic.db (shared/schema/usage_attempts.h).
 enum class Rescue : uint8_t { kNone, kRetry, kFallback, kNode };
 
+// Why a response has ended early. The numbers are stored in traffic.db (shared/schema/usage_fields.h).
+enum class Stopped : uint8_t { kNot, kTruncated, kRefused };
+
+struct FoundSecrets;  // dataplane/base/types/found_secrets.h
+
 // Keyed hashes of the parts of a long prompt (dataplane/http/payload/conversation.h). 0: it has no such part.
 struct PromptHashes {
   uint32_t opening = 0;
@@ -178,6 +184,7 @@ struct UsageRecord {
   Limited limited = Limited::kNot;
   Cached cached = Cached::kNot;
   Rescue rescue = Rescue::kNone;  // It counts only if the request succeeds.
+  Stopped stopped = Stopped::kNot;
   uint16_t status = 0;
   uint16_t attempts = 0;
   InternedText<TextTable::kGuardrails> guardrail;                 // with kSkipped and kBlocked
@@ -205,6 +212,7 @@ struct UsageRecord {
   uint64_t request_bytes = 0;
   uint64_t response_bytes = 0;
   RequestTags tags;
+  std::shared_ptr<const FoundSecrets> secrets;  // null: guardrails have found none in the request
 
   std::string_view alias() const { return by_alias ? requested_model.view() : std::string_view(); }
   int64_t ended_unix_us() const { return started_unix_us + latency_us; }

@@ -4,7 +4,7 @@ aurora_module(guardrails_engine
        recorder.cc redactor.cc response_guard.cc restorer.cc source.cc stream_check.cc stream_filter.cc structure.cc text_pass.cc
        event_queue.cc plain_chat.cc remote_check.cc repeats.cc rest_event.cc seam.cc
        conversation.cc hiding.cc monitor_step.cc recurrences.cc scanner.cc value_search.cc withholding.cc
-       found_values.cc labels.cc placeholder_reader.cc recall.cc shifts.cc unchecked.cc
+       found_values.cc labels.cc placeholder_reader.cc recall.cc secret_prints.cc shifts.cc unchecked.cc
   DEPS aurora::base aurora::http_headers aurora::http_payload aurora::base_types aurora::translate_ir
        aurora::guardrails_detect
        aurora::guardrails_pii aurora::guardrails_regex aurora::filter aurora::guardrails_content

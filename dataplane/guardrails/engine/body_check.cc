@@ -260,6 +260,7 @@ class BodyCheck {
     if (report_.found.has_value()) {
       report_.found->Search(checks_.stages, plain, text.traits, MemberNameOf(text));
     }
+    report_.findings.secrets().set_in_fixed_text(text.sealed);
     if (!output_ && text.sealed) {
       return CheckUnredacted(text, plain, passing);
     }

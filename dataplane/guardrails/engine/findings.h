@@ -10,6 +10,7 @@
 
 #include "dataplane/base/types/usage_record.h"
 #include "dataplane/guardrails/engine/guardrail.h"
+#include "dataplane/guardrails/engine/secret_prints.h"
 
 namespace aurora::guard {
 
@@ -47,8 +48,11 @@ class Findings {
 
   const Place& place() const { return place_; }
   const std::vector<Entry>& entries() const { return entries_; }
+  SecretPrints& secrets() { return secrets_; }
+  const SecretPrints& secrets() const { return secrets_; }
 
  private:
+  SecretPrints secrets_;
   Place place_;
   std::vector<Entry> entries_;
 };

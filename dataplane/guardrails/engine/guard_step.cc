@@ -107,6 +107,7 @@ steps::Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& 
                   ""};
     return steps::Verdict::kBlock;
   }
+  inspection_.report().findings.secrets().Begin(setting_.catalog->placeholder_key, request.key->name);
   Originals& originals = inspection_.report().originals;
   originals.SetScope({setting_.catalog->placeholder_key, tenant_, setting_.user_path, setting_.for_tool});
   if (MayRunOnStoredText(request.rules())) {

@@ -205,6 +205,7 @@ void Inspection::Settle(model::UsageRecord& record) const {
          located ? report_.findings.place() : Place()});
   }
   std::ranges::for_each(report_.findings.entries(), add);
+  report_.findings.secrets().AddTo(record);
 }
 
 }  // namespace aurora::guard

@@ -45,6 +45,8 @@ class LabelCheck {
     size_t at = 0;
     for (const ValueSpan& span : spans) {
       report_.findings.Add(*span.by, span.rule, model::Effect::kRedacted);
+      const detect::Found match{pii::Match::kYes, span.begin, span.end, span.rule, span.entity};
+      report_.findings.secrets().Add(*span.by, decoded, {&match, 1});
       if (span.begin >= at) {
         hidden += decoded.substr(at, span.begin - at);
         hidden += Placeholder(span.entity, decoded.substr(span.begin, span.end - span.begin));
@@ -105,6 +107,7 @@ bool HideInLabel(const Checks& checks, const RequestLabel& label, Edits& edits, 
   const std::string_view plain = PlainOf(label.text, memory);
   const LabelCheck check(checks, label, report);
   report.findings.MoveTo({});
+  report.findings.secrets().set_in_fixed_text(false);
   const std::optional<std::string> hidden = label.is_file_name ? check.HiddenFileName(plain) : check.Hidden(plain);
   if (!hidden.has_value()) {
     return false;

@@ -99,6 +99,9 @@ void Scanner::Scan(Flow& flow, bool last, std::string& out, Finding& finding) co
   if (!flow.name.empty()) {
     AddMatches(MatchesByName(*guardrail_.detector, flow.name, flow.text), matches);
   }
+  if (!matches.empty() && flow.findings != nullptr) {
+    flow.findings->secrets().Add(guardrail_, flow.text, matches);
+  }
   Hiding hiding(flow, out);
   size_t decided = flow.text.size();
   for (const detect::Found& found : matches) {

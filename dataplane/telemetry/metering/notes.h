@@ -20,6 +20,18 @@ struct ListError {
   std::string error;  // address and reason, without credentials
 };
 
+// A model for which the provider's own list has a date of retirement.
+struct ListedRetirement {
+  std::string model;
+  int64_t retires_s = 0;  // Unix time
+  std::string successor;
+};
+
+struct ProviderList {
+  std::vector<std::string> models;
+  std::vector<ListedRetirement> retirements;
+};
+
 using ProviderModel = std::pair<std::string, std::string>;
 
 // The entry of Notes::unpriced for a provider that is free until an administrator sets self_hosted.
@@ -36,9 +48,9 @@ struct DataPlaneEvent {
 
 // What waits to be written.
 struct Notes {
-  std::map<std::string, std::vector<std::string>> lists;  // the models of each provider
-  std::optional<std::vector<ListError>> errors;           // of all providers
-  std::optional<std::vector<ProviderModel>> unpriced;     // all that keys with a budget use
+  std::map<std::string, ProviderList> lists;           // by provider
+  std::optional<std::vector<ListError>> errors;        // of all providers
+  std::optional<std::vector<ProviderModel>> unpriced;  // all that keys with a budget use
   std::deque<DataPlaneEvent> events;
   std::deque<model::KeptText> texts;
   bool empty() const {

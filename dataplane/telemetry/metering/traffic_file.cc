@@ -12,6 +12,7 @@
 #include "dataplane/telemetry/metering/names.h"
 #include "shared/base/status.h"
 #include "shared/config/openid/network.h"
+#include "shared/erasure/rows.h"
 #include "shared/schema/traffic_db.h"
 #include "shared/schema/usage_findings.h"
 #include "shared/schema/usage_runs.h"
@@ -74,6 +75,7 @@ absl::StatusOr<std::unique_ptr<TrafficFile>> TrafficFile::Open(const std::string
       file->insert_event_,
       d.Prepare("INSERT INTO request_audit (id, started_at_us, request_id, event, detail) "
                 "SELECT max(?1, coalesce(max(id), 0) + 1), ?1, '', ?2, ?3 FROM request_audit"));
+  AURORA_RETURN_IF_ERROR(file->eraser_.Load());
   return file;
 }
 
@@ -89,6 +91,7 @@ absl::Status TrafficFile::Add(std::span<const ClientUsage* const> records, std::
   std::string findings;
   std::string decider;
   std::string tags;
+  std::string secrets;
   for (size_t i = 0; i < records.size(); ++i) {
     const ClientUsage& r = *records[i];
     if ((i + 1) % kRowsPerPause == 0 && pause_) {
@@ -173,6 +176,7 @@ absl::Status TrafficFile::Add(std::span<const ClientUsage* const> records, std::
     row.system_hash = r.prompt.system;
     row.tools_hash = r.prompt.tools;
     row.cache_diagnosis = r.cache_diagnosis.view();
+    row.stopped = static_cast<int64_t>(r.stopped);
     row.queue_ms = r.queue_ms;
     row.queue_cause = model::kQueueCauseNames[static_cast<size_t>(r.queue_cause)];
     row.session = r.session.view();
@@ -181,6 +185,10 @@ absl::Status TrafficFile::Add(std::span<const ClientUsage* const> records, std::
     if (!r.findings.empty()) [[unlikely]] {
       findings = FindingsText(r.findings);
       row.findings = findings;
+    }
+    if (r.secrets != nullptr) [[unlikely]] {
+      secrets = secret_bounds_.Apply(r);
+      row.secrets = secrets;
     }
     if (!r.tags.empty()) {
       tags = tag_bounds_.Apply(row.auth_key_id, r.tags, row.id);
@@ -191,9 +199,19 @@ absl::Status TrafficFile::Add(std::span<const ClientUsage* const> records, std::
       client_text_ = config::AddressText(client_);
     }
     row.client_address = client_text_;
-    batch_.Add(row);
+    AddRow(row);
   }
   return absl::OkStatus();
+}
+
+// A request may have been running while its person was erased.
+void TrafficFile::AddRow(const schema::UsageRow& row) {
+  if (eraser_.all().ErasesRow(row)) [[unlikely]] {
+    std::string request_id;
+    batch_.Add(erasure::Erased(row, request_id));
+    return;
+  }
+  batch_.Add(row);
 }
 
 absl::Status TrafficFile::Flush() {
@@ -226,6 +244,19 @@ absl::Status TrafficFile::ReplaceDiscovered(std::string_view provider,
   for (const std::string& model : models) {
     insert_list_.BindText(1, provider).BindText(2, model).Bind(3, now_ms);
     AURORA_RETURN_IF_ERROR(insert_list_.Run());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TrafficFile::ReplaceRetirements(std::string_view provider,
+                                             const std::vector<ListedRetirement>& retirements) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement remove, db_.Prepare("DELETE FROM listed_retirement WHERE provider = ?1"));
+  AURORA_RETURN_IF_ERROR(remove.BindText(1, provider).Run());
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement insert,
+                          db_.Prepare("INSERT INTO listed_retirement VALUES (?1, ?2, ?3, ?4)"));
+  for (const ListedRetirement& one : retirements) {
+    insert.BindText(1, provider).BindText(2, one.model).Bind(3, one.retires_s).BindText(4, one.successor);
+    AURORA_RETURN_IF_ERROR(insert.Run());
   }
   return absl::OkStatus();
 }

@@ -14,9 +14,11 @@
 
 #include "absl/status/statusor.h"
 #include "dataplane/telemetry/metering/notes.h"
+#include "dataplane/telemetry/metering/secrets.h"
 #include "dataplane/telemetry/metering/tag_bounds.h"
 #include "dataplane/telemetry/metering/usage_ring.h"
 #include "shared/base/time.h"
+#include "shared/erasure/log_eraser.h"
 #include "shared/schema/usage_batch.h"
 #include "shared/sqlite/database.h"
 
@@ -36,6 +38,7 @@ class TrafficFile {
   explicit TrafficFile(sqlite::Database db) : db_(std::move(db)) {}
 
   sqlite::Database& db() { return db_; }
+  erasure::LogEraser& eraser() { return eraser_; }
   // Runs inside the caller's transaction. Adds the metered ones among the records, which must stay in their ring
   // until Flush.
   absl::Status Add(std::span<const ClientUsage* const> records, std::string_view node_id);
@@ -47,6 +50,7 @@ class TrafficFile {
   absl::Status AddToCounter(std::string_view name, uint64_t n);
   absl::Status ReplaceDiscovered(std::string_view provider, const std::vector<std::string>& models,
                                  int64_t now_ms);
+  absl::Status ReplaceRetirements(std::string_view provider, const std::vector<ListedRetirement>& retirements);
   // Replaces the errors of all lists that cannot be read.
   absl::Status ReplaceListErrors(const std::vector<ListError>& errors);
   // An event for the control plane (shared/schema/traffic_db.h).
@@ -62,16 +66,19 @@ class TrafficFile {
   absl::Status Vacuum(int64_t pages);
 
  private:
+  void AddRow(const schema::UsageRow& row);
   absl::StatusOr<int64_t> DeleteBatches(int64_t started_at_us, int64_t limit);
 
   schema::UsageBatchEncoder batch_;
   TagBounds tag_bounds_;
+  SecretBounds secret_bounds_;
   IpAddress client_ = kNoAddress;  // of the latest row
   std::string client_text_;
   int64_t last_id_ = 0;
   bool run_begun_ = false;
   std::function<void()> pause_;
   sqlite::Database db_;
+  erasure::LogEraser eraser_{db_};
   sqlite::Statement insert_, delete_list_, insert_list_, delete_before_, delete_audit_, delete_oldest_,
       oldest_batches_, delete_batch_, add_counter_, insert_error_, insert_event_;
 };

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <utility>
 
 #include "dataplane/telemetry/metering/texts.h"
 #include "dataplane/telemetry/metering/traffic_file.h"
@@ -79,10 +80,10 @@ class Writer::Thread {
     }
   }
 
-  void SaveDiscovered(std::string provider, std::vector<std::string> models) {
+  void SaveDiscovered(std::string provider, ProviderList list) {
     {
       const std::lock_guard lock(mu_);
-      notes_.lists.insert_or_assign(std::move(provider), std::move(models));
+      notes_.lists.insert_or_assign(std::move(provider), std::move(list));
     }
     wake_.notify_all();
   }
@@ -125,6 +126,11 @@ class Writer::Thread {
     wake_.notify_all();
   }
 
+  void Erase(const v1::Erasure& erasure) {
+    const std::lock_guard lock(mu_);
+    erasures_.Add(erasure);
+  }
+
   void Reprice(RepriceOrder order) {
     {
       const std::lock_guard lock(mu_);
@@ -165,6 +171,7 @@ class Writer::Thread {
       }
       Cycle(stop);
       RunReprice();
+      AdvanceErasures();
       if (stop) {
         DropOldest(0);
         file_ = nullptr;
@@ -188,7 +195,7 @@ class Writer::Thread {
       return;
     }
     SetAlarm("");
-    if (!last && Clock::now() >= next_upkeep_) {
+    if (!last && Clock::now() >= next_upkeep_ && !file_->eraser().is_scrubbing()) {
       const absl::Status kept = Upkeep();
       next_upkeep_ = Clock::now() + Chrono(options_.upkeep_every);
       if (!kept.ok()) {
@@ -347,6 +354,30 @@ class Writer::Thread {
       order->done(file_ == nullptr || stopping()
                       ? absl::StatusOr<Repriced>(Unavailable("traffic.db cannot be written now"))
                       : metering::Reprice(file_->db(), order->range, order->charge, [this] { return Drain(); }));
+      if (file_ != nullptr) {
+        file_->eraser().OnRowsChanged();
+      }
+    }
+  }
+
+  // Takes one short step in each cycle, so that usage is written meanwhile.
+  void AdvanceErasures() {
+    erasure::Selection added;
+    {
+      const std::lock_guard lock(mu_);
+      std::swap(added, erasures_);
+    }
+    if (file_ == nullptr || Clock::now() < next_erasure_) {
+      return;
+    }
+
+    absl::Status status = file_->eraser().Add(added);
+    if (status.ok()) {
+      status = file_->eraser().Step();
+    }
+    if (!status.ok()) {
+      next_erasure_ = Clock::now() + Chrono(options_.upkeep_every);
+      Fail(status);
     }
   }
 
@@ -361,8 +392,9 @@ class Writer::Thread {
     }
     const absl::Status status = [&]() -> absl::Status {
       AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(file_->db()));
-      for (const auto& [provider, models] : notes.lists) {
-        AURORA_RETURN_IF_ERROR(file_->ReplaceDiscovered(provider, models, UnixMicros() / 1000));
+      for (const auto& [provider, list] : notes.lists) {
+        AURORA_RETURN_IF_ERROR(file_->ReplaceDiscovered(provider, list.models, UnixMicros() / 1000));
+        AURORA_RETURN_IF_ERROR(file_->ReplaceRetirements(provider, list.retirements));
       }
       if (notes.errors.has_value()) {
         AURORA_RETURN_IF_ERROR(file_->ReplaceListErrors(*notes.errors));
@@ -373,6 +405,9 @@ class Writer::Thread {
       for (const DataPlaneEvent& event : notes.events) {
         AURORA_RETURN_IF_ERROR(file_->AddEvent(event));
       }
+      std::erase_if(notes.texts, [&erased = file_->eraser().all()](const model::KeptText& text) {
+        return erased.ErasesText({text.request_id, text.at_us, text.auth_key_id, text.user_path});
+      });
       AURORA_RETURN_IF_ERROR(AddTexts(file_->db(), notes.texts));
       return std::move(tx).Commit();
     }();
@@ -468,6 +503,7 @@ class Writer::Thread {
   Clock::time_point next_open_{};
   Clock::time_point next_watch_{};
   Clock::time_point next_upkeep_{};
+  Clock::time_point next_erasure_{};
   std::string why_;
   uint64_t saved_ring_ = 0;  // the number of lost rows that the file already contains
   uint64_t saved_disk_ = 0;
@@ -484,6 +520,7 @@ class Writer::Thread {
   bool stop_ = false;   // guarded by mu_
   Notes notes_;         // guarded by mu_
   std::optional<RepriceOrder> order_;  // guarded by mu_
+  erasure::Selection erasures_;        // guarded by mu_
   std::thread thread_;
 };
 
@@ -494,8 +531,9 @@ Writer::~Writer() = default;
 void Writer::Stop() {
   thread_->Stop();
 }
-void Writer::SaveDiscovered(std::string provider, std::vector<std::string> models) {
-  thread_->SaveDiscovered(std::move(provider), std::move(models));
+void Writer::SaveDiscovered(std::string provider, std::vector<std::string> models,
+                            std::vector<ListedRetirement> retirements) {
+  thread_->SaveDiscovered(std::move(provider), {std::move(models), std::move(retirements)});
 }
 void Writer::SaveListErrors(std::vector<ListError> errors) {
   thread_->SaveListErrors(std::move(errors));
@@ -512,6 +550,9 @@ void Writer::SaveText(model::KeptText text) {
 }
 void Writer::ChangeCharge(ChargeChange change) {
   thread_->ChangeCharge(std::move(change));
+}
+void Writer::Erase(const v1::Erasure& erasure) {
+  thread_->Erase(erasure);
 }
 void Writer::Reprice(RepriceRange range, ChargeFunction charge, std::function<void(absl::StatusOr<Repriced>)> done) {
   thread_->Reprice({std::move(range), std::move(charge), std::move(done)});

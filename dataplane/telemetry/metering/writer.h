@@ -25,6 +25,10 @@
 #include "dataplane/telemetry/metering/usage_ring.h"
 #include "shared/base/time.h"
 
+namespace aurora::v1 {
+class Erasure;
+}
+
 namespace aurora::metering {
 
 struct Options {
@@ -76,7 +80,8 @@ class Writer {
   void Stop();
 
   // Replaces the stored list of `provider`. The list is kept in memory until it is written.
-  void SaveDiscovered(std::string provider, std::vector<std::string> models);
+  void SaveDiscovered(std::string provider, std::vector<std::string> models,
+                      std::vector<ListedRetirement> retirements = {});
   // Replaces the stored errors of lists that cannot be read.
   void SaveListErrors(std::vector<ListError> errors);
   // Replaces the stored list of models without a price.
@@ -89,6 +94,8 @@ class Writer {
   void SaveText(model::KeptText text);
   // Stores or settles the charge of a job, at once and in the order of the calls.
   void ChangeCharge(ChargeChange change);
+  // Begins an erasure, unless the file has it already. It is dropped while the file cannot be written.
+  void Erase(const v1::Erasure& erasure);
   // Computes the costs of stored requests anew. `done` is called on the writer's thread, or at once if another order
   // waits. Unavailable: the file cannot be written now.
   void Reprice(RepriceRange range, ChargeFunction charge, std::function<void(absl::StatusOr<Repriced>)> done);

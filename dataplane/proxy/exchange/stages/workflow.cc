@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "dataplane/base/types/found_secrets.h"
 #include "dataplane/proxy/exchange/attempts/target.h"
 #include "dataplane/proxy/exchange/detour.h"
 #include "dataplane/proxy/exchange/inputs.h"
@@ -17,6 +18,23 @@ namespace {
 
 constexpr size_t kCopiedBytesMax = size_t{2} << 20;  // on the loop
 constexpr std::string_view kFilterTopic = "ask";
+
+// The next workflow may hide a secret that an earlier attempt has delivered.
+[[gnu::cold]] void KeepSentSecrets(const RequestFilters& filters, model::UsageRecord& record) {
+  model::UsageRecord unmetered;  // No filter logs a text for it.
+  filters.Settle(unmetered, /*responded=*/false);
+  if (unmetered.secrets == nullptr) {
+    return;
+  }
+  auto all = std::make_shared<model::FoundSecrets>(record.secrets == nullptr ? *unmetered.secrets : *record.secrets);
+  for (const model::FoundSecret& secret : unmetered.secrets->list) {
+    if (secret.passes()) {
+      all->Add({secret.fingerprint, secret.rule, model::FoundSecret::Fate::kLeftInPlace});
+    }
+  }
+  std::erase_if(all->list, [](const auto& secret) { return secret.fate != model::FoundSecret::Fate::kLeftInPlace; });
+  record.secrets = all->list.empty() ? nullptr : std::move(all);
+}
 
 }  // namespace
 
@@ -63,6 +81,9 @@ void Workflow::PlanSwitches() {
 Next Workflow::Switch() {
   routing_.restart.NoteSwitch(client_.admission.WorkflowOf(FilterInputOf(client_, routing_)).id);
   attempts_.Cancel();
+  if (attempts_.any_written()) {
+    KeepSentSecrets(routing_.filters, client_.record());
+  }
   routing_.filters = {};
   client_.request.ReplaceBody(routing_.restart.unfiltered());
   position_ = Position::kSwitched;

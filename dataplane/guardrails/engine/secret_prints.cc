@@ -1,0 +1,81 @@
+#include "dataplane/guardrails/engine/secret_prints.h"
+
+#include <memory>
+#include <string>
+
+#include "dataplane/guardrails/content/unescaper.h"
+#include "dataplane/guardrails/engine/originals.h"
+#include "shared/crypto/sha256.h"
+
+namespace aurora::guard {
+namespace {
+
+uint64_t FingerprintOfSecret(std::string_view cluster_key, std::string_view value) {
+  const crypto::Digest digest = crypto::HmacSha256(cluster_key, std::string("found secret\n").append(value));
+  uint64_t fingerprint = 0;
+  for (const uint8_t byte : std::span(digest).first<sizeof fingerprint>()) {
+    fingerprint = fingerprint << 8U | byte;
+  }
+  return fingerprint;
+}
+
+// The detector reports each line of a private key by itself, so that its layout stays.
+bool ContinuesPrivateKey(std::string_view text, const detect::Found& earlier, const detect::Found& next) {
+  constexpr std::string_view kRule = "private_key";
+  constexpr size_t kGapBytesMax = 256;
+  if (earlier.rule != kRule || next.rule != kRule || next.match != pii::Match::kYes) {
+    return false;
+  }
+  const std::string_view gap = text.substr(earlier.end, next.begin - earlier.end);
+  return gap.size() <= kGapBytesMax && !gap.contains("--");
+}
+
+}  // namespace
+
+void SecretPrints::Add(const Guardrail& by, std::string_view text, std::span<const detect::Found> matches) {
+  using Fate = model::FoundSecret::Fate;
+  const Fate fate = in_fixed_text_ ? Fate::kLeftInPlace : by.monitor ? Fate::kMonitored : Fate::kHidden;
+  std::string value;
+  for (size_t i = 0; i < matches.size() && !cluster_key_.empty() && !found_.has_more; ++i) {
+    const detect::Found& match = matches[i];
+    if (match.match != pii::Match::kYes || match.entity != Originals::kSecret) {
+      continue;
+    }
+    value += text.substr(match.begin, match.end - match.begin);
+    if (i + 1 == matches.size() || !ContinuesPrivateKey(text, match, matches[i + 1])) {
+      found_.Add({FingerprintOfSecret(cluster_key_, value), std::string(match.rule), fate});
+      value.clear();
+    }
+  }
+}
+
+void SecretPrints::AddTo(model::UsageRecord& record) const {
+  if (found_.list.empty()) {
+    return;
+  }
+  auto all = std::make_shared<model::FoundSecrets>(record.secrets == nullptr ? found_ : *record.secrets);
+  for (const model::FoundSecret& secret : found_.list) {
+    all->Add(secret);
+  }
+  all->has_more = all->has_more || found_.has_more;
+  all->key_name = key_name_;
+  record.secrets = std::move(all);
+}
+
+std::vector<uint64_t> FingerprintsOfText(std::string_view cluster_key, std::string_view text) {
+  const std::string decoded = Unescaper::Decoded(text);
+  std::vector<detect::Found> matches;
+  detect::Detector::Compile({.entities = {std::string(Originals::kSecret)}, .allow = {}, .patterns = {}})
+      ->Find(decoded, 0, /*last=*/true, matches);
+  SecretPrints prints;
+  prints.Begin(cluster_key, "");
+  prints.Add(Guardrail(), decoded, matches);
+
+  std::vector<uint64_t> fingerprints = {FingerprintOfSecret(cluster_key, text)};
+  for (const model::FoundSecret& secret : prints.found().list) {
+    fingerprints.push_back(secret.fingerprint);
+  }
+  return fingerprints;
+}
+
+}  // namespace aurora::guard
