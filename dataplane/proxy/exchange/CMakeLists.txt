@@ -6,7 +6,8 @@ aurora_module(proxy_exchange
           request/body_edits.cc request/client_request.cc request/operation_rules.cc request/received_request.cc
           request/request_body.cc request/request_head.cc
           response/billing_terms.cc response/cache_diagnosis.cc response/cache_lookup.cc response/client_response.cc response/preview.cc
-          response/relay_events.cc response/relay_secrets.cc response/response_relay.cc response/video_bill.cc
+          response/relay_events.cc response/relay_secrets.cc response/response_relay.cc response/stop_scan.cc
+          response/video_bill.cc
           stages/cache_search.cc stages/conclusion.cc stages/delivery.cc stages/dispatch.cc stages/hedging.cc
           stages/intake.cc stages/queue.cc stages/split_calls.cc stages/stored_objects.cc stages/translate.cc
           stages/workflow.cc

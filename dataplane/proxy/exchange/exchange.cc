@@ -212,7 +212,7 @@ void Pipeline::StopReading() {
 }
 
 Exchange::Exchange(Context& context) : pipeline_(std::make_unique<Pipeline>(context)) {
-  static_assert(sizeof(Pipeline) <= 2704, "an idle stream must stay within its memory budget");
+  static_assert(sizeof(Pipeline) <= 2728, "an idle stream must stay within its memory budget");
 }
 
 Exchange::~Exchange() = default;

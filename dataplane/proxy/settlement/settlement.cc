@@ -40,8 +40,10 @@ void Settlement::Attribute(const admission::Caller& caller, bool authenticated) 
       return;
     }
     environment_.next_refusal_row = environment_.now + kBetweenRejectedRows;
-    if (!caller.key->owner.empty()) {
-      record_.user_path = model::PersonPath(caller.key->user_path, caller.key->owner);
+    const std::string_view person = caller.user.empty() ? caller.key->owner : caller.user;
+    if (const std::string path = model::PersonPath(caller.key->user_path, person); !path.empty()) {
+      record_.user_path = path;
+      record_.names_person = true;
     }
   }
   record_.metered = true;

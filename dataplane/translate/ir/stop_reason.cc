@@ -55,23 +55,33 @@ constexpr std::string_view kFailureWords[] = {
     "error",   "fail",  "malformed", "invalid",  "unexpected", "missing",  "insufficient", "too_many",
     "timeout", "abort", "cancel",    "disabled", "other",      "no_image", "queued",       "in_progress"};
 
+bool IsSameLetter(char known, char c) {
+  return known == (c >= 'A' && c <= 'Z' ? (c | 0x20) : c);
+}
+
 }  // namespace
+
+std::optional<Stop> KnownStopOf(std::string_view reason) {
+  for (const StopReason& row : kStopReasons) {
+    if (std::ranges::equal(row.word, reason, IsSameLetter)) {
+      return row.stop;
+    }
+  }
+  return std::nullopt;
+}
 
 void ReadStopReason(std::string_view reason, AnswerSink& sink, std::string_view detail) {
   if (reason.empty()) {
     return;
   }
-  const auto same = [](char known, char c) { return known == (c >= 'A' && c <= 'Z' ? (c | 0x20) : c); };
-  for (const StopReason& row : kStopReasons) {
-    if (std::ranges::equal(row.word, reason, same)) {
-      if (row.stop != Stop::kNone) {
-        sink.StopFor(row.stop);
-      }
-      return;
+  if (const std::optional<Stop> stop = KnownStopOf(reason)) {
+    if (*stop != Stop::kNone) {
+      sink.StopFor(*stop);
     }
+    return;
   }
   const auto is_named = [&](std::string_view word) {
-    const auto matches = [&same](char c, char known) { return same(known, c); };
+    const auto matches = [](char c, char known) { return IsSameLetter(known, c); };
     return std::search(reason.begin(), reason.end(), word.begin(), word.end(), matches) != reason.end();
   };
   if (detail.empty() && std::ranges::none_of(kFailureWords, is_named)) {

@@ -92,6 +92,9 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
       meter_.ReadTier(event.data, tokens_);
     }
     Note(facts);
+    if (!facts.stop_reason.empty() || facts.blocked || facts.closes) {
+      NoteStop(event.data);
+    }
     deltas_->Learn(raw, event.data, facts);
   }
 
@@ -224,6 +227,7 @@ void ResponseRelay::ReadLongEvent(std::string_view part, bool last) {
   deltas_.reset();
   reading_ = last ? Reading::kEvents : Reading::kLongEvent;
   held().long_event.Add(part);
+  NoteStopInPart(part);
   meter_.ReadPart(part, carry_, *context_.buffers, tokens_);
   if (last) {
     meter_.End(carry_, tokens_);

@@ -7,6 +7,7 @@
 #include "dataplane/http/headers/forwarded.h"
 #include "dataplane/http/payload/json_skip.h"
 #include "dataplane/proxy/exchange/request/operation_rules.h"
+#include "dataplane/proxy/exchange/response/stop_scan.h"
 
 namespace aurora::exchange {
 
@@ -350,6 +351,9 @@ ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
   if (reads_events()) {
     return ReadEvents(bytes, out);
   }
+  if (request_.rules().action == routes::Action::kGenerate && accepted()) {
+    NoteStopInPart(bytes);
+  }
   if (!balance_.ignored()) [[unlikely]] {
     balance_.Read(bytes);
   }
@@ -359,6 +363,26 @@ ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
   bytes = reading_ == Reading::kBytes ? MaskPart(bytes, /*last=*/false) : MeterAndMask(bytes);
   Write(filters_.Bypass(ResponseFilter::kBody, bytes), out);
   return {};
+}
+
+void ResponseRelay::NoteStop(std::string_view json) {
+  stopped_ = std::max(stopped_, FindStop(json));
+}
+
+void ResponseRelay::NoteStopInPart(std::string_view bytes) {
+  NoteStop(bytes);
+  // Most responses arrive in one part, and no reason continues behind a brace.
+  if (held_ == nullptr && (bytes.ends_with('}') || bytes.ends_with("}\n"))) [[likely]] {
+    return;
+  }
+
+  std::string& tail = held().tail;
+  NoteStop(tail.append(bytes.substr(0, kStopBytesMax)));
+  if (bytes.size() > kStopBytesMax) {
+    tail = bytes.substr(bytes.size() - kStopBytesMax);
+  } else {
+    tail.erase(0, tail.size() - std::min(tail.size(), kStopBytesMax));
+  }
 }
 
 size_t ResponseRelay::announced_bytes() const {
@@ -444,6 +468,7 @@ void ResponseRelay::Report(model::UsageRecord& record, settlement::Ending& endin
   record.stream = record.stream || reads_events();
   record.time_to_first_token_us = first_byte_us_;
   record.tokens = tokens_;
+  record.stopped = stopped_;
   // The text of a response that is no stream has not been counted, but it is most of the response.
   if (!meter_.reported() && !reads_events() && record.status / 100 == 2 &&
       request_.rules().action == routes::Action::kGenerate) [[unlikely]] {

@@ -147,6 +147,7 @@ class ResponseRelay {
     model::FixedString<64> upstream_id;
     std::string error;
     std::string undecided;  // the end of an error so far, which may be the beginning of a secret
+    std::string tail;       // the end of a document so far, which may be the beginning of its stop reason
     llm::Skeleton long_event;
     std::optional<PacedInflater> inflater;
     std::optional<translation::ErrorRewording> rewording;
@@ -167,6 +168,8 @@ class ResponseRelay {
   void BeginUnits(const model::Model* listed);
   Result Decompress(std::string_view bytes, Outbox& out);
   Result Read(std::string_view bytes, Outbox& out);
+  void NoteStop(std::string_view json);
+  void NoteStopInPart(std::string_view bytes);
   Result Hold(std::string_view bytes);
   size_t announced_bytes() const;
   std::string_view MeterAndMask(std::string_view bytes);
@@ -232,6 +235,7 @@ class ResponseRelay {
   llm::ErrorScan error_scan_;
   Reading reading_ = Reading::kBytes;
   AttemptFailure failure_ = AttemptFailure::kNone;
+  model::Stopped stopped_ = model::Stopped::kNot;
   bool decompresses_ = false;  // the client gets the response decompressed
   bool provider_done_ = false;
   bool until_close_ : 1 = false;  // so HTTP cannot tell whether the body is complete
