@@ -101,6 +101,7 @@ class Snapshot {
   uint64_t seq = 0;  // the last change entry of aurora.db that this snapshot contains
   std::string revision;
   std::array<std::shared_ptr<const KeyShard>, 256> key_shards;
+  std::shared_ptr<const KeyShard> replaced_secrets;  // Rotations have ended them. Null: there are none.
   std::shared_ptr<const StringMap<SecretHash>> jwt_keys;  // for which JSON web tokens count (server.jwt.keys); or null
   std::shared_ptr<const Catalog> catalog;
   std::shared_ptr<const SharedLimits> shared_limits;  // null: there are none

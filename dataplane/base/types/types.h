@@ -217,6 +217,7 @@ struct TargetDefaults {
   std::string reasoning_effort;  // "": none
   int64_t max_tokens = 0;        // 0: none
   std::string extra_body;        // a JSON object; "": none
+  std::vector<std::string> drop_fields = {};  // paths of members that the provider does not receive
 
   bool operator==(const TargetDefaults&) const = default;
 };

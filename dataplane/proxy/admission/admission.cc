@@ -95,7 +95,8 @@ Rejected CheckPerson(const model::Snapshot& snapshot, const signin::Session& ses
     return std::nullopt;
   }
   if (snapshot.sign_outs->Blocks(session.person, key_path)) {
-    return Forbidden("person_blocked", "An administrator has blocked this person. Ask them to lift the block.");
+    constexpr policy::AuthError kBlocked = policy::AuthError::kPersonBlocked;
+    return Forbidden(policy::CodeOf(kBlocked), policy::MessageOf(kBlocked));
   }
   if (!snapshot.sign_outs->Ends(session)) {
     return std::nullopt;
@@ -128,6 +129,10 @@ Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sh
   const policy::AuthResult auth =
       policy::Authenticate(credential, *snapshot_, sha256, environment_.unix_us / 1000, jwt);
   caller.key = auth.secret == nullptr ? nullptr : auth.secret->key.get();
+  caller.user = auth.user;
+  if (auth.error == policy::AuthError::kPersonBlocked) [[unlikely]] {
+    return Forbidden(policy::CodeOf(auth.error), policy::MessageOf(auth.error));
+  }
   if (auth.error != policy::AuthError::kNone) {
     const int status = policy::StatusOf(auth.error);
     return Rejection{{status, policy::CodeOf(auth.error), environment_.arena->Copy(policy::MessageOf(auth)), ""},
@@ -149,7 +154,6 @@ Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sh
   secret_ = auth.secret;
   // A client would repeat a tool call that gets 401, and the tokens of sign-in expire all the time.
   token_ends_ms_ = sign_in_.id != 0 && !caller.mcp_path.empty() ? INT64_MAX : auth.token_ends_ms;
-  caller.user = auth.user;
   caller.by_claim = auth.by_claim;
   return std::nullopt;
 }

@@ -19,6 +19,7 @@ enum class AuthError : uint8_t {
   kExpired,
   kRotated,
   kSignedOut,
+  kPersonBlocked,
   // Of JSON web tokens, and of those of sign-in:
   kTokenRefused,
   kTokenWithoutKey,    // it is valid, and no API key is meant for it

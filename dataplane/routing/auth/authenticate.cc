@@ -33,6 +33,23 @@ std::string_view BearerToken(std::string_view value) {
   return value;
 }
 
+// The result names the key, so that the attempt is logged.
+[[gnu::cold]] AuthResult RejectUnknownSecret(const model::Snapshot& snapshot, const model::SecretHash& hash) {
+  if (snapshot.replaced_secrets != nullptr) {
+    if (const auto replaced = snapshot.replaced_secrets->find(hash); replaced != snapshot.replaced_secrets->end()) {
+      return {&replaced->second, replaced->second.key->ended ? AuthError::kDeactivated : AuthError::kRotated};
+    }
+  }
+  return {nullptr, AuthError::kUnknown};
+}
+
+// A block disables the person's keys, but is the cause that they need to know.
+[[gnu::cold]] AuthError WhyDisabled(const model::Snapshot& snapshot, const model::AuthKey& key) {
+  const bool is_blocked =
+      key.owner_hash != 0 && snapshot.sign_outs != nullptr && snapshot.sign_outs->Blocks(key.owner_hash, key.user_path);
+  return is_blocked ? AuthError::kPersonBlocked : AuthError::kDisabled;
+}
+
 std::string_view WithoutBearer(std::string_view value) {
   return BearerToken(value).empty() ? value : BearerToken(value);
 }
@@ -120,10 +137,11 @@ AuthResult Authenticate(std::string_view credential, const model::Snapshot& snap
   const model::SecretHash hash = sha256.Hash(credential);
   const model::KeySecret* secret = snapshot.FindKey(hash);
   if (secret == nullptr || secret->key == nullptr) {
-    return jwt == nullptr || !jwt->Reads(credential) ? AuthResult{nullptr, AuthError::kUnknown}
+    return jwt == nullptr || !jwt->Reads(credential) ? RejectUnknownSecret(snapshot, hash)
                                                      : jwt->Read(credential, hash, snapshot, unix_ms);
   }
-  return {secret, CheckSecret(*secret, unix_ms)};
+  const AuthError error = CheckSecret(*secret, unix_ms);
+  return {secret, error == AuthError::kDisabled ? WhyDisabled(snapshot, *secret->key) : error};
 }
 
 std::string_view CodeOf(AuthError error) {
@@ -144,6 +162,8 @@ std::string_view CodeOf(AuthError error) {
       return "rotated_api_key";
     case AuthError::kSignedOut:
       return "signed_out";
+    case AuthError::kPersonBlocked:
+      return "person_blocked";
     case AuthError::kTokenRefused:
       return "invalid_token";
     case AuthError::kTokenWithoutKey:
@@ -155,7 +175,8 @@ std::string_view CodeOf(AuthError error) {
 }
 
 int StatusOf(AuthError error) {
-  return error == AuthError::kTokenNotCheckable ? 503 : error == AuthError::kTokenWithoutKey ? 403 : 401;
+  const bool is_forbidden = error == AuthError::kTokenWithoutKey || error == AuthError::kPersonBlocked;
+  return error == AuthError::kTokenNotCheckable ? 503 : is_forbidden ? 403 : 401;
 }
 
 std::string_view MessageOf(const AuthResult& result) {
@@ -180,6 +201,8 @@ std::string_view MessageOf(AuthError error) {
       return "This API key has been rotated: use the new one.";
     case AuthError::kSignedOut:
       return "This session has been signed out. Sign in again.";
+    case AuthError::kPersonBlocked:
+      return "An administrator has blocked this person. Ask them to lift the block.";
     case AuthError::kTokenRefused:
     case AuthError::kTokenWithoutKey:
     case AuthError::kTokenNotCheckable:

@@ -12,6 +12,17 @@ namespace {
 
 constexpr std::string_view kNoMappedGroup = "The token is valid, but none of its groups maps to an API key.";
 
+// Null: server.jwt maps to no key of this name or id.
+const model::KeySecret* SecretOfMappedKey(const model::Snapshot& snapshot, std::string_view key) {
+  if (snapshot.jwt_keys == nullptr) {
+    return nullptr;
+  }
+  const auto mapped = snapshot.jwt_keys->find(key);
+  const model::KeySecret* const secret =
+      mapped == snapshot.jwt_keys->end() ? nullptr : snapshot.FindKey(mapped->second);
+  return secret != nullptr && secret->key != nullptr ? secret : nullptr;
+}
+
 }  // namespace
 
 const JwtReader::Person* JwtReader::Remembered(const model::SecretHash& sha256, int64_t unix_ms) {
@@ -71,20 +82,19 @@ AuthResult JwtReader::ReadOwn(std::string_view token, const model::SecretHash& s
 }
 
 AuthResult JwtReader::Answer(const Person& person, const model::Snapshot& snapshot, int64_t unix_ms) const {
+  const model::KeySecret* const secret = SecretOfMappedKey(snapshot, person.key);
   if (snapshot.sign_outs != nullptr && snapshot.sign_outs->Ends(person.session)) {
-    return {nullptr, AuthError::kSignedOut};
+    // A block ends the sessions too, but signing in again would not help.
+    const bool is_blocked =
+        snapshot.sign_outs->Blocks(person.session.person, secret == nullptr ? "" : secret->key->user_path);
+    return {secret, is_blocked ? AuthError::kPersonBlocked : AuthError::kSignedOut, "", person.user};
   }
   if (person.key.empty()) {
     return {nullptr, AuthError::kTokenWithoutKey, std::string(kNoMappedGroup)};
   }
-  if (snapshot.jwt_keys != nullptr) {
-    if (const auto it = snapshot.jwt_keys->find(person.key); it != snapshot.jwt_keys->end()) {
-      const model::KeySecret* secret = snapshot.FindKey(it->second);
-      if (secret != nullptr && secret->key != nullptr) {
-        return {secret, CheckSecret(*secret, unix_ms), "", person.user, !rules_->user_claim.empty(), person.ends_ms,
-                &person};
-      }
-    }
+  if (secret != nullptr) {
+    return {secret, CheckSecret(*secret, unix_ms), "", person.user, !rules_->user_claim.empty(), person.ends_ms,
+            &person};
   }
   return {nullptr, AuthError::kTokenWithoutKey,
           "The token is valid, but the API key '" + std::string(person.key) + "', to which it maps, does not exist."};

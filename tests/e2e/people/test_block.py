@@ -133,7 +133,7 @@ def test_a_teams_administrator_sees_and_blocks_only_under_the_teams_path(company
 
     assert lead("PUT", f"{dan}/block", {"user_path": "/blue"}).status == 403
     assert lead("PUT", f"{dan}/block").json()["user_paths"] == ["/red"]
-    assert (statuses(company.nodes, inside), statuses(company.nodes, outside)) == ({401}, {200})
+    assert (statuses(company.nodes, inside), statuses(company.nodes, outside)) == ({403}, {200})
     assert statuses(company.nodes, company.portal, "dan@example.com") == {200}
 
     company.ctl("people", "block", "dan@example.com")
