@@ -236,10 +236,14 @@ snapshot::DiscoveryOptions PolicyWiring::DiscoveryOptions() {
   discovery.on_models = [this](const std::string& provider, const std::vector<snapshot::DiscoveredModel>& models) {
     std::vector<std::string> names;
     names.reserve(models.size());
+    std::vector<metering::ListedRetirement> retirements;
     for (const snapshot::DiscoveredModel& m : models) {
       names.push_back(m.id);
+      if (m.retires_s > 0) {
+        retirements.push_back({m.id, m.retires_s, m.successor});
+      }
     }
-    writer_.SaveDiscovered(provider, std::move(names));
+    writer_.SaveDiscovered(provider, std::move(names), std::move(retirements));
     const std::lock_guard lock(mutex_);
     if (reader_ != nullptr) {
       reader_->SetDiscovered(provider, models);

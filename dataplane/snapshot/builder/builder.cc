@@ -18,6 +18,19 @@
 #include "shared/schema/kinds.h"
 
 namespace aurora::snapshot {
+namespace {
+
+std::shared_ptr<const model::KeyShard> IndexByHash(const StringMap<std::vector<model::KeySecret>>& secrets_by_key) {
+  auto index = std::make_shared<model::KeyShard>();
+  for (const auto& [id, secrets] : secrets_by_key) {
+    for (const model::KeySecret& secret : secrets) {
+      index->emplace(secret.sha256, secret);
+    }
+  }
+  return index;
+}
+
+}  // namespace
 
 Builder::Builder(const std::vector<config::ProviderConfig>& environment,
                  crypto::SealKeys keys, bool stored_public_only, LimitPlacer* placer, std::string region)
@@ -95,7 +108,17 @@ model::KeyShard& Builder::MutableShard(uint8_t index) {
   return *shard;
 }
 
+void Builder::SetReplacedSecrets(std::string_view id, std::vector<model::KeySecret> secrets) {
+  if (!secrets.empty()) {
+    replaced_of_key_.insert_or_assign(std::string(id), std::move(secrets));
+    replaced_ = nullptr;
+  } else if (!replaced_of_key_.empty() && replaced_of_key_.erase(id) > 0) {
+    replaced_ = nullptr;
+  }
+}
+
 void Builder::ApplyKey(std::string_view id, std::optional<std::string_view> resolved) {
+  SetReplacedSecrets(id, {});
   const auto old = secrets_of_key_.find(id);
   if (old != secrets_of_key_.end()) {
     std::shared_ptr<const model::AuthKey> key;  // one for all its secrets
@@ -125,6 +148,7 @@ void Builder::ApplyKey(std::string_view id, std::optional<std::string_view> reso
     problems_["key " + std::string(id)] = Std(converted.status().message());
     return;
   }
+  SetReplacedSecrets(id, std::move(converted->replaced));
   jwt_keys_.Add(converted->key, converted->secrets);
   if (!converted->secrets.empty()) {  // a key is found again by its secrets only, and so are its limits
     limits_.Add(converted->key);
@@ -160,6 +184,8 @@ void Builder::Clear() {
   limits_.Clear();
   shard_private_.fill(false);
   secrets_of_key_.clear();
+  replaced_of_key_.clear();
+  replaced_ = nullptr;
   rows_.clear();
   facts_.Clear();
   objects_ = {};
@@ -169,6 +195,12 @@ void Builder::Clear() {
 }
 
 void Builder::SetDiscovered(std::string_view provider, std::vector<DiscoveredModel> models) {
+  // A server may report a size only now and then, as Ollama does while the model is loaded.
+  for (const DiscoveredModel& model : models) {
+    if (model.context_window > 0) {
+      reported_windows_[std::string(provider) + "/" + model.id] = model.context_window;
+    }
+  }
   discovered_.insert_or_assign(std::string(provider), std::move(models));
   catalog_stale_ = true;
 }
@@ -205,6 +237,10 @@ std::shared_ptr<const model::Snapshot> Builder::Build(uint64_t seq, std::string 
   for (size_t i = 0; i < shards_.size(); ++i) {
     snapshot->key_shards[i] = shards_[i];
   }
+  if (replaced_ == nullptr && !replaced_of_key_.empty()) {
+    replaced_ = IndexByHash(replaced_of_key_);
+  }
+  snapshot->replaced_secrets = replaced_;
   snapshot->jwt_keys = jwt_keys_.Found();
   snapshot->catalog = catalog_;
   snapshot->objects = registry_;
@@ -427,11 +463,21 @@ void Builder::AddProviders(model::Catalog& catalog) {
   }
 }
 
-// What the operator has registered counts before the catalog.
+int64_t Builder::ReportedWindow(const model::Provider& provider, std::string_view model) const {
+  const auto found = reported_windows_.find(std::string(provider.name).append("/").append(model));
+  return found == reported_windows_.end() ? 0 : found->second;
+}
+
+// What the operator has registered counts before what the server reports, and that before the catalog.
 void Builder::AddFacts(model::Catalog& catalog, model::Model& m) {
   const std::shared_ptr<const model::Facts> registered = std::move(m.facts);
-  m.facts =
-      catalog.facts->Find(catalog.providers[m.provider_index], m.base_model.empty() ? m.upstream_id : m.base_model);
+  const model::Provider& provider = catalog.providers[m.provider_index];
+  m.facts = catalog.facts->Find(provider, m.base_model.empty() ? m.upstream_id : m.base_model);
+  if (const int64_t window = ReportedWindow(provider, m.upstream_id); window > 0) {
+    auto reported = std::make_shared<model::Facts>(m.facts == nullptr ? model::Facts{} : *m.facts);
+    reported->context_window = window;
+    m.facts = std::move(reported);
+  }
   if (registered != nullptr) {
     auto both = std::make_shared<model::Facts>(m.facts == nullptr ? model::Facts{} : *m.facts);
     both->context_window = registered->context_window > 0 ? registered->context_window : both->context_window;
@@ -454,6 +500,14 @@ void Builder::AddModel(model::Catalog& catalog, uint32_t provider_index, model::
   }
   m.slot = slots_.models.Of(qualified);
   m.provider_index = provider_index;
+
+  // The modalities of a stored model take precedence over what its name suggests, but not over its own overrides.
+  std::vector<std::string> own_overrides;
+  if (m.facts != nullptr && !m.facts->input_modalities.empty()) {
+    own_overrides = {"image_input=unknown", "audio_input=unknown", "video_input=unknown", "document_input=unknown"};
+  }
+  own_overrides.insert(own_overrides.end(), overrides.begin(), overrides.end());
+
   AddFacts(catalog, m);
   const model::Provider& owner = catalog.providers[provider_index];
   m.capacity = catalog.FindCapacity(owner.name, m.id);
@@ -461,7 +515,7 @@ void Builder::AddModel(model::Catalog& catalog, uint32_t provider_index, model::
       owner.type, m.base_model.empty() ? m.upstream_id : m.base_model,
       {.catalog_levels = m.facts == nullptr ? std::span<const std::string>() : m.facts->reasoning_levels,
        .provider_overrides = owner.capability_overrides,
-       .model_overrides = overrides});
+       .model_overrides = own_overrides});
   catalog.models_by_name[m.id].push_back(index);
   catalog.models.push_back(std::move(m));
 }

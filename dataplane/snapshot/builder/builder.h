@@ -38,6 +38,10 @@ struct DiscoveredModel {
   std::string id;
   int64_t created_s = 0;
   bool of_known_server = false;  // IsOwnerOfKnownServer
+  std::string owner = {};
+  int64_t context_window = 0;  // as the server reports it; 0: it does not
+  int64_t retires_s = 0;       // Unix time; 0: the provider has announced none
+  std::string successor = {};
 };
 
 class Builder {
@@ -95,6 +99,7 @@ class Builder {
   // `kind` must be one of the constants of shared/schema/kinds.h.
   void KeepRow(std::string_view kind, std::string_view id, std::optional<std::string_view> resolved);
   model::KeyShard& MutableShard(uint8_t index);
+  void SetReplacedSecrets(std::string_view id, std::vector<model::KeySecret> secrets);
   std::shared_ptr<const model::Catalog> BuildCatalog();
   void AddProviders(model::Catalog& catalog);
   void AddMcpServers(model::Catalog& catalog);
@@ -106,6 +111,7 @@ class Builder {
   void AddPrices(model::Catalog& catalog);
   void BuildGuards();
   void AddFacts(model::Catalog& catalog, model::Model& m);
+  int64_t ReportedWindow(const model::Provider& provider, std::string_view model) const;
   void AddModel(model::Catalog& catalog, uint32_t provider_index, model::Model m,
                 std::span<const std::string> overrides = {});
 
@@ -121,6 +127,8 @@ class Builder {
   StringMap<absl::InlinedVector<model::SecretHash, 1>> secrets_of_key_;
   std::array<std::shared_ptr<model::KeyShard>, 256> shards_;
   std::array<bool, 256> shard_private_{};  // the shard was copied since the last Build
+  StringMap<std::vector<model::KeySecret>> replaced_of_key_;
+  std::shared_ptr<const model::KeyShard> replaced_;  // all of those; null: it must be built again
 
   // By kind, then id: the resolved bytes. The outer keys are the constants of shared/schema/kinds.h.
   std::map<std::string_view, std::map<std::string, std::string, std::less<>>> rows_;
@@ -130,6 +138,7 @@ class Builder {
   bool guards_stale_ = false;
   uint64_t guards_number_ = 0;
   std::map<std::string, std::vector<DiscoveredModel>, std::less<>> discovered_;
+  StringMap<int64_t> reported_windows_;  // of discovered_, by "provider/model"
   HostingFindings hosting_;
   ModelFacts facts_;
   objects::RegistryBuilder objects_;

@@ -170,7 +170,8 @@ model::AliasTarget AliasTargetOf(const aurora::v1::AliasTarget& t) {
   if (t.has_spill_after_ms()) {
     out.spill_after = Duration::Millis(t.spill_after_ms());
   }
-  model::TargetDefaults defaults{t.reasoning_effort(), t.max_tokens(), t.extra_body().text()};
+  model::TargetDefaults defaults{t.reasoning_effort(), t.max_tokens(), t.extra_body().text(),
+                                 {t.drop_fields().begin(), t.drop_fields().end()}};
   if (defaults != model::TargetDefaults()) {
     out.defaults = std::move(defaults);
   }
@@ -296,6 +297,10 @@ absl::StatusOr<KeyAndSecrets> ConvertAuthKey(std::string_view id, std::string_vi
     secret.not_after_ms = s.has_not_after() ? Millis(s.not_after()) : 0;
     secret.key = key;
     out.secrets.push_back(std::move(secret));
+  }
+  for (const aurora::v1::KeySecret& s : spec.replaced_secrets()) {
+    model::KeySecret& secret = out.replaced.emplace_back(model::KeySecret{.not_after_ms = 1, .key = key});
+    std::copy_n(s.sha256().begin(), std::min(s.sha256().size(), secret.sha256.size()), secret.sha256.begin());
   }
   return out;
 }

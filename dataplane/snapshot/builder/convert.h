@@ -27,6 +27,7 @@ namespace aurora::snapshot {
 struct KeyAndSecrets {
   std::shared_ptr<model::AuthKey> key;  // may change until a snapshot with it is published
   std::vector<model::KeySecret> secrets;
+  std::vector<model::KeySecret> replaced = {};  // by rotations; they have ended
 };
 
 // `resolved` is an aurora.v1.AuthKeyResolved.

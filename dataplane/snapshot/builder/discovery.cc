@@ -7,7 +7,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "dataplane/snapshot/builder/context_sizes.h"
 #include "dataplane/snapshot/builder/discovery_http.h"
+#include "dataplane/snapshot/builder/listed_model.h"
 #include "shared/base/status.h"
 #include "shared/http/url.h"
 #include "shared/json/parse.h"
@@ -32,6 +34,11 @@ std::string NextPage(std::string_view parameter, std::string_view cursor) {
   std::string out(parameter);
   http::PercentEncode(cursor.substr(0, kCursorMax), [&out](std::string_view part) { out += part; });
   return out;
+}
+
+// Such a server is asked even if its models are configured, because only it knows their context sizes.
+bool ReportsContextSizes(const model::Provider& provider) {
+  return !provider.client_credential && provider.self_hosted() && !provider::InfoOf(provider.type).models->path.empty();
 }
 
 int64_t UnixMs() {
@@ -76,12 +83,7 @@ absl::StatusOr<ModelPage> ParseModelList(const provider::ModelList& list, std::s
     if (m.id.starts_with(list.name_prefix)) {
       m.id.erase(0, list.name_prefix.size());
     }
-    if (entry.contains("created") && entry["created"].is_number_integer()) {
-      m.created_s = entry["created"].get<int64_t>();
-    }
-    if (const auto owner = entry.find("owned_by"); owner != entry.end() && owner->is_string()) {
-      m.of_known_server = IsOwnerOfKnownServer(owner->get<std::string>());
-    }
+    ReadListedModel(entry, m);
     if (!m.id.empty() && m.id.size() <= kNameMax && page.models.size() < kModelsMax) {
       page.models.push_back(std::move(m));
     }
@@ -150,7 +152,7 @@ Discovery::Discovery(DiscoveryOptions options)
 Jobs Discovery::Plan(const std::shared_ptr<const model::Catalog>& catalog) {
   Jobs jobs;
   for (const model::Provider& provider : catalog->providers) {
-    if (CanDiscover(provider)) {
+    if (CanDiscover(provider) || ReportsContextSizes(provider)) {
       jobs.emplace(provider.name, Job{.provider = provider.name,
                                       .stamp = Fingerprint(provider),
                                       .run = [this, catalog, &provider] { return Ask(provider); }});
@@ -163,9 +165,14 @@ Jobs Discovery::Plan(const std::shared_ptr<const model::Catalog>& catalog) {
 
 absl::StatusOr<Duration> Discovery::Ask(const model::Provider& provider) {
   const std::optional<Via> via = options_.via ? options_.via(provider) : std::nullopt;
-  AURORA_ASSIGN_OR_RETURN(const std::vector<DiscoveredModel> models,
-                          FetchModels(provider, via.has_value() ? &*via : nullptr));
-  if (options_.on_server && !models.empty()) {
+  absl::StatusOr<std::vector<DiscoveredModel>> listed = FetchModels(provider, via.has_value() ? &*via : nullptr);
+  if (!listed.ok() && !CanDiscover(provider)) {
+    constexpr Duration kTryAgain = Duration::Seconds(300);
+    return kTryAgain;  // Its models are known, so this is no problem to report.
+  }
+  AURORA_ASSIGN_OR_RETURN(std::vector<DiscoveredModel> models, std::move(listed));
+  AddContextSizes(provider, via.has_value() ? &*via : nullptr, models);
+  if (options_.on_server && !models.empty() && CanDiscover(provider)) {
     options_.on_server(provider, std::ranges::all_of(models, &DiscoveredModel::of_known_server));
   }
   options_.on_models(provider.name, models);

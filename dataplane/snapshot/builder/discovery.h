@@ -1,5 +1,5 @@
-// Discovery: asks each provider without a configured list which models it serves, at start and then hourly. After a
-// failure the last good list stays.
+// Discovery: asks each provider without a configured list which models it serves, and each self-hosted one for their
+// context sizes, at start and then hourly. After a failure the last good list stays.
 // Thread: that of a JobThread, callbacks included. The other functions may be called from any thread.
 // Units: readiness waits at most 5 s for the first round. Errors: reported for each provider in state(), never fatal.
 #pragma once

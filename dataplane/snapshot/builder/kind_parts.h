@@ -43,7 +43,7 @@ inline constexpr std::array kKindParts = {
     KindPart{schema::kStoredObject, Part::kObjects},   KindPart{schema::kObjectKey, Part::kObjectKeys},
     KindPart{schema::kPersonalKeys, Part::kNone},      KindPart{schema::kSignOut, Part::kSignOuts},
     KindPart{schema::kPlaceholderKey, Part::kGuards},  KindPart{schema::kCalendar, Part::kLimits},
-    KindPart{schema::kAppliedFile, Part::kNone},
+    KindPart{schema::kAppliedFile, Part::kNone},       KindPart{schema::kErasure, Part::kNone},
 };
 static_assert(schema::HasRowPerKind(kKindParts, &KindPart::kind, schema::AnyKind),
               "every kind must say which part of the snapshot it affects");
