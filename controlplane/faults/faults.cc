@@ -103,6 +103,8 @@ constexpr std::array kInfos = {
          "Correct the setting, and restart or reload the node."},
     Info{Code::kPolicyWarning, "policy_warning", kInfo, kWarnings, "Policy", "Correct or delete the entity."},
     Info{Code::kCatalogOld, "catalog_old", kInfo, kNowhere, "Model catalog old", "Import a current catalog."},
+    Info{Code::kModelRetiring, "model_retiring", kInfo, kWarnings, "Model retiring",
+         "Move its aliases and callers to another model."},
     // Of the traffic.
     Info{Code::kProviderOutage, "provider_outage", kCritical, kNowhere, "Provider outage",
          "Check the provider, or give its aliases a fallback."},

@@ -60,6 +60,7 @@ enum class Code : uint8_t {
   kSettingsWarning,
   kPolicyWarning,
   kCatalogOld,
+  kModelRetiring,
   // Of the traffic.
   kProviderOutage,
   kProvidersFailing,

@@ -11,6 +11,7 @@
 #include "controlplane/admin/grpc/call_counts.h"
 #include "controlplane/admin/grpc/face.h"
 #include "controlplane/admin/handlers/access/token_book.h"
+#include "controlplane/admin/handlers/access/token_uses.h"
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/admin/handlers/token.h"
 #include "controlplane/admin/oidc/issuer.h"
@@ -106,7 +107,8 @@ class Node::Impl {
   const std::string version_;
   const Instant started_ = uv::Loop::Now();
   const uint64_t epoch_ = RandomEpoch();
-  admin::TokenBook tokens_{UnixMs};
+  admin::TokenUses token_uses_{UnixMs() / 1000};
+  admin::TokenBook tokens_{UnixMs, &token_uses_};
   std::unique_ptr<oidc::Issuer> issuer_;  // null: nobody signs in at an OpenID provider
   const admin::TokenCheck token_;
   const std::shared_ptr<admin::CallCounts> counts_;
@@ -400,6 +402,7 @@ admin::Deps Node::Impl::HandlerDeps() {
   deps.enforcement = EnforcementBy(cluster_.get(), propagation_.get());
   deps.facts = [this] { return Facts(); };
   deps.unix_ms = UnixMs;
+  deps.token_uses = &token_uses_;
   deps.traffic_path = config_.storage.state_dir + "/traffic.db";
   deps.sums_path = config_.storage.state_dir + "/usage_sums.db";
   deps.totals_path = config_.storage.state_dir + "/usage_totals.db";

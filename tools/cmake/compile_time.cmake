@@ -22,7 +22,7 @@ set(AURORA_MEDIUM_MODULES
     admin_sums capacity_sim_world cluster_election cluster_hubs cluster_roster connection_sim_world election_sim_world
     gossip_swim gossip_wire httpd json membership_sim_world policy_kinds policy_replication policy_store
     day_sim_world quota_sim_world replication_sim_world snapshot_builder sync_codec changes_alarm plan_replay
-    cluster_regions cluster_stand_in cluster_traffic cluster_outage plan_outage faults)
+    cluster_regions cluster_stand_in cluster_traffic cluster_outage plan_access plan_outage faults)
 
 # With AURORA_QUICK_BUILD and a sanitizer only these are optimized: their tests loop over megabytes or over thousands of
 # histories. For all others, optimizing sanitized code takes longer than running their tests.

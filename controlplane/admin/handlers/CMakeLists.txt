@@ -10,7 +10,7 @@ aurora_module(admin_handlers PCH messages
        changes/calls.cc changes/recorder.cc changes/repricer.cc
        changes/undo.cc changes/view.cc changes/revival.cc changes/written_fields.cc backup/exact.cc
        changes/overwrites.cc edits/calls.cc edits/conflict.cc edits/edit.cc edits/moves.cc edits/writer.cc
-       policy/dated_rows.cc
+       erasure/calls.cc erasure/remains.cc erasure/run.cc policy/dated_rows.cc
        handlers.cc handlers_backup.cc node_status.cc traffic/attention.cc traffic/quota_usage.cc
        handlers_catalog.cc handlers_cluster.cc handlers_entities.cc handlers_failover.cc handlers_guardrails.cc
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc
@@ -26,6 +26,8 @@ aurora_module(admin_handlers PCH messages
        token.cc traffic/everywhere.cc traffic/findings.cc traffic/former_repricing.cc traffic/limits.cc
        traffic/mcp_tools.cc traffic/person_filter.cc traffic/providers.cc traffic/usage.cc peer_calls.cc
        spend/cache_misses.cc spend/months.cc spend/rates.cc spend/spike_watch.cc spend/why.cc
+       access/token_uses.cc retirements/dates.cc retirements/uses.cc retirements/watch.cc
+       review/list_access.cc review/list_secrets.cc review/review_access.cc
   DEPS aurora::policy_rbac aurora::policy_audit aurora::policy_backup aurora::base aurora::config aurora::crypto
        aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage aurora::admin_services
        aurora::verdicts

@@ -29,6 +29,7 @@ class AccessCalls {
   void Handle(const Caller& c, const v1::GetAdminTokenRequest& r, Reply<v1::GetAdminTokenResponse> reply);
   void Handle(const Caller& c, const v1::CreateAdminTokenRequest& r, Reply<v1::CreateAdminTokenResponse> reply);
   void Handle(const Caller& c, const v1::RotateAdminTokenRequest& r, Reply<v1::RotateAdminTokenResponse> reply);
+  void Handle(const Caller& c, const v1::UpdateAdminTokenRequest& r, Reply<v1::UpdateAdminTokenResponse> reply);
   void Handle(const Caller& c, const v1::RevokeAdminTokenRequest& r, Reply<v1::RevokeAdminTokenResponse> reply);
   void Handle(const Caller& c, const v1::WhoAmIRequest& r, Reply<v1::WhoAmIResponse> reply);
   void Handle(const Caller& c, const v1::BlockPersonRequest& r, Reply<v1::BlockPersonResponse> reply);
@@ -220,14 +221,22 @@ class TrafficCalls {
   void Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v1::ListKeyUsageResponse> reply);
   void Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::ListTeamsResponse> reply);
   void Handle(const Caller& c, const v1::ListFindingsRequest& r, Reply<v1::ListFindingsResponse> reply);
+  void Handle(const Caller& c, const v1::ListFoundSecretsRequest& r, const Reply<v1::ListFoundSecretsResponse>& reply);
+  void Handle(const Caller& c, const v1::ListAccessRequest& r, const Reply<v1::ListAccessResponse>& reply);
+  void Handle(const Caller& c, const v1::ReviewAccessRequest& r, const Reply<v1::ReviewAccessResponse>& reply);
+  void Handle(const Caller& c, const v1::ListRetiringModelsRequest& r,
+              const Reply<v1::ListRetiringModelsResponse>& reply);
   void Handle(const Caller& c, const v1::CompareUsageRequest& r, Reply<v1::CompareUsageResponse> reply);
   void Handle(const Caller& c, const v1::ListCacheMissesRequest& r, Reply<v1::ListCacheMissesResponse> reply);
   void Handle(const Caller& c, const v1::ListPeopleRequest& r, Reply<v1::ListPeopleResponse> reply);
   void Handle(const Caller& c, const v1::GetPersonRequest& r, Reply<v1::GetPersonResponse> reply);
+  void Handle(const Caller& c, const v1::ErasePersonRequest& r, const Reply<v1::ErasePersonResponse>& reply);
+  void Handle(const Caller& c, const v1::EraseRequestTextRequest& r, const Reply<v1::EraseRequestTextResponse>& reply);
 
   // What this node knows itself; Handle asks all nodes.
   void Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply);
   void Own(const v1::ListFindingsRequest& r, Reply<v1::ListFindingsResponse> reply);
+  void Own(const v1::ListFoundSecretsRequest& r, Reply<v1::ListFoundSecretsResponse> reply);
   void Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply);
 
  private:
@@ -237,6 +246,7 @@ class TrafficCalls {
   template <class Response, class Ask, class Then>
   void AskTraffic(Reply<Response> reply, Ask ask, Then then);
   void ListEverywhere(const v1::ListUsageRequest& r, size_t page_size, Reply<v1::ListUsageResponse> reply);
+  void ListSecretsEverywhere(const v1::ListFoundSecretsRequest& r, const Reply<v1::ListFoundSecretsResponse>& reply);
   void FindEverywhere(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply);
   absl::StatusOr<v1::ExplainResponse> FindInBucket(traffic::RequestLog& log, const v1::ExplainRequest& r) const;
   // These two reply once they have added the present names of the keys.

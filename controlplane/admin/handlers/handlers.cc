@@ -2,6 +2,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "controlplane/admin/handlers/access/token_uses.h"
 #include "controlplane/admin/handlers/backup/responder.h"
 #include "controlplane/admin/handlers/backup/scheduler.h"
 #include "controlplane/admin/handlers/changes/repricer.h"
@@ -10,6 +11,7 @@
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/policy/placeholder_key.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
+#include "controlplane/admin/handlers/retirements/watch.h"
 #include "controlplane/admin/handlers/spend/spike_watch.h"
 #include "controlplane/admin/handlers/traffic/attention.h"
 #include "controlplane/admin/services/services.h"
@@ -136,6 +138,7 @@ Handlers::Handlers(Deps deps)
   }
   if (!deps_.policy_path.empty()) {
     ReferenceFinder::Settings settings{deps_.config->providers, deps_.config->server.jwt};
+    settings.unix_ms = deps_.unix_ms;
     if (deps_.cluster != nullptr) {
       settings.older_members = [cluster = deps_.cluster] { return cluster->OlderMembers(); };
     }
@@ -143,6 +146,11 @@ Handlers::Handlers(Deps deps)
         deps_.policy_path, deps_.traffic_path, std::move(settings),
         [this](std::function<void(std::vector<std::string>)> done) { AskRegions(std::move(done)); });
     deps_.references = references_.get();
+    retirement_watch_ = std::make_unique<RetirementWatch>(deps_);
+    deps_.retirements = retirement_watch_.get();
+  }
+  if (deps_.token_uses != nullptr) {
+    token_use_keeper_ = std::make_unique<TokenUseKeeper>(deps_);
   }
   services_ = std::make_unique<Services>(ServiceDeps(deps_), *worker_, [this] { return Undo::Automatic(deps_); });
   deps_.budgets = &services_->budgets();
@@ -199,6 +207,12 @@ void Handlers::Tick() {
   }
   if (!is_leaf) {
     spike_watch_->Tick(deps_.unix_ms());
+  }
+  if (!is_leaf && retirement_watch_ != nullptr) {
+    retirement_watch_->Tick(deps_.unix_ms());
+  }
+  if (token_use_keeper_ != nullptr) {
+    token_use_keeper_->Tick(deps_.unix_ms());
   }
   backup_scheduler_->Tick();
   repricer_->Tick(deps_.unix_ms());

@@ -30,6 +30,7 @@ class AttentionReader;
 class BackupResponder;
 class BackupScheduler;
 class SpikeWatch;
+class TokenUseKeeper;
 
 template <class Calls, class Request>
 concept Handles = requires(Calls& calls, const Caller& c, const Request& r) { calls.Handle(c, r, nullptr); };
@@ -109,6 +110,8 @@ class Handlers {
   std::unique_ptr<BackupScheduler> backup_scheduler_;
   std::unique_ptr<Repricer> repricer_;
   std::unique_ptr<SpikeWatch> spike_watch_;
+  std::unique_ptr<RetirementWatch> retirement_watch_;
+  std::unique_ptr<TokenUseKeeper> token_use_keeper_;
   std::unique_ptr<traffic::Worker> worker_;
   std::unique_ptr<traffic::Worker> trials_;  // for tests of providers, as one that hangs must not hold up other calls
   std::unique_ptr<ReferenceFinder> references_;

@@ -339,8 +339,11 @@ void AccessCalls::Handle(const Caller& c, const v1::FindAuthKeyRequest& r, Reply
   ReplyFromStore<v1::FindAuthKeyResponse>(
       *deps_.store, std::move(reply),
       [hash = *hash, c](store::Reader& reader, v1::FindAuthKeyResponse* out) -> absl::Status {
-        AURORA_ASSIGN_OR_RETURN(const store::Entry entry, ReadKeyWithHash(c, reader, hash));
-        return ToKeyView(entry, out->mutable_auth_key());
+        AURORA_ASSIGN_OR_RETURN(const KeyWithSecret found, ReadKeyWithHash(c, reader, hash));
+        if (found.secret.has_not_after()) {
+          *out->mutable_valid_until() = found.secret.not_after();
+        }
+        return ToKeyView(found.key, out->mutable_auth_key());
       });
 }
 

@@ -20,5 +20,7 @@
   X(ListKeyUsage) X(ListTeams) X(ListFindings) X(ListServedModels) X(CompareUsage) X(ListCacheMisses) \
   X(ListPeople) X(GetPerson) X(BlockPerson) X(UnblockPerson) X(ListObjects) X(AssignObjects) \
   X(CordonNode) X(UncordonNode) X(SwitchRegion) X(CreateInvitation) X(ListInvitations) X(RevokeInvitation) \
-  X(ContactNode) X(WhoAmI) X(FindAuthKey) X(SaveEdits) X(RehearseOutage)
+  X(ContactNode) X(WhoAmI) X(FindAuthKey) X(SaveEdits) X(RehearseOutage) \
+  X(ErasePerson) X(EraseRequestText) X(UpdateAdminToken) X(ListFoundSecrets) X(ListAccess) X(ReviewAccess) \
+  X(ListRetiringModels)
 // clang-format on

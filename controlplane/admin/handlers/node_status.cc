@@ -11,6 +11,7 @@
 #include "controlplane/admin/handlers/policy/prices.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
 #include "controlplane/admin/handlers/policy/undescribed.h"
+#include "controlplane/admin/handlers/retirements/watch.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/changes/watch/failure_watch.h"
 #include "controlplane/verdicts/key_names.h"
@@ -42,7 +43,7 @@ class NodeStatusCall : public std::enable_shared_from_this<NodeStatusCall> {
     } else {
       deps_.references->LookAtAll([self = shared_from_this()](const std::vector<std::string>& warnings) {
         faults::Append(Code::kPolicyWarning, warnings, self->faults_);
-        self->ReadStore();
+        self->AddRetirements();
       });
     }
   }
@@ -101,6 +102,13 @@ class NodeStatusCall : public std::enable_shared_from_this<NodeStatusCall> {
     }
     faults::Append(Code::kNodeProblem, facts.problems, faults_);
     faults::Append(Code::kSettingsNotApplied, facts.overdue, faults_);
+  }
+
+  void AddRetirements() {
+    deps_.retirements->Warnings([self = shared_from_this()](const std::vector<std::string>& warnings) {
+      faults::Append(Code::kModelRetiring, warnings, self->faults_);
+      self->ReadStore();
+    });
   }
 
   // On a full disk, a read fails together with the writes of its batch.

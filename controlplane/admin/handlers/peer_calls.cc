@@ -2,6 +2,7 @@
 #include <functional>
 
 #include "aurora/v1/replay.pb.h"
+#include "controlplane/admin/handlers/access/token_uses.h"
 #include "controlplane/admin/handlers/backup/responder.h"
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/peers/dispatcher.h"
@@ -14,7 +15,11 @@ void Handlers::HandlePeerCalls() {
   const auto traffic = [this](const auto& request, const auto& reply) { traffic_->Own(request, reply); };
   calls.Handle(peers::kListUsage, traffic);
   calls.Handle(peers::kListFindings, traffic);
+  calls.Handle(peers::kFoundSecrets, traffic);
   calls.Handle(peers::kExplain, traffic);
+  if (deps_.token_uses != nullptr) {
+    calls.Handle(peers::kTokenUses, [this](peers::Empty, const auto& reply) { reply(deps_.token_uses->known()); });
+  }
   const auto recent = [this](const auto& request, const auto& reply) { plans_->ReadOwnTraffic(request, reply); };
   calls.Handle(peers::kRecentTraffic, recent);
   calls.Handle(peers::kTrafficOfHour, recent);

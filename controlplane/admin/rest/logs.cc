@@ -55,6 +55,14 @@ void CatalogModel(Call call) {
 constexpr const char* kFilter =
     "since until period auth_key_id user_path provider model alias session tag errors node_id person";
 
+// The secret is in the body, because URLs get into logs.
+void FindSecret(Call call) {  // NOLINT(performance-unnecessary-value-param): the signature of Route::run
+  if (v1::ListFoundSecretsRequest request; OptionalBody(call, &request)) {
+    const bool names_none = request.secret().empty() && request.fingerprints().empty();
+    names_none ? Fail(call, InvalidArgument("secret: is required, unless fingerprints are given")) : Show(call, request);
+  }
+}
+
 constexpr std::array kLogRoutes = {
     Route{Method::kGet,
           "usage/summary",
@@ -100,9 +108,35 @@ constexpr std::array kLogRoutes = {
           {"ListCacheMisses"}},
     Route{Method::kGet,
           "rehearsal",
-          "provider node zone region only",
+          "provider model node zone region only",
           Query<v1::RehearseOutageRequest>,
           {"RehearseOutage"}},
+    Route{Method::kGet,
+          "usage/secrets",
+          "since until period auth_key_id user_path provider model alias session tag person node_id page_size "
+          "page_token search sort",
+          Query<v1::ListFoundSecretsRequest>,
+          {"ListFoundSecrets"}},
+    Route{Method::kPost,
+          "usage/secrets/find",
+          "",
+          FindSecret,
+          {"ListFoundSecrets", Shape::Gives::kResponse, R"({"operationId": "FindSecret"})"}},
+    Route{Method::kGet,
+          "access",
+          "auth_key_id person user_path provider model page_size page_token search sort",
+          Query<v1::ListAccessRequest>,
+          {"ListAccess"}},
+    Route{Method::kGet,
+          "access/review",
+          "user_path concern page_size page_token search sort",
+          Query<v1::ReviewAccessRequest>,
+          {"ReviewAccess"}},
+    Route{Method::kGet,
+          "retiring-models",
+          "days all page_size page_token search sort",
+          Query<v1::ListRetiringModelsRequest>,
+          {"ListRetiringModels"}},
     Route{Method::kGet, "catalog-models", "name", CatalogModel, {"GetCatalogModel"}},
     Route{Method::kGet, "events", "after_seq page_size last search severity about_node", Events, {"ListEvents"}},
 };

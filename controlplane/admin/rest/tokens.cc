@@ -56,6 +56,20 @@ void RotateToken(Call call) {
                                                                                                                request);
 }
 
+void UpdateToken(Call call) {  // NOLINT(performance-unnecessary-value-param): the signature of Route::run
+  v1::UpdateAdminTokenRequest request;
+  if (!OptionalBody(call, &request)) {
+    return;
+  }
+  request.set_id(call.id);
+  if (const absl::Status status = Options(call, request.mutable_options()); !status.ok()) {
+    Fail(call, status);
+    return;
+  }
+  using Response = v1::UpdateAdminTokenResponse;
+  Write<v1::UpdateAdminTokenRequest, Response, &Response::admin_token>(call, request);
+}
+
 void RevokeToken(Call call) {
   v1::RevokeAdminTokenRequest request;
   request.set_id(call.id);
@@ -71,6 +85,7 @@ constexpr std::array kTokenRoutes = {
     Route{Method::kPost, "admin-tokens", kWriteParameters, CreateToken, {"CreateAdminToken", kWritten}},
     Route{Method::kPost, "admin-tokens/:id/rotate", kWriteParameters, RotateToken, {"RotateAdminToken", kWritten}},
     Route{Method::kGet, "admin-tokens/:id", "", GetToken, {"GetAdminToken", kEntity}},
+    Route{Method::kPatch, "admin-tokens/:id", kWriteParameters, UpdateToken, {"UpdateAdminToken", kWritten}},
     Route{Method::kDelete, "admin-tokens/:id", kWriteParameters, RevokeToken, {"RevokeAdminToken"}},
 };
 

@@ -56,6 +56,10 @@ enum Number : uint8_t {
   kPlaceOfTags,  // This number is always 0, because the encoding has the tags in its place.
   kRescuedByNode,
   kPlaceOfCredential,  // It is always 0 too.
+  kTruncated,
+  kRefused,
+  kTimedStreams,  // those that needed one attempt
+  kFirstTokenMs,  // of kTimedStreams together
   kNumbers
 };
 

@@ -72,6 +72,7 @@ absl::StatusOr<Grouping> Grouping::Parse(std::string_view group_by, std::string_
                                                {"alias", kAlias},
                                                {"endpoint", kEndpoint},
                                                {"session", kEndpoint},
+                                               {"client_address", kEndpoint},
                                                {"tag", kTags},
                                                {kPerson, kPath},
                                                {kNearestTeam, kPath},
@@ -100,8 +101,8 @@ absl::StatusOr<Grouping> Grouping::Parse(std::string_view group_by, std::string_
     }
     out.dimensions_.emplace_back(*found).metadata_field = field;
   }
-  if (out.by_session() && out.Find("endpoint") < out.size()) {
-    return InvalidArgument("group_by: session and endpoint are not allowed together");
+  if (std::ranges::count(out.dimensions_, kEndpoint, &Dimension::field) > 1) {
+    return InvalidArgument("group_by: only one of session, client_address and endpoint is allowed");
   }
   return out;
 }

@@ -45,8 +45,10 @@ class Grouping {
   bool needs_directory() const;
   // Clients choose these ids, so no stored sum has them. In the cells of such a report they replace the endpoint.
   bool by_session() const { return Find("session") < size(); }
+  // The same holds for these, and they must not outlast the request logs.
+  bool by_address() const { return Find("client_address") < size(); }
   // The report is computed from the request logs alone.
-  bool needs_log() const { return by_session() || selection().unit == TimeUnit::kMinute; }
+  bool needs_log() const { return by_session() || by_address() || selection().unit == TimeUnit::kMinute; }
 
  private:
   struct Dimension {

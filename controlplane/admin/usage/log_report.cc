@@ -17,6 +17,7 @@ absl::StatusOr<int64_t> SumLog(RequestLog& log, const v1::GetUsageSummaryRequest
   const sums::Filter filter = FilterOf(request.filter());
   const std::string& session = request.filter().session();
   const bool by_session = grouping.by_session();
+  const bool by_address = grouping.by_address();
   LogQuery query = {.since_us = MicrosOf(request.since()),
                     .until_us = MicrosOf(request.until()),
                     .terms = Terms::OfSession(session),
@@ -30,7 +31,13 @@ absl::StatusOr<int64_t> SumLog(RequestLog& log, const v1::GetUsageSummaryRequest
   }
   RowAdder adder(filter, cells);
   const auto add = [&](const schema::UsageRow& row) {
-    by_session ? adder.AddBySession(row, session) : adder.Add(row);
+    if (by_session) {
+      adder.AddBySession(row, session);
+    } else if (by_address) {
+      adder.AddByAddress(row);
+    } else {
+      adder.Add(row);
+    }
     return cells->size() <= kCellsMax;
   };
   AURORA_ASSIGN_OR_RETURN(const int64_t unread_id, log.ForEach(query, add));

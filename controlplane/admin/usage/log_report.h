@@ -1,4 +1,4 @@
-// One log's part of a report that the usage totals cannot provide: by session or by minute.
+// One log's part of a report that the usage totals cannot provide: by session, client address or minute.
 // Source: docs/internals/request-log.md#queries. Thread: any. Bounds: it stops beyond kCellsMax cells.
 // Errors: those of the log.
 #pragma once

@@ -30,11 +30,13 @@ constexpr std::array kGroupFields = {AURORA_GROUP_FIELD(kRequests, requests),
                                      AURORA_GROUP_FIELD(kRescuedByRetry, rescued_by_retry),
                                      AURORA_GROUP_FIELD(kRescuedByFallback, rescued_by_fallback),
                                      AURORA_GROUP_FIELD(kRescuedByNode, rescued_by_node),
+                                     AURORA_GROUP_FIELD(kTruncated, truncated),
+                                     AURORA_GROUP_FIELD(kRefused, refused),
                                      AURORA_GROUP_FIELD(kEstimated, estimated),
                                      AURORA_GROUP_FIELD(kEstimatedCostNanoUsd, estimated_cost_nano_usd)};
 #undef AURORA_GROUP_FIELD
-// The gain and the loss of prompt caching share one field, and the places of two names have none.
-static_assert(kGroupFields.size() == sums::kNumbers - 4);
+// The fields of prompt caching and of the first token each take two numbers, and the places of two names have none.
+static_assert(kGroupFields.size() == sums::kNumbers - 6);
 
 }  // namespace
 
@@ -47,6 +49,7 @@ void FillGroup(const sums::Sums& sums, v1::UsageGroup* group) {
   group->set_prompt_cache_hit_rate(sums.PromptCacheHitRate());
   group->set_prompt_cache_savings_nano_usd(sums.PromptCacheSavings());
   group->set_prompt_cache_savings_usd(static_cast<double>(sums.PromptCacheSavings()) / 1e9);
+  group->set_first_token_ms(sums[sums::kFirstTokenMs] / std::max<int64_t>(sums[sums::kTimedStreams], 1));
   group->set_latency_p50_ms(sums.latencies.PercentileMs(0.5));
   group->set_latency_p95_ms(sums.latencies.PercentileMs(0.95));
   if (sums[sums::kRequests] > 0 && sums.last_start_s > 0) {

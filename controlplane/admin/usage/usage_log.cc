@@ -16,6 +16,16 @@ void CountRescue(const schema::UsageRow& row, sums::Sums& sums) {
   sums.numbers[sums::kRescuedByNode] = rescue == schema::Rescue::kNode ? 1 : 0;
 }
 
+// After a failed attempt or a wait in a queue, the time to the first token would not be that of the target.
+void CountResponse(const schema::UsageRow& row, sums::Sums& sums) {
+  sums.numbers[sums::kTruncated] = row.stopped == schema::kTruncated ? 1 : 0;
+  sums.numbers[sums::kRefused] = row.stopped == schema::kRefused ? 1 : 0;
+  if (row.stream != 0 && row.attempts == 1 && row.time_to_first_token_us > 0 && row.status < 400) {
+    sums.numbers[sums::kTimedStreams] = 1;
+    sums.numbers[sums::kFirstTokenMs] = std::max<int64_t>(row.time_to_first_token_us / 1000 - row.queue_ms, 1);
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<UsageLog> UsageLog::Open(const std::string& path, std::optional<Duration> time_limit) {
@@ -101,6 +111,11 @@ void RowAdder::AddBySession(schema::UsageRow row, std::string_view wanted) {
   }
 }
 
+void RowAdder::AddByAddress(schema::UsageRow row) {
+  row.endpoint = row.client_address;
+  Add(row);
+}
+
 void RowAdder::Add(const schema::UsageRow& row) {
   sums::Cell cell = CellOf(row);
   schema::ReadAttempts(row, &attempts_);
@@ -126,6 +141,7 @@ void RowAdder::Add(const schema::UsageRow& row) {
       n[sums::kEstimatedCostNanoUsd] = n[sums::kCostNanoUsd];
     }
     CountRescue(row, sums);
+    CountResponse(row, sums);
     sums.SetPromptCacheSavings(row.prompt_cache_savings_nano_usd);
     sums.last_start_s = cell.time_s;
     if (!cell.failed) {

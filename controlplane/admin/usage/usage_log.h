@@ -59,6 +59,8 @@ class RowAdder {
   void Add(const schema::UsageRow& row);
   // Only if it belongs to a session, and to `wanted` unless that is empty. See sums::Grouping::by_session.
   void AddBySession(schema::UsageRow row, std::string_view wanted);
+  // See sums::Grouping::by_address.
+  void AddByAddress(schema::UsageRow row);
 
  private:
   const sums::Filter filter_;

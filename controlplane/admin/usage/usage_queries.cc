@@ -22,6 +22,7 @@
 #include "shared/base/status.h"
 #include "shared/base/string_map.h"
 #include "shared/base/tags.h"
+#include "shared/erasure/rows.h"
 #include "shared/schema/usage_fields.h"
 
 namespace aurora::traffic {
@@ -69,6 +70,7 @@ void FillAttempts(const schema::UsageRow& row, v1::UsageEntry* e) {
 
 void FillDecision(const schema::UsageRow& row, v1::UsageEntry* e) {
   e->set_rescued_by(std::string(schema::NameOf(schema::RescueOf(row))));
+  e->set_stopped(row.stopped == schema::kTruncated ? "truncated" : row.stopped == schema::kRefused ? "refused" : "");
   for (const absl::string_view line : absl::StrSplit(Absl(row.skipped_targets), '\n', absl::SkipEmpty())) {
     const std::pair<std::string, std::string> fields = absl::StrSplit(line, '\t');
     v1::SkippedTarget* const out = e->add_skipped_targets();
@@ -330,6 +332,9 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(RequestLog& log, const v1::ListU
   const bool by_result = IsResult(r.status());
   const bool excludes = !r.without().empty();
   const auto add = [&](const schema::UsageRow& row) {
+    if (erasure::IsErased(row)) {
+      return true;
+    }
     if (!ranking.Admits(row.latency_us, row.cost_nano_usd) || (excludes && HasExcluded(row, r))) {
       return true;
     }
@@ -380,7 +385,7 @@ absl::StatusOr<v1::UsageEntry> FindUsage(RequestLog& log, const std::string& req
   filter.path = user_path;
   std::optional<v1::UsageEntry> entry;
   const auto find = [&](const schema::UsageRow& row) {
-    if (filter.Matches(CellOf(row))) {
+    if (!erasure::IsErased(row) && filter.Matches(CellOf(row))) {
       FillEntry(row, &entry.emplace());
     }
     return !entry.has_value();
@@ -437,6 +442,23 @@ absl::Status FillDiscovered(const std::string& path, v1::GetProviderStatusRespon
     }
   }
   return FillErrors(*db, out);
+}
+
+absl::StatusOr<std::vector<ListedRetirement>> ListedRetirements(const std::string& path) {
+  std::vector<ListedRetirement> listed;
+  AURORA_ASSIGN_OR_RETURN(auto db, Open(path));
+  if (db == nullptr) {
+    return listed;
+  }
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          db->Prepare("SELECT provider, model, retires_at_s, successor FROM listed_retirement"));
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
+    if (!more) {
+      return listed;
+    }
+    listed.push_back({std::string(s.Text(0)), std::string(s.Text(1)), s.Int64(2), std::string(s.Text(3))});
+  }
 }
 
 absl::StatusOr<std::vector<std::pair<std::string, std::string>>> ReportedModels(const std::string& path) {

@@ -43,6 +43,15 @@ absl::StatusOr<std::vector<std::string>> UnpricedModels(const std::string& path)
 // All pairs of provider and model that providers have reported.
 absl::StatusOr<std::vector<std::pair<std::string, std::string>>> ReportedModels(const std::string& path);
 
+// A date in a provider's own list of models.
+struct ListedRetirement {
+  std::string provider;
+  std::string model;
+  int64_t retires_s = 0;
+  std::string successor;
+};
+absl::StatusOr<std::vector<ListedRetirement>> ListedRetirements(const std::string& path);
+
 // An event of the data plane (shared/schema/traffic_db.h).
 struct TrafficEvent {
   int64_t id = 0;

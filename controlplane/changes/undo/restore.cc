@@ -45,6 +45,7 @@ std::optional<std::string> SettingsOf(std::string_view kind, const RowState& sta
   }
   v1::AuthKeySpec spec = KeySpecOf(state);
   spec.clear_secrets();
+  spec.clear_replaced_secrets();
   spec.clear_updated_at();
   return spec.SerializeAsString();
 }
@@ -160,6 +161,7 @@ std::optional<replication::Write> UndoWrite(const v1::ChangedRow& changed, const
     if (v1::AuthKeySpec spec; changed.kind() == schema::kAuthKey && spec.ParseFromString(changed.before())) {
       const v1::AuthKeySpec present = KeySpecOf(now);
       *spec.mutable_secrets() = present.secrets();
+      *spec.mutable_replaced_secrets() = present.replaced_secrets();
       *spec.mutable_updated_at() = present.updated_at();
       write.spec = spec.SerializeAsString();
     }

@@ -13,6 +13,7 @@
 namespace aurora::outage {
 
 inline constexpr std::string_view kProvider = "provider";
+inline constexpr std::string_view kModel = "model";
 inline constexpr std::string_view kNode = "node";
 inline constexpr std::string_view kZone = "zone";
 inline constexpr std::string_view kRegion = "region";

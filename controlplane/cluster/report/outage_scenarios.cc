@@ -33,6 +33,7 @@ std::set<std::string> NamesInList(const std::string& list) {
 // What a request asks for.
 struct AskedOutages {
   std::set<std::string> providers = {};
+  std::set<std::string> models = {};
   std::vector<outage::Choice> choices = {};
   bool each_provider = false;
 };
@@ -47,8 +48,9 @@ absl::StatusOr<AskedOutages> EachSingleFailure(const std::string& only, const ou
 }
 
 absl::StatusOr<AskedOutages> ReadAsked(const v1::RehearseOutageRequest& request, const outage::Topology& topology) {
-  const std::array<std::pair<std::string_view, const std::string&>, 4> lists = {
+  const std::array<std::pair<std::string_view, const std::string&>, 5> lists = {
       {{outage::kProvider, request.provider()},
+       {outage::kModel, request.model()},
        {outage::kNode, request.node()},
        {outage::kZone, request.zone()},
        {outage::kRegion, request.region()}}};
@@ -62,7 +64,7 @@ absl::StatusOr<AskedOutages> ReadAsked(const v1::RehearseOutageRequest& request,
       together.kind = kind;
       together.name = name;
       labels.push_back(std::string(kind) + " " + name);
-      if (kind != outage::kProvider) {
+      if (kind != outage::kProvider && kind != outage::kModel) {
         AURORA_ASSIGN_OR_RETURN(outage::NodeIds nodes, outage::NodesCalled(topology, kind, name));
         together.lost.merge(nodes);
       }
@@ -73,13 +75,15 @@ absl::StatusOr<AskedOutages> ReadAsked(const v1::RehearseOutageRequest& request,
     return EachSingleFailure(request.only(), topology);
   }
   if (!request.only().empty()) {
-    return InvalidArgument("only: cannot be combined with provider, node, zone or region");
+    return InvalidArgument("only: cannot be combined with provider, model, node, zone or region");
   }
   if (labels.size() > 1) {
     together.kind = "several";
     together.name = absl::StrJoin(labels, ", ");
   }
-  return AskedOutages{.providers = NamesInList(request.provider()), .choices = {std::move(together)}};
+  return AskedOutages{.providers = NamesInList(request.provider()),
+                      .models = NamesInList(request.model()),
+                      .choices = {std::move(together)}};
 }
 
 void AddAftermath(const outage::Topology& topology, const outage::NodeIds& lost,
@@ -137,6 +141,7 @@ class ScenariosOfTopology final : public admin::OutageScenarios {
     for (const outage::Choice& choice : asked.choices) {
       v1::OutageReplayRequest::Scenario& scenario = *out.add_scenarios();
       scenario.mutable_providers()->Add(asked.providers.begin(), asked.providers.end());
+      scenario.mutable_models()->Add(asked.models.begin(), asked.models.end());
       scenario.mutable_outage()->set_kind(std::string(choice.kind));
       scenario.mutable_outage()->set_name(choice.name);
       scenario.mutable_outage()->set_similar(choice.similar);

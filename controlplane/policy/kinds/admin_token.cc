@@ -44,6 +44,7 @@ Value ResolveAdminToken(const replication::Row& row) {
       AURORA_ASSIGN_OR_RETURN(const v1::AdminTokenSpec other, Decode<v1::AdminTokenSpec>(sibling.spec));
       TakeEarlierExpiry(other, spec);
       UniteSecrets(other, spec);
+      spec.set_owner(spec.owner().empty() ? other.owner() : spec.owner());  // A rotation must not drop a new owner.
     }
   }
   KeepWorkingSecrets(row.facts.revoked, spec);

@@ -8,6 +8,7 @@
 #include "controlplane/policy/kinds/validate.h"
 #include "shared/base/status.h"
 #include "shared/json/parse.h"
+#include "shared/provider/field_paths.h"
 
 namespace aurora::kinds {
 namespace {
@@ -18,6 +19,15 @@ absl::Status CheckExtraBody(const std::string& field, const std::string& text) {
   for (const char* name : {"model", "stream", "stream_options"}) {
     if (json.contains(name)) {
       return Bad(field + "." + name, "is not allowed, because the client's request decides it");
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckDropFields(const std::string& target_field, const v1::AliasTarget& target) {
+  for (int i = 0; i < target.drop_fields_size(); ++i) {
+    if (const std::string problem = provider::CheckDroppedField(target.drop_fields(i)); !problem.empty()) {
+      return Bad(target_field + "." + Indexed("drop_fields", i), Quote(target.drop_fields(i)) + " " + problem);
     }
   }
   return absl::OkStatus();
@@ -37,7 +47,7 @@ absl::Status CheckTargetName(const std::string& field, const std::string& model,
     if (model.ends_with('*')) {
       return Bad(field, Quote(model) + " has a *, which needs one in the alias's name, as in claude-*");
     }
-    return model == alias ? Bad(field, "an alias cannot point at itself") : absl::OkStatus();
+    return absl::OkStatus();  // A target is always a model, so it may have the alias's own name.
   }
 
   // Clients choose the text that replaces the *, so it must not choose the provider.
@@ -54,6 +64,7 @@ absl::Status CheckAliasTargets(const std::string& prefix, const Holder& holder, 
     const v1::AliasTarget& target = holder.targets(i);
     const std::string field = prefix + Indexed("targets", i);
     AURORA_RETURN_IF_ERROR(CheckTargetName(field + ".model", target.model(), alias));
+    AURORA_RETURN_IF_ERROR(CheckDropFields(field, target));
     if (target.has_extra_body()) {
       AURORA_RETURN_IF_ERROR(CheckExtraBody(field + ".extra_body", target.extra_body().text()));
     }

@@ -37,6 +37,13 @@ void UniteSecrets(const Spec& other, Spec& spec) {
       *mine->mutable_not_after() = s.not_after();
     }
   }
+  if constexpr (requires { spec.replaced_secrets(); }) {
+    for (const v1::KeySecret& s : other.replaced_secrets()) {
+      if (!std::ranges::contains(spec.replaced_secrets(), s.sha256(), &v1::KeySecret::sha256)) {
+        *spec.add_replaced_secrets() = s;
+      }
+    }
+  }
 }
 
 // Removes revoked secrets and sorts the others, so that the result does not depend on the order of the siblings.

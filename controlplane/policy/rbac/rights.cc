@@ -58,6 +58,7 @@ constexpr std::array kCalls = {
     CallRule{"GetAdminToken", kRead},
     CallRule{"CreateAdminToken", kAccess},
     CallRule{"RotateAdminToken", kAccess},
+    CallRule{"UpdateAdminToken", kAccess},
     CallRule{"RevokeAdminToken", kAccess},
     CallRule{"WhoAmI", kSelf, true},
 
@@ -101,9 +102,15 @@ constexpr std::array kCalls = {
     CallRule{"GetPerson", kRead, true},
     CallRule{"BlockPerson", kWrite, true},
     CallRule{"UnblockPerson", kWrite, true},
+    CallRule{"ErasePerson", kAccess},  // It destroys records, which a team's administrator or a deployer must not do.
+    CallRule{"EraseRequestText", kWrite},
     CallRule{"ListObjects", kRead},
     CallRule{"AssignObjects", kWrite},  // A team could otherwise take what another one has stored before Aurora.
     CallRule{"ListFindings", kRead, true},
+    CallRule{"ListFoundSecrets", kRead, true},
+    CallRule{"ListAccess", kRead, true},
+    CallRule{"ReviewAccess", kRead, true},
+    CallRule{"ListRetiringModels", kRead},
     CallRule{"CompareUsage", kRead, true},
     CallRule{"ListCacheMisses", kRead, true},
     CallRule{"ListServedModels", kRead, true},

@@ -1,15 +1,19 @@
 // Calls for admin tokens: who may use this API. A token's name, role and path never change; make a new one instead.
 #include <memory>
 
+#include "controlplane/admin/handlers/access/admin_tokens.h"
 #include "controlplane/admin/handlers/access/new_secret.h"
 #include "controlplane/admin/handlers/access/token_book.h"
+#include "controlplane/admin/handlers/access/token_uses.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/people/names.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/validate.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "controlplane/policy/rbac/team_paths.h"
 #include "shared/schema/kinds.h"
+#include "shared/signin/person.h"
 
 namespace aurora::admin {
 namespace {
@@ -22,12 +26,20 @@ absl::Status TokenView(const store::Entry& entry, v1::AdminToken* out) {
   out->set_name(spec.name());
   out->set_role(spec.role());
   out->set_user_path(spec.user_path());
+  out->set_owner(spec.owner());
+  out->set_created_by(spec.created_by());
   out->set_redacted_value(RedactedOf(spec));
   if (spec.has_expires_at()) {
     *out->mutable_expires_at() = spec.expires_at();
   }
   *out->mutable_created_at() = spec.created_at();
   *out->mutable_updated_at() = spec.updated_at();
+  return absl::OkStatus();
+}
+
+absl::Status UsedTokenView(const store::Entry& entry, const v1::TokenUses& uses, v1::AdminToken* out) {
+  AURORA_RETURN_IF_ERROR(TokenView(entry, out));
+  SetLastUse(uses, *out);
   return absl::OkStatus();
 }
 
@@ -99,10 +111,10 @@ absl::Status CheckFree(store::Reader& reader, const std::string& name) {
                                                  " is taken by another admin token; rotate or revoke that one");
 }
 
-// A member of 0.6.0 would reject the token, and report its row as one that it cannot read.
-absl::Status CheckMembersKnowRole(const ClusterApi* cluster, const std::string& role) {
+// A member of 0.6.0 would take a deployer's token for a damaged row, and accept the token of a blocked owner.
+absl::Status CheckMembersKnow(const ClusterApi* cluster, const std::string& role, const std::string& owner) {
   constexpr fields::Version kVersionWithDeployer = 700;
-  if (cluster == nullptr || role != access::kDeployer) {
+  if (cluster == nullptr || (role != access::kDeployer && owner.empty())) {
     return absl::OkStatus();
   }
   std::string older;
@@ -111,9 +123,23 @@ absl::Status CheckMembersKnowRole(const ClusterApi* cluster, const std::string& 
       older.append(older.empty() ? "" : ", ").append(node);
     }
   }
-  return older.empty()
-             ? absl::OkStatus()
-             : FailedPrecondition("versions before 0.7.0 do not know the role deployer; first upgrade " + older);
+  const std::string what = role == access::kDeployer ? "the role deployer" : "the owners of admin tokens";
+  return older.empty() ? absl::OkStatus()
+                       : FailedPrecondition("versions before 0.7.0 do not know " + what + "; first upgrade " + older);
+}
+
+absl::StatusOr<std::string> TokenOwnerCalled(const std::string& name) {
+  return name.empty() ? name : PersonCalled("owner", name);
+}
+
+// The person who has signed in, or who owns the caller's token. "": neither is known.
+std::string PersonBehind(const Caller& caller, store::Reader& reader) {
+  if (caller.token_id.empty()) {
+    return SignedInPerson(caller);
+  }
+  const absl::StatusOr<store::Entry> own = GetLive(reader, schema::kAdminToken, caller.token_id);
+  v1::AdminTokenSpec spec;
+  return own.ok() && spec.ParseFromString(own->resolved.value_or("")) ? spec.owner() : "";
 }
 
 std::string RoleOf(const Caller& caller) {
@@ -122,27 +148,44 @@ std::string RoleOf(const Caller& caller) {
 
 }  // namespace
 
+absl::StatusOr<std::vector<v1::AdminToken>> ReadAdminTokens(store::Reader& reader) {
+  std::vector<v1::AdminToken> tokens;
+  for (bool more = true; more;) {
+    const std::string after = tokens.empty() ? "" : tokens.back().id();
+    AURORA_ASSIGN_OR_RETURN(const auto entries, reader.List(schema::kAdminToken, after, store::kListMax));
+    for (const store::Entry& entry : entries) {
+      AURORA_RETURN_IF_ERROR(TokenView(entry, &tokens.emplace_back()));
+    }
+    more = entries.size() == store::kListMax;
+  }
+  return tokens;
+}
+
 void AccessCalls::Handle(const Caller&, const v1::ListAdminTokensRequest& r, Reply<v1::ListAdminTokensResponse> reply) {
   const auto page = PageOf(r.page_size(), r.page_token());
   if (!page.ok()) {
     reply(page.status());
     return;
   }
-  ReplyFromStore<v1::ListAdminTokensResponse>(
-      *deps_.store, std::move(reply), [page = *page](store::Reader& reader, v1::ListAdminTokensResponse* out) {
-        return ListInto(
-            reader, schema::kAdminToken, page, out,
-            [](const store::Entry& e, v1::ListAdminTokensResponse* o) { return TokenView(e, o->add_admin_tokens()); });
-      });
+  CollectTokenUses(deps_, [this, page = *page, reply = std::move(reply)](const v1::TokenUses& uses) {
+    ReplyFromStore<v1::ListAdminTokensResponse>(
+        *deps_.store, reply, [page, uses](store::Reader& reader, v1::ListAdminTokensResponse* out) {
+          return ListInto(reader, schema::kAdminToken, page, out,
+                          [&uses](const store::Entry& e, v1::ListAdminTokensResponse* o) {
+                            return UsedTokenView(e, uses, o->add_admin_tokens());
+                          });
+        });
+  });
 }
 
 void AccessCalls::Handle(const Caller&, const v1::GetAdminTokenRequest& r, Reply<v1::GetAdminTokenResponse> reply) {
-  ReplyFromStore<v1::GetAdminTokenResponse>(
-      *deps_.store, std::move(reply),
-      [id = r.id()](store::Reader& reader, v1::GetAdminTokenResponse* out) -> absl::Status {
-        AURORA_ASSIGN_OR_RETURN(const store::Entry entry, FindToken(reader, id));
-        return TokenView(entry, out->mutable_admin_token());
-      });
+  CollectTokenUses(deps_, [this, id = r.id(), reply = std::move(reply)](const v1::TokenUses& uses) {
+    ReplyFromStore<v1::GetAdminTokenResponse>(
+        *deps_.store, reply, [id, uses](store::Reader& reader, v1::GetAdminTokenResponse* out) -> absl::Status {
+          AURORA_ASSIGN_OR_RETURN(const store::Entry entry, FindToken(reader, id));
+          return UsedTokenView(entry, uses, out->mutable_admin_token());
+        });
+  });
 }
 
 void AccessCalls::Handle(const Caller& c, const v1::CreateAdminTokenRequest& r,
@@ -159,7 +202,10 @@ void AccessCalls::Handle(const Caller& c, const v1::CreateAdminTokenRequest& r,
   if (status.ok() && in.has_expires_at() && in.expires_at().seconds() * 1000 <= deps_.unix_ms()) {
     status = kinds::Bad("expires_at", "is in the past");
   }
-  status.Update(CheckMembersKnowRole(deps_.cluster, spec.role()));
+  const absl::StatusOr<std::string> owner = TokenOwnerCalled(in.owner());
+  spec.set_owner(owner.value_or(""));
+  status.Update(owner.status());
+  status.Update(CheckMembersKnow(deps_.cluster, spec.role(), spec.owner()));
   if (!status.ok()) {
     reply(std::move(status));
     return;
@@ -168,10 +214,12 @@ void AccessCalls::Handle(const Caller& c, const v1::CreateAdminTokenRequest& r,
   *spec.add_secrets() = secret.stored;
   SetMillis(deps_.unix_ms(), spec.mutable_created_at());
   *spec.mutable_updated_at() = spec.created_at();
-  store::Edit edit = [spec](const store::EditContext& ctx) -> MaybeTokenWrite {
+  store::Edit edit = [spec, c](const store::EditContext& ctx) -> MaybeTokenWrite {
     AURORA_RETURN_IF_ERROR(CheckFree(ctx.reader, spec.name()));
+    v1::AdminTokenSpec created = spec;
+    created.set_created_by(PersonBehind(c, ctx.reader));
     replication::Write write;
-    write.spec = spec.SerializeAsString();
+    write.spec = created.SerializeAsString();
     return write;
   };
   store::WriteRequest request{std::string(schema::kAdminToken), crypto::UuidV4(), std::move(edit),
@@ -207,6 +255,38 @@ void AccessCalls::Handle(const Caller& c, const v1::RotateAdminTokenRequest& r,
     ReplyToWrite<Response>(deps_, c, {std::string(schema::kAdminToken), id, std::move(edit), AuditOf(c, "rotate")},
                            r.options(), v1::WAIT_FOR_ALL, AfterBook(deps_, std::move(done)),
                            FillToken<Response>(std::move(secret.value)));
+  });
+}
+
+void AccessCalls::Handle(const Caller& c, const v1::UpdateAdminTokenRequest& r,
+                         Reply<v1::UpdateAdminTokenResponse> reply) {
+  const absl::StatusOr<std::string> owner =
+      r.has_owner() ? TokenOwnerCalled(r.owner()) : kinds::Bad("owner", "is required; an empty one removes the owner");
+  if (const absl::Status status = owner.ok() ? CheckMembersKnow(deps_.cluster, "", *owner) : owner.status();
+      !status.ok()) {
+    reply(status);
+    return;
+  }
+
+  store::Edit edit = [owner = *owner, now = deps_.unix_ms()](const store::EditContext& ctx) -> MaybeTokenWrite {
+    if (!ctx.current.resolved.has_value()) {
+      return NotFound("this admin token was revoked");
+    }
+    AURORA_ASSIGN_OR_RETURN(auto spec, DecodeStored<v1::AdminTokenSpec>(*ctx.current.resolved));
+    spec.set_owner(owner);
+    SetMillis(now, spec.mutable_updated_at());
+    replication::Write write;
+    write.spec = spec.SerializeAsString();
+    return write;
+  };
+  store::Attribution audit = AuditOf(c, "update");
+  audit.detail = owner->empty() ? "no owner" : "owner " + *owner;
+  using Response = v1::UpdateAdminTokenResponse;
+  WithTokenId<Response>(deps_, r.id(), std::move(reply), [=, this](const std::string& id, Reply<Response> done) {
+    ReplyToWrite<Response>(deps_, c, {std::string(schema::kAdminToken), id, edit, audit}, r.options(), v1::WAIT_FOR_ALL,
+                           AfterBook(deps_, std::move(done)), [](const store::WriteResult& result, Response* out) {
+                             return TokenView(result.entry, out->mutable_admin_token());
+                           });
   });
 }
 

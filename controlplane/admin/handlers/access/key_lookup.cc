@@ -81,16 +81,21 @@ absl::StatusOr<std::string> HashToFind(const v1::FindAuthKeyRequest& request) {
   return absl::HexStringToBytes(digits);
 }
 
-absl::StatusOr<store::Entry> ReadKeyWithHash(const Caller& caller, store::Reader& reader, const std::string& hash) {
+absl::StatusOr<KeyWithSecret> ReadKeyWithHash(const Caller& caller, store::Reader& reader, const std::string& hash) {
   AURORA_ASSIGN_OR_RETURN(auto holders, reader.ListContaining(schema::kAuthKey, hash, "", kPageMax));
-  for (store::Entry& entry : holders) {
-    AURORA_ASSIGN_OR_RETURN(const auto key, DecodeStored<v1::AuthKeyResolved>(entry.resolved.value_or("")));
-    const bool has_secret = std::ranges::count(key.spec().secrets(), hash, &v1::KeySecret::sha256) > 0;
-    if (has_secret && team::MayRead(caller, reader, entry)) {
-      return std::move(entry);
+  std::erase_if(holders, [&](const store::Entry& entry) { return !team::MayRead(caller, reader, entry); });
+
+  // A secret that one key has given up may have been declared for another.
+  for (const bool replaced : {false, true}) {
+    for (store::Entry& entry : holders) {
+      AURORA_ASSIGN_OR_RETURN(const auto key, DecodeStored<v1::AuthKeyResolved>(entry.resolved.value_or("")));
+      const auto& secrets = replaced ? key.spec().replaced_secrets() : key.spec().secrets();
+      if (const auto found = std::ranges::find(secrets, hash, &v1::KeySecret::sha256); found != secrets.end()) {
+        return KeyWithSecret{std::move(entry), *found};
+      }
     }
   }
-  return NotFound("no API key has this secret; deleted keys, replaced secrets and tokens of sign-in are not found");
+  return NotFound("no API key has or had this secret; deleted keys and tokens of sign-in are not found");
 }
 
 void FindKeyId(store::Store& store, const Caller& caller, const std::string& text, Reply<std::string> done) {

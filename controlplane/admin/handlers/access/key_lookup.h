@@ -16,8 +16,12 @@ absl::StatusOr<std::vector<store::Entry>> ReadKeysCalled(store::Reader& reader, 
 
 // Returns the 32 bytes of the hash that the request means. No error repeats the request's text.
 absl::StatusOr<std::string> HashToFind(const v1::FindAuthKeyRequest& request);
-// NotFound: no key that the caller may read has a secret with this hash.
-absl::StatusOr<store::Entry> ReadKeyWithHash(const Caller& caller, store::Reader& reader, const std::string& hash);
+struct KeyWithSecret {
+  store::Entry key;
+  v1::KeySecret secret;
+};
+// NotFound: no key that the caller may read has a secret with this hash, or has had it before a rotation.
+absl::StatusOr<KeyWithSecret> ReadKeyWithHash(const Caller& caller, store::Reader& reader, const std::string& hash);
 
 // `done` gets the key's id, or `text` itself if no key fits.
 void FindKeyId(store::Store& store, const Caller& caller, const std::string& text, Reply<std::string> done);

@@ -19,7 +19,9 @@ constexpr bool kArrangesItself =
     std::is_same_v<Request, v1::ListKeyUsageRequest> || std::is_same_v<Request, v1::ListTeamsRequest> ||
     std::is_same_v<Request, v1::ListServedModelsRequest> || std::is_same_v<Request, v1::ListFindingsRequest> ||
     std::is_same_v<Request, v1::ListPeopleRequest> || std::is_same_v<Request, v1::ListAuthKeysRequest> ||
-    std::is_same_v<Request, v1::ListUsageRequest>;
+    std::is_same_v<Request, v1::ListUsageRequest> || std::is_same_v<Request, v1::ListFoundSecretsRequest> ||
+    std::is_same_v<Request, v1::ListAccessRequest> || std::is_same_v<Request, v1::ReviewAccessRequest> ||
+    std::is_same_v<Request, v1::ListRetiringModelsRequest>;
 
 template <class Request, class Response>
 class TypedMethod {

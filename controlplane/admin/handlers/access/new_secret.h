@@ -2,6 +2,7 @@
 // stateless.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -33,6 +34,17 @@ inline NewSecret MakeSecret(std::string_view prefix) {
   return s;
 }
 
+// Keeps the hash of a key's old secret, so that attempts with it are recognized.
+inline void RememberReplaced(v1::KeySecret old, int64_t now_ms, v1::AuthKeySpec* spec) {
+  constexpr int kRememberedMax = 10;
+  if (!old.has_not_after() || old.not_after().seconds() > now_ms / 1000) {
+    SetMillis(now_ms, old.mutable_not_after());
+  }
+  *spec->add_replaced_secrets() = std::move(old);
+  spec->mutable_replaced_secrets()->DeleteSubrange(0, std::max(spec->replaced_secrets_size() - kRememberedMax, 0));
+}
+inline void RememberReplaced(const v1::KeySecret& /*old*/, int64_t /*now_ms*/, v1::AdminTokenSpec* /*spec*/) {}
+
 // Puts a new secret in the place of the old one, which stays valid for `overlap_ms`. At most one old secret is kept,
 // the latest; the others are revoked.
 template <class Spec>
@@ -43,6 +55,7 @@ void ReplaceSecret(const v1::KeySecret& fresh, int64_t overlap_ms, int64_t now_m
   for (v1::KeySecret old : before) {
     if (overlap_ms == 0 || old.has_not_after()) {
       facts->revoked.insert(old.sha256());
+      RememberReplaced(old, now_ms, spec);
     } else {
       SetMillis(now_ms + overlap_ms, old.mutable_not_after());
       *spec->add_secrets() = std::move(old);

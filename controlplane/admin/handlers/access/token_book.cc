@@ -5,6 +5,7 @@
 
 #include "aurora/v1/policy.pb.h"
 #include "aurora/v1/revocations.pb.h"
+#include "controlplane/admin/handlers/access/token_uses.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "shared/schema/kinds.h"
 #include "shared/signin/person.h"
@@ -33,6 +34,12 @@ absl::Status ReadBlockTimes(store::Reader& reader, std::map<std::string, int64_t
 }
 
 }  // namespace
+
+std::string SignedInPerson(const Caller& caller) {
+  constexpr std::string_view kSignedIn = "oidc ";
+  const bool has_signed_in = caller.token_id.empty() && caller.actor.starts_with(kSignedIn);
+  return has_signed_in ? signin::PersonSegment(caller.actor.substr(kSignedIn.size())) : "";
+}
 
 void TokenBook::Follow(store::StoreOptions* options) {
   // Every write and merge of a row computes its value in force.
@@ -98,6 +105,17 @@ bool TokenBook::IsSecretHeld(const crypto::Digest& digest) const {
   return held != held_secrets_.end() && unix_ms_() >= held->second;
 }
 
+// A block within a path has that path in its id, so the administrator of a team cannot lock out a higher one.
+bool TokenBook::IsOwnerBlocked(const Book& book, const std::string& token_id) const {
+  const auto owner = book.owners.find(token_id);
+  if (owner == book.owners.end()) {
+    return false;
+  }
+  const auto blocked = book.blocked_s.find(owner->second);
+  const std::lock_guard lock(mutex_);
+  return held_people_.contains(owner->second) || (blocked != book.blocked_s.end() && blocked->second == INT64_MAX);
+}
+
 void TokenBook::LoadIfStale() {
   store::Store* const store = store_;
   if (store == nullptr || !stale_.exchange(false)) {
@@ -123,6 +141,9 @@ absl::Status TokenBook::Load(store::Reader& reader) {
                                   .user_path = spec.user_path(),
                                   .token_id = entry.id,
                                   .expires_ms = spec.expires_at().seconds() * 1000};
+      if (!spec.owner().empty()) {
+        fresh->owners[entry.id] = spec.owner();
+      }
       for (const v1::KeySecret& s : spec.secrets()) {
         crypto::Digest digest = TokenDigestOf(s.sha256());
         fresh->secrets[digest] = {entry.id, s.not_after().seconds() * 1000 + s.not_after().nanos() / 1'000'000};
@@ -169,15 +190,20 @@ absl::StatusOr<std::optional<Caller>> TokenBook::FindByHash(const std::string& s
                            "\" has expired; an administrator can create a new "
                            "one");
   }
+  if (IsOwnerBlocked(*now, caller.token_id)) {
+    return Unauthenticated("an administrator has blocked the owner of the admin token \"" + caller.actor + "\"");
+  }
+  if (uses_ != nullptr) {
+    uses_->Note(caller.token_id, unix_ms_() / 1000);
+  }
   return caller;
 }
 
 absl::Status TokenBook::CheckPerson(const Caller& caller, int64_t signed_in_s) const {
-  constexpr std::string_view kSignedIn = "oidc ";
-  if (!caller.token_id.empty() || !caller.actor.starts_with(kSignedIn)) {
+  const std::string person = SignedInPerson(caller);
+  if (person.empty()) {
     return absl::OkStatus();
   }
-  const std::string person = signin::PersonSegment(caller.actor.substr(kSignedIn.size()));
   const std::lock_guard lock(mutex_);
   const auto blocked = book_->blocked_s.find(person);
   const bool ended =

@@ -1,7 +1,8 @@
 // TokenBook: the admin tokens in force, kept in memory for the faces. It follows the store: a token that was revoked or
 // made here or on another node counts from the commit on.
 // Source: docs/reference/admin-access.md. Thread: any; a lock is enough because admin calls are rare. It reads on the
-// store's thread. Bounds: kAdminTokensMax tokens can be made. Errors: Unauthenticated for an expired token.
+// store's thread. Bounds: kAdminTokensMax tokens can be made. Errors: Unauthenticated for an expired token,
+// and for one whose owner is blocked in the whole cluster.
 // Requires: the book outlives the store. Call Follow before the store is made, and Begin after it.
 #pragma once
 
@@ -29,9 +30,16 @@ namespace aurora::admin {
 inline constexpr std::string_view kAdminTokenPrefix = "sk_adm_";
 inline constexpr int64_t kAdminTokensMax = 1000;
 
+// The person whom the OpenID provider has signed in as this caller; "": it is another kind of caller.
+std::string SignedInPerson(const Caller& caller);
+
+class TokenUses;
+
 class TokenBook {
  public:
-  explicit TokenBook(std::function<int64_t()> unix_ms) : unix_ms_(std::move(unix_ms)) {}
+  // `uses`: gets each use of a token, and outlives the book. It may be null.
+  explicit TokenBook(std::function<int64_t()> unix_ms, TokenUses* uses = nullptr)
+      : unix_ms_(std::move(unix_ms)), uses_(uses) {}
 
   // Has the store tell of each change.
   void Follow(store::StoreOptions* options);
@@ -55,7 +63,8 @@ class TokenBook {
   struct Book {
     std::map<std::string, Caller, std::less<>> callers;  // by the row's id
     std::map<crypto::Digest, Secret> secrets;
-    std::map<std::string, int64_t> blocked_s;  // by person: their sessions up to this Unix time have ended
+    std::map<std::string, std::string> owners;  // by the row's id, if the token has one
+    std::map<std::string, int64_t> blocked_s;   // by person: their sessions up to this Unix time have ended
   };
 
   void LoadIfStale();
@@ -63,9 +72,11 @@ class TokenBook {
   std::shared_ptr<const Book> book() const;
   bool IsTokenHeld(std::string_view id) const;
   bool IsSecretHeld(const crypto::Digest& digest) const;
+  bool IsOwnerBlocked(const Book& book, const std::string& token_id) const;
   bool Ended(int64_t at_ms) const { return at_ms != 0 && unix_ms_() >= at_ms; }
 
   const std::function<int64_t()> unix_ms_;
+  TokenUses* const uses_;
   std::atomic<store::Store*> store_ = nullptr;
   std::atomic<bool> stale_ = true;
   mutable std::mutex mutex_;

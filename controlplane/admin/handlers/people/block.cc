@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "controlplane/admin/handlers/access/admin_tokens.h"
 #include "controlplane/admin/handlers/access/sign_out.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
@@ -26,6 +27,11 @@ struct BlockTarget {
   std::string paths;  // one on each line; "": everywhere
 
   std::string covered() const { return paths.empty() ? "/" : paths; }
+};
+
+struct BlockSurvey {
+  people::SharedDirectory directory;
+  BlockEffects effects;
 };
 
 template <class Request>
@@ -118,13 +124,12 @@ v1::BlockPersonResponse DescribeBlock(const Deps& deps, const BlockTarget& targe
   if (target.paths.empty()) {
     out.add_ended("their sessions, personal keys and JWTs, and their sign-ins, also to the dashboard");
     out.add_ended("requests and MCP calls in which an application names them");
-    out.add_left_alone("admin tokens, which have no owner; see `aurora-ctl tokens list`");
   } else {
     for (const std::string& path : access::TeamPaths(target.paths)) {
       out.add_user_paths(path);
     }
     out.add_ended("all their requests and MCP calls under " + access::TeamPathsText(target.paths));
-    out.add_left_alone("their sessions, and their access to other teams and to the dashboard");
+    out.add_left_alone("their sessions, their admin tokens, and their access to other teams and to the dashboard");
   }
 
   if (deps.config->server.revoke_running_streams) {
@@ -198,16 +203,25 @@ void AccessCalls::Handle(const Caller& c, const v1::BlockPersonRequest& r, Reply
   reply = WarningIfUnknown(deps_, target->covered(), std::move(reply));
 
   // A key that they get between this read and the write is not disabled, but the block rejects it all the same.
-  WithDirectory(deps_, [=, this](const absl::StatusOr<people::SharedDirectory>& directory) {
-    if (!directory.ok()) {
-      reply(directory.status());
+  const auto read = [this, target = *target](store::Reader& reader, BlockSurvey* out) -> absl::Status {
+    AURORA_ASSIGN_OR_RETURN(out->directory, deps_.directory->Read(reader.db()));
+    out->effects = EffectsOfBlock(*out->directory, target.person, target.covered());
+    if (target.paths.empty()) {
+      AURORA_ASSIGN_OR_RETURN(const std::vector<v1::AdminToken> tokens, ReadAdminTokens(reader));
+      AddEffectsOnTokens(tokens, target.person, out->effects);
+    }
+    return absl::OkStatus();
+  };
+  const auto write = [=, this](const absl::StatusOr<BlockSurvey>& found) {
+    if (!found.ok()) {
+      reply(found.status());
       return;
     }
-    const BlockEffects effects = EffectsOfBlock(**directory, target->person, target->covered());
-    v1::BlockPersonResponse response = DescribeBlock(deps_, *target, effects);
-    WarnOfEarlierBlocks(*target, **directory, r.reason(), response);
-    CommitAndAwait(deps_, WritesOfBlock(c, *target, effects, block), r.options(), response, reply);
-  });
+    v1::BlockPersonResponse response = DescribeBlock(deps_, *target, found->effects);
+    WarnOfEarlierBlocks(*target, *found->directory, r.reason(), response);
+    CommitAndAwait(deps_, WritesOfBlock(c, *target, found->effects, block), r.options(), response, reply);
+  };
+  ReplyFromStore<BlockSurvey>(*deps_.store, write, read);
 }
 
 void AccessCalls::Handle(const Caller& c, const v1::UnblockPersonRequest& r,

@@ -26,9 +26,9 @@ void AddKeySentence(const char* text, std::vector<std::string> names, std::vecto
 }
 
 // A key such as "ann-laptop" or one on /eng/ann may be from before there were owners, or spell hers differently.
-bool MentionsPerson(const people::Directory::Key& key, const std::string& person) {
+bool MentionsPerson(const std::string& names, const std::string& person) {
   const std::string word = person.substr(0, person.find('@', 1));
-  const std::string text = Utf8ToLower(" " + key.name + " " + key.user_path + " " + key.owner.name + " ");
+  const std::string text = Utf8ToLower(" " + names + " ");
   const auto is_letter = [&text](size_t at) { return absl::ascii_isalpha(static_cast<unsigned char>(text[at])); };
   for (size_t at = text.find(word, 1); at != std::string::npos; at = text.find(word, at + 1)) {
     if (!is_letter(at - 1) && !is_letter(at + word.size())) {
@@ -58,7 +58,7 @@ BlockEffects EffectsOfBlock(const people::Directory& directory, const std::strin
       kept.push_back(kinds::Quote(key.name));
     } else if (key.serves_tokens || key.names_people) {
       (key.serves_tokens ? mapped : shared).push_back(kinds::Quote(key.name));
-    } else if (key.enabled && MentionsPerson(key, person)) {
+    } else if (key.enabled && MentionsPerson(key.name + " " + key.user_path + " " + key.owner.name, person)) {
       similar.push_back(kinds::Quote(key.name));
     }
   }
@@ -71,6 +71,28 @@ BlockEffects EffectsOfBlock(const people::Directory& directory, const std::strin
   AddKeySentence("keys of shared applications, which serve everybody else", shared, effects.left_alone);
   AddKeySentence("keys that server.jwt maps, which serve everybody else", mapped, effects.left_alone);
   return effects;
+}
+
+void AddEffectsOnTokens(std::span<const v1::AdminToken> tokens, const std::string& person, BlockEffects& effects) {
+  std::vector<std::string> own;
+  std::vector<std::string> created;
+  std::vector<std::string> similar;
+  for (const v1::AdminToken& token : tokens) {
+    if (token.owner() == person) {
+      own.push_back(kinds::Quote(token.name()));
+    } else if (token.created_by() == person) {
+      created.push_back(kinds::Quote(token.name()));
+    } else if (token.owner().empty() && MentionsPerson(token.name(), person)) {
+      similar.push_back(kinds::Quote(token.name()));
+    }
+  }
+
+  AddKeySentence("their admin tokens", own, effects.ended);
+  AddKeySentence("admin tokens that they have created, and so have seen; rotate these", created, effects.left_alone);
+  AddKeySentence("admin tokens that may be theirs, and still work; revoke those that are", similar, effects.left_alone);
+  if (std::ranges::any_of(tokens, [](const v1::AdminToken& token) { return token.owner().empty(); })) {
+    effects.left_alone.emplace_back("admin tokens without an owner; see `aurora-ctl tokens list`");
+  }
 }
 
 bool HasOtherWaysIn(const people::Directory& directory, const std::string& person) {

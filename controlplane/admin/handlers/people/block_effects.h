@@ -3,9 +3,11 @@
 // Thread: pure. Always: it names no key outside `paths`.
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
+#include "aurora/v1/admin.pb.h"
 #include "shared/people/directory.h"
 
 namespace aurora::admin {
@@ -18,6 +20,8 @@ struct BlockEffects {
 
 // `paths`: as access::Covers takes them.
 BlockEffects EffectsOfBlock(const people::Directory& directory, const std::string& person, const std::string& paths);
+// Adds what a block in the whole cluster does with admin tokens.
+void AddEffectsOnTokens(std::span<const v1::AdminToken> tokens, const std::string& person, BlockEffects& effects);
 // Whether the person can send requests without signing in.
 bool HasOtherWaysIn(const people::Directory& directory, const std::string& person);
 

@@ -3,11 +3,16 @@
 #include <map>
 #include <set>
 
+#include "controlplane/admin/handlers/access/admin_tokens.h"
+#include "controlplane/admin/handlers/access/personal_keys.h"
+#include "controlplane/admin/handlers/access/token_uses.h"
 #include "controlplane/admin/handlers/budgets/forecast.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/people/names.h"
 #include "controlplane/admin/handlers/people/roster.h"
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/rbac/rights.h"
 #include "shared/signin/person.h"
 
 namespace aurora::admin {
@@ -69,6 +74,52 @@ void AddBudgetsOfPerson(const Budgets& budgets, v1::GetPersonResponse& out) {
   }
 }
 
+// A person who has nothing else is known by these, but not to a team, because they belong to no path.
+absl::Status AddOtherCredentials(const Deps& deps, const Caller& caller, const std::string& name, store::Reader& reader,
+                                 v1::GetPersonResponse& out) {
+  const bool is_known = out.has_person();
+  const bool is_team = caller.role == access::kTeam;
+  AURORA_ASSIGN_OR_RETURN(const v1::PersonalKeysSpec personal, LoadPersonalKeys(reader, name, deps.unix_ms() / 1000));
+  for (const v1::PersonalKey& key : personal.keys()) {
+    v1::OwnedPersonalKey& shown = *out.add_personal_keys();
+    shown.set_name(key.name());
+    shown.set_hint(key.hint());
+    shown.mutable_created_at()->set_seconds(key.created_unix_s());
+    shown.mutable_expires_at()->set_seconds(key.expires_unix_s());
+  }
+
+  AURORA_ASSIGN_OR_RETURN(std::vector<v1::AdminToken> tokens, ReadAdminTokens(reader));
+  for (v1::AdminToken& token : tokens) {
+    if (!is_team && token.owner() == name) {
+      *out.add_admin_tokens() = std::move(token);
+    }
+  }
+
+  if (!is_known && (is_team || (out.personal_keys().empty() && out.admin_tokens().empty()))) {
+    return NotFound("no person " + kinds::Quote(name) + " owns a key, is blocked or has sent a request in this period");
+  }
+  if (!is_known) {
+    out.mutable_person()->set_name(name);
+    out.mutable_person()->set_state(std::string(kWithinBudget));
+  }
+  return absl::OkStatus();
+}
+
+Reply<v1::GetPersonResponse> AddingTokenUses(const Deps& deps, Reply<v1::GetPersonResponse> reply) {
+  return [&deps, reply = std::move(reply)](const absl::StatusOr<v1::GetPersonResponse>& page) {
+    if (!page.ok() || page->admin_tokens().empty()) {
+      reply(page);
+      return;
+    }
+    CollectTokenUses(deps, [reply, out = *page](const v1::TokenUses& uses) mutable {
+      for (v1::AdminToken& token : *out.mutable_admin_tokens()) {
+        SetLastUse(uses, token);
+      }
+      reply(std::move(out));
+    });
+  };
+}
+
 }  // namespace
 
 void TrafficCalls::Handle(const Caller& c, const v1::ListPeopleRequest& r, Reply<v1::ListPeopleResponse> reply) {
@@ -110,20 +161,24 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetPersonRequest& r, Reply<
                                          Budgets& budgets) -> absl::StatusOr<v1::GetPersonResponse> {
     google::protobuf::RepeatedPtrField<v1::Person> found;
     PeopleRoster(c, PathsOf(c), name, spending).Fill(budgets, found);
-    if (found.empty()) {
-      return NotFound("no person " + kinds::Quote(name) +
-                      " owns a key, is blocked or has sent a request in this period");
-    }
-
     v1::GetPersonResponse out;
-    *out.mutable_person() = found[0];
-    AddKeysOfPerson(spending, out);
-    AddBudgetsOfPerson(budgets, out);
+    if (!found.empty()) {
+      *out.mutable_person() = found[0];
+      AddKeysOfPerson(spending, out);
+      AddBudgetsOfPerson(budgets, out);
+    }
     out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
     return out;
   };
+  const auto complete = [this, c, name = *person, done = AddingTokenUses(deps_, std::move(reply))](
+                            const absl::StatusOr<v1::GetPersonResponse>& page) {
+    ReplyFromStore(*deps_.store, done, [=, this](store::Reader& reader, v1::GetPersonResponse* out) -> absl::Status {
+      AURORA_ASSIGN_OR_RETURN(*out, page);
+      return AddOtherCredentials(deps_, c, name, reader, *out);
+    });
+  };
   FromSpending<v1::GetPersonResponse>({deps_, *deps_.usage, worker_, /*reuse=*/false, PathsOf(c)}, c, request, build,
-                                      std::move(reply));
+                                      complete);
 }
 
 }  // namespace aurora::admin

@@ -40,9 +40,14 @@ absl::Status SecretsInUse::CheckUnused(store::Reader& reader, const std::string&
     return absl::OkStatus();
   }
 
-  // An earlier document may have replaced the secret since. Its 32 bytes cannot occur in a row by chance.
-  AURORA_ASSIGN_OR_RETURN(const auto holders, reader.ListContaining(schema::kAuthKey, hash, "", 1));
-  if (holders.empty()) {
+  // An earlier document may have replaced the secret since.
+  AURORA_ASSIGN_OR_RETURN(const auto holders, reader.ListContaining(schema::kAuthKey, hash, "", kPageMax));
+  const auto still_has_it = [&hash](const store::Entry& entry) {
+    v1::AuthKeyResolved key;
+    return !key.ParseFromString(entry.resolved.value_or("")) ||
+           std::ranges::contains(key.spec().secrets(), hash, &v1::KeySecret::sha256);
+  };
+  if (std::ranges::none_of(holders, still_has_it)) {
     return absl::OkStatus();
   }
   return kinds::Bad("value", "is the secret of another key, which may be disabled; use a new one, or delete that key");

@@ -29,7 +29,8 @@ void KnownPolicy::AddSettings(std::span<const config::ProviderConfig> settings) 
   for (const config::ProviderConfig& p : settings) {
     KnownProvider& known = providers[p.name];
     known.from_settings = true;
-    known.bedrock = p.type == provider::Type::kBedrock;
+    known.type = provider::InfoOf(p.type).name;
+    known.self_hosted = p.self_hosted.value_or(provider::InfoOf(p.type).self_hosted);
     known.closed = !p.models.empty();
     known.reports = !provider::InfoOf(p.type).models->path.empty();
     known.models.insert(p.models.begin(), p.models.end());
@@ -75,13 +76,15 @@ void KnownPolicy::Apply(std::string_view kind, std::string_view id, std::optiona
     }
     KnownProvider& known = providers[std::string(id)];
     known.enabled = spec.enabled();
-    known.bedrock = spec.type() == v1::PROVIDER_TYPE_BEDROCK;
+    const provider::TypeInfo* const type =
+        provider::Known(spec.type()) ? &provider::InfoOf(static_cast<provider::Type>(spec.type())) : nullptr;
+    known.type = type == nullptr ? "" : type->name;
+    known.self_hosted = spec.has_self_hosted() ? spec.self_hosted() : type != nullptr && type->self_hosted;
     if (known.closed || !spec.models().empty()) {
       known.models = NameSet(spec.models().begin(), spec.models().end());
     }
     known.closed = !spec.models().empty();
-    known.reports = provider::Known(spec.type()) &&
-                    !provider::InfoOf(static_cast<provider::Type>(spec.type())).models->path.empty();
+    known.reports = type != nullptr && !type->models->path.empty();
   }
 }
 

@@ -49,6 +49,21 @@ NewerFields NewerInValue(std::string_view kind, std::string_view value) {
   return works ? fields::NewerFieldsOf(key.spec(), fields::RuleOf(key.spec())) : NewerFields();
 }
 
+template <class Holder>
+bool NamesModel(const Holder& holder, const std::string& name) {
+  return std::ranges::contains(holder.targets(), name, &v1::AliasTarget::model) || holder.search_model() == name ||
+         std::ranges::contains(holder.context_window_fallbacks(), name) ||
+         std::ranges::contains(holder.content_policy_fallbacks(), name);
+}
+
+// Version 0.6.0 takes such an alias for a damaged row.
+bool HasTargetOfOwnName(const std::string& spec) {
+  v1::AliasSpec alias;
+  const auto names_it = [&alias](const auto& holder) { return NamesModel(holder, alias.name()); };
+  return alias.ParseFromString(spec) && !alias.name().ends_with('*') &&
+         (names_it(alias) || std::ranges::any_of(alias.rules(), names_it));
+}
+
 std::string MembersBefore(const fields::MemberVersions& members, fields::Version version) {
   std::string names;
   for (const auto& [name, known] : members) {
@@ -63,6 +78,15 @@ std::string MembersBefore(const fields::MemberVersions& members, fields::Version
 
 absl::Status CheckMembersEnforce(const fields::MemberVersions& members, const store::Entry& before,
                                  const std::string& spec) {
+  constexpr fields::Version kVersionWithOwnName = 700;
+  if (const std::string nodes = MembersBefore(members, kVersionWithOwnName);
+      !nodes.empty() && before.kind == schema::kAlias && HasTargetOfOwnName(spec)) {
+    return FailedPrecondition(
+        "versions before 0.7.0 cannot serve an alias that has its own name as a target; first "
+        "upgrade " +
+        nodes);
+  }
+
   NewerFields newer = NewerInSpec(before.kind, spec);
   // The newest field names every member that needs an upgrade.
   std::ranges::stable_sort(newer, std::greater(), &NewerField::since);

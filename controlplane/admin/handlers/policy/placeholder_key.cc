@@ -13,7 +13,11 @@
 namespace aurora::admin {
 namespace {
 
+// The same key makes the fingerprints of secrets, whatever the action is.
 bool MakesPlaceholders(const v1::GuardrailSpec& guardrail) {
+  if (guardrail.has_sensitive_data()) {
+    return true;
+  }
   return guardrail.has_pii_redact() ? guardrail.pii_redact().restore()
                                     : fields::EffectiveAction(guardrail) == v1::GUARDRAIL_ACTION_REDACT;
 }

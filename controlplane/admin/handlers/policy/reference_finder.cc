@@ -265,6 +265,8 @@ void ReferenceFinder::Look(std::vector<Row> rows, std::function<void(Lists)> don
         if (rows[i].value.has_value()) {
           lists[i] = WarningsOf(policy, rows[i].kind, rows[i].id, *rows[i].value);
           std::ranges::move(IneffectiveParts(rows[i].kind, *rows[i].value), std::back_inserter(lists[i]));
+          std::ranges::move(RetirementWarnings(dates_, policy, rows[i].kind, *rows[i].value, NowSeconds()),
+                            std::back_inserter(lists[i]));
         }
       }
     }
@@ -278,6 +280,17 @@ void ReferenceFinder::CheckWrite(std::vector<ProposedRow> rows, std::string team
   traffic::Worker::Task task = [this, rows = std::move(rows), team_paths = std::move(team_paths),
                                 done = std::move(done)](bool run) {
     done(run && Refresh() ? FindWidening(known_, *reader_, rows, team_paths) : std::nullopt);
+  };
+  if (!worker_.Post(task)) {
+    task(false);
+  }
+}
+
+void ReferenceFinder::ListRetiring(RetiringQuery query,
+                                   std::function<void(absl::StatusOr<v1::ListRetiringModelsResponse>)> done) {
+  traffic::Worker::Task task = [this, query = std::move(query), done = std::move(done)](bool run) {
+    run&& Refresh() ? done(FindRetiringModels(dates_, known_, *reader_, query, NowSeconds()))
+                    : done(Unavailable("the policy cannot be read now"));
   };
   if (!worker_.Post(task)) {
     task(false);
@@ -322,6 +335,9 @@ bool ReferenceFinder::Refresh() {
     reported_ = *std::move(reported);
     ++version_;
   }
+  if (const auto listed = traffic::ListedRetirements(traffic_path_); listed.ok()) {
+    dates_.SetListed(*listed);
+  }
   if (settings_.older_members) {
     const fields::MemberVersions previous = std::exchange(known_.older_members, settings_.older_members());
     version_ += previous == known_.older_members ? 0U : 1U;
@@ -341,6 +357,9 @@ absl::Status ReferenceFinder::Load() {
     AURORA_RETURN_IF_ERROR(ForEachRow(
         *reader_, kind, [this](const store::Entry& entry) { known_.Apply(entry.kind, entry.id, entry.resolved); }));
   }
+  dates_ = RetirementDates();
+  AURORA_RETURN_IF_ERROR(ForEachRow(
+      *reader_, schema::kCatalog, [this](const store::Entry& entry) { dates_.SetCatalog(entry.id, entry.resolved); }));
   paths_ = PathSpellings();
   known_.paths = &paths_;
   for (const std::string_view kind : PathSpellings::Kinds()) {
@@ -360,6 +379,9 @@ absl::Status ReferenceFinder::Follow() {
     for (const store::Entry& entry : changes) {
       known_.Apply(entry.kind, entry.id, entry.resolved);
       paths_.Apply(entry.kind, entry.id, entry.resolved);
+      if (entry.kind == schema::kCatalog) {
+        dates_.SetCatalog(entry.id, entry.resolved);
+      }
       at_.seq = entry.seq;
     }
     if (changes.size() < kRowsAtOnce) {

@@ -15,6 +15,7 @@
 
 #include "controlplane/admin/handlers/policy/references.h"
 #include "controlplane/admin/handlers/policy/widening.h"
+#include "controlplane/admin/handlers/retirements/uses.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/policy/store/reader.h"
 #include "shared/config/openid/jwt.h"
@@ -44,6 +45,7 @@ class ReferenceFinder {
     std::vector<config::ProviderConfig> providers;
     config::Jwt jwt;
     std::function<fields::MemberVersions()> older_members = {};  // ClusterApi::OlderMembers; may be empty
+    std::function<int64_t()> unix_ms = {};                       // empty: no model counts as retiring
   };
 
   // `policy_path`: aurora.db; `traffic_path`: traffic.db, which has what providers reported.
@@ -56,12 +58,15 @@ class ReferenceFinder {
                   std::function<void(std::optional<Widening>)> done);
   // The warnings of the whole policy, "Alias fast: targets[0].model: …".
   void LookAtAll(std::function<void(std::vector<std::string>)> done);
+  // Runs FindRetiringModels against the stored policy.
+  void ListRetiring(RetiringQuery query, std::function<void(absl::StatusOr<v1::ListRetiringModelsResponse>)> done);
   // Waits for the running question.
   void Stop() { worker_.Stop(); }
 
  private:
   void Run(std::function<void(bool)> task);
   void SetRegions(const std::vector<std::string>& regions);
+  int64_t NowSeconds() const { return settings_.unix_ms ? settings_.unix_ms() / 1000 : 0; }
   bool Refresh();
   absl::Status Load();
   absl::Status Follow();
@@ -79,6 +84,7 @@ class ReferenceFinder {
   std::unique_ptr<store::Reader> reader_;
   KnownPolicy known_;
   PathSpellings paths_;
+  RetirementDates dates_;
   NameSet regions_;
   schema::Position at_;
   std::vector<std::pair<std::string, std::string>> reported_;  // provider and model

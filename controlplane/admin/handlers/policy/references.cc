@@ -76,10 +76,10 @@ std::string WhyNoProvider(const KnownPolicy& policy, std::string_view name) {
 
 std::string WhyNoBedrock(const KnownPolicy& policy, const std::string& name) {
   const auto known = policy.providers.find(name);
-  return known == policy.providers.end() ? WhyNoProvider(policy, name)
-         : !known->second.bedrock        ? "provider " + name + " is not of type bedrock"
-         : !known->second.enabled        ? "provider " + name + " is disabled"
-                                         : "";
+  return known == policy.providers.end()   ? WhyNoProvider(policy, name)
+         : known->second.type != "bedrock" ? "provider " + name + " is not of type bedrock"
+         : !known->second.enabled          ? "provider " + name + " is disabled"
+                                           : "";
 }
 
 std::string WhyNotOf(const KnownPolicy& policy, std::string_view provider, std::string_view model, Want want) {
@@ -210,7 +210,7 @@ class Collector {
       return;
     }
     const std::string why = WhyNoModel(policy_, model, Want::kServing);
-    const bool alias = !why.empty() && policy_.aliases.contains(model);
+    const bool alias = !why.empty() && model != id_ && policy_.aliases.contains(model);
     Add(field, alias ? kinds::Quote(model) + " is an alias, and a target must be a model" : why,
         ", so this target cannot serve");
     if (why.empty()) {
@@ -462,7 +462,8 @@ bool AlwaysMayWarn(std::string_view /*value*/) {
 
 bool ProviderMayWarn(std::string_view value) {
   v1::ProviderSpec provider;
-  return ReadValue(value, &provider) && (!provider.only_in_regions().empty() || provider.credentials().empty());
+  return ReadValue(value, &provider) &&
+         (!provider.only_in_regions().empty() || provider.credentials().empty() || !provider.models().empty());
 }
 
 // Most keys name nothing, and there may be many.

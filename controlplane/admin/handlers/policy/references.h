@@ -25,7 +25,8 @@ using NameSet = std::set<std::string, std::less<>>;
 
 struct KnownProvider {
   bool enabled = true;
-  bool bedrock = false;
+  std::string type;
+  bool self_hosted = false;
   bool from_settings = false;  // of this node; a stored one of the same name can only disable it
   bool closed = false;         // it serves the models in its own list only
   bool reports = false;        // it can be asked for its models
