@@ -9,9 +9,12 @@
 #include "shared/config/toml_file.h"
 #include "shared/config/value.h"
 #include "shared/schema/kinds.h"
+#include "tools/aurora-ctl/access/review.h"
 #include "tools/aurora-ctl/commands/catalog.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/commands/erasure.h"
 #include "tools/aurora-ctl/commands/invitations.h"
+#include "tools/aurora-ctl/commands/model_changes.h"
 #include "tools/aurora-ctl/commands/objects.h"
 #include "tools/aurora-ctl/commands/people.h"
 #include "tools/aurora-ctl/completion.h"
@@ -26,6 +29,7 @@
 #include "tools/aurora-ctl/reconcile/command.h"
 #include "tools/aurora-ctl/reference.h"
 #include "tools/aurora-ctl/set.h"
+#include "tools/aurora-ctl/traffic/secrets.h"
 
 #ifndef AURORA_VERSION
 #define AURORA_VERSION "unknown"
@@ -85,6 +89,8 @@ class Builder {
     Watched(status, "--watch,-w", "Refresh continuously");
     Keys();
     AddAccess(app_, action_);
+    AddAccessReview(app_, f_.list, action_);
+    AddFoundSecrets(*Group("secrets", "List the secrets that guardrails have found in prompts"), f_.list, action_);
     CLI::App* providers = Entity(schema::kProvider);
     Leaf(providers, "status", "Show the health of providers, and the cause of each problem", ProvidersStatus);
     WithName(Leaf(providers, "test", "Test each of a provider's keys by listing its models",
@@ -97,7 +103,7 @@ class Builder {
     models->description("List the served models with price and health; in JSON, YAML and CSV the stored ones");
     models->callback([this] { action_ = [this](Session& s) { return ModelsList(s, f_.models); }; });
     models->add_option("--show", f_.models)->transform(CLI::IsMember({"served", "stored"}, CLI::ignore_case));
-    Entity(schema::kAlias);
+    AddModelChanges(*models->get_parent(), *Entity(schema::kAlias), f_.list, action_);
     Entity(schema::kModelOverride);
     for (const schema::KindNames& names : schema::kShared) {
       CLI::App* group = Entity(names.kind);
@@ -224,7 +230,7 @@ class Builder {
                   f_.write);
     AddTeamFlag(*create, f_.key.values);
     AddTeamFlag(*update, f_.key.values);
-    AddPeople(*Group("people", "List people, and block or sign out one"), f_.list, action_);
+    AddPeople(*Group("people", "List people, and block, sign out or erase one"), f_.list, action_);
     AddObjects(*Group("objects", "List the owners of files and other stored objects, and assign them"), f_.list,
                action_);
   }
@@ -391,6 +397,7 @@ class Builder {
     reconcile::AddReconcile(*usage, action_);
     CLI::App* requests = Group("requests", "Inspect the request log");
     AddReports(*usage, *requests, f_.list, action_);
+    AddErasure(*app_.get_subcommand("people"), *requests, action_);
     Leaf(requests, "get", "Show who sent a request and how it was handled",
          [this](Session& s) { return Explain(s, f_.explained); })
         ->add_option("REQUEST_ID", f_.explained.request_id)

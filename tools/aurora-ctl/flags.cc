@@ -102,6 +102,13 @@ void AddTrafficFlags(CLI::App* command, TrafficFlags& flags) {
   command->add_flag("--errors", flags.errors, "Only failed requests");
 }
 
+void AddTrafficFlagsBut(CLI::App* command, TrafficFlags& flags, std::initializer_list<const char*> omitted) {
+  AddTrafficFlags(command, flags);
+  for (const char* const name : omitted) {
+    command->remove_option(command->get_option(name));
+  }
+}
+
 void AddBudgetFlags(CLI::App* command, KeyFlags& f) {
   const CLI::Validator amount(
       [](std::string& text) {

@@ -1,6 +1,8 @@
 // The flags that several commands share. Thread: one.
 #pragma once
 
+#include <initializer_list>
+
 #include "tools/aurora-ctl/commands/commands.h"
 
 namespace CLI {
@@ -20,6 +22,7 @@ Review ReviewOf(const CLI::App& app);
 void AddWriteFlags(CLI::App* command, WriteFlags& write);
 // Which requests count.
 void AddTrafficFlags(CLI::App* command, TrafficFlags& flags);
+void AddTrafficFlagsBut(CLI::App* command, TrafficFlags& flags, std::initializer_list<const char*> omitted);
 void AddPeriodFlag(CLI::App* command, std::string& period);
 void AddListFlags(CLI::App* command, ListFlags& list);
 void AddMetadataFlag(CLI::App* command, ListFlags& list);

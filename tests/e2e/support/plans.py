@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import csv
 import hashlib
 import os
 import pty
@@ -46,6 +47,11 @@ def plan(node: Node, *documents: Json, **more: Any) -> Json:
 def await_logged(node: Node, requests: int) -> None:
     idle = document("Alias", "unused", targets=[{"model": "demo/demo"}])
     until(lambda: plan(node, idle)["traffic"]["requests"] >= requests, "the requests are in the log", 30)
+
+
+def csv_rows(node: Node, *args: str) -> list[dict[str, str]]:
+    command = [f"{BIN}/aurora-ctl", "--addr", f"unix://{node.socket}", "-o", "csv", *args]
+    return list(csv.DictReader(subprocess.check_output(command, text=True, timeout=60).splitlines()))
 
 
 def at_terminal(node: Node, *args: str, answer: Callable[[], str] = lambda: "n") -> tuple[int, str]:

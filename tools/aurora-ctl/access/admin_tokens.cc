@@ -16,9 +16,16 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-const std::vector<Column> kAdminTokenColumns = {
-    {"NAME", "name"},          {"ROLE", "role"},          {"USER-PATH", "user_path"}, {"TOKEN", "redacted_value"},
-    {"EXPIRES", "expires_at"}, {"CREATED", "created_at"}, {"ID", "id", true}};
+const std::vector<Column> kAdminTokenColumns = {{"NAME", "name"},
+                                                {"ROLE", "role"},
+                                                {"USER-PATH", "user_path"},
+                                                {"TOKEN", "redacted_value"},
+                                                {"EXPIRES", "expires_at"},
+                                                {"CREATED", "created_at"},
+                                                {"ID", "id", true},
+                                                {"OWNER", "owner"},
+                                                {"LAST-USED", "last_used_at"},
+                                                {"CREATED-BY", "created_by", true}};
 
 struct AdminTokenFlags {
   std::string id;
@@ -98,6 +105,17 @@ int AdminTokenRotate(Session& session, const AdminTokenFlags& flags) {
                      : session.Fail(status);
 }
 
+int AdminTokenUpdate(Session& session, const AdminTokenFlags& flags) {
+  v1::UpdateAdminTokenRequest request;
+  request.set_id(flags.id);
+  request.set_owner(flags.token.owner());
+  Apply(flags.write, request.mutable_options());
+  v1::UpdateAdminTokenResponse response;
+  const grpc::Status status = session.Call(request, &response);
+  return status.ok() ? session.PrintWrite(&response.admin_token(), response.propagation(), flags.write, true)
+                     : session.Fail(status);
+}
+
 int AdminTokenRevoke(Session& session, const AdminTokenFlags& flags) {
   v1::RevokeAdminTokenRequest request;
   request.set_id(flags.id);
@@ -161,6 +179,12 @@ void AddAccess(CLI::App& app, std::function<int(Session&)>& action) {
       "--user-path", [flags](const std::string& v) { flags->token.set_user_path(v); },
       "User path that a team token manages");
   create->add_option("--expires", flags->expires, "a date, an RFC 3339 time, a duration from now (30d), or never");
+  const auto set_owner = [flags](const std::string& person) { flags->token.set_owner(person); };
+  create->add_option_function<std::string>("--owner", set_owner, "The person whose block stops the token");
+  CLI::App* update = leaf(tokens, "update", "Change the owner of a token",
+                          [flags](Session& s) { return AdminTokenUpdate(s, *flags); });
+  update->add_option_function<std::string>("--owner", set_owner, "The person whose block stops the token, or ''")
+      ->required();
   leaf(tokens, "list", "List admin tokens", AdminTokenList);
   CLI::App* get = leaf(tokens, "get", "Show one entry", [flags](Session& s) { return AdminTokenGet(s, flags->id); });
   CLI::App* rotate = leaf(tokens, "rotate", "Replace the secret; the old one stops working after --overlap",
@@ -168,10 +192,10 @@ void AddAccess(CLI::App& app, std::function<int(Session&)>& action) {
   rotate->add_option("--overlap", flags->overlap, "Keep the old secret valid this long, such as 1h");
   CLI::App* revoke = leaf(tokens, "revoke", "Revoke a token and end its sessions",
                           [flags](Session& s) { return AdminTokenRevoke(s, *flags); });
-  for (CLI::App* const named : {get, rotate, revoke}) {
+  for (CLI::App* const named : {get, update, rotate, revoke}) {
     named->add_option("NAME", flags->id, "Name or id")->required();
   }
-  for (CLI::App* const writes : {create, rotate, revoke}) {
+  for (CLI::App* const writes : {create, update, rotate, revoke}) {
     AddWaitFlags(writes, flags->write);
   }
 }

@@ -143,7 +143,13 @@ int KeysFind(Session& session, const std::string& sha256) {
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
-  PrintEntity(session.out, session.format, ShownKey(session, response.auth_key()));
+  nlohmann::ordered_json shown = ShownKey(session, response.auth_key());
+  if (response.has_valid_until()) {
+    const std::string until = protojson::FormatTime(response.valid_until().seconds(), 0);
+    shown["valid_until"] = until;
+    session.err << "a rotation has replaced this secret; its validity ends at " << until << "\n";
+  }
+  PrintEntity(session.out, session.format, shown);
   return kOk;
 }
 

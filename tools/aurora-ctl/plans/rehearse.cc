@@ -22,6 +22,7 @@ namespace {
 
 struct RehearseFlags {
   std::vector<std::string> providers;
+  std::vector<std::string> models;
   std::vector<std::string> nodes;
   std::vector<std::string> zones;
   std::vector<std::string> regions;
@@ -196,6 +197,7 @@ int CheckRehearsal(const Session& session, const v1::RehearseOutageResponse& res
 int Rehearse(Session& session, const RehearseFlags& flags) {
   v1::RehearseOutageRequest request;
   request.set_provider(absl::StrJoin(flags.providers, ","));
+  request.set_model(absl::StrJoin(flags.models, ","));
   request.set_node(absl::StrJoin(flags.nodes, ","));
   request.set_zone(absl::StrJoin(flags.zones, ","));
   request.set_region(absl::StrJoin(flags.regions, ","));
@@ -232,6 +234,7 @@ void AddRehearse(CLI::App& app, std::function<int(Session&)>& action) {
     command->add_option(flag, names, description)->delimiter(',')->allow_extra_args(false)->check(has_text);
   };
   add_list("--provider", flags->providers, "These providers fail; all that the flags name fails at once");
+  add_list("--model", flags->models, "These models are gone, as on the day of their retirement");
   add_list("--node", flags->nodes, "These nodes fail");
   add_list("--zone", flags->zones, "All nodes of these zones fail");
   add_list("--region", flags->regions, "All nodes of these regions fail");

@@ -2,7 +2,6 @@
 
 #include <cmath>
 #include <cstdint>
-#include <initializer_list>
 #include <memory>
 #include <string>
 
@@ -128,25 +127,18 @@ int ListCacheMisses(Session& session, const TrafficFlags& flags) {
   return kOk;
 }
 
-void AddTrafficFlagsBut(CLI::App& command, TrafficFlags& flags, std::initializer_list<const char*> omitted) {
-  AddTrafficFlags(&command, flags);
-  for (const char* const name : omitted) {
-    command.remove_option(command.get_option(name));
-  }
-}
-
 }  // namespace
 
 void AddCauseReports(CLI::App& usage, std::function<int(Session&)>& action) {
   const auto flags = std::make_shared<CauseFlags>();
   CLI::App* const why = usage.add_subcommand("why", "Show why a period has cost more or less than the one before");
-  AddTrafficFlagsBut(*why, flags->traffic, {"--session", "--node", "--errors"});
+  AddTrafficFlagsBut(why, flags->traffic, {"--session", "--node", "--errors"});
   why->add_option("--against", flags->against, "Compare with the period that begins at this time, date or month");
   why->callback([&action, flags] { action = [flags](Session& session) { return ExplainCost(session, *flags); }; });
 
   CLI::App* const misses =
       usage.add_subcommand("cache-misses", "Show why prompt caches were missed, what that has cost, and the remedies");
-  AddTrafficFlagsBut(*misses, flags->traffic, {"--provider", "--model", "--alias", "--tag", "--node", "--errors"});
+  AddTrafficFlagsBut(misses, flags->traffic, {"--provider", "--model", "--alias", "--tag", "--node", "--errors"});
   misses->callback(
       [&action, flags] { action = [flags](Session& session) { return ListCacheMisses(session, flags->traffic); }; });
 }

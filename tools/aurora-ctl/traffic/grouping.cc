@@ -8,9 +8,9 @@ namespace aurora::ctl {
 
 void AddGroupByFlag(CLI::App& command, std::vector<std::string>& words, const std::string& help) {
   const CLI::Validator known =
-      CLI::IsMember({"model",   "provider", "key",    "auth_key",     "user_path",  "hour",          "day",
-                     "month",   "minute",   "team",   "subteam",      "path_tree",  "alias",         "endpoint",
-                     "session", "tag",      "person", "nearest_team", "credential", "metadata.FIELD"},
+      CLI::IsMember({"model",   "provider", "key",    "auth_key",     "user_path",  "hour",           "day",
+                     "month",   "minute",   "team",   "subteam",      "path_tree",  "alias",          "endpoint",
+                     "session", "tag",      "person", "nearest_team", "credential", "client_address", "metadata.FIELD"},
                     CLI::ignore_case);
   const auto check = [known](std::string& word) { return word.starts_with("metadata.") ? "" : known(word); };
   command.add_option("--group-by", words, help)
