@@ -44,6 +44,10 @@ const Rehearsal = onDemand(() => import("./pages/rehearsal"));
 const Joining = onDemand(() => import("./pages/joining"));
 const Files = onDemand(() => import("./pages/files"));
 const Access = onDemand(() => import("./pages/access"));
+const Review = onDemand(() => import("./pages/review"));
+const Grants = onDemand(() => import("./pages/grants"));
+const Secrets = onDemand(() => import("./pages/secrets"));
+const Retiring = onDemand(() => import("./pages/retiring"));
 const Settings = onDemand(() => import("./pages/settings"));
 
 const queries = new QueryClient({
@@ -90,6 +94,10 @@ function Page() {
   if (path === "/limits") return <Limits />;
   if (path === "/playground") return <Playground />;
   if (path === "/access") return <Access />;
+  if (path === "/review") return <Review />;
+  if (path === "/grants") return <Grants />;
+  if (path === "/secrets") return <Secrets />;
+  if (path === "/retiring") return <Retiring />;
   if (path === "/history") return <History />;
   if (path === "/changes") return <Changes />;
   if (path.startsWith("/settings/")) return <Settings key={path} tab={path.slice("/settings/".length)} />;

@@ -19,7 +19,7 @@ export function switchTeam(path: string): void {
 
 // A usage report without a path would be that of the first team.
 export function ofShownTeam(path: string): string {
-  const [, report, query] = /^(people|usage\/(?:summary|log|keys|teams))(?:\?(.*))?$/.exec(path) ?? [];
+  const [, report, query] = /^(people|access|access\/review|usage\/(?:summary|log|keys|teams|secrets))(?:\?(.*))?$/.exec(path) ?? [];
   const parameters = new URLSearchParams(query);
   if (shown === "" || report === undefined || parameters.get("user_path")) return path;
   parameters.set("user_path", shown);

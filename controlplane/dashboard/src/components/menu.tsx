@@ -5,7 +5,7 @@ import { ActionButton, type Permission } from "./action";
 import { Link } from "./basics";
 import { useMayOpen } from "./reach";
 
-export type MenuItem = { label: string } & ({ to: string } | { run: () => void; needs: Permission; team?: boolean; danger?: boolean });
+export type MenuItem = { label: string } & ({ to: string } | { run: () => void; needs?: Permission; team?: boolean; danger?: boolean });
 
 const kUsable = "a, button:enabled";
 

@@ -22,7 +22,7 @@ const inUtc = (time: string) => (Number.isNaN(Date.parse(time)) ? "" : new Date(
 const inZone = (time: string) => (time === "" ? "" : new Date(Date.parse(time) - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 16));
 
 // A page whose `fallback` is not "all" needs a beginning, so it does not offer "Any time".
-export function useRange(fallback: "all" | "24h") {
+export function useRange(fallback: "all" | "24h" | "30d") {
   const [wanted] = useParam("range", fallback);
   const since = inUtc(useParam("since", "")[0]);
   const until = inUtc(useParam("until", "")[0]);

@@ -2,7 +2,7 @@
 import { kKinds } from "../policy/kinds";
 import { useTeam } from "../session";
 
-const kPagesOfTeams = ["/overview", "/teams", "/people", "/requests", "/findings", "/keys", "/limits", "/playground", "/history"];
+const kPagesOfTeams = ["/overview", "/teams", "/people", "/requests", "/findings", "/keys", "/limits", "/playground", "/history", "/review", "/grants", "/secrets"];
 
 function isOfTeams(to: string): boolean {
   const [path = "", query] = to.split("?");

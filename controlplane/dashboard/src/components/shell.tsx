@@ -33,13 +33,13 @@ const kPagesByTask: Record<string, Page[]> = {
   ],
   Connect: [
     { path: "/providers", label: "Providers", icon: "M3 4h12v4H3zM3 10h12v4H3zM5.5 6h.1M5.5 12h.1", also: ["providers", "/objects"] },
-    { path: "/models", label: "Models", icon: "M9 2.5l6 3.2v6.6l-6 3.2-6-3.2V5.7zM3 5.7l6 3.2 6-3.2M9 8.9v6.6", also: sectionOf("aliases").kinds },
+    { path: "/models", label: "Models", icon: "M9 2.5l6 3.2v6.6l-6 3.2-6-3.2V5.7zM3 5.7l6 3.2 6-3.2M9 8.9v6.6", also: [...sectionOf("aliases").kinds, "/retiring"] },
     { path: "/tools", label: "MCP", icon: "M6.5 2.5V6M11.5 2.5V6M4.5 6h9v2.5a4.5 4.5 0 0 1-9 0zM9 13v2.5", also: sectionOf("mcp-servers").kinds },
     { path: "/playground", label: "Playground", icon: "M3 4h12v8H8.5L5.5 15v-3H3z" },
   ],
   Protect: [
     { path: "/policy?kind=guardrails", label: "Guardrails", icon: "M9 2.5l5.5 2v4.2c0 3.3-2.3 5.6-5.5 6.8-3.2-1.2-5.5-3.5-5.5-6.8V4.5zM6.5 8.8l1.9 1.9 3.2-3.6", also: [...sectionOf("guardrails").kinds, "/findings"] },
-    { path: "/access", label: "Access", icon: "M4 8h10v7.5H4zM6 8V5.5a3 3 0 0 1 6 0V8M9 11v1.5" },
+    { path: "/access", label: "Access", icon: "M4 8h10v7.5H4zM6 8V5.5a3 3 0 0 1 6 0V8M9 11v1.5", also: ["/review", "/grants", "/secrets"] },
     { path: "/changes", label: "Audit log", icon: "M9 4.5V9l3 2M15 9a6 6 0 1 1-12 0 6 6 0 0 1 12 0z", also: ["/files"] },
   ],
   Operate: [

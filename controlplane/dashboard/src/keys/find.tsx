@@ -6,6 +6,8 @@ import { post, type ApiError } from "../api/client";
 import type { FindAuthKeyResponse } from "../api/responses.gen";
 import { Field, Trouble } from "../components/basics";
 import { CancelButton, Dialog } from "../components/dialog";
+import { toast } from "../components/toast";
+import { absolute } from "../format";
 import { checkWholeKey } from "./whole";
 
 // Returns true for a text that must not be searched for, because a search is in the address and so in the browser's history.
@@ -18,7 +20,8 @@ export function FindDialog({ secret, onFound, onClose }: { secret: string; onFou
       checkWholeKey(typed);
       return (await post<FindAuthKeyResponse>("auth-keys/find", { secret: typed })).data;
     },
-    onSuccess: ({ auth_key }) => {
+    onSuccess: ({ auth_key, valid_until }) => {
+      if (valid_until) toast("A rotation has replaced this secret", `Its validity ends at ${absolute(valid_until)}.`, true);
       onFound(auth_key?.id ?? "");
       onClose();
     },

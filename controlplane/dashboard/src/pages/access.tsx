@@ -14,8 +14,9 @@ import { FormDialog } from "../forms/dialog";
 import { kWait } from "../forms/edits";
 import { NewSecret } from "../keys/result";
 import { useSession } from "../session";
+import { AccessTabs } from "../traffic/tabs";
 
-type Opened = { action: "create" } | { action: "rotate" | "revoke"; of: AdminToken } | null;
+type Opened = { action: "create" } | { action: "rotate" | "revoke" | "owner"; of: AdminToken } | null;
 
 const kRoles: Record<string, string> = {
   viewer: "viewer: reads everything",
@@ -29,10 +30,16 @@ const kDays: Record<string, number> = { "In 30 days": 30, "In 90 days": 90, "In 
 function tokenOf(form: FormData): object {
   const text = (name: string): string => String(form.get(name) ?? "").trim();
   const days = kDays[text("life")] ?? 0;
-  return { name: text("name"), role: text("role"), user_path: text("path"), ...(days > 0 && { expires_at: new Date(Date.now() + days * 86_400_000).toISOString() }) };
+  return { name: text("name"), role: text("role"), user_path: text("path"), ...(text("owner") !== "" && { owner: text("owner") }), ...(days > 0 && { expires_at: new Date(Date.now() + days * 86_400_000).toISOString() }) };
 }
 
 const showingToken = (title: string, onClose: () => void) => ({ title, show: (written: Written) => <NewSecret of="token" written={written} onClose={onClose} /> });
+
+const OwnerField = ({ owner = "" }: { owner?: string }) => (
+  <Field label="Owner" hint="A block of this person in the whole cluster stops the token.">
+    {(id, hint) => <input id={id} name="owner" autoComplete="off" placeholder="ann@example.com" defaultValue={owner} aria-describedby={hint} />}
+  </Field>
+);
 
 function CreateToken({ onClose }: { onClose: () => void }) {
   const [role, setRole] = useState("viewer");
@@ -44,7 +51,7 @@ function CreateToken({ onClose }: { onClose: () => void }) {
       done={showingToken("Token created", onClose)}
       ifRepeated="Close this dialog, and rotate the token to get a secret."
       onClose={onClose}
-      labels={{ name: "Name", user_path: "User path" }}
+      labels={{ name: "Name", user_path: "User path", owner: "Owner" }}
     >
       <Field label="Name" hint="The person or program, as shown in the audit log">
         {(id, hint) => <input id={id} name="name" required maxLength={128} autoComplete="off" aria-describedby={hint} />}
@@ -61,6 +68,7 @@ function CreateToken({ onClose }: { onClose: () => void }) {
         )}
       </Field>
       {role === "team" && <Field label="User path">{(id) => <input id={id} name="path" required placeholder="/team" autoComplete="off" />}</Field>}
+      <OwnerField />
       <Field label="Expires">
         {(id) => (
           <select id={id} name="life">
@@ -93,6 +101,15 @@ function RotateToken({ of, onClose }: { of: AdminToken; onClose: () => void }) {
   );
 }
 
+function ChangeOwner({ of, onClose }: { of: AdminToken; onClose: () => void }) {
+  const request = (form: FormData) => ({ method: "PATCH", path: `${pathOf(of)}?${kWait}`, body: { owner: String(form.get("owner")).trim() }, unplanned: true });
+  return (
+    <FormDialog title={`Owner of ${of.name}`} action="Save" request={request} done={`${of.name} is saved`} onClose={onClose} labels={{ owner: "Owner" }}>
+      <OwnerField owner={of.owner} />
+    </FormDialog>
+  );
+}
+
 function RevokeToken({ of, onClose }: { of: AdminToken; onClose: () => void }) {
   return (
     <FormDialog title={`Revoke ${of.name}?`} action="Revoke" request={() => ({ method: "DELETE", path: `${pathOf(of)}?${kWait}`, unplanned: true })} done={`${of.name} is revoked`} onClose={onClose} danger>
@@ -105,6 +122,8 @@ const kColumns: Column<AdminToken>[] = [
   { title: "Name", sort: "name", cell: (token) => <span className="cell-cut name">{token.name}</span> },
   { title: "Role", sort: "role", cell: (token) => <Badge tone="info">{token.role}</Badge> },
   { title: "User path", sort: "user_path", roomy: true, cell: (token) => <Cut text={token.user_path} /> },
+  { title: "Owner", sort: "owner", roomy: true, cell: (token) => <Cut text={token.owner ?? ""} /> },
+  { title: "Last used", sort: "last_used_at", latestFirst: true, roomy: true, cell: (token) => <Time at={token.last_used_at ?? null} missing="–" /> },
   { title: "Token", roomy: true, cell: (token) => <span className="mono">{token.redacted_value}</span> },
   { title: "Expires", sort: "expires_at", cell: (token) => <Time at={token.expires_at} /> },
 ];
@@ -117,6 +136,7 @@ export default function Access() {
     <Menu
       of={of.name}
       items={[
+        { label: "Change the owner…", needs: "access", run: () => setOpened({ action: "owner", of }) },
         { label: "Rotate…", needs: "access", run: () => setOpened({ action: "rotate", of }) },
         { label: "Revoke…", needs: "access", danger: true, run: () => setOpened({ action: "revoke", of }) },
       ]}
@@ -130,6 +150,7 @@ export default function Access() {
           Create…
         </ActionButton>
       </PageHead>
+      <AccessTabs current="/access" />
       <div className="section-head">
         <div className="toolbar">
           <Search label="Search tokens" of={list} />
@@ -146,6 +167,7 @@ export default function Access() {
         empty={{ title: "No admin tokens yet", text: "Only the master key can sign in. Create a token for each person and program." }}
       />
       {opened?.action === "create" && <CreateToken onClose={close} />}
+      {opened?.action === "owner" && <ChangeOwner of={opened.of} onClose={close} />}
       {opened?.action === "rotate" && <RotateToken of={opened.of} onClose={close} />}
       {opened?.action === "revoke" && <RevokeToken of={opened.of} onClose={close} />}
     </>

@@ -80,7 +80,7 @@ export default function Findings() {
   ];
   return (
     <>
-      {team ? <PageHead title="Findings" about="What guardrails have found in your team's requests." /> : <SectionHead section={sectionOf("guardrails")} current="" />}
+      {team ? <PageHead title="Findings" about="What guardrails have found in your team's requests." /> : <SectionHead section={sectionOf("guardrails")} current="/findings" />}
       {team ? <TeamRequestTabs current="/findings" /> : report !== undefined && <Monitors totals={report.guardrails} path={path} />}
       <div className="section-head">
         <div className="toolbar">

@@ -24,9 +24,10 @@ import { PolicyWarnings } from "../policy/warnings";
 import { pushParams, useParam } from "../router";
 import { Missing } from "../traffic/missing";
 import { chartsOf, requestsOf } from "../usage/behind";
+import { KeyAddresses } from "../usage/breakdown";
 import { BudgetCell, spendCell } from "../usage/budget";
 
-type Opened = { kind: "create" } | { kind: "rotate" | "revoke" | "delete"; key: KeyUsage } | { kind: "change"; key: AuthKey; budget: Budget | undefined } | null;
+type Opened = { kind: "create" } | { kind: "rotate" | "revoke" | "delete" | "addresses"; key: KeyUsage } | { kind: "change"; key: AuthKey; budget: Budget | undefined } | null;
 
 const columnsOf = (narrow: boolean): Column<KeyUsage>[] => [
   {
@@ -101,9 +102,11 @@ export default function KeysPage() {
     const id = encodeURIComponent(key.id);
     const write = { needs: "write", team: true } as const;
     const counted = { auth_key_id: key.id, user_path: path }; // On the path of a person, the row has only their share.
-    const links = [
+    const links: MenuItem[] = [
       { label: "Spend", to: chartsOf(counted, monthRange(0)) },
       { label: "Requests", to: requestsOf(counted, monthRange(0)) },
+      { label: "What it can reach", to: `/grants?by=auth_key_id&of=${id}` },
+      { label: "Client addresses", run: () => setOpened({ kind: "addresses", key }) },
     ];
     if (key.state === "revoked") return [...links, { label: "Delete…", ...write, danger: true, run: () => setOpened({ kind: "delete", key }) }];
     return [
@@ -158,6 +161,7 @@ export default function KeysPage() {
       />
       {opened?.kind === "create" && <CreateDialog path={path} onClose={close} />}
       {finding !== null && <FindDialog secret={finding} onFound={(id) => pushParams({ q: id, show: "", path: "" })} onClose={() => setFinding(null)} />}
+      {opened?.kind === "addresses" && <KeyAddresses id={opened.key.id} name={opened.key.name} onClose={close} />}
       {opened?.kind === "rotate" && <RotateDialog of={opened.key} onClose={close} />}
       {opened?.kind === "change" && <ChangeDialog of={opened.key} budget={opened.budget} onClose={close} />}
       {opened?.kind === "delete" && <DeleteKeyDialog of={opened.key} onClose={close} />}

@@ -45,6 +45,7 @@ const menuOf = ({ id, provider, model }: ServedModel) => (
     of={id}
     items={[
       { label: "Try it", to: `/playground?${queryOf({ model: id })}` },
+      { label: "Who can reach it", to: `/grants?${queryOf({ by: "model", of: id })}` },
       { label: "Spend", to: chartsOf({ provider, model }, monthRange(0)) },
       { label: "Requests", to: requestsOf({ provider, model }, monthRange(0)) },
     ]}

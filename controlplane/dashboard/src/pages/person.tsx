@@ -3,7 +3,7 @@ import { useState, type ReactNode } from "react";
 
 import { usePolled, type Refresh } from "../api/hooks";
 import type { Range } from "../api/range";
-import type { GetPersonResponse, KeyUsage, LimitState, Person, PersonBlockSpec } from "../api/responses.gen";
+import type { AdminToken, GetPersonResponse, KeyUsage, LimitState, OwnedPersonalKey, Person, PersonBlockSpec } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Chip, Skeleton, Tile, Time, Trouble } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
@@ -13,6 +13,7 @@ import { compact, spentNano } from "../format";
 import { badgeOf } from "../keys/listed";
 import { teamOf } from "../people/api";
 import { BlockDialog, UnblockDialog, whereOf } from "../people/block";
+import { ErasePerson } from "../people/erase";
 import { PersonState } from "../people/state";
 import { EditDialog } from "../policy/dialogs";
 import { kKinds } from "../policy/kinds";
@@ -54,6 +55,18 @@ const kKeyColumns: Column<KeyUsage>[] = [
   },
   { title: "State", cell: badgeOf },
   { title: "Their spend", number: true, cell: spendCell },
+];
+
+const kPersonalKeyColumns: Column<OwnedPersonalKey>[] = [
+  { title: "Name", cell: (key) => <Cut text={key.name} /> },
+  { title: "Ends in", cell: (key) => <span className="mono">{key.hint}</span> },
+  { title: "Expires", cell: (key) => <Time at={key.expires_at} /> },
+];
+
+const kTokenColumns: Column<AdminToken>[] = [
+  { title: "Name", cell: ({ name }) => <Link to={`/access?${queryOf({ q: name })}`} className="cell-cut name">{name}</Link> },
+  { title: "Role", cell: (token) => token.role },
+  { title: "Last used", cell: (token) => <Time at={token.last_used_at} missing="–" /> },
 ];
 
 function Panel({ title, action, children }: { title: string; action?: ReactNode; children: ReactNode }) {
@@ -132,7 +145,7 @@ export default function PersonPage({ name }: { name: string }) {
   const [period, setPeriod] = useParam("period", "this_month");
   const [opened, setOpened] = useState<Opened>(null);
   const query = usePolled<GetPersonResponse>(["people", "one", name, period], `people/${encodeURIComponent(name)}?${queryOf({ period })}`, refresh);
-  const { person, keys = [], budgets = [], nodes = [] } = query.data?.data ?? {};
+  const { person, keys = [], budgets = [], nodes = [], personal_keys: personalKeys = [], admin_tokens: tokens = [] } = query.data?.data ?? {};
   const blocks = person?.blocks.filter(({ active }) => active) ?? [];
   const range = rangeOf(period);
   const close = () => setOpened(null);
@@ -149,6 +162,7 @@ export default function PersonPage({ name }: { name: string }) {
           <ActionButton needs="write" team className="danger" disabled={blocks.some(({ user_path }) => user_path === "")} onClick={() => setOpened({ action: "block" })}>
             Block…
           </ActionButton>
+          <ErasePerson name={name} />
         </div>
       </PageHead>
       <StaleNotice refresh={refresh} query={query} />
@@ -180,7 +194,17 @@ export default function PersonPage({ name }: { name: string }) {
               <Panel title="Budgets that apply" action={credit}>
                 {budgets.length > 0 && <Table label="Budgets" columns={kBudgetColumns} rows={budgets} id={(limit) => `${limit.auth_key_id} ${whoseOf(limit)} ${limit.window}`} {...kUnsorted} />}
               </Panel>
-              <Panel title="Keys">{keys.length > 0 && <Table label="Keys" columns={kKeyColumns} rows={keys} id={({ id }) => id} mark={(key) => ({ "data-key": key.name })} {...kUnsorted} />}</Panel>
+              <Panel title="Keys" action={<Link to={`/grants?${queryOf({ by: "person", of: name })}`}>What they can reach</Link>}>{keys.length > 0 && <Table label="Keys" columns={kKeyColumns} rows={keys} id={({ id }) => id} mark={(key) => ({ "data-key": key.name })} {...kUnsorted} />}</Panel>
+              {personalKeys.length > 0 && (
+                <Panel title="Personal keys">
+                  <Table label="Personal keys" columns={kPersonalKeyColumns} rows={personalKeys} id={(key) => `${key.created_at} ${key.hint}`} {...kUnsorted} />
+                </Panel>
+              )}
+              {tokens.length > 0 && (
+                <Panel title="Admin tokens">
+                  <Table label="Admin tokens" columns={kTokenColumns} rows={tokens} id={({ id }) => id} mark={(token) => ({ "data-token": token.name })} {...kUnsorted} />
+                </Panel>
+              )}
               <Top what="model" groupBy="model" none="none resolved" filter={{ person: name }} range={range} refresh={refresh} choose={(model) => navigate(kBase + requestsOf({ person: name, model }, range))} />
             </div>
             <RecentRequests name={name} range={range} refresh={refresh} />

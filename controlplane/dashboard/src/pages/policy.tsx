@@ -21,9 +21,10 @@ import { useParam } from "../router";
 import { CatalogPrice } from "../traffic/prices";
 import { Reprice } from "../traffic/reprice";
 import { Whereto } from "../traffic/whereto";
+import { AliasTargets } from "../usage/breakdown";
 import { QuotaCharts } from "../usage/quota";
 
-type Opened = { action: "edit" | "delete" | "try" | "where"; of: Entity | null } | null;
+type Opened = { action: "edit" | "delete" | "try" | "where" | "compare"; of: Entity | null } | null;
 
 const kFieldColumns = 4;
 // The field that a list is sorted by at first, where that is not "name".
@@ -114,6 +115,7 @@ function Entities({ kind }: { kind: Kind }) {
       <Menu
         of={labelOf(kind, of)}
         items={[
+          ...(kind.path === "aliases" ? [{ label: "Compare targets", run: () => setOpened({ action: "compare", of }) }] : []),
           ...(kind.path === "webhooks" ? [{ label: "Send a test event", needs: "operate" as const, run: () => void testWebhook(kind.name(of)) }] : []),
           ...(stateOfPrice(kind, of, inForce) === "replaced" ? [] : [{ label: "Edit…", needs: "write" as const, team: kind.scoped, run: () => setOpened({ action: "edit", of }) }]),
           { label: "Delete…", needs: "write", team: kind.scoped, danger: true, run: () => setOpened({ action: "delete", of }) },
@@ -163,6 +165,7 @@ function Entities({ kind }: { kind: Kind }) {
       )}
       {opened?.action === "edit" && <EditDialog kind={kind} of={opened.of} onClose={close} />}
       {opened?.action === "where" && <Whereto onClose={close} />}
+      {opened?.action === "compare" && opened.of !== null && <AliasTargets alias={kind.name(opened.of)} onClose={close} />}
       {opened?.action === "try" && <GuardrailTrial onClose={close} />}
       {opened?.action === "delete" && opened.of !== null && <DeleteDialog kind={kind} of={opened.of} onClose={close} />}
     </>

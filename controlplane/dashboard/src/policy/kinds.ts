@@ -232,7 +232,7 @@ export interface Section {
 }
 
 export const kSections: readonly Section[] = [
-  { title: "Models", about: "Model names, access, prices and quotas.", kinds: ["aliases", "models", "model-overrides", "model-pricing", "capacities", "catalog"], first: { path: "/models", label: "Served" } },
+  { title: "Models", about: "Model names, access, prices and quotas.", kinds: ["aliases", "models", "model-overrides", "model-pricing", "capacities", "catalog"], first: { path: "/models", label: "Served" }, last: { path: "/retiring", label: "Retiring" } },
   { title: "Guardrails", about: "What is checked, replaced or blocked.", kinds: ["guardrails", "workflows"], last: { path: "/findings", label: "Findings" } },
   { title: "Budgets and limits", about: "What keys and teams may use.", kinds: ["budgets", "model-budgets", "credits", "session-caps", "rate-limits", "calendars"], first: { path: "/limits", label: "Budget usage" } },
   { title: "Teams", about: "Spend and budgets by user path. Months are in UTC.", kinds: ["teams"], first: { path: "/teams", label: "Spend" } },

@@ -4,7 +4,7 @@ import type { ReactNode } from "react";
 import { PageHead, Tabs } from "../components/shell";
 import { kKinds, type Section } from "./kinds";
 
-// `current`: a kind, or "" for the section's page that is not a kind.
+// `current`: a kind, "" for the section's first page, or the path of its last one.
 export function SectionHead({ section, current, children }: { section: Section; current: string; children?: ReactNode }) {
   const tabs = [
     ...(section.first === undefined ? [] : [{ to: section.first.path, label: section.first.label, current: current === "" }]),
@@ -13,7 +13,7 @@ export function SectionHead({ section, current, children }: { section: Section; 
       label: kKinds.find((kind) => kind.path === path)?.label ?? path,
       current: path === current,
     })),
-    ...(section.last === undefined ? [] : [{ to: section.last.path, label: section.last.label, current: current === "" }]),
+    ...(section.last === undefined ? [] : [{ to: section.last.path, label: section.last.label, current: current === section.last.path }]),
   ];
   return (
     <>

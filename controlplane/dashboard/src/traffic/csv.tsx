@@ -48,6 +48,19 @@ export async function readLog<Page extends ListUsageResponse | ListAuditResponse
   return { rows: pick(entries), nodes, cut: token === "" ? "" : `It is truncated to the latest ${count(entries.length)} entries: choose a shorter time.` };
 }
 
+// Reads all pages of a list. `pick` makes the rows of one page.
+export async function readList<Page extends { next_page_token: string; nodes?: NodePart[] }>(path: string, query: Record<string, string>, pick: (page: Page) => object[]): Promise<Sheet> {
+  const sheet: Sheet = { rows: [], nodes: [], cut: "" };
+  let token = "";
+  do {
+    const { data } = await get<Page>(`${path}?${queryOf({ ...query, page_size: kPageSize, page_token: token })}`);
+    sheet.rows = sheet.rows.concat(pick(data));
+    sheet.nodes.push(...(data.nodes ?? []));
+    token = data.next_page_token;
+  } while (token !== "");
+  return sheet;
+}
+
 function lacks({ cut, nodes }: Sheet): string {
   const names = (parts: NodePart[]) => [...new Set(parts.map((node) => node.node_id))].join(", ");
   const silent = names(nodes.filter((node) => !node.gone && (node.trouble !== "" || typeof node.as_of === "string")));

@@ -23,6 +23,17 @@ export const ProviderTabs = ({ current }: { current: (typeof kOfProviders)[numbe
   <Tabs label="Providers" of={kOfProviders.map((tab) => ({ ...tab, current: tab.to === current }))} />
 );
 
+const kOfAccess = [
+  { to: "/access", label: "Admin tokens" },
+  { to: "/grants", label: "Who can use what" },
+  { to: "/review", label: "Review" },
+  { to: "/secrets", label: "Secrets in prompts" },
+] as const;
+
+export const AccessTabs = ({ current }: { current: (typeof kOfAccess)[number]["to"] }) => (
+  <Tabs label="Access" of={kOfAccess.map((tab) => ({ ...tab, current: tab.to === current }))} />
+);
+
 // A team may see neither running requests nor the guardrails.
 const kOfTeams = [kTabs[0], { to: "/findings", label: "Guardrail findings" }] as const;
 

@@ -34,6 +34,7 @@ const kTargets: Record<string, Target | null> = {
   people_over_budget: ["See people", "/people?state=over_budget"],
   models_unpriced: kPrices,
   prices_estimated: kPrices,
+  model_retiring: ["See retiring models", "/retiring"],
   policy_warning: ["See the policy", "/policy"],
   settings_warning: kSettings,
   export_behind: kSettings,
