@@ -29,7 +29,7 @@ admin:
 constexpr const char* kStarterProvider = "    # openai: {api_key: env:OPENAI_API_KEY}\n";
 
 constexpr const char* kStarterExamples = R"(  aliases:     # a model name for applications, with fallbacks
-    # chat: [openai/gpt-4o, anthropic/claude-sonnet-4-5]
+    # chat: [openai/gpt-6-sol, anthropic/claude-sonnet-5-5]
   teams:       # budgets are per month
     # search: {budget_usd: 100}
   keys:        # the gateway generates each secret, and prints where it is
