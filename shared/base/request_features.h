@@ -10,5 +10,6 @@ inline constexpr uint8_t kHasImage = 1;
 inline constexpr uint8_t kHasPdf = 2;
 inline constexpr uint8_t kHasAudio = 4;
 inline constexpr uint8_t kHasWebSearch = 8;
+inline constexpr uint8_t kHasVideo = 16;  // Only routing uses it.
 
 }  // namespace aurora

@@ -72,6 +72,7 @@ bool SetLevels(std::string_view /*allowed*/, std::string_view value, Capabilitie
 }
 
 constexpr std::string_view kWhen = "always|without_reasoning|never";
+constexpr std::string_view kInput = "unknown|true|false";
 
 constexpr Capability kCapabilities[] = {
     Choice<&Capabilities::api>("api", "both|chat|responses|responses_for_tools|messages"),
@@ -90,6 +91,7 @@ constexpr Capability kCapabilities[] = {
                                            "reasoning_effort|reasoning|thinking|reasoning_config|reasoningConfig"),
     Choice<&Capabilities::reasoning_history>("reasoning_history",
                                              "none|reasoning_content|required|reasoning|reasoning_details"),
+    Choice<&Capabilities::thinking_switch>("thinking_switch", "none|effort|template"),
     Choice<&Capabilities::call_signatures>("call_signatures"),
     Choice<&Capabilities::call_ids>("call_ids"),
     Choice<&Capabilities::sampling>("sampling", kWhen),
@@ -118,9 +120,14 @@ constexpr Capability kCapabilities[] = {
     Choice<&Capabilities::alternating_roles>("alternating_roles"),
     Choice<&Capabilities::prefill>("prefill", "yes|no|prefix"),
     Choice<&Capabilities::message_names>("message_names"),
+    Choice<&Capabilities::null_fields>("null_fields"),
     Choice<&Capabilities::file_urls>("file_urls"),
     Choice<&Capabilities::document_url>("document_url"),
     Choice<&Capabilities::anthropic_beta>("anthropic_beta"),
+    Choice<&Capabilities::image_input>("image_input", kInput),
+    Choice<&Capabilities::audio_input>("audio_input", kInput),
+    Choice<&Capabilities::video_input>("video_input", kInput),
+    Choice<&Capabilities::document_input>("document_input", kInput),
     Choice<&Capabilities::cache_marks>("cache_marks", "none|messages|all"),
     Choice<&Capabilities::cache_ttl>("cache_ttl"),
     Choice<&Capabilities::auto_cache>("auto_cache"),
@@ -128,7 +135,7 @@ constexpr Capability kCapabilities[] = {
     Choice<&Capabilities::inherited>("inherited"),
     Choice<&Capabilities::web_search>("web_search", "none|tool|always"),
     Choice<&Capabilities::bills_each_query>("bills_each_query"),
-    Choice<&Capabilities::embedding_format>("embedding_format", "titan|cohere|predict|predict_one|embed_content"),
+    Choice<&Capabilities::embedding_format>("embedding_format", "titan|cohere|predict|predict_one|embed_content|nova"),
 };
 
 const Capability* FindCapability(std::string_view name) {

@@ -61,9 +61,13 @@ struct Capabilities {
   enum class SystemMessages : uint8_t { kAny, kFirst, kNone };
   enum class Prefill : uint8_t { kYes, kNo, kPrefix };
   enum class CacheMarks : uint8_t { kNone, kMessages, kAll };
-  enum class EmbeddingFormat : uint8_t { kTitan, kCohere, kPredict, kPredictOne, kEmbedContent };
+  enum class EmbeddingFormat : uint8_t { kTitan, kCohere, kPredict, kPredictOne, kEmbedContent, kNova };
   enum class LimitName : uint8_t { kNone, kMaxTokens, kMaxCompletionTokens };
   enum class Search : uint8_t { kNone, kTool, kAlways };
+  // What turns thinking off in Chat Completions at a server that ignores the member `thinking`.
+  enum class ThinkingSwitch : uint8_t { kNone, kEffort, kTemplate };
+  // Whether the model takes a kind of input. With kUnknown, the model catalog decides.
+  enum class Input : uint8_t { kUnknown, kYes, kNo };
   // What is adapted in a request that needs no translation.
   enum class Relayed : uint8_t {
     kUnchanged,
@@ -89,6 +93,7 @@ struct Capabilities {
   int32_t reasoning_budget_max = 0;  // 0 = unlimited
   ReasoningField reasoning_field = ReasoningField::kReasoningEffort;
   ReasoningHistory reasoning_history = ReasoningHistory::kReasoningContent;
+  ThinkingSwitch thinking_switch = ThinkingSwitch::kNone;
   bool call_signatures = false;
   bool call_ids = false;  // Gemini matches a result with its call by id
 
@@ -120,9 +125,15 @@ struct Capabilities {
   bool alternating_roles = false;
   Prefill prefill = Prefill::kYes;
   bool message_names = true;
+  bool null_fields = true;  // An optional member may be null.
   bool file_urls = false;
   bool document_url = false;    // Chat Completions takes a document as Mistral's part of that name
   bool anthropic_beta = false;  // Converse takes the values of the header anthropic-beta
+
+  Input image_input = Input::kUnknown;
+  Input audio_input = Input::kUnknown;
+  Input video_input = Input::kUnknown;
+  Input document_input = Input::kUnknown;
 
   CacheMarks cache_marks = CacheMarks::kNone;
   bool cache_ttl = false;

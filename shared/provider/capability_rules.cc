@@ -146,6 +146,17 @@ constexpr CapabilityRule kFamilyRules[] = {
     {.family = "grok-3-mini", .set = "reasoning_levels=low+high penalties=false stop=false"},
     {.types = "xai", .family = "grok", .variant = "multi-agent", .set = "api=responses"},
     {.types = "cohere", .family = "reasoning", .set = "reasoning=budget reasoning_levels=none reasons_by_default=true"},
+
+    // The catalog lists only text for many models of these families, which must not make an alias skip them.
+    {.family = "gpt-4o|gpt-4.1|claude|gemini|grok-4|kimi-k2.|kimi-k2p|kimi-k3|qwen3.|qwen3p",
+     .set = "image_input=true"},
+    {.family = "gpt-", .from = 50, .below = kVersioned, .set = "image_input=true"},
+    {.family = "vl-|vl:|vision|llava|firellava|pixtral|llama-4|llama4|omni|multimodal", .set = "image_input=true"},
+    {.family = "gemma|mistral-small|mistral-medium|mistral-large",
+     .from = 30,
+     .below = kVersioned,
+     .set = "image_input=true"},
+    {.family = "gemini|audio|omni|multimodal|voxtral", .set = "audio_input=true"},
 };
 
 constexpr CapabilityRule kProviderRules[] = {
@@ -207,6 +218,10 @@ constexpr CapabilityRule kProviderRules[] = {
      .family = "llama",
      .set = "forced_tool=never strict_tools=false after_tool_results=assistant tool_result_media=all"},
     {.types = "bedrock", .family = "cohere.", .set = "embedding_format=cohere"},
+    {.types = "bedrock", .family = "nova", .set = "embedding_format=nova"},
+    // These services extract the text of a document for a model that cannot see.
+    {.types = "openrouter|mistral", .set = "document_input=true"},
+    {.types = "bedrock", .family = "llama|mistral|command-r|jamba|palmyra|deepseek", .set = "document_input=true"},
     {.types = "bedrock", .family = kMistral, .set = "tool_result_media=documents"},
     {.types = "bedrock", .family = "qwen|kimi|gpt-", .set = "tool_result_media=none"},
     {.types = "bedrock",
@@ -232,7 +247,10 @@ constexpr CapabilityRule kProviderRules[] = {
     // Only Mistral rejects that name. The others ignore it, so the response would have no limit.
     {.types = "mistral|deepseek|ollama|lmstudio", .set = "rejected_limit=max_completion_tokens"},
     {.types = "ollama|lmstudio", .set = "adapt_relayed=limit"},
-    {.types = "ollama", .set = "tool_namespaces=false"},
+    {.types = "ollama", .set = "tool_namespaces=false thinking_switch=effort"},
+    {.types = "vllm|sglang|llamacpp", .set = "thinking_switch=template"},
+    {.family = "gpt-oss", .set = "thinking_switch=none"},  // It always reasons.
+    {.types = "mistral|groq", .set = "null_fields=false"},
     {.types = kOpenAi, .family = kOSeries, .set = "adapt_relayed=true rejected_limit=max_tokens"},
     {.types = kOpenAi, .family = "gpt-", .from = 35, .below = 50, .set = "adapt_relayed=aliases"},
     {.types = kOpenAi,
