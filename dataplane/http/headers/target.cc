@@ -28,7 +28,9 @@ std::string_view AzurePartnerPath(std::string_view operation) {
   if (operation == "/ocr") {
     return "/providers/mistral/azure/ocr";
   }
-  return operation.starts_with("/anthropic/") ? operation : "";
+  const bool is_whole =
+      operation.starts_with("/anthropic/") || operation.starts_with("/mai/") || operation.starts_with("/providers/");
+  return is_whole ? operation : "";
 }
 
 // The stable version lacks image edits, speech, and all models for images and transcripts but DALL-E and Whisper. It

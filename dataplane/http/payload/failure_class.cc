@@ -173,6 +173,10 @@ constexpr std::string_view kContextPhrases[] = {
     "greater than the context length",           // LM Studio
     "with context length of only",               // LM Studio
     "exceeds the context length",                // Ollama
+    "longer than the context length",            // Ollama
+    "the model's context length is only",        // vLLM
+    "cannot be greater than max_model_len",      // vLLM, of max_tokens alone
+    "`inputs` must have less than",              // Hugging Face
 };
 
 constexpr FailureSign kFailureMessages[] = {

@@ -21,7 +21,7 @@ bool BeginsMediaType(std::string_view request, size_t at) {
 }
 
 // Converse has `"image": {"format": …`, whereas a tool's parameter of that name has a schema.
-bool OpensConverseImage(std::string_view rest) {
+bool OpensConverseBlock(std::string_view rest) {
   const char* at = rest.data();
   const char* const end = at + rest.size();
   for (const char wanted : {'"', ':', '{'}) {
@@ -34,7 +34,8 @@ bool OpensConverseImage(std::string_view rest) {
   return first.starts_with("\"format\"") || first.starts_with("\"source\"");
 }
 
-bool NamesImage(std::string_view request, size_t at, std::string_view rest) {
+// The word is "image", "audio" or "video".
+bool NamesMedium(std::string_view request, size_t at, std::string_view rest) {
   if (rest.starts_with('/') || rest.starts_with("\\/")) {
     return BeginsMediaType(request, at);
   }
@@ -42,7 +43,7 @@ bool NamesImage(std::string_view request, size_t at, std::string_view rest) {
     return false;
   }
   return MemberWithStart(request, at, "\"") == "type" || MemberWithStart(request, at, "\"input_") == "type" ||
-         OpensConverseImage(rest);
+         OpensConverseBlock(rest);
 }
 
 bool NamesPdf(std::string_view request, size_t at, std::string_view /*rest*/) {
@@ -68,9 +69,15 @@ bool HasMediaWord(std::string_view request, std::string_view word, Counts counts
 }  // namespace
 
 uint8_t MediaIn(std::string_view request) {
-  const uint8_t image = HasMediaWord(request, "image", NamesImage) ? kHasImage : 0;
+  const uint8_t image = HasMediaWord(request, "image", NamesMedium) ? kHasImage : 0;
   const uint8_t pdf = HasMediaWord(request, "pdf", NamesPdf) ? kHasPdf : 0;
   return image | pdf;
+}
+
+uint8_t RecordingsIn(std::string_view request) {
+  const uint8_t audio = HasMediaWord(request, "audio", NamesMedium) ? kHasAudio : 0;
+  const uint8_t video = HasMediaWord(request, "video", NamesMedium) ? kHasVideo : 0;
+  return audio | video;
 }
 
 }  // namespace aurora::llm

@@ -1,5 +1,5 @@
-// Finds out whether a request carries images or PDF documents, without parsing it.
-// Source: the requests of all protocols. Thread: pure. Bounds: two passes, no allocation.
+// Finds out whether a request carries images, PDF documents, audio or video, without parsing it.
+// Source: the requests of all protocols. Thread: pure. Bounds: two passes for each function, no allocation.
 #pragma once
 
 #include <cstdint>
@@ -10,5 +10,7 @@ namespace aurora::llm {
 // Returns kHasImage and kHasPdf. `request` is JSON, or RequestScan::abridged. Text that only mentions
 // them does not count.
 uint8_t MediaIn(std::string_view request);
+// The same for kHasAudio and kHasVideo.
+uint8_t RecordingsIn(std::string_view request);
 
 }  // namespace aurora::llm

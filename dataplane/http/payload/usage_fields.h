@@ -22,6 +22,7 @@ enum class UsageField : uint8_t {
   kPrompt,       // all input, cached input included
   kInput,        // the same, but without cached input if kCacheRead or kCacheWrite stand beside it
   kToolInput,    // input that tools added; not part of kPrompt
+  kImageApart,   // input of images; not part of kInput
   kOutput,       // output; kThoughts is not part of it
   kThoughts,     // reasoning that is reported beside the output
   kReasoning,    // reasoning that is part of the output
@@ -87,6 +88,10 @@ inline constexpr UsageName kUsageNames[] = {
     {"output_tokens_details", UsageField::kOutputDetails},
     {"cache_write_tokens_details", UsageField::kDetails},
     {"ttl_12h_tokens", UsageField::kWrittenHour},
+    // Microsoft's MAI images
+    {"num_input_text_tokens", UsageField::kInput},
+    {"num_input_image_tokens", UsageField::kImageApart},
+    {"num_output_tokens", UsageField::kOutput},
     // DeepSeek
     {"prompt_cache_hit_tokens", UsageField::kCached},
     // Mistral: its older name for cached tokens, and the tokens of connectors in conversations

@@ -286,8 +286,9 @@ void TakeCount(Count& count, int64_t reported) {
 void TakeRareCounts(const UsageReport& report, model::TokenCounts& tokens) {
   using Field = UsageField;
   const int64_t charged = report[Field::kCharged] + (report.own_key ? report.upstream_nano_usd : 0);
-  if ((report[Field::kWrittenHour] | report[Field::kAudioInput] | report[Field::kAudioOutput] |
-       report[Field::kImageInput] | report[Field::kImageOutput] | report[Field::kWebSearches] | report.audio_seconds |
+  const int64_t image_input = report[Field::kImageInput] + report[Field::kImageApart];
+  if ((report[Field::kWrittenHour] | report[Field::kAudioInput] | report[Field::kAudioOutput] | image_input |
+       report[Field::kImageOutput] | report[Field::kWebSearches] | report.audio_seconds |
        static_cast<int64_t>(report.tier) | int64_t{report.us_only} | int64_t{report.zero_cost} | charged) == 0)
       [[likely]] {
     return;
@@ -298,7 +299,7 @@ void TakeRareCounts(const UsageReport& report, model::TokenCounts& tokens) {
     tokens.audio_input = std::max<int64_t>(audio - tokens.cached_audio_input, 0);
   }
   TakeCount(tokens.audio_output, report[Field::kAudioOutput]);
-  TakeCount(tokens.image_input, report[Field::kImageInput]);
+  TakeCount(tokens.image_input, image_input);
   TakeCount(tokens.image_output, report[Field::kImageOutput]);
   TakeCount(tokens.units.web_searches, report[Field::kWebSearches]);
   TakeCount(tokens.units.audio_seconds, report.audio_seconds);
@@ -325,8 +326,8 @@ void TakeUsageReport(const UsageReport& report, bool& apart, model::TokenCounts&
   int64_t written = std::max(
       {report[Field::kWritten], report[Field::kCacheWrite], report[Field::kWrittenPart] + report[Field::kWrittenHour]});
   const int64_t total = report[Field::kTotal];
-  int64_t input =
-      (report[Field::kPrompt] > 0 ? report[Field::kPrompt] : report[Field::kInput]) + report[Field::kToolInput];
+  int64_t input = (report[Field::kPrompt] > 0 ? report[Field::kPrompt] : report[Field::kInput]) +
+                  report[Field::kToolInput] + report[Field::kImageApart];
   int64_t output = report[Field::kOutput] + report[Field::kThoughts];
   if (total > 0 && total == input + report[Field::kOutput]) {
     output = report[Field::kOutput];  // some models count their thoughts in both numbers

@@ -11,6 +11,7 @@
 #include "dataplane/routing/capacity/waiter.h"
 #include "dataplane/routing/router/named.h"
 #include "shared/base/request_features.h"
+#include "shared/provider/inputs.h"
 
 namespace aurora::plan {
 namespace {
@@ -22,31 +23,10 @@ constexpr int64_t kCachedTokensMin = 1024;
 
 struct Medium {
   uint8_t feature;
-  const char* modality;
-  const char* other_spelling;
   const char* words;
 };
-constexpr std::array kMedia = {Medium{kHasImage, "image", "vision", "images"},
-                               Medium{kHasPdf, "file", "pdf", "PDF documents"},
-                               Medium{kHasAudio, "audio", "audio", "audio"}};
-
-// Absent: it is not known.
-std::optional<bool> Takes(const model::Facts* facts, const Medium& medium) {
-  if (facts == nullptr || facts->input_modalities.empty()) {
-    return std::nullopt;
-  }
-  const auto is_listed = [facts](const Medium& wanted) {
-    return std::ranges::any_of(facts->input_modalities, [&wanted](const std::string& modality) {
-      return modality == wanted.modality || modality == wanted.other_spelling;
-    });
-  };
-  // The catalog leaves documents out for many models that read them, and all of those take images.
-  const bool may_be_left_out = medium.feature == kHasPdf && is_listed(kMedia.front());
-  if (!is_listed(medium) && may_be_left_out) {
-    return std::nullopt;
-  }
-  return is_listed(medium);
-}
+constexpr std::array kMedia = {Medium{kHasImage, "images"}, Medium{kHasPdf, "PDF documents"},
+                               Medium{kHasAudio, "audio"}};
 
 std::string QualifiedName(std::string_view provider, std::string_view model) {
   std::string name(provider);
@@ -196,7 +176,9 @@ void Options::FindObstacle(const model::Facts* facts, std::string_view model, co
     if ((unproven & medium.feature) == 0) {
       continue;
     }
-    const std::optional<bool> takes = Takes(facts, medium);
+    const auto modalities = facts == nullptr ? std::span<const std::string>() : facts->input_modalities;
+    const std::optional<bool> takes =
+        provider::TakesInput(CapabilitiesOf(*option.provider, model), modalities, medium.feature);
     if (takes == false) {
       return block(Obstacle::kMedia, option.name + " takes no " + medium.words);
     }

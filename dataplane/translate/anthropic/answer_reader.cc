@@ -113,6 +113,8 @@ void OpenBlock(uint32_t key, Json block, AnswerSink& sink) {
     if (!block["input"].empty()) {
       sink.Delta(key, Escape(block["input"].raw(), sink.arena()));
     }
+  } else {
+    sink.SkipUnknown(type);
   }
 }
 

@@ -2,6 +2,7 @@
 #include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/bedrock/formats.h"
 #include "dataplane/translate/ir/citations.h"
+#include "dataplane/translate/ir/other_content.h"
 #include "dataplane/translate/ir/stop_reason.h"
 
 namespace aurora::dialect {
@@ -106,6 +107,8 @@ void ReadConverseDelta(uint32_t key, Json delta, AnswerSink& sink) {
     sink.Delta(key, call["input"].text());
   } else if (const Json reasoning = delta["reasoningContent"]) {
     ReadReasoning(key, reasoning, sink);
+  } else {
+    sink.SkipUnknown(OtherContentOf(delta));
   }
 }
 

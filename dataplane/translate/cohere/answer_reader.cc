@@ -21,6 +21,9 @@ void OpenCall(uint32_t key, Json call, AnswerSink& sink) {
 
 void ReadContent(uint32_t key, Json content, AnswerSink& sink) {
   const bool thinking = content["type"].text() == "thinking" || content["thinking"];
+  if (!thinking && content["type"].text() != "text") {
+    sink.SkipUnknown(content["type"].text());
+  }
   if (!sink.Has(key)) {
     sink.Open(key, thinking ? BlockKind::kThinking : BlockKind::kText);
   }

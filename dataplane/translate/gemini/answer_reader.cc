@@ -4,12 +4,21 @@
 
 #include "dataplane/translate/gemini/gemini.h"
 #include "dataplane/translate/ir/citations.h"
+#include "dataplane/translate/ir/other_content.h"
 #include "dataplane/translate/ir/search.h"
 #include "dataplane/translate/ir/stop_reason.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
 namespace {
+
+// The segments of a whole response are joined by spaces, whereas a stream may split a word.
+void ReadTranscription(Json segment, AnswerSink& sink) {
+  const Answer& answer = sink.answer();
+  std::string text;
+  AppendTranscription(segment, answer.whole && !answer.text.empty() && answer.text.back() != ' ', text);
+  sink.Run(BlockKind::kText, sink.arena().Copy(text));
+}
 
 void ReadPart(Json part, AnswerSink& sink) {
   // Google wants the steps of its search back in the next turn, so the client gets each of them as a signature.
@@ -34,6 +43,15 @@ void ReadPart(Json part, AnswerSink& sink) {
   if (const Json call = part["functionCall"]) {
     sink.Call(Plain(call["id"].text(), sink.arena()), Plain(call["name"].text(), sink.arena()),
               call["args"].is_object() ? call["args"].raw() : "{}");
+  }
+  if (!part["text"].text().empty()) {
+    return;
+  }
+
+  if (const Json segment = part["audioTranscription"]) {
+    ReadTranscription(segment, sink);
+  } else {
+    sink.SkipUnknown(OtherContentOf(part));
   }
 }
 

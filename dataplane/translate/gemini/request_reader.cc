@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <map>
+#include <span>
 #include <vector>
 
 #include "dataplane/translate/gemini/gemini.h"
@@ -60,6 +61,25 @@ std::vector<Json> ElementsOf(Json value) {
   return elements;
 }
 
+// The words of Google's enums, by their numbers. VALIDATED is 4 in the Gemini API and 5 on Vertex AI.
+constexpr std::string_view kCallingModes[] = {"", "AUTO", "ANY", "NONE", "VALIDATED", "VALIDATED"};
+constexpr std::string_view kBlockThresholds[] = {"HARM_BLOCK_THRESHOLD_UNSPECIFIED",
+                                                 "BLOCK_LOW_AND_ABOVE",
+                                                 "BLOCK_MEDIUM_AND_ABOVE",
+                                                 "BLOCK_ONLY_HIGH",
+                                                 "BLOCK_NONE",
+                                                 "OFF"};
+constexpr std::string_view kOutputModalities[] = {"MODALITY_UNSPECIFIED", "TEXT", "IMAGE", "AUDIO"};
+
+// Google's older SDKs write the value of an enum as its number. A number without a word stays as it is.
+std::string_view EnumWord(Json value, std::span<const std::string_view> words) {
+  const std::optional<int64_t> number = value.Int();
+  if (!number.has_value()) {
+    return value.text();
+  }
+  return *number >= 0 && *number < std::ssize(words) ? words[static_cast<size_t>(*number)] : value.raw();
+}
+
 class GeminiRequestReader : RequestReaderBase {
  public:
   using RequestReaderBase::RequestReaderBase;
@@ -97,7 +117,7 @@ class GeminiRequestReader : RequestReaderBase {
 
   void Choose(Json config) {
     const Json calling = GeminiMember(config, "functionCallingConfig");
-    const std::string_view mode = calling["mode"].text();
+    const std::string_view mode = EnumWord(calling["mode"], kCallingModes);
     request_.choice.choice = mode == "ANY"                           ? Choice::kAny
                              : mode == "NONE"                        ? Choice::kNone
                              : mode == "AUTO" || mode == "VALIDATED" ? Choice::kAuto
@@ -150,7 +170,7 @@ class GeminiRequestReader : RequestReaderBase {
       return;
     }
     for (const Json setting : settings) {
-      const std::string_view threshold = setting["threshold"].text();
+      const std::string_view threshold = EnumWord(setting["threshold"], kBlockThresholds);
       if (threshold != "BLOCK_NONE" && threshold != "OFF" && threshold != "HARM_BLOCK_THRESHOLD_UNSPECIFIED") {
         losses_.Refuse("safetySettings", "The model's provider does not support these safety settings.");
       }
@@ -173,14 +193,14 @@ class GeminiRequestReader : RequestReaderBase {
 
   void Modalities(Json modalities) {
     for (const Json modality : modalities) {
-      if (modality.text() != "TEXT") {
+      if (EnumWord(modality, kOutputModalities) != "TEXT") {
         losses_.Refuse("responseModalities", "This model supports only text output.");
       }
     }
   }
 
   void Think(Json config) {
-    std::string level(GeminiMember(config, "thinkingLevel").text());
+    std::string level(EnumWord(GeminiMember(config, "thinkingLevel"), {}));
     std::transform(level.begin(), level.end(), level.begin(),
                    [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; });
     Thinking& out = request_.thinking;

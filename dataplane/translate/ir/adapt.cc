@@ -99,6 +99,9 @@ class Adapter {
 
   void Reasoning() {
     Thinking& thinking = request_.thinking;
+    if (thinking.off() && to_ == Protocol::kChat && can_.thinking_switch != Capabilities::ThinkingSwitch::kNone) {
+      return;  // The server turns it off for any model.
+    }
     if (!can_.controls_reasoning()) {
       if (thinking.asked() || (thinking.off() && can_.reasons_by_default)) {
         losses_.Drop(request_.fields->thinking);

@@ -6,6 +6,7 @@
 #include "dataplane/http/payload/usage_report.h"
 #include "dataplane/translate/ir/chat_call.h"
 #include "dataplane/translate/ir/citations.h"
+#include "dataplane/translate/ir/other_content.h"
 #include "dataplane/translate/ir/search.h"
 #include "dataplane/translate/ir/text.h"
 
@@ -143,6 +144,13 @@ void AnswerSink::Image(std::string_view media_type, std::string_view data) {
   Close(kRunning);
 }
 
+void AnswerSink::SkipUnknown(std::string_view kind) {
+  constexpr size_t kKindBytesMax = 64;
+  if (answer_.unknown_kind.empty()) {
+    answer_.unknown_kind = kind.substr(0, kKindBytesMax);
+  }
+}
+
 // Some servers give every call the index 0, some repeat the id in every piece or change it, and some send the name
 // after the id.
 void AnswerSink::AddToCall(uint32_t key, CallPiece piece) {
@@ -247,6 +255,7 @@ void AnswerSink::Emit(const OpenBlocks::Entry& entry, std::string_view text) {
   event.index = entry.index;
   event.text = text;
   events_.push_back(event);
+  answer_.has_content = answer_.has_content || entry.kind != BlockKind::kThinking;
   if (entry.kind == BlockKind::kText && answer_.text.size() + text.size() <= Answer::kTextMax) {
     AppendUnescaped(answer_.text, text);
   }
@@ -361,6 +370,10 @@ void AnswerSink::End() {
   }
   if (answer_.stop == Stop::kNone) {
     StopFor(Stop::kEnd);
+  }
+  // Any other stop reason already tells the client why it has got nothing.
+  if (answer_.stop == Stop::kEnd && !answer_.has_content && !answer_.unknown_kind.empty()) {
+    Fail(502, "provider_error", UnknownContentMessage(answer_.unknown_kind));
   }
   CompleteSearchCalls(answer_);
   answer_.ended = true;

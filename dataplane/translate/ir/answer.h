@@ -104,9 +104,11 @@ struct Answer {
   size_t placed = 0;         // how many of the citations have their final positions
   Stop stop = Stop::kNone;
   bool drops_signatures = false;
-  bool whole = false;  // the provider has sent no stream
-  bool begun = false;  // the provider has sent the first event
-  bool ended = false;  // the provider has sent everything
+  bool whole = false;        // the provider has sent no stream
+  bool begun = false;        // the provider has sent the first event
+  bool ended = false;        // the provider has sent everything
+  bool has_content = false;  // The client gets something besides thinking.
+  std::string unknown_kind;  // of the first part that no reader knows; "": there is none
   std::string stop_string;
   Failure failure;
 };
@@ -191,6 +193,9 @@ class AnswerSink {
 
   // Adds a generated file, given as base64.
   void Image(std::string_view media_type, std::string_view data);
+
+  // Leaves out a part that has no translation. A response that has nothing else fails at its end.
+  void SkipUnknown(std::string_view kind);
 
   // Adds a whole call.
   void Call(std::string_view id, std::string_view name, std::string_view arguments_json);

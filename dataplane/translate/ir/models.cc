@@ -79,4 +79,11 @@ bool Reasons(const Thinking& thinking, const Capabilities& capabilities) {
   return thinking.asked() || capabilities.reasons_by_default;
 }
 
+// The chat templates of DeepSeek and Kimi read `thinking`, and most others `enable_thinking`.
+std::string_view ThinkingSwitchOf(const Capabilities& capabilities) {
+  return capabilities.thinking_switch == Capabilities::ThinkingSwitch::kEffort
+             ? R"({"reasoning_effort":"none"})"
+             : R"({"chat_template_kwargs":{"enable_thinking":false,"thinking":false}})";
+}
+
 }  // namespace aurora::dialect

@@ -44,4 +44,8 @@ inline bool Allows(Capabilities::When when, bool reasons) {
   return when == Capabilities::When::kAlways || (when == Capabilities::When::kWithoutReasoning && !reasons);
 }
 
+// Returns a JSON object with the member that turns thinking off in Chat Completions, for a model that has
+// Capabilities::thinking_switch.
+std::string_view ThinkingSwitchOf(const Capabilities& capabilities);
+
 }  // namespace aurora::dialect

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "dataplane/translate/ir/schema_merge.h"
+#include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
 namespace {
@@ -36,6 +37,44 @@ constexpr std::string_view kStrictKeywords[] = {"$ref",     "$defs", "definition
                                                 "const",    "title", "items",       "default"};
 constexpr std::string_view kStrictFormats[] = {"date-time", "time", "date", "duration", "email",
                                                "hostname",  "uri",  "ipv4", "ipv6",     "uuid"};
+
+// Google's older SDKs write a schema as protobuf does: a type may be its number, and a count is a string.
+constexpr std::string_view kOpenApiTypes[] = {"", "string", "number", "integer", "boolean", "array", "object", "null"};
+constexpr std::string_view kOpenApiCounts[] = {"minItems",  "maxItems",      "minLength",
+                                               "maxLength", "minProperties", "maxProperties"};
+
+// Returns the type of such a schema as JSON schema names it; "": it is unspecified.
+std::string OpenApiTypeOf(Json type) {
+  if (const std::optional<int64_t> number = type.Int()) {
+    return std::string(*number >= 0 && *number < std::ssize(kOpenApiTypes) ? kOpenApiTypes[*number] : "");
+  }
+  std::string name(type.text() == "TYPE_UNSPECIFIED" ? "" : type.text());
+  std::ranges::transform(name, name.begin(),
+                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; });
+  return name;
+}
+
+// Google accepts each keyword in two spellings.
+std::string_view OpenApiKeywordOf(std::string_view name) {
+  const auto is_same = [name](std::string_view keyword) { return SameName(name, keyword); };
+  for (const std::string_view keyword : {"anyOf", "additionalProperties", "propertyOrdering"}) {
+    if (is_same(keyword)) {
+      return keyword;
+    }
+  }
+  const std::string_view* const count = std::ranges::find_if(kOpenApiCounts, is_same);
+  return count == std::end(kOpenApiCounts) ? name : *count;
+}
+
+bool IsObjectType(Json type) {
+  return type.text() == "object" || type.text() == "OBJECT" || type.raw() == "6";
+}
+
+bool IsCountInString(Json value) {
+  const std::string_view digits = value.text();
+  return !digits.empty() && digits.find_first_not_of("0123456789") == std::string_view::npos &&
+         (digits.size() == 1 || digits.front() != '0');
+}
 
 template <size_t N>
 bool Among(const std::string_view (&list)[N], std::string_view name) {
@@ -115,7 +154,7 @@ class SchemaWriter {
   }
 
  private:
-  static bool IsObjectType(Json type) { return type.text() == "object" || type.text() == "OBJECT"; }
+  std::string_view KeywordOf(Json member) const { return open_api_ ? OpenApiKeywordOf(member.name()) : member.name(); }
 
   void Schemas(Json by_name) {
     for (const Json schema : by_name) {
@@ -151,7 +190,7 @@ class SchemaWriter {
   // Writes what Gemini knows under another name. False: the member is written as it is.
   bool GeminiMember(Json member) {
     constexpr std::string_view kOldReference = "#/definitions/";
-    const std::string_view name = member.name();
+    const std::string_view name = KeywordOf(member);
     if (name == "const") {
       writer_.Array("enum").Raw(member.raw()).EndArray();
     } else if (name == "definitions") {
@@ -168,9 +207,12 @@ class SchemaWriter {
   }
 
   void Member(Json member, bool nullable, std::string& limits) {
-    const std::string_view name = member.name();
+    const std::string_view name = KeywordOf(member);
     if (open_api_ && (name == "example" || name == "propertyOrdering")) {
       losses_.Drop("schema", name);
+      return;
+    }
+    if (open_api_ && name == "type" && !member.is_array() && OpenApiTypeOf(member).empty()) {
       return;
     }
     if ((open_api_ && name == "nullable") || (form_ == SchemaForm::kGemini && GeminiMember(member))) {
@@ -195,16 +237,16 @@ class SchemaWriter {
   }
 
   void Value(Json member, bool nullable) {
-    const std::string_view name = member.name();
-    if (open_api_ && name == "type" && member.is_string()) {
-      std::string type(member.text());
-      std::transform(type.begin(), type.end(), type.begin(),
-                     [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; });
-      if (nullable) {
+    const std::string_view name = KeywordOf(member);
+    if (open_api_ && name == "type" && !member.is_array()) {
+      const std::string type = OpenApiTypeOf(member);
+      if (nullable && type != "null") {
         writer_.Array().Text(type).Text("null").EndArray();
       } else {
         writer_.Text(type);
       }
+    } else if (open_api_ && Among(kOpenApiCounts, name) && IsCountInString(member)) {
+      writer_.Raw(member.text());
     } else if (Among(kSchemaMaps, name) && member.is_object()) {
       writer_.Object();
       Schemas(member);
@@ -253,7 +295,7 @@ class SchemaWriter {
 bool IsBareObject(Json schema) {
   const std::string_view type = schema["type"].raw();  // It may be a list, with "null".
   const bool object =
-      type == R"("OBJECT")" || (!type.starts_with('{') && type.find(R"("object")") != std::string_view::npos);
+      IsObjectType(schema["type"]) || (!type.starts_with('{') && type.find(R"("object")") != std::string_view::npos);
   return object && !schema["properties"] && !schema["additionalProperties"] && !schema["$ref"] && !schema["anyOf"] &&
          !schema["oneOf"] && !schema["allOf"];
 }

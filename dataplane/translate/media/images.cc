@@ -1,22 +1,34 @@
 // OpenAI's /v1/images/generations and /edits for Gemini's and Stability's models.
 // Source: the types of google-genai 3.12; the model parameters in the user guide of Amazon Bedrock.
+#include "dataplane/translate/media/images.h"
+
 #include <algorithm>
 #include <charconv>
 #include <cmath>
 
 #include "dataplane/translate/ir/text.h"
-#include "dataplane/translate/media/translations.h"
 
 namespace aurora::media {
 namespace {
 
-struct ImageSize {
-  int width = 0;  // 0: the model decides
-  int height = 0;
-};
-
 constexpr ImageSize kGeminiRatios[] = {{1, 1}, {2, 3}, {3, 2}, {3, 4}, {4, 3}, {9, 16}, {16, 9}, {21, 9}};
 constexpr ImageSize kStabilityRatios[] = {{1, 1}, {2, 3}, {3, 2}, {4, 5}, {5, 4}, {9, 16}, {16, 9}, {9, 21}, {21, 9}};
+
+// These models choose the number of pixels themselves. "": the request has no size.
+std::string NearestRatio(const Request& request, std::span<const ImageSize> ratios) {
+  const ImageSize size = ImageSizeOf(request);
+  if (size.width == 0) {
+    return "";
+  }
+  request.losses.Drop("size");
+  const auto distance = [size](ImageSize ratio) {
+    return std::abs(std::log(1.0 * size.width * ratio.height / (1.0 * size.height * ratio.width)));
+  };
+  const ImageSize nearest = *std::ranges::min_element(ratios, {}, distance);
+  return std::to_string(nearest.width) + ":" + std::to_string(nearest.height);
+}
+
+}  // namespace
 
 ImageSize ImageSizeOf(const Request& request) {
   const Json value = request.body["size"];
@@ -36,21 +48,6 @@ ImageSize ImageSizeOf(const Request& request) {
   return size;
 }
 
-// These models choose the number of pixels themselves. "": the request has no size.
-std::string NearestRatio(const Request& request, std::span<const ImageSize> ratios) {
-  const ImageSize size = ImageSizeOf(request);
-  if (size.width == 0) {
-    return "";
-  }
-  request.losses.Drop("size");
-  const auto distance = [size](ImageSize ratio) {
-    return std::abs(std::log(1.0 * size.width * ratio.height / (1.0 * size.height * ratio.width)));
-  };
-  const ImageSize nearest = *std::ranges::min_element(ratios, {}, distance);
-  return std::to_string(nearest.width) + ":" + std::to_string(nearest.height);
-}
-
-// Returns the prompt.
 std::string_view PlanImages(const Request& request, Call& call) {
   RejectStream(request);
   call.plan.format = request.body["response_format"].text();
@@ -64,7 +61,6 @@ void RejectSeveralImages(const Request& request) {
   }
 }
 
-// A form has them as files, and JSON as data URLs.
 std::vector<File> ImagesToEdit(const Request& request) {
   std::vector<File> images;
   bool has_mask = static_cast<bool>(request.body["mask"]);
@@ -110,8 +106,6 @@ void WriteImageList(const std::vector<std::string_view>& images, std::string_vie
   writer.EndArray();
   result.units.images = static_cast<uint16_t>(std::min<size_t>(images.size(), UINT16_MAX));
 }
-
-}  // namespace
 
 void WriteGeminiImage(const Request& request, Call& call) {
   RejectSeveralImages(request);

@@ -82,13 +82,14 @@ void DropOtherFields(const Row& row, const Request& request) {
 }  // namespace
 
 Call WriteCall(const Row& row, provider::Type type, std::string_view model, std::string_view body,
-               dialect::Losses& losses) {
+               dialect::Losses& losses, std::string_view base_model) {
+  const std::string base = LowerCaseName(base_model.empty() ? model : base_model);
   std::vector<File> files;
   const std::string fields = body.starts_with("--") ? TakeFilesOfForm(body, files, losses) : "";
   dialect::JsonTree tree;
   Call call;
   if (dialect::ParseObject(fields.empty() ? body : fields, "", tree, losses)) {
-    const Request request{tree.root(), files, model, type, losses};
+    const Request request{tree.root(), files, model, base, type, losses};
     DropOtherFields(row, request);
     call.body.reserve((files.empty() ? body.size() : body.size() / 3 * 4) + kRoomBytes);
     row.write(request, call);
@@ -118,6 +119,25 @@ std::string BasePathOf(Service service, std::string_view provider_path) {
     return std::string(provider_path.substr(0, provider_path.rfind("/locations/"))) + "/locations/global";
   }
   return std::string(provider_path);
+}
+
+std::string LowerCaseName(std::string_view model) {
+  std::string lower(model);
+  for (char& c : lower) {
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
+  }
+  return lower;
+}
+
+bool IsVersionBelow(std::string_view model, std::string_view family, std::pair<int, int> version) {
+  const size_t at = model.find(family);
+  const std::string_view text = at == std::string_view::npos ? "" : model.substr(at + family.size());
+  std::pair<int, int> own;
+  const auto [rest, error] = std::from_chars(text.begin(), text.end(), own.first);
+  if (rest != text.end() && *rest == '.') {
+    std::from_chars(rest + 1, text.end(), own.second);
+  }
+  return error == std::errc() && own < version;
 }
 
 std::string ModelPath(const Request& request, std::string_view method) {

@@ -29,7 +29,8 @@ struct File {
 struct Request {
   Json body;  // The fields of a form are strings.
   std::span<const File> files;
-  std::string_view model;  // the provider's name of it
+  std::string_view model;       // the provider's name of it
+  std::string_view base_model;  // what the model is, in lower case
   provider::Type type;
   dialect::Losses& losses;
 };
@@ -45,6 +46,7 @@ struct Plan {
 struct Call {
   std::string path;  // It follows the provider's base path, unless the row has a service.
   std::string body;
+  std::string content_type = "application/json";
   Plan plan;
 };
 
@@ -68,7 +70,7 @@ enum class Service : uint8_t { kOwn, kDiscoveryEngine, kPolly };
 struct Row {
   std::string_view operation;  // routes::RouteInfo::operation
   std::string_view types;      // of providers
-  std::string_view models;     // One of these is a part of the model's name. "": any model
+  std::string_view models;     // One of these is a part of the model's name, in any case. "": any model
   std::string_view api;        // It names the provider's API in the manual.
   std::string_view unit;       // So does the unit that is billed.
   std::string_view fields;     // of the client's request. All others are dropped; "": none is.
@@ -85,9 +87,10 @@ const Row* Find(provider::Type type, std::string_view operation, std::string_vie
 // Returns the names that Find accepts, for an error message.
 std::string ModelsOf(provider::Type type, std::string_view operation);
 
-// `body` is JSON or a form. The result means nothing if `losses` has a rejection afterwards.
+// `body` is JSON or a form. The result means nothing if `losses` has a rejection afterwards. `base_model`
+// is what a deployment with a name of its own stands for; "": `model`.
 Call WriteCall(const Row& row, provider::Type type, std::string_view model, std::string_view body,
-               dialect::Losses& losses);
+               dialect::Losses& losses, std::string_view base_model = {});
 // Translates the body of a successful response.
 Result ReadResult(const Row& row, const Plan& plan, std::string_view body);
 

@@ -98,11 +98,16 @@ void WriteGeminiSpeech(const Request& request, Call& call) {
   PlanSound(request, "wav pcm", call.plan);
   call.path = ModelPath(request, ":generateContent");
 
-  // Gemini takes the style from the words before the text.
-  std::string text(request.body["instructions"].text());
+  // Older models take the style from the words before the text. Newer ones would read those aloud.
+  const std::string_view style = request.body["instructions"].text();
+  const bool is_older = IsVersionBelow(request.base_model, "gemini-", {3, 8});
+  std::string text(is_older ? style : "");
   text.append(text.empty() ? "" : ":\\n").append(RequiredText(request, "input"));
   JsonWriter writer(call.body);
   writer.Object().Array("contents").Object().Text("role", "user").Array("parts").Object().Text("text", text);
+  if (!is_older && !style.empty()) {
+    writer.Object("speechMetadata").Text("style", style).EndObject();
+  }
   writer.EndObject().EndArray().EndObject().EndArray();
   writer.Object("generationConfig").Raw("responseModalities", R"(["AUDIO"])");
   writer.Object("speechConfig").Object("voiceConfig").Object("prebuiltVoiceConfig");

@@ -9,6 +9,9 @@ namespace {
 constexpr std::string_view kGoogleTypes = "gemini vertex";
 constexpr std::string_view kImageFields = "prompt n size response_format stream";
 constexpr std::string_view kEditFields = "prompt n size response_format stream image image[] images mask";
+constexpr std::string_view kFluxModels = "flux.2 flux-2 flux2";
+constexpr std::string_view kFluxFields =
+    "prompt n size response_format stream image image[] images mask output_format seed steps guidance safety_tolerance";
 constexpr std::string_view kSpeechFields = "input voice response_format speed stream_format";
 constexpr std::string_view kTranscriptFields = "file language prompt response_format stream";
 constexpr std::string_view kRerankFields = "query documents top_n return_documents";
@@ -21,10 +24,19 @@ constexpr Row kMediaRows[] = {
      "prompt n size response_format stream output_format", WriteStabilityImage, ReadStabilityImages},
     {"/images/edits", kGoogleTypes, "-image banana", "generateContent", "tokens", kEditFields, WriteGeminiImage,
      ReadGeminiImages},
+    {"/images/generations", "azure", "mai-image", "MAI's", "tokens", kImageFields, WriteMaiImage, ReadAzureImages},
+    {"/images/edits", "azure", "mai-image", "MAI's", "tokens",
+     "prompt n response_format stream image image[] images mask", WriteMaiEdit, ReadAzureImages},
+    {"/images/generations", "azure", kFluxModels, "Black Forest Labs'", "images", kFluxFields, WriteFluxImage,
+     ReadAzureImages},
+    {"/images/edits", "azure", kFluxModels, "Black Forest Labs'", "images", kFluxFields, WriteFluxImage,
+     ReadAzureImages},
     {"/audio/speech", kGoogleTypes, "tts", "generateContent", "tokens",
      "input voice response_format speed stream_format instructions", WriteGeminiSpeech, ReadGeminiSpeech},
     {"/audio/speech", "bedrock", "polly-", "Amazon Polly", "characters", kSpeechFields, WritePolly, ReadPolly,
      Service::kPolly},
+    {"/audio/transcriptions", kGoogleTypes, "transcribe", "generateContent", "tokens",
+     "file language response_format stream", WriteSpeechRecognition, ReadTranscript},
     {"/audio/transcriptions", kGoogleTypes, "gemini", "generateContent", "tokens", kTranscriptFields,
      WriteTranscription, ReadTranscript},
     {"/audio/transcriptions", "bedrock", "voxtral", "Converse", "tokens", kTranscriptFields, WriteTranscription,
@@ -76,7 +88,8 @@ bool Serves(provider::Type type, std::string_view operation, std::string_view pa
 }
 
 const Row* Find(provider::Type type, std::string_view operation, std::string_view model) {
-  const auto in_name = [model](std::string_view part) { return model.find(part) != std::string_view::npos; };
+  const std::string name = LowerCaseName(model);
+  const auto in_name = [&name](std::string_view part) { return name.contains(part); };
   for (const Row& row : kMediaRows) {
     if (RowApplies(row, type, operation) && (row.models.empty() || AnyWord(row.models, in_name))) {
       return &row;

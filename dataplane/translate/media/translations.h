@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/media/media.h"
@@ -10,6 +11,12 @@
 namespace aurora::media {
 
 using dialect::JsonWriter;
+
+// azure_images.cc
+void WriteMaiImage(const Request& request, Call& call);
+void WriteMaiEdit(const Request& request, Call& call);
+void WriteFluxImage(const Request& request, Call& call);
+void ReadAzureImages(const Response& response, Result& result);
 
 // images.cc
 void WriteGeminiImage(const Request& request, Call& call);
@@ -25,6 +32,7 @@ void ReadPolly(const Response& response, Result& result);
 
 // transcripts.cc
 void WriteTranscription(const Request& request, Call& call);
+void WriteSpeechRecognition(const Request& request, Call& call);
 void WriteEnglishTranslation(const Request& request, Call& call);
 void ReadTranscript(const Response& response, Result& result);
 
@@ -40,6 +48,9 @@ void ReadOcr(const Response& response, Result& result);
 
 // media.cc
 bool HasWord(std::string_view list, std::string_view word);
+std::string LowerCaseName(std::string_view model);
+// Compares the version that follows `family` in the name. A model without one counts as the newest.
+bool IsVersionBelow(std::string_view model, std::string_view family, std::pair<int, int> version);
 // Returns the path of a method of one of Google's models, or that of an operation of a model on Bedrock.
 std::string ModelPath(const Request& request, std::string_view method);
 // Returns the content of a string that the request must have.

@@ -68,6 +68,9 @@ void ReadContent(Json content, AnswerSink& sink) {
     for (const Json thought : part["thinking"]) {
       sink.Run(BlockKind::kThinking, thought["text"].text());
     }
+    if (!part["text"] && !part["thinking"]) {
+      sink.SkipUnknown(part["type"].text());
+    }
   }
 }
 
@@ -122,6 +125,7 @@ void ReadChatAnswer(Json document, AnswerSink& sink) {
       ReadSources(document, sink.answer());
     }
     ReadImages(message["images"], sink);
+    sink.SkipUnknown(message["audio"].empty() ? "" : "audio");
     sink.Run(BlockKind::kRefusal, message["refusal"].text());
     ReadCalls(message["tool_calls"], sink);
     if (const Json call = message["function_call"]; call && message["tool_calls"].empty()) {  // the older form

@@ -67,6 +67,13 @@ class ChatRequestWriter : RequestWriterBase {
   }
 
   void Reasoning() {
+    const bool has_off_level = can_.controls_reasoning() && can_.reasoning_levels.Has(Effort::kNone);
+    if (request_.thinking.off() && !has_off_level && can_.thinking_switch != Capabilities::ThinkingSwitch::kNone) {
+      const std::string_view object = ThinkingSwitchOf(can_);
+      writer_.Raw(object.substr(1, object.size() - 2));
+      return;
+    }
+
     const Effort effort = EffortFor(request_.thinking, can_);
     if (effort == Effort::kUnset) {
       return;

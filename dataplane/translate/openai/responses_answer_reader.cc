@@ -38,6 +38,18 @@ void ReadOutputText(Json part, AnswerSink& sink) {
   }
 }
 
+// `whole`: the text has not come in events.
+void ReadMessageParts(Json parts, bool whole, AnswerSink& sink) {
+  for (const Json part : parts) {
+    if (!part["text"] && !part["refusal"]) {
+      sink.SkipUnknown(part["type"].text());
+    } else if (whole) {
+      ReadOutputText(part, sink);
+      sink.Run(BlockKind::kRefusal, part["refusal"].text());
+    }
+  }
+}
+
 // The other actions read a page that a search has found.
 void ReadSearchAction(Json action, Answer& answer) {
   if (action && action["type"].text() != "search") {
@@ -69,11 +81,10 @@ void EndItem(uint32_t key, Json item, bool whole, AnswerSink& sink) {
     ReadSearchAction(item["action"], sink.answer());
   } else if (type == "image_generation_call") {
     sink.Image(MediaTypeOf(item["result"].text(), "image/png"), item["result"].text());
-  } else if (type == "message" && whole) {
-    for (const Json part : item["content"]) {
-      ReadOutputText(part, sink);
-      sink.Run(BlockKind::kRefusal, part["refusal"].text());
-    }
+  } else if (type == "message") {
+    ReadMessageParts(item["content"], whole, sink);
+  } else {
+    sink.SkipUnknown(type);
   }
 }
 

@@ -1,9 +1,12 @@
 #include "dataplane/translate/translator/correct.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/translate/translator/context_room.h"
 #include "dataplane/translate/translator/fit.h"
+#include "dataplane/translate/translator/null_fields.h"
 #include "dataplane/translate/translator/system_role.h"
 
 namespace aurora::dialect {
@@ -24,6 +27,12 @@ std::vector<std::string_view> ListedWords(std::string_view list) {
     }
   }
   return words;
+}
+
+int64_t RoomOf(const Correction& correction) {
+  int64_t room = 0;
+  std::from_chars(correction.result.data(), correction.result.data() + correction.result.size(), room);
+  return room;
 }
 
 // The rest of the body keeps its bytes.
@@ -125,6 +134,12 @@ class Corrector {
         break;
       case Correction::Kind::kSystemRole:
         RewriteSystemRole(request_.body, losses_);
+        break;
+      case Correction::Kind::kNulls:
+        OmitNulls(request_.body);
+        break;
+      case Correction::Kind::kRoom:
+        Change(LowerLimit(RoomOf(correction), request_.body));
         break;
       case Correction::Kind::kNamespaces:  // It has decided the protocol.
         break;
@@ -232,6 +247,10 @@ bool Applies(const Correction& correction, const SentRequest& sent) {
       return std::ranges::count(BetasOf(sent), correction.rejected) > 0;
     case Correction::Kind::kSystemRole:
       return sent.protocol == Protocol::kMessages && MayHaveSystemRole(sent.body);
+    case Correction::Kind::kNulls:
+      return MayHaveNulls(sent.protocol, sent.body);
+    case Correction::Kind::kRoom:
+      return TokenLimitOf(sent.body) > RoomOf(correction);
     case Correction::Kind::kNamespaces:
       break;
   }

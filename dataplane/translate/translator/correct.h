@@ -22,7 +22,7 @@ struct SentRequest {
   std::string_view betas = {};  // the header anthropic-beta
 };
 
-// Empty: the error names nothing that can be corrected.
+// `error` is the body of the response, or its start. Empty: the error names nothing that can be corrected.
 std::vector<Correction> Diagnose(const SentRequest& sent, const Capabilities& capabilities, std::string_view error);
 
 // Correction::rejected for the member at this path; "": the request lacks it.

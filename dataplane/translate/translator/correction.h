@@ -14,6 +14,8 @@ struct Correction {
     kBeta,        // `rejected` is a value of the header anthropic-beta
     kSystemRole,  // system messages become the user's
     kNamespaces,  // the request goes to Chat Completions, with plain functions
+    kNulls,       // optional members that are null are omitted
+    kRoom,        // `result` is the token limit that fits beside the prompt of this one request
   };
 
   Kind kind = Kind::kReplace;

@@ -5,7 +5,9 @@
 
 #include "dataplane/http/payload/failure_class.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/translate/translator/context_room.h"
 #include "dataplane/translate/translator/correct.h"
+#include "dataplane/translate/translator/null_fields.h"
 
 namespace aurora::dialect {
 namespace {
@@ -22,7 +24,7 @@ struct Tunable {
 };
 
 constexpr std::string_view kLimitNames =
-    "max_tokens|max_completion_tokens|max_output_tokens|maxoutputtokens|maxtokens|maximum tokens";
+    "max_tokens|max_completion_tokens|max_output_tokens|maxoutputtokens|maxtokens|maximum tokens|max_new_tokens";
 constexpr std::string_view kEffortNames = "reasoning_effort|reasoningeffort|effort";
 constexpr std::string_view kLevelNames = "thinking level|thinking_level|thinkinglevel";
 
@@ -96,6 +98,20 @@ std::optional<Number> NumberAtStart(std::string_view text) {
   return std::from_chars(text.begin(), text.end(), number).ec == std::errc() ? std::optional(number) : std::nullopt;
 }
 
+// `error` is in lower case. Most servers name the member, and some only the type of its value.
+std::vector<Correction> DiagnoseNulls(const SentRequest& sent, std::string_view error) {
+  if (!MayHaveNulls(sent.protocol, sent.body)) {
+    return {};
+  }
+  const auto is_named = [error](const std::string& name) {
+    return FindAnyWord(error, InLowerCase(name) + "|null|nonetype") != std::string_view::npos;
+  };
+  if (std::ranges::none_of(NamesOfNulls(sent.body), is_named)) {
+    return {};
+  }
+  return {{.kind = Correction::Kind::kNulls}};
+}
+
 class Diagnosis {
  public:
   Diagnosis(const SentRequest& sent, const Capabilities& capabilities, Json document)
@@ -119,7 +135,7 @@ class Diagnosis {
     } else if (!IsAboutContent()) {
       Parameters();
     }
-    return std::move(found_);
+    return found_.empty() ? DiagnoseNulls(sent_, param_ + " " + message_) : std::move(found_);
   }
 
  private:
@@ -239,7 +255,7 @@ class Diagnosis {
 
   void Limit(std::string_view path) {
     constexpr int64_t kMaximumMin = 1000;  // A lower number may be the start of one with separators.
-    if (Says("context|budget_tokens")) {
+    if (Says("context|budget_tokens|`inputs`|max_model_len")) {
       return;  // What is left of the context window differs with each request.
     }
     if (const int64_t most = StatedMaximum(); most > 0) {
@@ -326,9 +342,14 @@ class Diagnosis {
 }  // namespace
 
 std::vector<Correction> Diagnose(const SentRequest& sent, const Capabilities& capabilities, std::string_view error) {
+  if (const int64_t room = RoomAfter(error, sent.body); room > 0) {
+    return {{.kind = Correction::Kind::kRoom, .result = std::to_string(room)}};
+  }
+
+  // An error that lists each of an agent's tools is long, and some servers reject a null in plain text.
   JsonTree tree;
   if (error.size() > llm::kErrorBytesMax || !tree.Parse(error)) {
-    return {};
+    return DiagnoseNulls(sent, InLowerCase(error.substr(0, llm::kErrorBytesMax)));
   }
   return Diagnosis(sent, capabilities, tree.root()).Find();
 }

@@ -4,6 +4,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/scan/scan.h"
+#include "dataplane/http/payload/json_members.h"
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/names.h"
 #include "dataplane/translate/ir/text.h"
@@ -11,6 +12,7 @@
 #include "dataplane/translate/protocols/table.h"
 #include "dataplane/translate/translator/files.h"
 #include "dataplane/translate/translator/fit.h"
+#include "dataplane/translate/translator/null_fields.h"
 #include "dataplane/translate/translator/system_role.h"
 #include "dataplane/translate/translator/translate.h"
 
@@ -195,9 +197,28 @@ bool RewritesSystemRole(Protocol protocol, const Capabilities& capabilities) {
   return protocol == Protocol::kMessages && !capabilities.system_role && capabilities.AdaptsRelayed(/*by_alias=*/true);
 }
 
+// An effort that the client has set itself takes precedence.
+bool NeedsThinkingSwitch(Protocol protocol, const Capabilities& capabilities, Json body) {
+  return protocol == Protocol::kChat && capabilities.thinking_switch != Capabilities::ThinkingSwitch::kNone &&
+         body["thinking"]["type"].text() == "disabled" && !body["reasoning_effort"] && !body["reasoning"];
+}
+
 // A provider that rejects the option reports usage without it, so nothing is lost.
 bool TakesStreamOptions(provider::Type type) {
   return provider::InfoOf(type).takes_stream_options || type == provider::Type::kBedrock;
+}
+
+// Makes the changes that need no walk through the messages. `out` is the copy of `body`.
+void AdaptCopy(Json body, Protocol protocol, const Capabilities& capabilities, Losses& losses, std::string& out) {
+  if (RewritesSystemRole(protocol, capabilities)) {
+    RewriteSystemRole(out, losses);
+  }
+  if (NeedsThinkingSwitch(protocol, capabilities, body)) {
+    out = llm::MergeDefaults(out, ThinkingSwitchOf(capabilities));
+  }
+  if (!capabilities.null_fields) {
+    OmitNulls(out);
+  }
 }
 
 void AskForUsage(Json options, JsonWriter& writer) {
@@ -221,10 +242,17 @@ bool MayNeedAdapting(Protocol protocol, const Capabilities& capabilities, std::s
   if (NeedsCacheMark(protocol, capabilities, body)) {
     return true;
   }
+  if (!capabilities.null_fields && MayHaveNulls(protocol, body)) {
+    return true;
+  }
   if (RewritesSystemRole(protocol, capabilities)) {
     return MayHaveSystemRole(body);
   }
   const auto has = [body](std::string_view name) { return scan::Contains(body, name); };
+  const bool has_switch = capabilities.thinking_switch != Capabilities::ThinkingSwitch::kNone;
+  if (protocol == Protocol::kChat && has_switch && has(R"("thinking")") && has(R"("disabled")")) {
+    return true;
+  }
   const bool adapts_calls = capabilities.reasoning_history == History::kRequired ||
                             capabilities.tool_ids != Capabilities::ToolIds::kAny ||
                             capabilities.after_tool_results == Capabilities::AfterResults::kAssistant;
@@ -272,9 +300,7 @@ void CopyRequest(Json body, const CopyRules& rules, memory::Arena& arena, Losses
   if (const auto added = std::ranges::find_if(changes, &ParameterChange::adds); added != changes.end()) {
     AddFitted(*added, out);
   }
-  if (RewritesSystemRole(rules.protocol, capabilities)) {
-    RewriteSystemRole(out, losses);
-  }
+  AdaptCopy(body, rules.protocol, capabilities, losses, out);
   if (messages.lost_thinking() || others.lost_thinking()) {
     losses.Drop(format.fields.list, "thinking");
   }

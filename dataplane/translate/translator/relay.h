@@ -1,6 +1,6 @@
 // Copies a request between a client and a provider of the same protocol, without thinking that another protocol's
-// provider has signed, and with the bytes of fetched files in place of their addresses. It also applies `auto_cache`
-// and `adapt_relayed`.
+// provider has signed, and with the bytes of fetched files in place of their addresses. It also applies `auto_cache`,
+// `adapt_relayed`, `null_fields` and `thinking_switch`.
 // Thread: pure. Always: everything else stays as it was written, unknown fields too.
 #pragma once
 

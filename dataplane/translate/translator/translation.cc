@@ -8,6 +8,7 @@
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/translate/clouds/vertex_partners.h"
 #include "dataplane/translate/translator/correct.h"
+#include "dataplane/translate/translator/dropped_fields.h"
 #include "dataplane/translate/translator/embedding_jobs.h"
 #include "dataplane/translate/translator/fit.h"
 #include "dataplane/translate/translator/google_requests.h"
@@ -36,6 +37,8 @@ provider::Capabilities CapabilitiesOfTask(const Task& task, const model::Facts* 
   capabilities.auto_cache = capabilities.auto_cache || (task.alias != nullptr && task.alias->auto_cache);
   if (capabilities.adapt_relayed == provider::Capabilities::Relayed::kUnchanged) {
     capabilities.tool_namespaces = true;
+    capabilities.null_fields = true;
+    capabilities.thinking_switch = provider::Capabilities::ThinkingSwitch::kNone;
   }
   if (!capabilities.AdaptsRelayed(task.alias != nullptr) || task.route->action != Action::kGenerate) {
     capabilities.adapt_relayed = provider::Capabilities::Relayed::kUnchanged;
@@ -128,6 +131,14 @@ bool IsCount(const Task& task) {
   return task.route->action == Action::kCountTokens;
 }
 
+// Azure serves most of its models for images in OpenAI's own API.
+bool TranslatesMedia(const Task& task) {
+  const model::Provider& provider = *task.provider;
+  const std::string_view model = task.base_model.empty() ? task.model_there : task.base_model;
+  return media::Serves(provider.type, task.route->operation, task.route->path) &&
+         (!provider.Speaks(Protocol::kChat) || media::Find(provider.type, task.route->operation, model) != nullptr);
+}
+
 // Only OpenAI and Azure have a counter among those that speak OpenAI's protocol.
 Protocol CounterProtocol(const Task& task, const provider::Capabilities& capabilities) {
   const provider::Type type = task.provider->type;
@@ -192,6 +203,9 @@ bool Needed(const Task& task) {
       return true;
     }
   }
+  if (task.route->action == Action::kGenerate && dialect::MayHaveFields(NamesOf(task), task.drop_fields)) {
+    return true;
+  }
   if (IsEmbedding(task)) {
     const bool gemini_api = task.provider->dialect == Protocol::kGemini && !PointsToVertex(*task.provider);
     return task.provider->dialect != task.route->dialect ||
@@ -203,7 +217,7 @@ bool Needed(const Task& task) {
   }
   const bool at_vertex = task.provider->dialect == model::Dialect::kVertex;
   if (task.route->action == Action::kMedia) {
-    return media::Serves(task.provider->type, task.route->operation, task.route->path);
+    return TranslatesMedia(task);
   }
   if (IsOther(task)) {
     return !task.provider->Speaks(client) && !at_vertex;
@@ -271,12 +285,40 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
       counts_(IsCount(task)),
       array_(WantsArray(task)),
       offloads_(task.offloads) {
-  Translate(task);
+  if (task.drop_fields.empty()) {
+    Translate(task);
+  } else {
+    TranslateWithoutFields(task);
+  }
   ApplyCorrections(task, protocol_, request_);
   // Only OpenAI's errors have a member for the name of the field.
   if (dialect::Failure& refusal = request_.refusal;
       !refusal.param.empty() && provider::FamilyOf(client_) != Protocol::kChat) {
     refusal.message.insert(0, std::exchange(refusal.param, {}) + ": ");
+  }
+}
+
+// An operator may name a member as the client writes it, or as the provider gets it.
+void Translation::TranslateWithoutFields(const Task& task) {
+  dialect::Losses losses;
+  Task reduced = task;
+  std::optional<std::string> body = dialect::WithoutFields(task.body, task.drop_fields, losses);
+  if (body.has_value()) {
+    const size_t size = body->size();
+    reduced.body = std::string_view(body->append(memory::kPaddingBytes, '\0')).substr(0, size);
+    reduced.abridged = {};
+  }
+  Translate(reduced);
+
+  const auto reduce = [&](std::string& written) {
+    if (std::optional<std::string> rest = dialect::WithoutFields(written, task.drop_fields, losses)) {
+      written = *std::move(rest);
+    }
+  };
+  reduce(request_.body);
+  std::ranges::for_each(request_.more, reduce);
+  if (!losses.dropped().empty()) {
+    NoteDropped(losses.dropped());
   }
 }
 

@@ -40,9 +40,10 @@ struct Task {
   const routes::RouteInfo* route = nullptr;  // of the client
   std::string_view query;                    // of the client's path
   std::string_view body;
-  std::string_view abridged = {};  // of the body, as llm::RequestScan::abridged
-  std::string_view model;          // the name that the client used
-  std::string_view model_there;    // the name that the provider uses
+  std::string_view abridged = {};    // of the body, as llm::RequestScan::abridged
+  std::string_view model;            // the name that the client used
+  std::string_view model_there;      // the name that the provider uses
+  std::string_view base_model = {};  // of a stored model; "": its name says what it is
   const model::Provider* provider = nullptr;
   int64_t output_max = 0;                                // the model's largest output in tokens; 0 = unknown
   const provider::Capabilities* capabilities = nullptr;  // null: the catalog does not list the model
@@ -59,7 +60,8 @@ struct Task {
   dialect::Files* files = nullptr;  // see dialect::RequestFacts
   const model::UnknownNames* unknown_names = nullptr;
   std::string betas = {};
-  std::string extra_body = {};  // of the alias's target
+  std::string extra_body = {};                // of the alias's target
+  std::vector<std::string> drop_fields = {};  // likewise
   NativeUse native = NativeUse::kNever;
   std::string api_version = {};       // of a Messages client, for the body at a cloud; "": the first version
   std::string guardrail_config = {};  // for Converse, in place of the client's headers, which it does not read
@@ -159,6 +161,8 @@ class Translation final : public steps::ResponseFilter {
 
   // Null unless the request is for images, speech, reranking or OCR.
   const media::Row* media() const { return media_; }
+  // The Content-Type of such a request.
+  std::string_view media_type() const { return media_type_; }
   // What the provider bills for such a request beside tokens. It is known after OnBody.
   const model::UnitCounts& media_units() const { return media_units_; }
 
@@ -207,6 +211,7 @@ class Translation final : public steps::ResponseFilter {
   std::optional<std::array<uint8_t, 32>> body_sha256;  // A job may have computed it for a signature.
 
  private:
+  void TranslateWithoutFields(const Task& task);
   void Translate(const Task& task);
   void TranslateCommon(const Task& task, const dialect::RequestFacts& facts);
   void BeginAnswer(const Task& task, dialect::Protocol provider);
@@ -246,6 +251,7 @@ class Translation final : public steps::ResponseFilter {
   std::optional<dialect::Protocol> native_;
   const media::Row* media_ = nullptr;
   media::Plan media_plan_;
+  std::string media_type_;
   model::UnitCounts media_units_;
   std::string_view whole_type_ = "application/json";  // of a response that no AnswerTranslator writes
   size_t bulk_at_ = 0;

@@ -11,7 +11,9 @@ void Translation::TranslateMedia(const Task& task) {
   const std::string_view operation = task.route->operation;
   dialect::Losses losses;
   media::Call call;
-  const media::Row* const row = media::Find(provider.type, operation, task.model_there);
+  const std::string_view base_model = task.base_model.empty() ? task.model_there : task.base_model;
+  const media::Row* row = media::Find(provider.type, operation, base_model);
+  row = row == nullptr ? media::Find(provider.type, operation, task.model_there) : row;
   if (row == nullptr) {
     losses.Refuse("model",
                   "Provider '" + provider.name + "' serves " + std::string(task.route->path) + " with models named " +
@@ -19,7 +21,7 @@ void Translation::TranslateMedia(const Task& task) {
                       "'.",
                   "unsupported_operation");
   } else {
-    call = media::WriteCall(*row, provider.type, task.model_there, task.body, losses);
+    call = media::WriteCall(*row, provider.type, task.model_there, task.body, losses, base_model);
   }
   if (losses.refused()) {
     request_.refusal = dialect::RefusalOf(losses);
@@ -35,6 +37,7 @@ void Translation::TranslateMedia(const Task& task) {
     request_.operation.insert(0, media::BasePathOf(row->service, provider.base_path));
   }
   request_.dropped = losses.dropped();
+  media_type_ = std::move(call.content_type);
   media_plan_ = std::move(call.plan);
   media_plan_.unix_s = task.unix_s;
 }

@@ -88,6 +88,16 @@ bool TakesThinking(const VendorTarget& target, const Request& request) {
                         "additionalModelRequestFields.top_k", "inferenceConfig.temperature", "inferenceConfig.topP"});
 }
 
+// DeepSeek, Z.ai and Moonshot turn thinking off in this way, so their clients send it to any model.
+bool TurnsThinkingOff(Json thinking, const VendorTarget& target, const Request& request) {
+  const Capabilities& can = target.capabilities;
+  const bool has_switch =
+      target.protocol == Protocol::kChat && can.thinking_switch != Capabilities::ThinkingSwitch::kNone;
+  const bool can_stop = has_switch || (can.controls_reasoning() && can.reasoning_levels.Has(Effort::kNone));
+  return thinking["type"].text() == "disabled" && can_stop && request.thinking.effort == Effort::kUnset &&
+         !OperatorSets(target, {"thinking", "additionalModelRequestFields.thinking"});
+}
+
 // The members of a request win over those of extra_body.
 bool ReplacesOperatorsFilter(const VendorTarget& target, const WebSearch& search) {
   const std::string_view tools = llm::FindMember(target.extra_body, "tools");
@@ -152,7 +162,11 @@ std::string TakeVendorFields(Json body, const VendorTarget& target, Request& req
     return members;
   }
   if (const Json thinking = body["thinking"]) {
-    TakesThinking(target, request) ? ReadMessagesThinking(thinking, request.thinking, losses) : losses.Drop("thinking");
+    if (TakesThinking(target, request) || TurnsThinkingOff(thinking, target, request)) {
+      ReadMessagesThinking(thinking, request.thinking, losses);
+    } else {
+      losses.Drop("thinking");
+    }
   }
   if (request.search.google && OperatorSets(target, {"tools"})) {
     losses.Drop(std::exchange(request.search, {}).name);

@@ -214,12 +214,15 @@ def test_a_viewer_may_rehearse_and_a_team_may_not(busy: Node) -> None:
 
 
 def test_a_plan_counts_the_requests_that_a_new_target_cannot_take(busy: Node) -> None:
+    def reasons_of(planned: Json) -> dict[str, int]:
+        effects = planned["traffic"]["effects"]
+        return {each["reason"]: each["requests"] for each in effects if each["type"] == "newly_rejected"}
+
+    # Images pass over the first target, and long prompts do not.
     planned = plan(busy, alias("chat", "spare/m", "main/m"))
-    reasons = {
-        each["reason"]: each["requests"] for each in planned["traffic"]["effects"] if each["type"] == "newly_rejected"
-    }
-    assert planned["harmful"] and planned["traffic"]["newly_rejected"] == 17
-    assert reasons == {"they exceed the context window of spare/m (8000 tokens)": 12, "spare/m takes no images": 5}
+    assert planned["harmful"] and planned["traffic"]["newly_rejected"] == 12
+    assert reasons_of(planned) == {"they exceed the context window of spare/m (8000 tokens)": 12}
+    assert reasons_of(plan(busy, alias("chat", "spare/m")))["spare/m takes no images"] == 5
 
     covered = plan(busy, alias("chat", "spare/m", context_window_fallbacks=["main/m"]))
     assert [each["reason"] for each in covered["traffic"]["effects"] if "window" in each["reason"]] == []

@@ -127,6 +127,26 @@ def pages_of(body: Json) -> Json:
     return {"pages": pages, "model": body["model"], "usage_info": {"pages_processed": 3, "doc_size_bytes": 9}}
 
 
+def image_of_mai(call: Call, is_edit: bool) -> Json:
+    if is_edit:
+        only(form := form_of(call), "model prompt image")
+        require(form["image"].startswith(b"\x89PNG"), "The image must be a PNG or JPEG file")
+    else:
+        only(body := call.json(), "model prompt width height")
+        pixels_max = 1024 * 1024 if "2.5" in body["model"] else 1536 * 1536
+        require(min(body["width"], body["height"]) >= 768 and body["width"] * body["height"] <= pixels_max, "Bad size")
+    usage = {"num_output_tokens": 1000, "num_input_text_tokens": 10, "num_input_image_tokens": 500 * is_edit}
+    return {"created": 1, "data": [{"b64_json": encoded(PNG)}], "usage": usage}
+
+
+def embedding_of_nova(body: Json) -> Json:
+    only(body, "schemaVersion taskType singleEmbeddingParams")
+    only(options := body["singleEmbeddingParams"], "embeddingPurpose embeddingDimension text")
+    only(options["text"], "truncationMode value")
+    require(body["taskType"] == "SINGLE_EMBEDDING" and options["embeddingDimension"] in (256, 384, 1024, 3072), "Bad")
+    return {"embeddings": [{"embeddingType": "TEXT", "embedding": [0.5] * options["embeddingDimension"]}]}
+
+
 class Account:
     """What OpenAI, Azure, Mistral or Anthropic stores."""
 
@@ -283,9 +303,17 @@ class MediaClouds(JsonServer):  # type: ignore[misc]
             ranked = ranked[: call.json().get("top_n")]
             return {"results": [{"index": index, "relevance_score": score} for index, score in ranked]}
 
+        if path in ("/mai/v1/images/generations", "/mai/v1/images/edits"):
+            return image_of_mai(call, is_edit=path.endswith("/edits"))
+        if re.fullmatch("/providers/blackforestlabs/v1/flux-2-(pro|flex)", path):
+            require(call.query["api-version"] == "preview", "Resource not found", 404)
+            only(call.json(), "model prompt width height output_format seed input_image input_image_2")
+            return {"data": [{"b64_json": encoded(PNG)}]}
+
         match = re.fullmatch(r"/openai/deployments/([^/]+)/(.+)", path)
         assert match, path
         model, operation = match.groups()
+        require(not model.lower().startswith(("mai-image", "flux.2")), "Resource not found", 404)
         is_new = call.query["api-version"] >= "2025-03-01"
         if operation == "chat/completions":
             is_served = is_new or model not in ("o3-mini", "thinker")
@@ -312,6 +340,8 @@ class MediaClouds(JsonServer):  # type: ignore[misc]
             )
             output = {"message": {"role": "assistant", "content": [{"text": SAID}]}}
             return {"output": output, "stopReason": "end_turn", "usage": {"inputTokens": 1000, "outputTokens": 100}}
+        if "nova-2-multimodal-embeddings" in path:
+            return embedding_of_nova(body)
         if "rerank" in path:
             only(body, "query documents top_n" + (" api_version max_tokens_per_doc" if "cohere" in path else ""))
             require("cohere" not in path or body.get("api_version") == 2, "required key [api_version] not found")
@@ -365,7 +395,11 @@ class MediaClouds(JsonServer):  # type: ignore[misc]
             voice = config["speechConfig"]["voiceConfig"]["prebuiltVoiceConfig"]["voiceName"]
             require(config["responseModalities"] == ["AUDIO"] and voice in ("Kore", "Puck"), "Unknown voice")
             part = {"inlineData": {"mimeType": "audio/L16;codec=pcm;rate=24000", "data": encoded(SAMPLES)}}
-        candidate = {"content": {"role": "model", "parts": [part]}, "finishReason": "STOP"}
+        elif "coder" in path:
+            part = {"executableCode": {"language": "PYTHON", "code": "pass"}}
+        segments = [{"audioTranscription": {"text": word, "speakerLabel": "spk_1"}} for word in SAID.split()]
+        content = {"role": "model", "parts": segments if "transcribe" in path else [part]}
+        candidate = {"content": content, "finishReason": "STOP"}
         return {"candidates": [candidate], "usageMetadata": TOKENS}
 
     @staticmethod

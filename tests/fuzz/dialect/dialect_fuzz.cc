@@ -14,8 +14,12 @@
 
 #include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/ir/bounds.h"
+#include "dataplane/translate/translator/context_room.h"
 #include "dataplane/translate/translator/count.h"
+#include "dataplane/translate/translator/dropped_fields.h"
 #include "dataplane/translate/translator/embeddings.h"
+#include "dataplane/translate/translator/null_fields.h"
+#include "dataplane/translate/translator/request_media.h"
 #include "dataplane/translate/translator/translate.h"
 #include "shared/base/check.h"
 #include "tests/fuzz/linear.h"
@@ -186,6 +190,24 @@ void CheckFrames(std::string_view lines) {
   }
 }
 
+// The input serves as both the request and the error that it has caused.
+void CheckRemovals(std::string_view body) {
+  std::string without_nulls(body);
+  OmitNulls(without_nulls);
+  if (without_nulls != body) {
+    CheckJson(without_nulls);
+    AURORA_CHECK(NamesOfNulls(without_nulls).empty());
+  }
+
+  const std::vector<std::string> paths = {"temperature", "messages.content.type", "tools[*].name"};
+  Losses losses;
+  CheckJson(WithoutFields(body, paths, losses).value_or("{}"));
+
+  const int64_t room = RoomAfter(body, body);
+  AURORA_CHECK(room == 0 || (room >= kRoomMin && room < TokenLimitOf(body)));
+  MediaOfConversation(body);
+}
+
 void CheckInput(uint8_t choice, std::string_view input) {
   const auto protocol = [](bool later, int bits) {
     return !later ? static_cast<Protocol>(bits & 3) : (bits & 1) != 0 ? Protocol::kCohere : Protocol::kConverse;
@@ -199,6 +221,7 @@ void CheckInput(uint8_t choice, std::string_view input) {
       CheckRequest(client, provider, text);
       CheckEmbeddings(client, provider, text);
       CheckFiles(client, provider, text);
+      CheckRemovals(text);
       break;
     case 1:
       CheckAnswer(client, provider, text);

@@ -18,7 +18,8 @@ void CheckTranslation(const media::Row& row, std::string_view input) {
   dialect::JsonTree tree;
   const provider::Type type = row.types == "bedrock" ? provider::Type::kBedrock : provider::Type::kVertex;
   const media::Call call = media::WriteCall(row, type, row.models, input, losses);
-  AURORA_CHECK(losses.refused() || (tree.Parse(call.body) && call.path.starts_with('/')));
+  const bool is_form = call.content_type.starts_with("multipart/");
+  AURORA_CHECK(losses.refused() || ((is_form || tree.Parse(call.body)) && call.path.starts_with('/')));
 
   const media::Result result = media::ReadResult(row, call.plan, input);
   AURORA_CHECK(result.failure.status != 0 || result.content_type != "application/json" || tree.Parse(result.body));

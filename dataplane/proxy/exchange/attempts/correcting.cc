@@ -1,7 +1,10 @@
 #include "dataplane/proxy/exchange/attempts/correcting.h"
 
+#include <algorithm>
+
 #include "dataplane/http/headers/betas.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/proxy/exchange/attempts/fallback.h"
 #include "dataplane/proxy/exchange/attempts/target.h"
 #include "dataplane/translate/translator/correct.h"
 #include "dataplane/translate/translator/target_defaults.h"
@@ -13,6 +16,11 @@ bool AllowsCorrections(const translation::Task& task) {
   const routes::Action action = task.route->action;
   return (action == routes::Action::kGenerate || action == routes::Action::kCountTokens) &&
          translation::CapabilitiesOfModel(task).adapt_relayed != provider::Capabilities::Relayed::kUnchanged;
+}
+
+// These corrections have retries of their own, and are no reason to suspect other parameters.
+bool HasOwnRetries(dialect::Correction::Kind kind) {
+  return kind == dialect::Correction::Kind::kNulls || kind == dialect::Correction::Kind::kRoom;
 }
 
 }  // namespace
@@ -32,7 +40,7 @@ uint64_t Correcting::Scope() const {
   }
 
   task.rejected = HasRetried();
-  if (task.rejected) {
+  if (HasCorrections()) {
     for (const auto& [target, correction] : attempts_.log_->corrections) {
       if (target == attempts_.targets().current()) {
         task.corrections.push_back(correction);
@@ -46,11 +54,33 @@ uint64_t Correcting::Scope() const {
 
 [[gnu::cold]] bool Correcting::MayRetry(const http::Head& head) const {
   const bool can_resend = client_.replayable() && !upstream_.races() && context_.now < attempts_.deadline();
-  return can_resend && !HasRetried() && client_.request.by_model() && ResponsePreview::MayShowFailure(head) &&
+  const bool is_readable = head.body != http::Head::Body::kNone && answer::IsIdentity(head);
+  return can_resend && is_readable && client_.request.by_model() &&
          AllowsCorrections(TranslationTaskOf(client_, routing_));
 }
 
-std::vector<dialect::Correction> Correcting::Diagnose(std::string_view error) const {
+bool Correcting::HasRetryLeft(dialect::Correction::Kind kind) const {
+  constexpr ptrdiff_t kRoomRetriesMax = 4;  // A server that does not count the whole prompt may need several.
+  if (!HasOwnRetries(kind)) {
+    return !HasRetried();
+  }
+  const auto is_same = [&](const auto& made) {
+    return made.first == attempts_.targets().current() && made.second.kind == kind;
+  };
+  const ptrdiff_t made = HasCorrections() ? std::ranges::count_if(attempts_.log_->corrections, is_same) : 0;
+  return made < (kind == dialect::Correction::Kind::kRoom ? kRoomRetriesMax : 1);
+}
+
+std::vector<dialect::Correction> Correcting::Diagnose(llm::FailureClass in_body, std::string_view error) const {
+  std::vector<dialect::Correction> corrections = DiagnoseSent(error);
+  std::erase_if(corrections, [&](const dialect::Correction& correction) {
+    const bool helps = in_body == llm::FailureClass::kNone || correction.kind == dialect::Correction::Kind::kRoom;
+    return !helps || !HasRetryLeft(correction.kind);
+  });
+  return corrections;
+}
+
+std::vector<dialect::Correction> Correcting::DiagnoseSent(std::string_view error) const {
   const translation::Task task = TranslationTaskOf(client_, routing_);
   const provider::Capabilities capabilities = translation::CapabilitiesOfModel(task);
   const std::string betas = heads::AnthropicBetas(client_.request.headers());
@@ -66,22 +96,16 @@ std::vector<dialect::Correction> Correcting::Diagnose(std::string_view error) co
   return dialect::Diagnose({task.route->dialect, body, betas}, capabilities, error);
 }
 
-[[gnu::cold]] bool Correcting::PlanRetry(int status, std::string_view error) {
-  std::vector<dialect::Correction> corrections = Diagnose(error);
+[[gnu::cold]] bool Correcting::PlanRetry(int status, llm::FailureClass in_body, std::string_view error) {
+  std::vector<dialect::Correction> corrections = Diagnose(in_body, error);
   if (corrections.empty()) {
     return false;
   }
 
-  // The provider has worked, so the target resumes at once and keeps its retries.
-  attempts_.latest().connection = Attempts::Connection::kResponding;
-  attempts_.latest().status = static_cast<uint16_t>(status);
-  attempts_.latest().resumes = true;
-  attempts_.ReportHealth(AttemptFailure::kNone);
-  attempts_.LogAttempt(AttemptFailure::kNone);
-  attempts_.log_->resume_at = context_.now;
-  ++attempts_.log_->uncharged;
-
-  attempts_.log_->corrected |= attempts_.target_bit();
+  Fallback(attempts_).NoteMismatch(status);
+  if (!HasOwnRetries(corrections.front().kind)) {
+    attempts_.log_->corrected |= attempts_.target_bit();
+  }
   for (dialect::Correction& correction : corrections) {
     attempts_.log_->corrections.emplace_back(attempts_.targets().current(), std::move(correction));
   }
@@ -95,7 +119,8 @@ std::vector<dialect::Correction> Correcting::Diagnose(std::string_view error) co
     return;
   }
   for (const auto& [target, correction] : attempts_.log_->corrections) {
-    if (target == attempts_.targets().current()) {
+    // The room differs with each prompt.
+    if (target == attempts_.targets().current() && correction.kind != dialect::Correction::Kind::kRoom) {
       memory->Remember(attempts_.latest().target_id, Scope(), correction, context_.now);
     }
   }

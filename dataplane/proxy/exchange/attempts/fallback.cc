@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "dataplane/translate/translator/request_media.h"
+
 namespace aurora::exchange {
 namespace {
 
@@ -44,6 +46,16 @@ void Fallback::RepeatOnOtherRoute(int status) {
   latest.sent = false;
   latest.has_head = false;
   latest.location.reset();
+}
+
+void Fallback::NoteMismatch(int status) {
+  a_.latest_->connection = Attempts::Connection::kResponding;
+  a_.latest_->status = static_cast<uint16_t>(status);
+  a_.latest_->resumes = true;
+  a_.ReportHealth(AttemptFailure::kNone);
+  a_.LogAttempt(AttemptFailure::kNone);
+  a_.log_->resume_at = a_.context_.now;
+  ++a_.log_->uncharged;
 }
 
 void Fallback::RenewRetries() {
@@ -118,6 +130,18 @@ bool Fallback::Skip(bool for_search) {
   }
   ++a_.count_;  // The request's record names this target, so its attempt counts.
   return false;
+}
+
+[[gnu::cold]] bool Fallback::LeaveUnable(int status, std::string_view error, std::string_view request) {
+  const uint32_t next = a_.targets_.NextOfRole();
+  const bool may_go_on = a_.route().alias != nullptr && next < a_.route().count && !a_.targets_.by_account() &&
+                         a_.context_.now < a_.deadline_;
+  if (!may_go_on || !dialect::SaysMediaAreUnsupported(error) || dialect::MediaOfConversation(request) == 0) {
+    return false;
+  }
+  NoteMismatch(status);
+  a_.targets_.MoveTo(next);
+  return true;
 }
 
 // After a provider's failure, a 400 would tell the client not to repeat a request that may succeed later.

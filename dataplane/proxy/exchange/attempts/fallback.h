@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "dataplane/proxy/exchange/attempts/attempts.h"
 
@@ -23,16 +24,21 @@ class Fallback {
   // The provider has rejected the call before execution, and gets it again in another form. That costs no retry.
   void RepeatOnOtherRoute(int status);
 
+  // The provider has worked, but the request does not suit it. The next attempt begins at once, and costs no retry.
+  void NoteMismatch(int status);
+
   // The attempt has done a part of the work, which is paid and kept. If it fails, it counts as the first one.
   void RenewRetries();
 
-  // True in these three: another attempt follows, after Delay().
+  // True in these four: another attempt follows, after Delay().
   // Returns to a suspended target.
   bool Resume();
   // The attempt has failed, and neither a retry nor a later target is left.
   bool Leave(bool replayable);
   // The target cannot serve this request; `for_search`: because it cannot search.
   bool Skip(bool for_search);
+  // `error` is the start of the provider's response, and may say that the model takes no media of `request`.
+  bool LeaveUnable(int status, std::string_view error, std::string_view request);
   // Empty: at once.
   std::optional<Duration> Delay() const;
 

@@ -10,7 +10,7 @@ namespace {
 // Sorted, because the order of a route is random and each new text takes room in a table.
 using SkippedLines = std::set<std::string>;
 
-std::string_view WhyUnrouted(routing::RouteError error) {
+std::string_view WhyUnrouted(routing::RouteError error, bool skips_for_media) {
   switch (error) {
     case routing::RouteError::kNotFound:
       return "no enabled provider on this node has the model";
@@ -20,6 +20,9 @@ std::string_view WhyUnrouted(routing::RouteError error) {
       return "its provider does not serve this endpoint";
     case routing::RouteError::kNone:
       break;
+  }
+  if (skips_for_media) {
+    return "its model does not take the request's media, or a workflow or a budget excludes it";
   }
   return "a workflow, a budget or the limit of targets excludes it";
 }
@@ -34,7 +37,7 @@ void AddUnroutedTargets(const ClientSide& client, const Routing& routing, const 
         std::ranges::count(std::span(route.candidates).first(route.count), i, &routing::Candidate::target) == 0) {
       const routing::RouteError error =
           routing::ErrorOfTarget(client.catalog(), question, *client.context().health, alias, i);
-      lines.insert(alias.targets[i].model + "\t" + std::string(WhyUnrouted(error)));
+      lines.insert(alias.targets[i].model + "\t" + std::string(WhyUnrouted(error, routing.skips_for_media)));
     }
   }
 }

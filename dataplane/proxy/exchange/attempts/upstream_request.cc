@@ -10,9 +10,27 @@
 #include "dataplane/http/headers/target.h"
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/proxy/exchange/tools.h"
+#include "dataplane/translate/translator/dropped_fields.h"
 #include "dataplane/translate/translator/target_defaults.h"
 
 namespace aurora::exchange {
+namespace {
+
+// Absent: the body has none of them.
+std::optional<std::string> WithoutDroppedFields(std::span<const std::string_view> pieces,
+                                                std::span<const std::string> paths) {
+  if (std::ranges::none_of(pieces, [paths](std::string_view piece) { return dialect::MayHaveFields(piece, paths); })) {
+    return std::nullopt;
+  }
+  std::string body;
+  for (const std::string_view piece : pieces) {
+    body += piece;
+  }
+  dialect::Losses unlisted;
+  return dialect::WithoutFields(body, paths, unlisted);
+}
+
+}  // namespace
 
 bool LacksUsage(const Context& context, const ClientRequest& request, const model::Provider& provider) {
   if (!request.lacks_stream_usage()) {
@@ -58,6 +76,18 @@ std::array<std::string_view, 3> UpstreamRequest::WithDefaults(std::span<const st
                                                               std::string_view bulk) const {
   if (translation_ != nullptr && to_.defaults->extra_body.empty()) {
     return {pieces.front()};
+  }
+
+  // Translate has dropped the fields of a request for a generation, and of any that it has translated.
+  std::optional<std::string> reduced;
+  std::string_view whole;
+  if (translation_ == nullptr && request_.route().action != routes::Action::kGenerate) {
+    reduced = WithoutDroppedFields(pieces, to_.defaults->drop_fields);
+  }
+  if (reduced.has_value()) {
+    whole = *reduced;
+    pieces = {&whole, 1};
+    bulk = {};
   }
 
   llm::HollowObject body(pieces, bulk);
@@ -111,7 +141,8 @@ std::string_view UpstreamRequest::AppendForClaudeInCloud(std::vector<std::string
     version = AppendForClaudeInCloud(replaced, buffer);
   }
   if (media() != nullptr) {  // The client may have sent a form, and may accept only audio.
-    buffer.Append(heads::WithoutHeaders("Content-Type: application/json\r\nAccept: application/json\r\n", replaced));
+    const std::string type(translation_->media_type());
+    buffer.Append(heads::WithoutHeaders("Content-Type: " + type + "\r\nAccept: application/json\r\n", replaced));
     replaced.insert(replaced.end(), {"content-type", "accept"});
   }
   buffer.Append(heads::WithoutHeaders(version, replaced));

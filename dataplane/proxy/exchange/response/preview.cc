@@ -72,7 +72,8 @@ std::optional<llm::FailureClass> ResponsePreview::Add(std::string_view bytes, bo
     const std::optional<llm::FailureClass> failure = reading_.detector.Read(body(), last);
     const bool will_pass = failure == llm::FailureClass::kRateLimited &&
                            body().find("insufficient_quota") == std::string_view::npos;  // The account has no credit.
-    return !failure || will_pass ? failure : llm::FailureClass::kNone;
+    // A lower token limit may help against a full context.
+    return !failure || will_pass || failure == llm::FailureClass::kContextWindow ? failure : llm::FailureClass::kNone;
   }
   return reading_.purpose.classifies ? reading_.detector.Read(body(), last) : llm::FailureClass::kNone;
 }

@@ -11,6 +11,9 @@ std::string CacheSearch::KeyOfPolicy() const {
   std::string key = routing_.filters.CacheKey();
   if (const model::TargetDefaults* const defaults = attempts_.defaults(); defaults != nullptr) {
     key += "\n" + defaults->reasoning_effort + " " + std::to_string(defaults->max_tokens) + defaults->extra_body;
+    for (const std::string& path : defaults->drop_fields) {
+      key.append("\ndrop ").append(path);
+    }
   }
 
   // A cached response may come from a fallback, so a rule only shares responses with rules that have the same targets.

@@ -59,6 +59,12 @@ Next Translate::Run(Outbox& out) {
   translation::Task task = TranslationTaskOf(client_, routing_);
   NativeRoute(client_, routing_, upstream_).Plan(task);
   const model::TargetDefaults* const defaults = attempts_.defaults();
+  if (defaults != nullptr) {
+    task.drop_fields = defaults->drop_fields;
+  }
+  if (const model::Model* const listed = attempts_.model(); listed != nullptr) {
+    task.base_model = listed->base_model;
+  }
   const bool has_defaults = defaults != nullptr && task.route->action == routes::Action::kGenerate;
   const std::string added = has_defaults ? NativeRoute::PlanDefaults(*defaults, request.Hollow().text(), task) : "";
   if (const Correcting correcting(client_, routing_, upstream_); correcting.MayApply()) [[unlikely]] {

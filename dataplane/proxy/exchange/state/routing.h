@@ -37,9 +37,10 @@ struct Routing {
   // Whether another node may have to start from the request as the client has sent it.
   bool MayHandOver(const Context& context) const { return context.gate != nullptr || may_detour; }
 
-  [[no_unique_address]] Attempts attempts;  // The next three fit into its padding.
+  [[no_unique_address]] Attempts attempts;  // The next four fit into its padding.
   bool may_detour : 1 = false;              // The driver can pass the request on to a node that reaches its provider.
   bool may_offload : 1 = false;             // It can also do so because the policy of this node is outdated.
+  bool skips_for_media : 1 = false;         // A target was removed because it does not take the media of the request.
   uint8_t without_responses = 0;            // bit mask: the targets that have responded to /responses with 404
   std::unique_ptr<objects::ObjectAccess> objects;  // null: no stored object is concerned
   routing::Expansion expanded;                     // The route of `attempts` points into it.

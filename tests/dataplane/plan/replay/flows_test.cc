@@ -80,7 +80,7 @@ TEST_CASE("each obstacle leads where the retries lead", "[plan]") {
   };
   CHECK(with(Obstacle::kContextWindow, true) == Shares{0, 0, 100, 0});
   CHECK(with(Obstacle::kContextWindow, false) == Shares{0, 0, 0, 100});
-  CHECK(with(Obstacle::kMedia, true) == Shares{0, 0, 0, 100});
+  CHECK(with(Obstacle::kMedia, true) == Shares{0, 100, 0, 0});
   CHECK(with(Obstacle::kSearch, true) == Shares{0, 100, 0, 0});
 }
 

@@ -293,7 +293,8 @@ TEST_CASE("thinking that is turned off is sent or listed", "[dialect]") {
       {A, B, "bedrock", "us.anthropic.claude-sonnet-4-5-20250929-v1:0", off, R"("thinking":{"type":"disabled"})"},
       {A, B, "bedrock", "us.deepseek.r1-v1:0", off, "Hi", "thinking", "thinking"},
       {A, B, "bedrock", "qwen.qwen3-32b-v1:0", off, R"("reasoning_config":"low")", "\n", "thinking"},
-      {A, C, "vllm", "Qwen/Qwen3-8B", off, "Hi", "reasoning", "thinking"},
+      {A, C, "vllm", "Qwen/Qwen3-8B", off, R"("enable_thinking":false)", "reasoning"},
+      {A, C, "together", "Qwen/Qwen3-8B", off, "Hi", "reasoning", "thinking"},
       {A, C, "xai", "grok-4", off, "Hi", "reasoning", "thinking"},
       {A, C, "openai", "gpt-4o", off, "Hi", "reasoning"},
   });

@@ -103,7 +103,7 @@ TEST_CASE("a restriction, a malformed value and a quoted name are not corrected"
            {A, R"({"thinking":{"type":"adaptive"}})",
             "Adaptive thinking is not supported when tool_choice forces tool use."},
            {A, R"({"thinking":{"type":"adaptive"}})", "messages.1.content.0: `thinking` blocks cannot be modified."},
-           {A, R"({"max_tokens":9000})", "input length and `max_tokens` exceed context limit: 1 + 9000 > 8000"},
+           {A, R"({"max_tokens":9000})", "input length and `max_tokens` exceed context limit: 7000 + 9000 > 8000"},
            {C, R"({"temperature":7})", "Unsupported value of 'temperature'"},
            {C, R"({"temperature":"hot"})", "Unsupported value of 'temperature'"},
            {C, R"({"reasoning_effort":"hihg"})", "reasoning_effort must be one of low, high"},

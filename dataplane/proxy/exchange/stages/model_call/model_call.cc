@@ -10,6 +10,8 @@
 #include "dataplane/proxy/exchange/inputs.h"
 #include "dataplane/proxy/exchange/request/agent.h"
 #include "dataplane/routing/router/cloud_names.h"
+#include "dataplane/routing/router/inputs.h"
+#include "dataplane/translate/translator/request_media.h"
 #include "shared/provider/inference_profile.h"
 
 namespace aurora::exchange {
@@ -22,6 +24,19 @@ namespace {
   }
   const objects::ObjectPtr file = NamedObject(*context.snapshot, request);
   return file == nullptr ? std::string_view() : context.arena->Copy(file->provider);
+}
+
+// `likely` are the media that a search has found. The body is parsed only if they would remove a target.
+[[gnu::cold]] bool SkipUnableTargets(const ClientSide& client, uint8_t likely, routing::Route& targets) {
+  const ClientRequest& request = client.request;
+  const routes::Action action = request.route().action;
+  if (action != routes::Action::kGenerate && action != routes::Action::kCountTokens) {
+    return false;
+  }
+  routing::Route trial = targets;
+  return routing::DropUnableTargets(client.catalog(), request.model(), likely, trial) &&
+         routing::DropUnableTargets(client.catalog(), request.model(), dialect::MediaOfConversation(request.body()),
+                                    targets);
 }
 
 }  // namespace
@@ -76,6 +91,11 @@ Rejected ModelCall::ScanAndAdmit() {
     return verdict.rejected;
   }
 
+  // Admission has already removed the later targets of a request that may not fall back.
+  if (targets.alias != nullptr && targets.count > 1) {
+    const auto media = static_cast<uint8_t>(client_.record().media | llm::RecordingsIn(request.json().abridged));
+    routing_.skips_for_media = media != 0 && SkipUnableTargets(client_, media, targets);
+  }
   if (targets.by_latency) [[unlikely]] {
     Quotas(client_, routing_).Place();
   }
