@@ -128,6 +128,7 @@ class Database {
   void SetCheckpointOnClose(bool on);
 
  private:
+  friend class Scrubber;
   friend class Transaction;
   friend absl::Status CopyOnline(Database& from, Database& to, int pages, const std::function<bool()>& go_on);
   friend absl::Status Expose(Database& db, std::string_view name, std::string_view columns,
