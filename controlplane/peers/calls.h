@@ -22,6 +22,8 @@ class ClaimsFrame;
 class CountsConfirmation;
 class EnforcingLeaves;
 class EnrollmentSync;
+class ErasureCall;
+class ErasureProgress;
 class FailuresRequest;
 class FailuresResponse;
 class FileVersion;
@@ -36,6 +38,7 @@ class ResponseChunk;
 class RestoreRecordsRequest;
 class RestoreRecordsResponse;
 class RowQuestion;
+class TokenUses;
 class TurnsRequest;
 class UsageBlocksRequest;
 class UsageBlocksResponse;
@@ -60,6 +63,13 @@ constexpr Call<v1::ExplainRequest, v1::ExplainResponse> kExplain{"Explain", kQue
 constexpr Call<v1::RecentTrafficRequest, v1::RecentTraffic> kRecentTraffic{"RecentTraffic", Duration::Seconds(4)};
 // The same for a rehearsal, which may read for longer.
 constexpr Call<v1::RecentTrafficRequest, v1::RecentTraffic> kTrafficOfHour{"TrafficOfHour", Duration::Seconds(7)};
+
+// The secrets that guardrails have found, and the last uses of admin tokens.
+constexpr Call<v1::ListFoundSecretsRequest, v1::ListFoundSecretsResponse> kFoundSecrets{"FoundSecrets", kQueryTimeout};
+constexpr Call<Empty, v1::TokenUses> kTokenUses{"TokenUses", Duration::Seconds(2)};
+
+// Counts what an erasure would remove, or waits for a node to finish it. 0.6.0 responds with Unimplemented.
+constexpr Call<v1::ErasureCall, v1::ErasureProgress> kErase{"Erase", kQueryTimeout};
 
 // The receiver fetches the caller's usage and audit entries before it responds.
 constexpr Call<v1::HandoverRequest, v1::HandoverResponse> kHandover{"Handover", Duration::Seconds(5)};

@@ -28,6 +28,12 @@ std::shared_ptr<const Answer> Lru::Find(const Key& key, Instant now, Duration ag
   return found->second->answer;
 }
 
+void Lru::Clear(Gone& gone) {
+  while (!entries_.empty()) {
+    Remove(entries_.begin(), gone);
+  }
+}
+
 void Lru::Keep(const Key& key, std::shared_ptr<const Answer> answer, Gone& gone) {
   if (const auto known = index_.find(key); known != index_.end()) {
     Remove(known->second, gone);

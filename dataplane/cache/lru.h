@@ -28,6 +28,7 @@ class Lru {
   std::shared_ptr<const Answer> Find(const Key& key, Instant now, Duration age_max, Gone& gone);
   // Takes the place of an older answer with this key.
   void Keep(const Key& key, std::shared_ptr<const Answer> answer, Gone& gone);
+  void Clear(Gone& gone);
 
   size_t bytes() const { return bytes_; }
   size_t size() const { return index_.size(); }

@@ -3,6 +3,8 @@
 #include <optional>
 #include <string>
 
+#include "shared/erasure/selection.h"
+
 namespace aurora::server {
 
 static_assert(static_cast<int>(cache::Readers::kAll) == static_cast<int>(config::CacheScope::kAll) &&
@@ -23,6 +25,18 @@ CacheWiring::CacheWiring(const config::Config& config, metrics::Registry& regist
 void CacheWiring::Wire(Worker::Options& worker) const {
   worker.responses = responses_.get();
   worker.cache = cache_.get();
+}
+
+void CacheWiring::Erase(const erasure::Selection& erasures) const {
+  if (cache_ != nullptr) {
+    cache_->Clear();
+  }
+  if (responses_ != nullptr && erasures.has_people()) {
+    responses_->Erase([&erasures](std::string_view owner) {
+      const size_t path = owner.find('/');
+      return path != std::string_view::npos && erasures.ErasesRequest(owner.substr(path), /*started_at_us=*/0);
+    });
+  }
 }
 
 void CacheWiring::ServeResponsePage(const DataPlaneCall& call, const channel::Reply& reply) const {

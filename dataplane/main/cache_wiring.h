@@ -13,6 +13,10 @@
 #include "shared/config/config.h"
 #include "shared/metrics/metrics.h"
 
+namespace aurora::erasure {
+class Selection;
+}
+
 namespace aurora::server {
 
 class CacheWiring {
@@ -20,6 +24,8 @@ class CacheWiring {
   CacheWiring(const config::Config& config, metrics::Registry& registry, ControlCalls& calls);
 
   void Wire(Worker::Options& worker) const;
+  // Forgets the stored responses of these people, and all cached ones, which do not show whose they are.
+  void Erase(const erasure::Selection& erasures) const;
 
  private:
   void ServeResponsePage(const DataPlaneCall& call, const channel::Reply& reply) const;

@@ -41,6 +41,7 @@ inline constexpr std::string_view kPlaceholderKey = "PlaceholderKey";
 inline constexpr std::string_view kPersonalKeys = "PersonalKeys";
 inline constexpr std::string_view kSignOut = "SignOut";
 inline constexpr std::string_view kAppliedFile = "AppliedFile";
+inline constexpr std::string_view kErasure = "Erasure";
 
 // The id of a cluster's only Calendar.
 inline constexpr std::string_view kDefaultCalendar = "default";
@@ -144,6 +145,7 @@ inline constexpr std::array kKindTable = {
     NotInFiles(kPersonalKeys),
     NotInFiles(kSignOut),
     NotInFiles(kAppliedFile),
+    NotInFiles(kErasure),
 };
 
 // A kind that this version does not know is in no file, is denied to teams and refers to nothing.

@@ -48,6 +48,15 @@ bool FoundNoListener(const grpc::Status& status, bool tls) {
           (tls && (has("Socket closed") || has("Connection reset") || has("Broken pipe"))));
 }
 
+// These calls probe providers or wait for all nodes, however fast the called node is.
+int64_t ExtraMillisOf(std::string_view method) {
+  if (method == "PlanChange") {
+    return 15'000;
+  }
+  const bool is_erasure = method == "ErasePerson" || method == "EraseRequestText";
+  return is_erasure || method == "RehearseOutage" ? 40'000 : 0;
+}
+
 }  // namespace
 
 Client::Client(ClientOptions options) : options_(std::move(options)) {
@@ -93,8 +102,8 @@ grpc::Status Client::CallOnce(const google::protobuf::Message& request, google::
     return {grpc::StatusCode::INTERNAL, "no method maps " + request.GetTypeName() + " to " + response->GetTypeName()};
   }
   grpc::ClientContext context;
-  const int64_t probes_ms = method->name() == "PlanChange" ? 15'000 : method->name() == "RehearseOutage" ? 40'000 : 0;
-  const std::chrono::milliseconds timeout(options_.timeout_ms + probes_ms + WriteOptionsOf(request).timeout_ms());
+  const std::chrono::milliseconds timeout(options_.timeout_ms + ExtraMillisOf(method->name()) +
+                                          WriteOptionsOf(request).timeout_ms());
   context.set_deadline(std::chrono::system_clock::now() + timeout);
   if (!options_.token.empty()) {
     context.AddMetadata("authorization", "Bearer " + std::string(options_.token.Reveal()));

@@ -70,7 +70,9 @@ class FailureWatch;
 class OutageScenarios;
 class ReferenceFinder;
 class Rehearsal;
+class RetirementWatch;
 class Services;
+class TokenUses;
 class UsageKeeper;
 
 struct Deps {
@@ -95,6 +97,8 @@ struct Deps {
   FailureWatch* failures = nullptr;                              // set by Handlers
   UsageKeeper* usage = nullptr;                                  // set by Handlers
   std::shared_ptr<people::DirectoryReader> directory = nullptr;  // set by Handlers; for the store's thread
+  RetirementWatch* retirements = nullptr;                        // set by Handlers
+  TokenUses* token_uses = nullptr;                               // null: the uses of admin tokens are not recorded
   backup::BackupThread* backups = nullptr;
   std::string backup_dir;
   BucketBackups* bucket = nullptr;             // null: there is no bucket

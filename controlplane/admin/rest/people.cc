@@ -1,4 +1,4 @@
-// The routes of people.
+// The routes of people, and of erasures.
 #include <array>
 
 #include "controlplane/admin/rest/routes.h"
@@ -20,6 +20,17 @@ void CallAboutPerson(Call call) {  // NOLINT(performance-unnecessary-value-param
   status.ok() ? Show(call, request) : Fail(call, status);
 }
 
+void EraseRequestText(Call call) {  // NOLINT(performance-unnecessary-value-param): the signature of Route::run
+  v1::EraseRequestTextRequest request;
+  if (!OptionalBody(call, &request)) {
+    return;
+  }
+  request.set_id(call.id);
+  absl::Status status = ReadQuery(call, &request);
+  status.Update(Options(call, request.mutable_options()));
+  status.ok() ? Show(call, request) : Fail(call, status);
+}
+
 constexpr std::array kPeopleRoutes = {
     Route{http::Method::kGet,
           "people",
@@ -36,6 +47,16 @@ constexpr std::array kPeopleRoutes = {
           "user_path wait timeout_ms",
           CallAboutPerson<v1::UnblockPersonRequest>,
           {"UnblockPerson"}},
+    Route{http::Method::kPost,
+          "people/*name/erase",
+          "dry_run wait timeout_ms",
+          CallAboutPerson<v1::ErasePersonRequest>,
+          {"ErasePerson"}},
+    Route{http::Method::kPost,
+          "requests/:id/erase-text",
+          "dry_run wait timeout_ms",
+          EraseRequestText,
+          {"EraseRequestText"}},
     // This pattern matches the paths above too, so it comes last.
     Route{http::Method::kGet, "people/*name", "period", CallAboutPerson<v1::GetPersonRequest>, {"GetPerson"}},
 };

@@ -10,6 +10,7 @@
 #include "controlplane/admin/audit_copies/own_log.h"
 #include "controlplane/admin/budgets/reconciler.h"
 #include "controlplane/admin/services/handover.h"
+#include "controlplane/admin/usage_copies/erasure_keeper.h"
 #include "controlplane/admin/usage_copies/index_keeper.h"
 #include "controlplane/admin/usage_copies/keeper.h"
 #include "controlplane/changes/copies/keeper.h"
@@ -34,6 +35,7 @@ class Services final : public service::Service {
   Reply<v1::RepriceUsageResponse> AfterReprice(Reply<v1::RepriceUsageResponse> reply);
 
   UsageKeeper& usage() { return usage_; }
+  ErasureKeeper& erasures() { return erasures_; }
   BudgetReconciler& budgets() { return budgets_; }
   OwnAuditLog& own_audit() { return own_audit_; }
   AuditKeeper& audit() { return audit_; }
@@ -51,10 +53,11 @@ class Services final : public service::Service {
   BudgetReconciler budgets_{deps_, usage_};
   ChangeKeeper changes_{deps_};
   FailureWatch failures_;
+  ErasureKeeper erasures_{deps_};
 
   // Each service uses only earlier ones, so they stop in reverse order.
-  const std::vector<service::Service*> all_ = {&own_audit_, &audit_,   &marks_,   &usage_,   &log_index_,
-                                               &handover_,  &budgets_, &changes_, &failures_};
+  const std::vector<service::Service*> all_ = {&own_audit_, &audit_,   &marks_,   &usage_,    &log_index_,
+                                               &handover_,  &budgets_, &changes_, &failures_, &erasures_};
 };
 
 }  // namespace aurora::admin

@@ -1,6 +1,6 @@
 // FormerLogs: the rows that no present node has, as the cluster's bucket keeps them. controlplane/bucket has the real
 // ones. Source: docs/internals/request-log.md#in-the-bucket.
-// Thread: executor and the On calls on any. The others wait for the bucket, so only the executor may make them.
+// Thread: executor, Erase and the On calls on any. The others wait for the bucket, so only the executor may make them.
 // Errors: those of the bucket; DeadlineExceeded if it is too slow.
 #pragma once
 
@@ -17,6 +17,10 @@
 #include "controlplane/admin/usage/repriced_blocks.h"
 #include "controlplane/admin/usage/request_log.h"
 #include "controlplane/service/executor.h"
+
+namespace aurora::erasure {
+class Selection;
+}
 
 namespace aurora::traffic {
 
@@ -51,6 +55,11 @@ struct FormerRepricing {
   int64_t next_id = 0;                 // the first id of the next page; 0: this is the last one
 };
 
+struct BucketErasures {
+  std::set<std::string> finished_ids;
+  std::string obstacle;  // the latest error, or ""
+};
+
 class FormerLogs {
  public:
   virtual ~FormerLogs() = default;
@@ -70,6 +79,10 @@ class FormerLogs {
   virtual void OnOwnLogChanged() = 0;
   // Another node may have repriced rows in the bucket.
   virtual void OnBucketChanged() = 0;
+  // Has the erasures carried out in the bucket, and returns how far that has come. `in_own_log` are those of `all` that
+  // have left nothing in this node's own log. The same pointer stands for the same erasures.
+  using SharedSelection = std::shared_ptr<const erasure::Selection>;
+  virtual BucketErasures Erase(SharedSelection all, SharedSelection in_own_log) = 0;
 };
 
 // Has `read` query the former logs on their executor, and then calls `done` with what it has learnt, including any

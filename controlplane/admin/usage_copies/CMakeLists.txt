@@ -1,3 +1,3 @@
 aurora_module(admin_usage_copies PCH messages
-  SOURCES chunks.cc index_keeper.cc keeper.cc
-  DEPS aurora::admin_usage aurora::service)
+  SOURCES chunks.cc erasure_counts.cc erasure_keeper.cc index_keeper.cc keeper.cc
+  DEPS aurora::admin_usage aurora::erasure aurora::service)

@@ -118,6 +118,15 @@ absl::StatusOr<std::optional<sums::Interval>> LogQueries::FindOwnRepriced(Afterw
   return range;
 }
 
+traffic::BucketErasures LogQueries::Erase(SharedSelection all, SharedSelection in_own_log) {
+  traffic::BucketErasures progress = writer_.Erase(std::move(all), std::move(in_own_log));
+  const std::lock_guard lock(mutex_);
+  if (std::exchange(finished_erasures_, progress.finished_ids.size()) != progress.finished_ids.size()) {
+    cache_.Clear();
+  }
+  return progress;
+}
+
 void LogQueries::Stop() {
   queries_.Stop();
   cache_.Stop();

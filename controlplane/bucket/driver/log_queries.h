@@ -34,6 +34,7 @@ class LogQueries final : public traffic::FormerLogs {
   absl::StatusOr<std::optional<sums::Interval>> FindOwnRepriced(Afterwards afterwards) override;
   void OnOwnLogChanged() override { writer_.UploadSoon(); }
   void OnBucketChanged() override { cache_.ForgetList(); }
+  traffic::BucketErasures Erase(SharedSelection all, SharedSelection in_own_log) override;
 
   void Stop();
 
@@ -51,7 +52,8 @@ class LogQueries final : public traffic::FormerLogs {
   Connection connection_;
 
   std::mutex mutex_;
-  std::string cluster_id_;  // guarded by mutex_
+  std::string cluster_id_;        // guarded by mutex_
+  size_t finished_erasures_ = 0;  // guarded by mutex_; the cache has nothing of them
 
   ObjectCache cache_;
   traffic::Worker queries_{/*waiting_max=*/64, /*threads=*/2};

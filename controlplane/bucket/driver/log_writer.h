@@ -5,15 +5,19 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 
+#include "controlplane/admin/usage/former_logs.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/bucket/driver/connection.h"
 #include "controlplane/bucket/log_archive/compactor.h"
 #include "controlplane/bucket/log_archive/uploader.h"
 #include "shared/base/time.h"
+#include "shared/erasure/selection.h"
 
 namespace aurora::bucket {
 
@@ -25,6 +29,9 @@ class LogWriter {
   void Tick(Instant now, bool holds_claim);
   // Makes the next tick upload.
   void UploadSoon();
+  // See traffic::FormerLogs::Erase. The next ticks do the work.
+  using SharedSelection = traffic::FormerLogs::SharedSelection;
+  traffic::BucketErasures Erase(SharedSelection all, SharedSelection in_own_log);
   // Begins to send all that the bucket lacks.
   void Finish();
   // Blocks until that has ended, which it does soon after `cancel`.
@@ -37,9 +44,13 @@ class LogWriter {
  private:
   // These run on the threads of the workers.
   void UploadWhenDue(Instant now);
+  absl::Status OpenUploader();
   absl::Status Upload();
-  void CompactWhenDue(Instant now, bool merges);
-  absl::Status Compact(bool merges);
+  void EraseWhenDue(Instant now, const erasure::Selection& selection);
+  // Returns the ids of the erasures that have left nothing in the bucket.
+  absl::StatusOr<std::set<std::string>> EraseOwnObjects(const erasure::Selection& selection);
+  void CompactWhenDue(Instant now, bool merges, const SharedSelection& erasures);
+  absl::Status Compact(bool merges, const SharedSelection& erasures);
   void EndFinishStep();
 
   const config::Config& config_;
@@ -61,7 +72,18 @@ class LogWriter {
   int finish_steps_ = 0;  // that have not ended
   std::string problem_;
 
-  traffic::Worker uploads_{/*waiting_max=*/2};
+  SharedSelection erasures_ = std::make_shared<erasure::Selection>();
+  SharedSelection compacted_erasures_ = erasures_;  // those that the last merge of this node has carried out
+  SharedSelection own_erasures_ = erasures_;        // those that are finished in its own log
+  traffic::BucketErasures erased_;
+  std::string compaction_obstacle_;
+  Instant next_erasure_;
+  Instant next_erasing_merge_;
+  int erasure_attempts_ = 0;  // since `own_erasures_` has changed
+  bool is_erasing_ = false;
+
+  // The uploader also erases, so that nothing which it has read before an erasure is sent after it.
+  traffic::Worker uploads_{/*waiting_max=*/3};
   traffic::Worker compactions_{/*waiting_max=*/2};
 };
 

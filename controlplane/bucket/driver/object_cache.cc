@@ -70,6 +70,12 @@ void ObjectCache::ForgetList() {
   listing_ = nullptr;
 }
 
+void ObjectCache::Clear() {
+  const std::lock_guard lock(mutex_);
+  listing_ = nullptr;
+  Evict(/*bytes_max=*/0);
+}
+
 std::shared_ptr<ObjectCache::Listing> ObjectCache::BeginListing(const std::string& prefix,
                                                                 const std::string& occasion) {
   auto listing = std::make_shared<Listing>(occasion, Clock::now());

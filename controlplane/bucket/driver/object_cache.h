@@ -34,6 +34,8 @@ class ObjectCache {
                                                Clock::time_point since);
   // Call it after a write that the next list must show.
   void ForgetList();
+  // Deletes the stored objects too.
+  void Clear();
   // `version` tells the contents of one name apart.
   absl::StatusOr<std::string> Get(const std::string& name, const std::string& version, Clock::time_point deadline);
   void Prefetch(const std::string& name, const std::string& version);

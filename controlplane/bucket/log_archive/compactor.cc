@@ -5,13 +5,16 @@
 #include <span>
 #include <utility>
 
+#include "aurora/v1/erasure.pb.h"
 #include "controlplane/admin/usage/block_reads.h"
+#include "controlplane/bucket/log_archive/erasing.h"
 #include "controlplane/bucket/log_archive/piece.h"
 #include "controlplane/bucket/log_archive/prompts.h"
 #include "controlplane/bucket/log_archive/repricing.h"
 #include "controlplane/bucket/log_archive/row_merge.h"
 #include "shared/base/status.h"
 #include "shared/crypto/random.h"
+#include "shared/erasure/rows.h"
 
 namespace aurora::log_archive {
 namespace {
@@ -23,7 +26,8 @@ constexpr size_t kCallersMax = 20'000;
 // One change of a day's index.
 class Compactor::DayMerge {
  public:
-  DayMerge(bucket::Vault& vault, const Layout& layout, int64_t day) : vault_(vault), layout_(layout), day_(day) {}
+  DayMerge(bucket::Vault& vault, const Layout& layout, int64_t day, const erasure::Selection& erasures)
+      : vault_(vault), layout_(layout), day_(day), erasures_(erasures) {}
 
   absl::Status Run(std::span<const v1::LogPieceInfo> added) {
     AURORA_RETURN_IF_ERROR(vault_.CheckConditionalWrites());
@@ -36,7 +40,9 @@ class Compactor::DayMerge {
     for (const auto& [node_id, pieces] : by_node) {
       AURORA_RETURN_IF_ERROR(MergeNode(pieces));
     }
-    if (merged_.empty() && !has_other_key_) {
+    const erasure::Selection pending = PendingErasures();
+    AURORA_RETURN_IF_ERROR(EraseInOtherPieces(pending));
+    if (merged_.empty() && !has_other_key_ && pending.empty()) {
       return absl::OkStatus();
     }
 
@@ -88,11 +94,12 @@ class Compactor::DayMerge {
 
     PieceBuilder builder;
     absl::Status written;
+    std::string request_id;
     const auto add = [&](const schema::UsageRow& row, const v1::LogPieceInfo& source, int64_t revision) {
       if (!builder.Takes(row)) {
         written = Write(builder.Finish());
       }
-      builder.Add(row, revision, source.region());
+      builder.Add(erasures_.ErasesRow(row) ? erasure::Erased(row, request_id) : row, revision, source.region());
       NoteCaller(row.auth_key_id, row.user_path);
       return written.ok();
     };
@@ -100,6 +107,54 @@ class Compactor::DayMerge {
     AURORA_RETURN_IF_ERROR(MergeRows(std::move(pieces), Order::kOldestFirst, /*text=*/"", load, add));
     AURORA_RETURN_IF_ERROR(written);
     return builder.empty() ? absl::OkStatus() : Write(builder.Finish());
+  }
+
+  // Returns the erasures of people that reach into the index.
+  std::vector<erasure::Selection::Shared> ErasuresOf(const v1::LogDay& index) const {
+    int64_t oldest_start_us = INT64_MAX;
+    for (const v1::LogPieceInfo& piece : index.pieces()) {
+      oldest_start_us = std::min(oldest_start_us, piece.oldest_start_us());
+    }
+    std::vector<erasure::Selection::Shared> reaching;
+    for (const auto& [id, one] : erasures_.by_id()) {
+      if (!one->person().empty() && one->until_us() >= oldest_start_us) {
+        reaching.push_back(one);
+      }
+    }
+    return reaching;
+  }
+
+  erasure::Selection PendingErasures() const {
+    const std::set<std::string> done(stored_.erasure_ids().begin(), stored_.erasure_ids().end());
+    erasure::Selection pending;
+    for (const erasure::Selection::Shared& one : ErasuresOf(stored_)) {
+      if (!done.contains(one->id())) {
+        pending.Add(*one);
+      }
+    }
+    return pending;
+  }
+
+  // Those that MergeNode has written again have nothing to erase.
+  absl::Status EraseInOtherPieces(const erasure::Selection& pending) {
+    const auto is_erased = [&pending](const v1::LogDay::Caller& caller) {
+      return pending.ErasesRequest(caller.user_path(), /*started_at_us=*/0);
+    };
+    if (!stored_.has_more_callers() && std::ranges::none_of(stored_.callers(), is_erased)) {
+      return absl::OkStatus();
+    }
+
+    for (const v1::LogPieceInfo& piece : stored_.pieces()) {
+      if (merged_.contains(piece.name())) {
+        continue;
+      }
+      AURORA_ASSIGN_OR_RETURN(std::vector<Piece> copies, ErasedCopiesOf(vault_, piece, pending));
+      for (Piece& copy : copies) {
+        AURORA_RETURN_IF_ERROR(Write(std::move(copy)));
+        merged_.insert(piece.name());
+      }
+    }
+    return absl::OkStatus();
   }
 
   // A piece that cannot be read stays where it is, so that queries report it.
@@ -141,6 +196,10 @@ class Compactor::DayMerge {
       }
     }
     index.mutable_pieces()->Add(written_.begin(), written_.end());
+    // An erasure that this node does not know is left out, because it was not applied to the added pieces.
+    for (const erasure::Selection::Shared& one : ErasuresOf(index)) {
+      index.add_erasure_ids(one->id());
+    }
 
     index.set_has_more_callers(has_more_callers_);
     for (const auto& [key, paths] : paths_) {
@@ -156,6 +215,7 @@ class Compactor::DayMerge {
   bucket::Vault& vault_;
   const Layout& layout_;
   const int64_t day_;
+  const erasure::Selection& erasures_;
 
   v1::LogDay stored_;
   std::string etag_;  // It is empty if there is no index.
@@ -173,22 +233,53 @@ absl::StatusOr<ListedDays> Compactor::List() {
   return layout_.Parse(listed);
 }
 
+void Compactor::SetErasures(std::shared_ptr<const erasure::Selection> erasures) {
+  if (erasures != erasures_) {
+    erasures_ = std::move(erasures);
+    erased_indexes_.clear();
+    erased_prompts_.clear();
+  }
+}
+
 absl::Status Compactor::Run(int64_t now_ms) {
   AURORA_ASSIGN_OR_RETURN(const ListedDays days, List());
   const int64_t first_day = (now_ms - retention_.rows.millis()) / traffic::kDayMs;
-  for (const auto& [day, listed] : days) {
-    if (day >= first_day && !listed.added.empty()) {
-      const absl::Status merged = DayMerge(vault_, layout_, day).Run(listed.added);
-      const bool has_unknown_key = absl::IsFailedPrecondition(merged);
-      AURORA_RETURN_IF_ERROR(has_unknown_key ? absl::OkStatus() : merged);
-    }
-  }
-
+  AURORA_RETURN_IF_ERROR(MergeDays(days, first_day));
   AURORA_RETURN_IF_ERROR(ExpirePrompts(now_ms));
+  AURORA_RETURN_IF_ERROR(FinishErasures());
+
   if (days.empty() || days.begin()->first >= first_day) {
     return absl::OkStatus();
   }
   return DeleteDay(days.begin()->first, days.begin()->second);
+}
+
+absl::Status Compactor::MergeDays(const ListedDays& days, int64_t first_day) {
+  std::set<std::string> erased;
+  for (const auto& [day, listed] : days) {
+    // Expired days are deleted one an hour, which an erasure must not wait for.
+    const bool merges = !listed.added.empty() && (day >= first_day || erasures_->has_people());
+    const bool may_erase = erasures_->has_people() && !erased_indexes_.contains(listed.index_etag);
+    if (merges || may_erase) {
+      const absl::Status merged = DayMerge(vault_, layout_, day, *erasures_).Run(listed.added);
+      const bool has_unknown_key = absl::IsFailedPrecondition(merged);
+      AURORA_RETURN_IF_ERROR(has_unknown_key ? absl::OkStatus() : merged);
+    }
+    erased.insert(listed.index_etag);
+  }
+  erased_indexes_ = std::move(erased);
+  return absl::OkStatus();
+}
+
+absl::Status Compactor::FinishErasures() {
+  if (erasures_->empty()) {
+    return absl::OkStatus();
+  }
+  // The list of prompts is long, so it is not read once all that an erasure reaches has expired.
+  if (erasures_->MayEraseTexts(first_prompt_day_.value_or(0) * traffic::kDayUs, INT64_MAX)) {
+    AURORA_RETURN_IF_ERROR(ErasePrompts(vault_, layout_, /*node_id=*/"", *erasures_, erased_prompts_));
+  }
+  return WriteErasedIds(vault_, layout_, *erasures_);
 }
 
 absl::Status Compactor::ReEncrypt() {
@@ -199,7 +290,7 @@ absl::Status Compactor::ReEncrypt() {
     std::erase_if(listed.added, [&key_id](const auto& piece) { return Layout::IsAddedWithKey(piece, key_id); });
     const bool is_index_current = listed.index_etag.empty() || current_indexes_.contains(listed.index_etag);
     if (!listed.added.empty() || !is_index_current) {
-      const absl::Status merged = DayMerge(vault_, layout_, day).Run(listed.added);
+      const absl::Status merged = DayMerge(vault_, layout_, day, *erasures_).Run(listed.added);
       const bool has_unknown_key = absl::IsFailedPrecondition(merged);
       AURORA_RETURN_IF_ERROR(has_unknown_key ? absl::OkStatus() : merged);
     }

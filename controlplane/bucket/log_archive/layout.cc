@@ -105,6 +105,10 @@ std::string Layout::RepricedPrefix(std::string_view node_id) const {
   return absl::StrCat(RepricedFolder(), bucket::ShortCode(node_id), "-");
 }
 
+std::string Layout::ErasedName() const {
+  return absl::StrCat("log/", cluster_, "/erased");
+}
+
 std::string Layout::PromptsFolder() const {
   return absl::StrCat("prompts/", cluster_, "/");
 }

@@ -41,6 +41,9 @@ class Layout {
   std::string RepricedFolder() const;
   std::string RepricedPrefix(std::string_view node_id) const;
 
+  // The record of the erasures that are carried out in the whole log.
+  std::string ErasedName() const;
+
   std::string PromptsFolder() const;
   // Returns the beginning of the names of one node's prompts on one day.
   std::string PromptsPrefix(int64_t day, std::string_view node_id) const;

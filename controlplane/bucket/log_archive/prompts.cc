@@ -1,7 +1,9 @@
 #include "controlplane/bucket/log_archive/prompts.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -16,13 +18,23 @@ namespace {
 
 constexpr size_t kPromptsBytes = size_t{4} << 20;
 
-// The name ends with the earliest start, the latest start and a random part.
-bool CoversStart(std::string_view ending, int64_t started_at_us) {
-  const std::vector<std::string> fields = absl::StrSplit(Absl(ending), '-');
+struct PromptStarts {
   int64_t first = 0;
   int64_t last = 0;
-  const bool is_valid = fields.size() == 3 && absl::SimpleAtoi(fields[0], &first) && absl::SimpleAtoi(fields[1], &last);
-  return is_valid && first <= started_at_us && started_at_us <= last;
+};
+
+// The name ends with the node, the earliest start, the latest start and a random part.
+std::optional<PromptStarts> StartsOfPrompts(std::string_view name) {
+  const std::vector<std::string> fields = absl::StrSplit(Absl(name.substr(name.rfind('/') + 1)), '-');
+  PromptStarts starts;
+  const bool is_valid =
+      fields.size() == 4 && absl::SimpleAtoi(fields[1], &starts.first) && absl::SimpleAtoi(fields[2], &starts.last);
+  return is_valid ? std::optional(starts) : std::nullopt;
+}
+
+bool CoversStart(std::string_view name, int64_t started_at_us) {
+  const std::optional<PromptStarts> starts = StartsOfPrompts(name);
+  return starts.has_value() && starts->first <= started_at_us && started_at_us <= starts->last;
 }
 
 absl::StatusOr<v1::LoggedPrompts> FetchPrompts(bucket::Vault& vault, const std::string& name) {
@@ -33,15 +45,47 @@ absl::StatusOr<v1::LoggedPrompts> FetchPrompts(bucket::Vault& vault, const std::
   return prompts;
 }
 
+absl::Status StorePrompts(bucket::Vault& vault, const std::string& name, const v1::LoggedPrompts& prompts) {
+  AURORA_ASSIGN_OR_RETURN(const std::string bytes, vault.Encrypt(name, Compress(prompts)));
+  return vault.store().Put(name, bytes, std::nullopt).status();
+}
+
+// Returns the name under which the other prompts are afterwards.
+absl::StatusOr<std::string> EraseInPromptsObject(bucket::Vault& vault, const std::string& name,
+                                                 const erasure::Selection& selection) {
+  absl::StatusOr<v1::LoggedPrompts> stored = FetchPrompts(vault, name);
+  if (IsUnreadable(stored.status())) {
+    return name;
+  }
+  AURORA_RETURN_IF_ERROR(stored.status());
+
+  v1::LoggedPrompts others;
+  for (v1::LoggedPrompts::Prompt& one : *stored->mutable_prompts()) {
+    if (!selection.ErasesText({one.request_id(), one.started_at_us(), one.auth_key_id(), one.user_path()})) {
+      *others.add_prompts() = std::move(one);
+    }
+  }
+  if (others.prompts_size() == stored->prompts_size()) {
+    return name;
+  }
+
+  // A new name keeps two nodes that know different erasures from overwriting each other's result.
+  const std::string replacement = name.substr(0, name.rfind('-') + 1) + bucket::RandomName();
+  AURORA_RETURN_IF_ERROR(others.prompts().empty() ? absl::OkStatus() : StorePrompts(vault, replacement, others));
+  AURORA_RETURN_IF_ERROR(vault.store().Delete(name));
+  return replacement;
+}
+
 }  // namespace
 
 absl::StatusOr<UnsentPrompts> ReadPrompts(sqlite::Database& log, PromptPosition sent, int64_t since_us) {
   // Rows are deleted from the oldest on. So if the last one sent is gone, none that remains was sent.
+  // A text without a path is erased, or is from 0.6.0. No erasure could find the latter in the bucket.
   AURORA_ASSIGN_OR_RETURN(
       sqlite::Statement select,
-      log.Prepare("SELECT id, at_us, request_id, auth_key_id, request, answer FROM request_text WHERE id > "
+      log.Prepare("SELECT id, at_us, request_id, auth_key_id, request, answer, user_path FROM request_text WHERE id > "
                   "coalesce((SELECT id FROM request_text WHERE id = ?1 AND at_us = ?2), 0) AND at_us >= ?3 AND "
-                  "auth_key_id IS NOT NULL ORDER BY id"));
+                  "user_path IS NOT NULL ORDER BY id"));
   select.Bind(1, sent.id).Bind(2, sent.started_at_us).Bind(3, since_us);
 
   UnsentPrompts unsent;
@@ -57,6 +101,7 @@ absl::StatusOr<UnsentPrompts> ReadPrompts(sqlite::Database& log, PromptPosition 
     prompt.set_auth_key_id(std::string(select.Text(3)));
     prompt.set_request(std::string(select.Text(4)));
     prompt.set_response(std::string(select.Text(5)));
+    prompt.set_user_path(std::string(select.Text(6)));
     bytes += prompt.ByteSizeLong();
   }
   return unsent;
@@ -73,8 +118,7 @@ absl::Status AddPrompts(bucket::Vault& vault, const Layout& layout, std::string_
 
   const std::string name =
       absl::StrCat(layout.PromptsPrefix(first / traffic::kDayUs, node_id), first, "-", last, "-", bucket::RandomName());
-  AURORA_ASSIGN_OR_RETURN(const std::string bytes, vault.Encrypt(name, Compress(prompts)));
-  return vault.store().Put(name, bytes, std::nullopt).status();
+  return StorePrompts(vault, name, prompts);
 }
 
 absl::Status FindPrompt(bucket::Vault& vault, const Layout& layout, v1::ExplainResponse& out) {
@@ -84,7 +128,7 @@ absl::Status FindPrompt(bucket::Vault& vault, const Layout& layout, v1::ExplainR
   AURORA_ASSIGN_OR_RETURN(const std::vector<s3::Listed> listed, vault.store().List(prefix));
 
   for (const s3::Listed& object : listed) {
-    if (!CoversStart(std::string_view(object.name).substr(prefix.size()), started_at_us)) {
+    if (!CoversStart(object.name, started_at_us)) {
       continue;
     }
     const absl::StatusOr<v1::LoggedPrompts> fetched = FetchPrompts(vault, object.name);
@@ -112,6 +156,30 @@ absl::Status DeletePromptsBefore(bucket::Vault& vault, const Layout& layout, int
       AURORA_RETURN_IF_ERROR(vault.store().Delete(object.name));
     }
   }
+  return absl::OkStatus();
+}
+
+absl::Status ErasePrompts(bucket::Vault& vault, const Layout& layout, std::string_view node_id,
+                          const erasure::Selection& selection, std::set<std::string>& clean) {
+  AURORA_ASSIGN_OR_RETURN(const std::vector<s3::Listed> listed, vault.store().List(layout.PromptsFolder()));
+  std::set<std::string> still_stored;
+  for (const s3::Listed& object : listed) {
+    const std::optional<PromptStarts> starts = StartsOfPrompts(object.name);
+    if (!starts.has_value() || !selection.MayEraseTexts(starts->first, starts->last)) {
+      continue;
+    }
+    if (!node_id.empty() && !object.name.starts_with(layout.PromptsPrefix(starts->first / traffic::kDayUs, node_id))) {
+      continue;
+    }
+
+    std::string name = object.name;
+    if (!clean.contains(name)) {
+      AURORA_ASSIGN_OR_RETURN(name, EraseInPromptsObject(vault, name, selection));
+      clean.insert(name);
+    }
+    still_stored.insert(name);
+  }
+  clean = std::move(still_stored);
   return absl::OkStatus();
 }
 

@@ -4,12 +4,15 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "aurora/v1/admin.pb.h"
 #include "aurora/v1/log_archive.pb.h"
 #include "controlplane/bucket/archive/vault.h"
 #include "controlplane/bucket/log_archive/layout.h"
+#include "shared/erasure/selection.h"
 #include "shared/sqlite/database.h"
 
 namespace aurora::log_archive {
@@ -33,5 +36,9 @@ absl::Status AddPrompts(bucket::Vault& vault, const Layout& layout, std::string_
 // Adds the prompt and the response of the row `out.served()`, if the bucket has them.
 absl::Status FindPrompt(bucket::Vault& vault, const Layout& layout, v1::ExplainResponse& out);
 absl::Status DeletePromptsBefore(bucket::Vault& vault, const Layout& layout, int64_t day);
+// Replaces the objects that have erased prompts. `node_id`: "" = of all nodes. The objects in `clean` are skipped, and
+// afterwards it has the names of all that were looked at.
+absl::Status ErasePrompts(bucket::Vault& vault, const Layout& layout, std::string_view node_id,
+                          const erasure::Selection& selection, std::set<std::string>& clean);
 
 }  // namespace aurora::log_archive

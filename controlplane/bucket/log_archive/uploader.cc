@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <fstream>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "controlplane/admin/usage/block_reads.h"
 #include "controlplane/admin/usage/index/segments.h"
+#include "controlplane/bucket/log_archive/erasing.h"
 #include "controlplane/bucket/log_archive/piece.h"
 #include "controlplane/bucket/log_archive/prompts.h"
 #include "shared/base/status.h"
@@ -48,11 +50,40 @@ absl::Status Uploader::Run(int64_t now_ms) {
     status = SendPrompts(*log.db(), now_ms);
   }
 
-  // If this fails, a restart only repeats some pieces.
+  SaveState();
+  return status;
+}
+
+// If this fails, a restart only repeats some pieces.
+void Uploader::SaveState() {
   if (!is_state_saved_) {
     is_state_saved_ = config::ReplaceFile(settings_.state_path, state_.SerializeAsString()).ok();
   }
-  return status;
+}
+
+absl::Status Uploader::Erase(const erasure::Selection& selection) {
+  const std::set<std::string> done(state_.erasure_ids().begin(), state_.erasure_ids().end());
+  erasure::Selection pending;
+  for (const auto& [id, one] : selection.by_id()) {
+    if (!done.contains(id)) {
+      pending.Add(*one);
+    }
+  }
+  if (pending.empty()) {
+    return absl::OkStatus();
+  }
+
+  AURORA_RETURN_IF_ERROR(settings_.may_write());
+  AURORA_RETURN_IF_ERROR(EraseInAddedPieces(vault_, layout_, settings_.node_id, pending));
+  std::set<std::string> clean;
+  AURORA_RETURN_IF_ERROR(ErasePrompts(vault_, layout_, settings_.node_id, pending, clean));
+
+  for (const auto& [id, one] : pending.by_id()) {
+    state_.add_erasure_ids(id);
+  }
+  is_state_saved_ = false;
+  SaveState();
+  return absl::OkStatus();
 }
 
 absl::Status Uploader::SendRows(traffic::UsageLog& log, int64_t now_ms) {

@@ -13,6 +13,7 @@
 #include "controlplane/bucket/archive/vault.h"
 #include "controlplane/bucket/log_archive/layout.h"
 #include "shared/base/time.h"
+#include "shared/erasure/selection.h"
 
 namespace aurora::log_archive {
 
@@ -34,6 +35,8 @@ class Uploader {
 
   // Sends all that the bucket lacks, the newest day first.
   absl::Status Run(int64_t now_ms);
+  // Erases in what this node has sent and no hub has merged. Requires: the node's own log has nothing of these.
+  absl::Status Erase(const erasure::Selection& selection);
 
  private:
   absl::Status SendRows(traffic::UsageLog& log, int64_t now_ms);
@@ -42,6 +45,7 @@ class Uploader {
   // Returns the id up to which the rows are sent.
   absl::StatusOr<int64_t> SendPiece(traffic::UsageLog& log, sums::Interval ids, int64_t revision);
   absl::Status SendPrompts(sqlite::Database& log, int64_t now_ms);
+  void SaveState();
 
   const Settings settings_;
   bucket::Vault& vault_;

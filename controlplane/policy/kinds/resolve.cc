@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "aurora/v1/erasure.pb.h"
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/policy/kinds/calendar.h"
 #include "controlplane/policy/kinds/capacity.h"
@@ -187,6 +188,14 @@ Value NewestEncrypted(const replication::Row& row) {
   });
 }
 
+Value ResolveErasure(const replication::Row& row) {
+  return ResolveOnce(row, [](std::string_view bytes) {
+    v1::Erasure erasure;
+    const bool parses = erasure.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+    return parses ? absl::OkStatus() : InvalidArgument("the value is no erasure");
+  });
+}
+
 constexpr Kind Own(std::string_view name, ResolveFunction resolve) {
   Kind kind;
   kind.name = name;
@@ -204,6 +213,7 @@ constexpr std::array kAllKinds = {
     Own(schema::kWorkflowScope, Newest<v1::WorkflowScopeSpec>),
     Own(schema::kApplySet, Newest<v1::ApplySetSpec>),
     Own(schema::kAppliedFile, NewestEncrypted),
+    Own(schema::kErasure, ResolveErasure),
     Own(schema::kPersonBlock, ResolvePersonBlock),
     Own(schema::kStoredObject, ResolveStoredObject),
     Own(schema::kObjectKey, ResolveObjectKey),

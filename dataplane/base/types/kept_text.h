@@ -16,6 +16,7 @@ struct KeptText {
   std::string auth_key_id;
   std::string request;
   std::string answer;
+  std::string user_path = {};  // of the request, by which an erasure finds the text
 };
 
 // The same request as a conversation, for its trace. The last three members are JSON in the form of OpenTelemetry's

@@ -194,6 +194,7 @@ void Recorder::Log(const model::UsageRecord& record, const std::string& response
   kept.at_us = record.started_unix_us;
   kept.request_id = record.request_id.view();
   kept.auth_key_id = record.auth_key_id.view();
+  kept.user_path = record.user_path.view();
   if (found.complete()) {
     kept.request = CutText(filter.Hide(request_), keeper_.bytes_max);
     kept.answer = redact(response);

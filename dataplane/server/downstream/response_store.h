@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -40,6 +41,10 @@ class SharedStore final : public responses::Store {
   std::optional<std::string> Page(std::string_view owner, std::string_view id, Instant now, size_t offset) override {
     const std::lock_guard<std::mutex> lock(mu_);
     return store_.Page(owner, id, now, offset);
+  }
+  void Erase(const std::function<bool(std::string_view owner)>& is_erased) {
+    const std::lock_guard<std::mutex> lock(mu_);
+    store_.Erase(is_erased);
   }
 
  private:

@@ -25,6 +25,12 @@ void SharedAnswers::Keep(const cache::Key& key, std::shared_ptr<const cache::Ans
   answers_.Keep(key, std::move(answer), gone);
 }
 
+void SharedAnswers::Clear() {
+  cache::Lru::Gone gone;
+  const std::lock_guard lock(mutex_);
+  answers_.Clear(gone);
+}
+
 void SharedAnswers::CollectInto(metrics::Families& families) const {
   const std::lock_guard lock(mutex_);
   families.Gauge("aurora_cache_answers", "Responses in the cache.", {}, static_cast<double>(answers_.size()));

@@ -18,6 +18,7 @@ class SharedAnswers final : public cache::Answers, public metrics::Source {
   const cache::Rules& rules() const override { return rules_; }
   std::shared_ptr<const cache::Answer> Find(const cache::Key& key, Instant now, Duration age_max) override;
   void Keep(const cache::Key& key, std::shared_ptr<const cache::Answer> answer) override;
+  void Clear();
 
  private:
   void CollectInto(metrics::Families& families) const override;

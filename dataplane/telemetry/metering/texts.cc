@@ -20,13 +20,14 @@ absl::Status AddTexts(sqlite::Database& db, const std::deque<model::KeptText>& t
   }
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement insert,
                           db.Prepare("INSERT INTO request_text (at_us, bytes, request_id, request, answer, "
-                                     "auth_key_id) VALUES (?1, ?2, ?3, ?4, ?5, ?6)"));
+                                     "auth_key_id, user_path) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)"));
   for (const model::KeptText& text : texts) {
     insert.Bind(1, text.at_us).Bind(2, static_cast<int64_t>(text.request.size() + text.answer.size()));
     insert.BindText(3, text.request_id)
         .BindText(4, text.request)
         .BindText(5, text.answer)
-        .BindText(6, text.auth_key_id);
+        .BindText(6, text.auth_key_id)
+        .BindText(7, text.user_path);
     AURORA_RETURN_IF_ERROR(insert.Run());
   }
   return absl::OkStatus();

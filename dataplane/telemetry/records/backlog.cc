@@ -89,7 +89,10 @@ void AppendAuditEntry(const sqlite::Statement& s, const Sender& sender, Page& pa
 }
 
 void AppendText(const sqlite::Statement& s, const Sender& sender, Page& page) {
-  Append(RecordOf(TextRow{s.Int64(2), s.Text(3), s.Text(4), s.Text(5), s.Text(6)}, sender.node_id), page);
+  const bool is_erased = s.Text(3).empty();
+  if (!is_erased) {
+    Append(RecordOf(TextRow{s.Int64(2), s.Text(3), s.Text(4), s.Text(5), s.Text(6)}, sender.node_id), page);
+  }
 }
 
 struct StreamInfo {

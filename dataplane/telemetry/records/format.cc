@@ -1,6 +1,5 @@
 #include "dataplane/telemetry/records/format.h"
 
-#include <initializer_list>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,7 +10,7 @@
 #include "shared/base/tags.h"
 #include "shared/base/utf8.h"
 #include "shared/crypto/encoding.h"
-#include "shared/crypto/sha256.h"
+#include "shared/erasure/rows.h"
 #include "shared/schema/usage_attempts.h"
 #include "shared/schema/usage_fields.h"
 #include "shared/schema/usage_findings.h"
@@ -19,17 +18,8 @@
 namespace aurora::records {
 namespace {
 
+using erasure::RecordId;
 using schema::UsageRow;
-
-std::string IdOf(int64_t number, std::initializer_list<std::string_view> texts) {
-  constexpr int kIdBytes = 16;
-  std::string identity = std::to_string(number);
-  for (const std::string_view text : texts) {
-    identity.append(1, '\0').append(text);
-  }
-  const crypto::Digest digest = crypto::Sha256Of(identity);
-  return crypto::HexLower(std::string(digest.begin(), digest.begin() + kIdBytes));
-}
 
 std::string TimeText(int64_t unix_us) {
   constexpr int64_t kSecond = 1'000'000;
@@ -121,8 +111,12 @@ void WriteFindings(std::string_view findings, RecordWriter& out) {
 }  // namespace
 
 otlp::LogRecord RecordOf(const UsageRow& row, int64_t revision, const CallerNames& names) {
-  RecordWriter out("usage", IdOf(row.id, {row.node_id, row.request_id}), row.started_at_us, row.node_id, revision);
-  WriteDeclaredFields(row, out);
+  RecordWriter out("usage", RecordId(row), row.started_at_us, row.node_id, revision);
+  UsageRow shown = row;
+  if (erasure::IsErased(row)) {
+    shown.request_id = erasure::kErasedMark;
+  }
+  WriteDeclaredFields(shown, out);
   out.Text("auth_key_name", names.auth_key_name).Text("team", names.team).Text("person", names.person);
   out.Text("cost_source", NameAt(schema::kCostSources, row.cost_source));
   out.Text("service_tier", NameAt(model::kServiceTierNames, row.service_tier));
@@ -138,7 +132,7 @@ otlp::LogRecord RecordOf(const UsageRow& row, int64_t revision, const CallerName
 }
 
 otlp::LogRecord RecordOf(const AuditRow& row, std::string_view node_id) {
-  RecordWriter out("audit", IdOf(row.seq, {node_id, row.hash}), row.at_ms * 1000, node_id);
+  RecordWriter out("audit", RecordId(row.seq, {node_id, row.hash}), row.at_ms * 1000, node_id);
   out.json().Number("seq", row.seq).Text("hash", crypto::HexLower(row.hash));
   out.Text("actor", row.actor).Text("address", row.address).Text("action", row.action);
   out.Text("kind", row.kind).Text("entity_id", row.entity_id).Text("detail", row.detail);
@@ -146,14 +140,14 @@ otlp::LogRecord RecordOf(const AuditRow& row, std::string_view node_id) {
 }
 
 otlp::LogRecord RecordOf(const TextRow& row, std::string_view node_id) {
-  RecordWriter out("content", IdOf(row.started_at_us, {row.auth_key_id, row.request_id, row.request, row.response}),
+  RecordWriter out("content", RecordId(row.started_at_us, {row.auth_key_id, row.request_id, row.request, row.response}),
                    row.started_at_us, node_id);
   out.Text("request_id", row.request_id).Text("auth_key_id", row.auth_key_id);
   return out.Text("request", row.request).Text("response", row.response).Finish();
 }
 
 otlp::LogRecord RejectionOf(const otlp::LogRecord& record, std::string_view node_id) {
-  RecordWriter out("rejection", IdOf(0, {record.uid}), record.time_us, node_id);
+  RecordWriter out("rejection", RecordId(0, {record.uid}), record.time_us, node_id);
   return out.Text("rejected_id", record.uid).Text("rejected_event", record.event).Finish();
 }
 

@@ -46,6 +46,18 @@ void MemoryStore::Forget() {
   entries_.pop_back();
 }
 
+void MemoryStore::Erase(const std::function<bool(std::string_view owner)>& is_erased) {
+  for (auto entry = entries_.begin(); entry != entries_.end();) {
+    if (!is_erased(entry->owner)) {
+      ++entry;
+      continue;
+    }
+    bytes_ -= SizeOf(*entry);
+    by_id_.erase(entry->id);
+    entry = entries_.erase(entry);
+  }
+}
+
 void MemoryStore::Keep(const Turn& turn, Instant now) {
   while (!entries_.empty() && entries_.back().until <= now) {
     Forget();

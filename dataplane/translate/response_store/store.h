@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <list>
 #include <optional>
 #include <string>
@@ -56,6 +57,9 @@ class MemoryStore final : public Store {
   bool Output(std::string_view owner, std::string_view id, Instant now, std::string& items) override;
   std::optional<std::string> Previous(std::string_view owner, std::string_view id, Instant now) override;
   std::optional<std::string> Page(std::string_view owner, std::string_view id, Instant now, size_t offset) override;
+
+  // Forgets all turns of the owners for which this returns true.
+  void Erase(const std::function<bool(std::string_view owner)>& is_erased);
 
   size_t bytes() const { return bytes_; }
 

@@ -1,3 +1,3 @@
 aurora_test(log_archive_sim_test PCH messages
-  SOURCES archive_test.cc sim_test.cc
+  SOURCES archive_test.cc erasure_test.cc sim_test.cc
   DEPS aurora::bucket_log_archive aurora::sqlite)

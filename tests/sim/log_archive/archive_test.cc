@@ -201,10 +201,8 @@ TEST_CASE("prompts go to the bucket only if asked for, belong to one key, and ex
   Bucket bucket;
   Node node("a", bucket.vault);
   node.Serve({{.id = kNoonUs, .request_id = "r"}});
-  REQUIRE(
-      node.db()
-          .Execute(absl::StrCat("INSERT INTO request_text VALUES (1, ", kNoonUs - 1000, ", 9, 'r', 'ask', 'ok', '')"))
-          .ok());
+  const std::string text = absl::StrCat("1, ", kNoonUs - 1000, ", 9, 'r', 'ask', 'ok', '', '/team'");
+  REQUIRE(node.db().Execute("INSERT INTO request_text VALUES (" + text + ")").ok());
   REQUIRE(node.Upload().ok());
   CHECK(bucket.store.NamesWith("prompts/").empty());
 

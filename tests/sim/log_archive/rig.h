@@ -90,6 +90,7 @@ class Node {
   const std::string& id() const { return id_; }
   std::string traffic_path() const { return dir_.Path("traffic.db"); }
   sqlite::Database& db() { return db_; }
+  Uploader& uploader() { return *uploader_; }
 
  private:
   const std::string id_;

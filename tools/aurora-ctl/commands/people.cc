@@ -87,6 +87,10 @@ int PeopleGet(Session& session, const PeopleFlags& flags) {
   PrintSection(
       session, "Keys", WithDollars(session.format, body["keys"]),
       {{"NAME", "name"}, {"OWNER", "owner"}, {"STATE", "state"}, {"REQUESTS", "requests"}, {"COST-USD", "cost_usd"}});
+  PrintSection(session, "Personal keys", body["personal_keys"],
+               {{"NAME", "name"}, {"ENDS-IN", "hint"}, {"CREATED", "created_at"}, {"EXPIRES", "expires_at"}});
+  PrintSection(session, "Admin tokens", body["admin_tokens"],
+               {{"NAME", "name"}, {"ROLE", "role"}, {"EXPIRES", "expires_at"}, {"LAST-USED", "last_used_at"}});
   PrintSection(session, "Budgets", body["budgets"],
                {{"PATH", "user_path"},
                 {"KEY", "auth_key_name"},

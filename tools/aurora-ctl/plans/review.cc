@@ -23,14 +23,6 @@ bool IsInteractive(const Session& session) {
   return HasTerminal(session) && ::isatty(STDOUT_FILENO) != 0 && PrintsTables(session);
 }
 
-bool Confirms(Session& session, std::string_view question) {
-  session.err << question << " [y/N] " << std::flush;
-  std::string reply;
-  std::getline(session.in, reply);
-  reply = absl::AsciiStrToLower(absl::StripAsciiWhitespace(reply));
-  return reply == "y" || reply == "yes";
-}
-
 // A leaked key must stop working at once.
 bool OnlyRevokes(const v1::PlanChangeRequest& request) {
   const v1::UpdateAuthKeyRequest& update = request.update_auth_key();
@@ -71,6 +63,14 @@ std::optional<int> AskFirst(Session& session, const v1::PlanChangeRequest& reque
 }
 
 }  // namespace
+
+bool Confirms(Session& session, std::string_view question) {
+  session.err << question << " [y/N] " << std::flush;
+  std::string reply;
+  std::getline(session.in, reply);
+  reply = absl::AsciiStrToLower(absl::StripAsciiWhitespace(reply));
+  return reply == "y" || reply == "yes";
+}
 
 bool WantsPlan(const Session& session) {
   return session.review.requested() || (!session.review.yes && IsInteractive(session));

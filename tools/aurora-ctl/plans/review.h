@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "tools/aurora-ctl/session.h"
 
@@ -10,6 +11,9 @@ namespace aurora::ctl {
 
 // Returns the exit code with which the command ends instead of sending `write`.
 std::optional<int> ReviewWrite(Session& session, const google::protobuf::Message& write);
+
+// Asks on stderr, and returns true if the next line of stdin is "y" or "yes".
+bool Confirms(Session& session, std::string_view question);
 
 // Tells a person at a terminal how to undo what the command has written.
 void OfferUndo(Session& session);

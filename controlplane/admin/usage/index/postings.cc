@@ -8,6 +8,7 @@
 
 #include "controlplane/admin/usage/block_reads.h"
 #include "shared/base/status.h"
+#include "shared/erasure/rows.h"
 
 namespace aurora::traffic {
 namespace {
@@ -55,7 +56,9 @@ std::string_view Shortened(std::string_view term, std::string_view previous, std
 }  // namespace
 
 void PostingWriter::Add(const schema::UsageRow& row) {
-  ids_[RequestTerm(row.request_id)].push_back(row.id);
+  if (!erasure::IsErased(row)) {
+    ids_[RequestTerm(row.request_id)].push_back(row.id);
+  }
   if (std::string term = ConversationTerm(row); !term.empty()) {
     ids_[std::move(term)].push_back(row.id);
     ids_[PathTerm(row.user_path)].push_back(row.id);

@@ -7,6 +7,7 @@ import { useMayOpen } from "../components/reach";
 import { Link } from "../components/shell";
 import { absolute, count, millis, usd } from "../format";
 import { pageOf } from "../people/api";
+import { EraseText } from "../people/erase";
 import { periodAt } from "../usage/month";
 import { savingsOf } from "../usage/promptcache";
 import { useServed } from "./api";
@@ -149,6 +150,7 @@ export function RequestDrawer({ id, onClose }: { id: string; onClose: () => void
   const query = useServed(id);
   const explained = query.data?.data;
   const served = explained?.served ?? undefined;
+  const hasText = Boolean(explained?.has_texts || explained?.request_text);
   return (
     <Dialog drawer title="Request" onClose={onClose}>
       {query.error !== null ? <Trouble error={query.error} retry={() => void query.refetch()} /> : served === undefined ? <Skeleton label="Loading the request" rows={8} /> : (
@@ -164,7 +166,8 @@ export function RequestDrawer({ id, onClose }: { id: string; onClose: () => void
               )}
             </div>
           </div>
-          {Boolean(explained?.has_texts || explained?.request_text) && <Conversation key={id} requestId={id} />}
+          {hasText && <Conversation key={id} requestId={id} />}
+          <EraseText logId={served.log_id} hasText={hasText} />
           <Facts of={served} />
         </>
       )}

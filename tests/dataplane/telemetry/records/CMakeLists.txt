@@ -1,1 +1,2 @@
-aurora_test(export_test SOURCES backlog_test.cc shipment_test.cc DEPS aurora::base_json aurora::telemetry_records)
+aurora_test(export_test SOURCES backlog_test.cc shipment_test.cc DEPS aurora::base_json aurora::erasure aurora::proto
+            aurora::telemetry_records)

@@ -3,8 +3,10 @@
 #include <set>
 #include <string>
 
+#include "aurora/v1/erasure.pb.h"
 #include "dataplane/base/json/json.h"
 #include "dataplane/telemetry/records/format.h"
+#include "shared/erasure/log_eraser.h"
 #include "shared/schema/aurora_db.h"
 #include "shared/schema/traffic_db.h"
 #include "tests/support/temp_dir.h"
@@ -17,9 +19,10 @@ struct Disk {
   Backlog Open(bool content = true) const { return Backlog::Open({dir.path(), "n1", content}).value(); }
   void Sql(const std::string& sql) { REQUIRE(traffic.Execute(sql).ok()); }
 
-  void AddUsage(int64_t first_id, int64_t count) {
+  void AddUsage(int64_t first_id, int64_t count, std::string_view user_path = "") {
     schema::UsageBatchEncoder batch;
     schema::UsageRow row;
+    row.user_path = user_path;
     for (row.id = first_id; row.id < first_id + count; ++row.id) {
       batch.Add(row);
     }
@@ -27,7 +30,7 @@ struct Disk {
     REQUIRE(insert.Bind(1, batch.last_id()).Bind(2, first_id).Bind(3, count).BindBlob(4, batch.Finish()).Run().ok());
   }
   void AddText() {
-    Sql("INSERT INTO request_text VALUES (NULL, " + std::to_string(++texts) + ", 2, 'r', 'q', 'a', 'k')");
+    Sql("INSERT INTO request_text VALUES (NULL, " + std::to_string(++texts) + ", 2, 'r', 'q', 'a', 'k', '/ann')");
   }
   // Replaces the audit log by another chain.
   void SetAudit(int first, int last) {
@@ -110,6 +113,33 @@ TEST_CASE("a text that reuses the id of a deleted one is exported") {
   disk.AddText();
   REQUIRE(disk.backlog.Acknowledge(in_flight).ok());
   CHECK(disk.Take(Stream::kContent) == 1);
+}
+
+TEST_CASE("an erased row replaces its record, and an erased text is neither exported nor counted as lost") {
+  Disk disk;
+  disk.AddUsage(10, 1, "/ann");
+  disk.AddText();
+  const Page before = disk.backlog.Read(Stream::kUsage).value();
+  REQUIRE(disk.backlog.Acknowledge(before).ok());
+
+  v1::Erasure ann;
+  ann.set_person("ann");
+  ann.set_until_us(99);
+  erasure::Selection selection;
+  selection.Add(ann);
+  erasure::LogEraser eraser(disk.traffic);
+  REQUIRE(eraser.Add(selection).ok());
+  while (erasure::ReadFinishedIds(disk.traffic).value().empty()) {
+    REQUIRE(eraser.Step().ok());
+  }
+
+  const Page after = disk.backlog.Read(Stream::kRepriced).value();
+  REQUIRE(after.records.size() == 1);
+  CHECK(after.records[0].uid == before.records[0].uid);
+  CHECK(after.records[0].body.contains(R"x("request_id":"(erased)")x"));
+  CHECK(disk.Take(Stream::kContent) == 0);
+  disk.Sql("DELETE FROM request_text");
+  CHECK(disk.backlog.TakeExpired().value() == 0);
 }
 
 TEST_CASE("texts that were logged without the opt-in are never exported") {
