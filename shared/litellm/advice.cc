@@ -55,7 +55,9 @@ constexpr AdviceRow kAdvice[] = {
      "the "
      "result unless server.allow_unsupported names it; for other models set capability_overrides with "
      "adapt_relayed=true"},
-    {"additional_drop_params allowed_openai_params", Severity::kChanged,
+    {"additional_drop_params", Severity::kChanged,
+     "is not imported here: name the fields in drop_fields of an alias's target"},
+    {"allowed_openai_params", Severity::kChanged,
      "is not imported: describe what the model accepts in capability_overrides, with adapt_relayed=true"},
     {"alerting* alert_*", Severity::kChanged, "is not imported: see the alert rules for Prometheus"},
     {"*verbose* *debug* json_logs log_level log_format log_file logging_level", Severity::kInfo,

@@ -165,9 +165,10 @@ void AddDeployment(Deployment d, const std::string& model, Draft& draft) {
   const bool many_models = d.model.find('*') != std::string::npos;
   d.routed = IsPattern(d.group) ? !many_models || IsPattern(d.model) : !many_models && IsName(d.group);
   d.wildcard = many_models || !d.routed;
-  if (!CheckServed(d) || !ReadEndpoint(d, draft) || !HasValidModel(d)) {
+  if (!ReadEndpoint(d, draft) || !HasValidModel(d)) {
     return;
   }
+  NoteIfUnserved(d, draft);
   ReadTimeout(d, draft.router);
   d.resilience = draft.router.resilience;
   ReadResilience([&d](std::string_view name) { return d.params[name]; }, d.resilience);

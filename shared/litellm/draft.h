@@ -135,6 +135,7 @@ struct Draft {
   Node litellm_settings = sections.Object("litellm_settings");
 
   const Earlier* earlier = nullptr;  // null: only files are imported
+  RouterServes router_serves;        // null: the program has no router
   Router router;
   std::vector<Deployment> deployments;
   std::map<std::string, std::vector<size_t>> groups;           // deployments, by their exact model_name
@@ -169,8 +170,8 @@ void ReadEndUsers(Draft& draft);        // end_users.cc
 bool ReadEndpoint(Deployment& deployment, Draft& draft);
 // endpoints.cc: the note for a secret that a running proxy does not reveal.
 std::string HiddenSecretText(const std::string& variable);
-// served.cc. False: no route can serve the deployment, and it has a note.
-bool CheckServed(const Deployment& d);
+// served.cc
+void NoteIfUnserved(const Deployment& d, const Draft& draft);
 // aliases.cc. Whether clients reach the route's only target under its name, so that it needs no alias.
 bool IsServedByProvider(const Route& route, const Draft& draft);
 // metadata.cc: of a key or a team.

@@ -2,9 +2,9 @@
 // Always: an address that is not known never becomes the vendor's public one. It stays "os.environ/NAME", which `apply`
 // rejects.
 #include <algorithm>
-#include <array>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "shared/base/status.h"
 #include "shared/http/url.h"
@@ -111,11 +111,26 @@ void SetRegion(Deployment& d, const Draft& draft) {
   }
 }
 
-// What people write for a server that wants no key, because LiteLLM asks for one.
+// What people write for a server that wants no key, because LiteLLM asks for one: "not-used", "sk-no-key-required",
+// "EMPTY". A word such as "local" or "test" alone may well be the key that the server was started with.
 bool IsPlaceholder(const std::string& key) {
-  constexpr std::array<std::string_view, 7> kWords = {"none",     "empty",  "dummy",     "fake",
-                                                      "fake-key", "no-key", "not-needed"};
-  return std::find(kWords.begin(), kWords.end(), absl::AsciiStrToLower(key)) != kWords.end();
+  constexpr std::string_view kDenials =
+      "no not none null nil na unused unneeded empty blank dummy fake placeholder ignore ignored anything whatever "
+      "irrelevant nokey noauth notneeded notused notrequired dummykey fakekey ollama lmstudio";
+  constexpr std::string_view kFillers =
+      "sk a an the is for api key apikey token auth value string used needed required necessary set real local here "
+      "openai vllm";
+  const std::string text = absl::StrReplaceAll(absl::AsciiStrToLower(key), {{"n/a", "na"}, {"lm-studio", "lmstudio"}});
+
+  bool denies = false;
+  for (const absl::string_view word : absl::StrSplit(text, absl::ByAnyChar(" -_.<>"), absl::SkipEmpty())) {
+    if (MatchesAny(kDenials, Std(word))) {
+      denies = true;
+    } else if (!MatchesAny(kFillers, Std(word))) {
+      return false;
+    }
+  }
+  return denies;
 }
 
 // Joins the parts of a credential that are present. False: the first is not.
@@ -210,7 +225,9 @@ void ReadCredential(bool own_address, Deployment& d, const Draft& draft) {
   }
   const Node node = d.Param("api_key");
   const std::string key = node.Text().value_or("");
-  if (own_address && IsPlaceholder(key)) {
+  const std::string value =
+      key.starts_with(kVariablePrefix) ? draft.variables.Get(key.substr(kVariablePrefix.size())) : key;
+  if ((own_address || provider::InfoOf(type).self_hosted) && IsPlaceholder(value)) {
     node.Say(Severity::kInfo, "is a placeholder, so the server gets no key");
   } else if (!key.empty()) {
     d.key.push_back({key, node});

@@ -24,15 +24,18 @@ absl::Status ReadIncludes(const IncludeReader& read, Source& source, std::vector
   }
   for (size_t i = 0; i < roots.size(); ++i) {
     for (const Node& include : roots[i]["include"].Elements()) {
-      const std::optional<std::string> name = read ? include.Text() : std::nullopt;
-      if (!name.has_value()) {
+      const std::optional<std::string> name = include.Text();
+      const std::optional<File> in_manifest = source.FileInManifest(name.value_or(""));
+      if (!name.has_value() || (!read && !in_manifest.has_value())) {
         include.Skip(Severity::kProtection,
                      "is not read, so its models, limits and guardrails are missing; import the "
                      "configuration with aurora-ctl, which reads included files");
         continue;
       }
-      const absl::StatusOr<File> file =
-          roots.size() < kFilesMax ? read(*name, source.PathOf(include)) : InvalidArgument("more than 1000 files");
+      absl::StatusOr<File> file = InvalidArgument("more than 1000 files");
+      if (roots.size() < kFilesMax) {
+        file = in_manifest.has_value() ? *in_manifest : read(*name, source.PathOf(include));
+      }
       if (!file.ok()) {
         return WithContext(source.PathOf(include) + ": include", file.status());
       }
@@ -46,13 +49,14 @@ absl::Status ReadIncludes(const IncludeReader& read, Source& source, std::vector
 }
 
 Imported Convert(Source& source, const std::vector<Node>& roots, const Environment& environment,
-                 const Earlier* earlier = nullptr) {
+                 const RouterServes& serves, const Earlier* earlier = nullptr) {
   Sections sections;
   for (const Node& root : roots) {
     sections.Add(root);
   }
   Draft draft(source, sections, environment);
   draft.earlier = earlier;
+  draft.router_serves = serves;
   for (const auto step :
        {ReadRouterDefaults, ReadModelList, ReadRouting, PlanRoutes, WriteProviders, WritePrices, WriteAliases,
         ReadListedModels, ReadProxyLimits, ReadGuardrails, ReadMcpServers, ReadTeams, ReadKeys, ReadEndUsers}) {
@@ -65,7 +69,7 @@ Imported Convert(Source& source, const std::vector<Node>& roots, const Environme
 }
 
 Imported ConvertWithProxy(Source& source, std::vector<Node> roots, const ProxyState& proxy,
-                          const Environment& environment) {
+                          const Environment& environment, const RouterServes& serves) {
   InFiles in_files;
   for (const Node& root : roots) {
     in_files.models = in_files.models || root["model_list"].present();
@@ -75,7 +79,7 @@ Imported ConvertWithProxy(Source& source, std::vector<Node> roots, const ProxySt
   const Json config = ConfigOf(proxy, in_files, notes);
   roots.push_back(source.AddFromProxy(config, proxy.url));
 
-  Imported imported = Convert(source, roots, environment, &proxy.earlier);
+  Imported imported = Convert(source, roots, environment, serves, &proxy.earlier);
   std::vector<Note> leftovers;
   proxy.earlier.NoteLeftovers(imported.documents, leftovers);
   for (Note& note : notes) {
@@ -154,7 +158,8 @@ std::string Dump(const Json& value) {
 }
 
 absl::StatusOr<Imported> Import(const std::vector<File>& files, const Environment& environment,
-                                const IncludeReader& read_include, const ProxyState* proxy) {
+                                const IncludeReader& read_include, const ProxyState* proxy,
+                                const RouterServes& serves) {
   Source source;
   std::vector<Node> roots;
   for (const File& file : files) {
@@ -162,8 +167,12 @@ absl::StatusOr<Imported> Import(const std::vector<File>& files, const Environmen
     roots.push_back(std::move(root));
   }
   AURORA_RETURN_IF_ERROR(ReadIncludes(read_include, source, roots));
-  Imported imported =
-      proxy == nullptr ? Convert(source, roots, environment) : ConvertWithProxy(source, roots, *proxy, environment);
+
+  // The variables of a manifest are those that LiteLLM had.
+  Environment variables = source.environment();
+  variables.insert(environment.begin(), environment.end());
+  Imported imported = proxy == nullptr ? Convert(source, roots, variables, serves)
+                                       : ConvertWithProxy(source, roots, *proxy, variables, serves);
   if (source.exhausted()) {
     return TooLargeForNode();
   }
@@ -172,7 +181,7 @@ absl::StatusOr<Imported> Import(const std::vector<File>& files, const Environmen
 
 Imported FromLiteLlm(const Json& config, const Environment& environment) {
   Source source;
-  return Convert(source, {source.Add(config)}, environment);
+  return Convert(source, {source.Add(config)}, environment, /*serves=*/nullptr);
 }
 
 }  // namespace aurora::litellm

@@ -1,4 +1,4 @@
-// Import: Aurora's documents from a LiteLLM proxy's config.yaml and the responses of its API.
+// Import: Aurora's documents from a LiteLLM proxy's config.yaml, also in a manifest, and the responses of its API.
 // Source: the behaviour of LiteLLM 1.114; tests/e2e/drills/litellm_compare.py compares the requests of both.
 // Thread: pure. Errors: InvalidArgument names a file that cannot be parsed. Everything else becomes a note.
 // Always: each key of the input is imported with the same behaviour or named in a note (source.h). No document or note
@@ -9,12 +9,14 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
 #include "absl/status/statusor.h"
 #include "shared/policyfile/documents.h"
+#include "shared/provider/types.h"
 
 namespace aurora::litellm {
 
@@ -50,12 +52,16 @@ struct File {
 // Reads the file that `include` names in the file `parent`. One file must always get the same path.
 using IncludeReader = std::function<absl::StatusOr<File>(const std::string& name, const std::string& parent)>;
 
+// Whether Aurora's router serves a route of the client API, such as "/v1/embeddings", with a model of this provider.
+using RouterServes = std::function<bool(provider::Type type, std::string_view path, std::string_view model)>;
+
 struct ProxyState;
 
 // `environment`: for addresses and the like that the configuration takes from variables. Without `read_include`, each
-// included file gets a note. `proxy`: null if only files are imported.
+// included file gets a note. `proxy`: null if only files are imported. Without `serves`, no model is checked.
 absl::StatusOr<Imported> Import(const std::vector<File>& files, const Environment& environment,
-                                const IncludeReader& read_include, const ProxyState* proxy = nullptr);
+                                const IncludeReader& read_include, const ProxyState* proxy = nullptr,
+                                const RouterServes& serves = nullptr);
 
 // The same for one parsed file. Its notes have no lines.
 Imported FromLiteLlm(const nlohmann::ordered_json& config, const Environment& environment);

@@ -3,6 +3,8 @@
 #include <array>
 
 #include "shared/litellm/draft.h"
+#include "shared/provider/capabilities.h"
+#include "shared/provider/field_paths.h"
 
 namespace aurora::litellm {
 namespace {
@@ -42,12 +44,15 @@ struct Placement {
 };
 
 Placement PlacementOf(const Deployment& d) {
+  using Api = provider::Capabilities::Api;
   switch (d.service->type) {
     case provider::Type::kAnthropic:
       return {&Parameter::anthropic};
     case provider::Type::kVertex:
-      if (d.model.starts_with("claude")) {
-        return {&Parameter::anthropic};
+      // Vertex AI serves each publisher's models in another protocol.
+      if (const Api api = provider::CapabilitiesOf(d.service->type, d.model).api;
+          api == Api::kMessages || api == Api::kChat) {
+        return {api == Api::kChat ? &Parameter::openai : &Parameter::anthropic};
       }
       [[fallthrough]];
     case provider::Type::kGemini:
@@ -148,12 +153,35 @@ void ReadMaxTokens(Deployment& d) {
   }
 }
 
+void ReadDroppedFields(Deployment& d) {
+  constexpr size_t kFieldsMax = 32;  // as in proto/aurora/v1/policy.proto
+  Json paths = Json::array();
+  for (const Node& node : d.params["additional_drop_params"].Elements()) {
+    const std::optional<std::string> path = node.Text();
+    if (!path.has_value() || std::find(paths.begin(), paths.end(), *path) != paths.end()) {
+      continue;
+    }
+    if (const std::string problem = provider::CheckDroppedField(*path); !problem.empty()) {
+      node.Say(Severity::kChanged, "is not imported as one of the target's drop_fields: it " + problem);
+    } else if (paths.size() == kFieldsMax) {
+      node.Say(Severity::kChanged, "is not imported: a target has at most 32 drop_fields");
+    } else {
+      paths.push_back(*path);
+    }
+  }
+  if (!paths.empty()) {
+    d.defaults["drop_fields"] = std::move(paths);
+    d.default_nodes.push_back(d.params["additional_drop_params"]);
+  }
+}
+
 }  // namespace
 
 void ReadDefaults(Deployment& deployment) {
   ReadEffort(deployment);
   ReadMaxTokens(deployment);
   ReadBodyParameters(deployment);
+  ReadDroppedFields(deployment);
 }
 
 }  // namespace aurora::litellm

@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "shared/litellm/advice.h"
 #include "shared/litellm/draft.h"
+#include "shared/litellm/wildcards.h"
 
 namespace aurora::litellm {
 namespace {
@@ -159,7 +160,8 @@ Json OldestFirst(const nlohmann::json& entries, const char* id) {
 
 Json ConfigOf(const ProxyState& proxy, InFiles in_files, std::vector<Note>& notes) {
   Json config = Json::object();
-  config["model_list"] = ModelListOf(proxy.deployments, in_files.models, notes);
+  const Unexpanded unexpanded = WithoutExpansions(proxy, notes);
+  config["model_list"] = ModelListOf(unexpanded.deployments, in_files.models, notes);
   config["credential_list"] = CredentialListOf(proxy.credentials, notes);
   if (!in_files.router_settings) {
     config["router_settings"] = RouterSettingsOf(proxy.router, "config db env");
@@ -180,7 +182,10 @@ Json ConfigOf(const ProxyState& proxy, InFiles in_files, std::vector<Note>& note
   }
   config["listed_models"] = Json::array();
   for (const nlohmann::json& model : proxy.models) {
-    config["listed_models"].push_back(TextOf(model, "id"));
+    // Such a name is from LiteLLM's price list. Aurora asks the provider which models it has.
+    if (const std::string name = TextOf(model, "id"); !unexpanded.names.contains(name)) {
+      config["listed_models"].push_back(name);
+    }
   }
   config["teams"] = OldestFirst(proxy.teams, "team_id");
   config["keys"] = OldestFirst(proxy.keys, "token");

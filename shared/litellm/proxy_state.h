@@ -3,6 +3,7 @@
 // Always: a value that the proxy has masked is never imported.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,7 @@ struct ProxyState {
   nlohmann::json keys = nlohmann::json::array();         // of all pages of /key/list
   std::vector<Note> notes = {};                          // about what could not be read
   nlohmann::json discounts = nlohmann::json::object();   // /config/cost_discount_config
+  std::map<std::string, nlohmann::json> written = {};    // by id: /model/info?litellm_model_id=
   Earlier earlier = {};                                  // what the gateway has already
 };
 

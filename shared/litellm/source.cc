@@ -39,6 +39,13 @@ int LineInTeamList(const policyfile::Lines& lines, std::string_view field) {
   return lines.Of(index, field.substr(std::min(at + 1, field.size())));
 }
 
+int LineAt(const Origin& origin, const policyfile::Lines& lines, const std::string& field) {
+  if (!origin.has_lines) {
+    return origin.lines_before;
+  }
+  return origin.lines_before + lines.Of(origin.document, origin.prefix.empty() ? field : origin.prefix + "." + field);
+}
+
 }  // namespace
 
 Node Node::Child(const Json* value, std::string field, std::string name) const {
@@ -183,24 +190,74 @@ bool Source::Spend(const Json& value) {
   return !exhausted();
 }
 
+absl::StatusOr<std::optional<Node>> Source::ParseManifest(const File& file, const std::vector<Json>& values) {
+  const bool is_plain =
+      values.size() == 1 && values.front().is_object() &&
+      (IsConfiguration(values.front()) || (values.front().contains("keys") && values.front()["keys"].is_array()));
+  if (is_plain) {
+    return std::nullopt;
+  }
+  AURORA_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(values, file.text, LimitsOf(file)));
+
+  // A Deployment in a file of its own still has the variables.
+  const auto is_of_kubernetes = [](const Json& value) { return value.is_object() && value.contains("apiVersion"); };
+  if (!manifest.config.has_value() && std::ranges::none_of(values, is_of_kubernetes)) {
+    return std::nullopt;
+  }
+  environment_.merge(manifest.environment);
+  for (auto& [name, text] : manifest.files) {
+    manifest_files_.emplace(name, File{file.path + ":" + name, std::move(text), file.read_by_node});
+  }
+
+  Node root = Add(std::move(manifest.config).value_or(Json::object()));
+  files_.back().file = {file.path, "", file.read_by_node};
+  files_.back().origin = std::move(manifest.origin);
+  if (!manifest.field.empty()) {
+    files_.back().notes.push_back({manifest.field,
+                                   "is LiteLLM's configuration; of the rest of the file, only the values of "
+                                   "environment variables are read",
+                                   Severity::kInfo});
+  }
+  return root;
+}
+
 absl::StatusOr<Node> Source::Parse(const File& file) {
   budget_ = file.read_by_node ? kBudgetOfNode : budget_;
+  const auto in_file = [&file](const absl::Status& status) {
+    const bool is_template = file.text.contains("{{-") || file.text.contains(".Values");
+    const std::string advice = is_template ? "; render a chart's templates with helm template, or name its values" : "";
+    const absl::Status advised = InvalidArgument(std::string(Std(status.message())) + advice);
+    return file.path.empty() ? advised : WithContext(file.path, advised);
+  };
   absl::StatusOr<std::vector<Json>> values = policyfile::ParseValues(file.text, LimitsOf(file));
-  const auto is_team = [](const Json& value) { return value.is_object() && value.contains("team_id"); };
-  const bool teams = values.ok() && !values->empty() && std::all_of(values->begin(), values->end(), is_team);
-  if (values.ok() && !teams && (values->size() != 1 || !values->front().is_object())) {
-    values = InvalidArgument("expected an object with model_list or keys, or a list of teams");
-  }
   if (!values.ok()) {
-    return file.path.empty() ? values.status() : WithContext(file.path, values.status());
+    return in_file(values.status());
   }
-  Node root = Add(teams ? Json::object({{"teams", *std::move(values)}}) : std::move(values->front()));
-  files_.back().file = file;
-  files_.back().is_team_list = teams;
+
+  const auto is_team = [](const Json& value) { return value.is_object() && value.contains("team_id"); };
+  const bool teams = !values->empty() && std::all_of(values->begin(), values->end(), is_team);
+  absl::StatusOr<std::optional<Node>> root = teams ? std::optional<Node>() : ParseManifest(file, *values);
+  if (!root.ok()) {
+    return in_file(root.status());
+  }
+  if (!root->has_value()) {
+    if (!teams && (values->size() != 1 || !values->front().is_object())) {
+      return in_file(InvalidArgument("expected an object with model_list or keys, or a list of teams"));
+    }
+    *root = Add(teams ? Json::object({{"teams", *std::move(values)}}) : std::move(values->front()));
+    files_.back().file = {file.path, "", file.read_by_node};
+    files_.back().origin.text = file.text;
+    files_.back().is_team_list = teams;
+  }
   if (exhausted()) {
     return TooLargeForNode();
   }
-  return root;
+  return **std::move(root);
+}
+
+std::optional<File> Source::FileInManifest(const std::string& name) const {
+  const auto found = manifest_files_.find(name.substr(name.rfind('/') + 1));
+  return found == manifest_files_.end() ? std::nullopt : std::optional(found->second);
 }
 
 Node Source::Add(Json value) {
@@ -257,13 +314,13 @@ std::vector<Note> Source::ReportUnread() {
   for (size_t i = 0; i < files_.size(); ++i) {
     Walk(RootOf(i));
     Parsed& parsed = files_[i];
-    const policyfile::Lines lines(parsed.notes.empty() ? "" : parsed.file.text, LimitsOf(parsed.file));
+    const policyfile::Lines lines(parsed.notes.empty() ? "" : parsed.origin.text, LimitsOf(parsed.file));
     std::unordered_set<std::string> seen;  // a value that several deployments share is read once for each
     const auto first = static_cast<std::ptrdiff_t>(out.size());
     for (Note& note : parsed.notes) {
       if (seen.insert(note.field + '\n' + note.text).second) {
         note.file = parsed.file.path;
-        note.line = parsed.is_team_list ? LineInTeamList(lines, note.field) : lines.Of(0, note.field);
+        note.line = parsed.is_team_list ? LineInTeamList(lines, note.field) : LineAt(parsed.origin, lines, note.field);
         note.field = MaskSecrets(note.field);
         out.push_back(std::move(note));
       }

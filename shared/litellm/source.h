@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "shared/litellm/import.h"
+#include "shared/litellm/manifest.h"
 
 namespace aurora::litellm {
 
@@ -72,10 +74,14 @@ class Source {
   Source(const Source&) = delete;
   Source& operator=(const Source&) = delete;
 
-  // A list of teams, as /team/list returns it, becomes the member "teams".
+  // A list of teams, as /team/list returns it, becomes the member "teams". Of a manifest, the result is the
+  // configuration in it.
   absl::StatusOr<Node> Parse(const File& file);
   Node Add(Json value);
   Node AddFromProxy(Json value, const std::string& url);
+  // These two concern the manifests that have been parsed. `name` is as in `include`.
+  std::optional<File> FileInManifest(const std::string& name) const;
+  const Environment& environment() const { return environment_; }
   bool has_proxy() const { return !files_.empty() && files_.back().is_from_proxy; }
   // Whether the value comes from a running proxy, which hides secrets.
   bool IsFromProxy(const Node& node) const { return files_[node.file_].is_from_proxy; }
@@ -98,13 +104,16 @@ class Source {
 
   // NOLINTNEXTLINE(bugprone-exception-escape): moving a value of the JSON library throws nothing
   struct Parsed {
-    File file;
+    File file;  // without its text, which is in `origin`
     Json value;
     bool is_team_list = false;
     bool is_from_proxy = false;
     std::vector<Note> notes = {};
+    Origin origin = {};
   };
 
+  // Empty: the file is no manifest.
+  absl::StatusOr<std::optional<Node>> ParseManifest(const File& file, const std::vector<Json>& values);
   Node RootOf(size_t file);
   void CollectTexts(const Json& value, size_t field_bytes);
   void Walk(const Node& node);
@@ -113,6 +122,8 @@ class Source {
   std::unordered_set<const Json*> settled_;
   std::unordered_set<const Json*> entered_;  // containers whose children are reported one by one
   std::unordered_set<std::string> texts_;
+  std::map<std::string, File> manifest_files_;
+  Environment environment_;
   size_t budget_ = SIZE_MAX;
   size_t spent_ = 0;
 };

@@ -11,6 +11,7 @@
 #include "shared/http/url.h"
 #include "shared/httpclient/send_to.h"
 #include "shared/json/parse.h"
+#include "shared/litellm/wildcards.h"
 
 namespace aurora::ctl {
 namespace {
@@ -60,6 +61,7 @@ class ProxyReader {
 
   absl::StatusOr<litellm::ProxyState> Read() {
     AURORA_ASSIGN_OR_RETURN(state_.deployments, List("/model/info", "data"));
+    ReadWildcards();
     AURORA_ASSIGN_OR_RETURN(state_.models, List("/v1/models", "data"));
     // Older versions lack these routes. A deployment whose credential is missing gets a note of its own.
     state_.credentials = List("/credentials", "credentials").value_or(nlohmann::json::array());
@@ -84,6 +86,16 @@ class ProxyReader {
   }
 
  private:
+  // If this fails, the import infers the wildcards from their rows.
+  void ReadWildcards() {
+    for (const std::string& id : litellm::IdsOfExpansions(state_.deployments)) {
+      absl::StatusOr<nlohmann::json> rows = List("/model/info?litellm_model_id=" + http::PercentEncoded(id), "data");
+      if (rows.ok() && rows->size() == 1) {
+        state_.written[id] = std::move(rows->front());
+      }
+    }
+  }
+
   // FailedPrecondition: the proxy has no database. A response is never quoted, because it may repeat the key.
   absl::StatusOr<nlohmann::json> Get(const std::string& path) const {
     const std::string url = state_.url + path;
@@ -95,7 +107,9 @@ class ProxyReader {
     if (!answer.ok()) {
       return absl::UnavailableError(absl::StrCat(url, ": ", answer.status().message()));
     }
-    if (answer->status == 401 || answer->status == 403) {
+    // Without a database, LiteLLM cannot look up any other key than the master key, and says so with a 400.
+    const bool is_unknown_key = answer->status == 400 && answer->body.contains("no_db_connection");
+    if (answer->status == 401 || answer->status == 403 || is_unknown_key) {
       return absl::PermissionDeniedError(
           absl::StrCat(url, ": status ", answer->status, "; use the master key, or the key of a proxy admin"));
     }

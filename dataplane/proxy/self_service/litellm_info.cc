@@ -60,6 +60,8 @@ void WriteModelFacts(const model::Facts* known, const model::Price* price, diale
     json.Raw(name, price == nullptr ? "null" : absl::StrFormat("%.15g", static_cast<double>(pico_usd) / 1e12));
   }
 
+  // The catalog does not record tool calls. Editors hide a model without them, and nearly every chat model has them.
+  json.Bool("supports_function_calling", ModeOf(facts) == "chat").Bool("supports_tool_choice", ModeOf(facts) == "chat");
   json.Bool("supports_vision", Has(facts.input_modalities, "image"));
   json.Bool("supports_pdf_input", Has(facts.input_modalities, "pdf") || Has(facts.input_modalities, "file"));
   json.Bool("supports_audio_input", Has(facts.input_modalities, "audio"));

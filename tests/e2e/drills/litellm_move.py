@@ -63,7 +63,7 @@ def make_proxy(node: Node) -> LiteLlmProxy:
     return LiteLlmProxy(
         deployments=[
             deployment("chat", model="openai/demo", api_base=base, api_key="sk-provider-secret", **PRICE),
-            deployment("large", model="vertex_ai/mistral-large@2411", vertex_credentials="{}"),
+            deployment("large", model="sagemaker/mistral-large"),
         ],
         teams=[team.model_dump(mode="json") for team in teams],
         keys=[key.model_dump(mode="json") for key in listed["keys"]],

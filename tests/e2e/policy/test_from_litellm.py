@@ -177,15 +177,49 @@ def test_clients_see_the_names_that_litellm_listed(bare):
     deployments = [
         deployment("chat", "openai/demo", api_base=base),
         deployment("test-*", "openai/demo-t*", api_base=base),
-        deployment("large", "vertex_ai/mistral-large@2411"),
+        deployment("large", "sagemaker/mistral-large"),
     ]
     with serving(LiteLlmProxy(deployments, keys=[stored_key("sk-lister")], expansions=["test-ool"])) as proxy:
         report = move(bare, proxy)
-    assert re.search(r"model_list\[large\].*is not imported.*mistral-large", report)
+    assert re.search(r"model_list\[large\].*is not imported", report)
     assert "OPENAI_API_KEY" not in report  # the vendor's key must not reach another address
     names = [model["id"] for model in bare.models("sk-lister").json()["data"]]
     assert {"chat", "test-ool"} <= set(names) and all(name == "chat" or name.startswith("test-") for name in names)
     assert [bare.chat("sk-lister", name).status for name in ("chat", "test-ool")] == [200, 200]
+
+
+def test_a_wildcard_stays_one_although_the_proxy_lists_hundreds_of_rows(shared):
+    deployments = [deployment("openai/*", "openai/*"), deployment("claude-*", "anthropic/claude-*")]
+    known = {"openai": [f"gpt-{i}" for i in range(300)], "anthropic": ["claude-one"]}
+    with serving(LiteLlmProxy(deployments, known_models=known, has_database=False)) as proxy:
+        done = run_import(shared, proxy, "-o", "json")
+        assert "use the master key" in run_import(shared, proxy, LITELLM_MASTER_KEY="sk-wrong").stderr
+    documents = {(one["kind"], one["name"]): one["spec"] for one in json.loads(done.stdout)}
+    assert set(documents) == {("Provider", "openai"), ("Provider", "anthropic"), ("Alias", "claude-*")}
+    assert "models" not in documents["Provider", "openai"]
+
+
+def test_a_config_map_is_imported_and_the_router_says_what_it_serves(shared, tmp_path):
+    served = {
+        "vertex_ai/meta/llama-4-scout-17b-16e-instruct-maas": "chat",
+        "vertex_ai/mistral-large@2411": "chat",
+        "vertex_ai/mistral-ocr-2505": "ocr",
+        "gemini/gemini-2.5-flash-preview-tts": "audio_speech",
+        "bedrock/cohere.rerank-v3-5:0": "rerank",
+        "azure/gpt-image-1": "image_generation",
+        "openai/gpt-realtime": "realtime",
+    }
+    unserved = {"bedrock/amazon.nova-canvas-v1:0": "image_generation", "anthropic/vectors": "embedding"}
+    models = [
+        {"model_name": f"m{i}", "litellm_params": {"model": model}, "model_info": {"mode": mode}}
+        for i, (model, mode) in enumerate((served | unserved).items())
+    ]
+    path = tmp_path / "config-map.yaml"
+    config = json.dumps({"model_list": models})
+    path.write_text(f"apiVersion: v1\nkind: ConfigMap\ndata:\n  config.yaml: |\n    {config}\n")
+    done = shared.ctl("import", "litellm", str(path), "--all-notes", check=False)
+    assert sum(one["kind"] == "Alias" for one in json.loads(done.stdout)) == len(models)
+    assert re.findall(r"model_list\[(\d+)\]: cannot be called", done.stderr) == ["7", "8"], done.stderr
 
 
 def test_nothing_is_applied_if_a_page_fails_or_the_key_is_wrong(shared):
@@ -228,6 +262,7 @@ def test_model_info_has_the_models_of_the_list(shared):
         response = get(shared, secret, path)
         assert [model["model_name"] for model in response.json()["data"]] == listed
         assert shared.host.encode() not in response.body
+        assert response.json()["data"][0]["model_info"]["supports_function_calling"] is True
 
 
 def test_probes_need_no_key_and_writes_name_the_equivalent(shared, key):

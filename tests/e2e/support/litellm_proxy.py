@@ -2,6 +2,7 @@
 
 LiteLLM cannot run with its database here, because Prisma's engines are in no package. drills/litellm_move.py therefore
 fills this mock from the response models of the installed wheel; other tests fill it with a few members of those.
+drills/litellm_proxy_check.py compares it with a real proxy that has no database.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from urllib.parse import parse_qsl, urlsplit
 Json = dict[str, Any]
 MASTER_KEY = "sk-litellm-master-key"
 PAGE_SIZE_MAX = 100
+WITHOUT_DATABASE = {"/team/list": 400, "/key/list": 500, "/config/cost_discount_config": 500}
 
 
 def token_of(secret: str) -> str:
@@ -30,7 +32,9 @@ class LiteLlmProxy:
     deployments: list[Json] = field(default_factory=list)
     teams: list[Json] = field(default_factory=list)
     keys: list[Json] = field(default_factory=list)
-    expansions: list[str] = field(default_factory=list)  # what /v1/models lists for wildcards
+    expansions: list[str] = field(default_factory=list)  # what only /v1/models lists for wildcards
+    known_models: dict[str, list[str]] = field(default_factory=dict)  # LiteLLM's price list, by provider
+    has_database: bool = True
     router: Json = field(default_factory=dict)
     discounts: Json = field(default_factory=dict)
     failing_page: int = 0
@@ -47,15 +51,42 @@ class LiteLlmProxy:
         pages = -(-len(self.keys) // size)
         return 200, {"keys": listed, "total_count": len(self.keys), "current_page": page, "total_pages": pages}
 
+    def rows_of(self, deployment: Json) -> list[Json]:
+        """A wildcard becomes a row for each known model. Its name replaces the model too, and the id stays."""
+        name, params = deployment["model_name"], deployment["litellm_params"]
+        pattern = name if "/" in name or "*" not in params["model"] else params["model"]
+        prefix, _, start = pattern.removesuffix("*").partition("/")
+        known = self.known_models.get(params["model"].split("/")[0], []) if "*" in name and "/" in pattern else []
+        names = [f"{prefix}/{model}" for model in known if model.startswith(start)]
+        rows = [{**deployment, "model_name": one, "litellm_params": {**params, "model": one}} for one in names]
+        return rows or [deployment]
+
+    def model_info(self, wanted: str | None) -> tuple[int, Any]:
+        stored = [
+            {**one, "model_info": {"id": token_of(f"{number}"), **one.get("model_info", {})}}
+            for number, one in enumerate(self.deployments)
+        ]
+        if wanted is None:
+            return 200, {"data": [row for one in stored for row in self.rows_of(one)]}
+        found = [one for one in stored if one["model_info"]["id"] == wanted]
+        return (200, {"data": found}) if found else (400, {"detail": {"error": f"Model id = {wanted} not found"}})
+
     def respond(self, target: str, authorization: str) -> tuple[int, Any]:
+        if authorization != f"Bearer {MASTER_KEY}" and not self.has_database:
+            return 400, {"error": {"message": "No connected db.", "type": "no_db_connection", "code": "400"}}
         if authorization != f"Bearer {MASTER_KEY}":
             return 401, {"error": {"message": f"Authentication Error. Received {authorization}", "code": "401"}}
         url = urlsplit(target)
+        if url.path in WITHOUT_DATABASE and not self.has_database:
+            return WITHOUT_DATABASE[url.path], {"detail": {"error": "DB not connected."}}
+        if url.path == "/model/info":
+            return self.model_info(dict(parse_qsl(url.query)).get("litellm_model_id"))
         if url.path == "/key/list":
             return self.page_of_keys(dict(parse_qsl(url.query)))
-        names = {one["model_name"] for one in self.deployments if "*" not in one["model_name"]} | set(self.expansions)
+        listed = [one for one in self.deployments if "/" in one["model_name"] or "*" not in one["model_name"]]
+        rows = [row for one in listed for row in self.rows_of(one)]
+        names = {row["model_name"] for row in rows if "*" not in row["model_name"]} | set(self.expansions)
         responses = {
-            "/model/info": {"data": self.deployments},
             "/v1/models": {"object": "list", "data": [{"id": name, "object": "model"} for name in sorted(names)]},
             "/team/list": self.teams,
             "/credentials": {"success": True, "credentials": []},

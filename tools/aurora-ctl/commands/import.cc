@@ -3,6 +3,7 @@
 
 #include <climits>
 #include <cstdlib>
+#include <ctime>
 #include <optional>
 
 #include "shared/base/status.h"
@@ -10,6 +11,7 @@
 #include "shared/policyfile/form.h"
 #include "tools/aurora-ctl/apply.h"
 #include "tools/aurora-ctl/litellm_proxy.h"
+#include "tools/aurora-ctl/router_serves.h"
 
 namespace aurora::ctl {
 namespace {
@@ -62,7 +64,12 @@ grpc::Status ReadEarlier(Session& session, bool needs_gateway, litellm::Earlier&
     v1::FindAuthKeyRequest request;
     request.set_sha256(hash);
     v1::FindAuthKeyResponse response;
-    return session.Call(request, &response).ok() ? response.auth_key().id() : "";
+    if (!session.Call(request, &response).ok()) {
+      return std::string();
+    }
+    // The gateway also finds a secret that a rotation has replaced, which the import must not bring back.
+    const bool is_replaced = response.has_valid_until() && response.valid_until().seconds() <= std::time(nullptr);
+    return is_replaced ? std::string() : response.auth_key().id();
   });
   return grpc::Status::OK;
 }
@@ -97,7 +104,7 @@ int ImportLiteLlm(Session& session, const ImportFlags& import, const ApplyFlags&
   const absl::StatusOr<litellm::Imported> imported = litellm::Import(
       files, session.environment,
       [&reader](const std::string& name, const std::string& parent) { return reader.ReadIncluded(name, parent); },
-      proxy.has_value() ? &*proxy : nullptr);
+      proxy.has_value() ? &*proxy : nullptr, RouterServes);
   if (!imported.ok()) {
     return session.Fail(kUsage, Std(imported.status().message()));
   }
