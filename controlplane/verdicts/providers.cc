@@ -36,6 +36,16 @@ constexpr std::array kProviderStates = {
     ProviderState{"no_credit", Severity::kCritical, "No credit", "Add credit to the account at the provider."},
 };
 
+// From the best to the worst.
+constexpr std::array kServerStates = {
+    ProviderState{"healthy", Severity::kOk, "Working"},
+    ProviderState{"busy", Severity::kInfo, "Busy"},
+    ProviderState{"slow", Severity::kWarning, "Slow", "Check its GPU and what else runs on it."},
+    ProviderState{"failing", Severity::kCritical, "Failing", "Read the server's log."},
+    ProviderState{"unreachable", Severity::kCritical, "Cannot be reached", "Check the server and the network."},
+    ProviderState{"hung", Severity::kCritical, "Hung", "Restart the server."},
+};
+
 v1::Verdict VerdictOfState(std::string_view code, const v1::Verdict& otherwise) {
   const auto* const state = std::ranges::find(kProviderStates, code, &ProviderState::code);
   return state == kProviderStates.end() ? otherwise
@@ -56,6 +66,9 @@ v1::Verdict StateOfProvider(const v1::ProviderStatus& provider) {
     }
     return by_cause;
   }
+  if (provider.health() == "degraded" && std::ranges::any_of(provider.servers(), IsAvoided)) {
+    by_health.set_advice("Repair or replace the servers that are avoided.");
+  }
   if (!provider.discovery_error().empty() && SeverityOf(by_health) < Severity::kWarning) {
     return MakeVerdict("no_model_list", Severity::kWarning, "No list of models", "",
                        "Test the provider, or list its models in its settings.");
@@ -72,6 +85,24 @@ v1::Verdict JudgeProvider(const v1::ProviderStatus& provider) {
                                     " attempts failed in the last 15 minutes."));
   }
   return verdict;
+}
+
+int RankOfServer(const v1::PoolServer& server) {
+  const auto* const state = std::ranges::find(kServerStates, std::string_view(server.state()), &ProviderState::code);
+  return static_cast<int>(state - kServerStates.begin());
+}
+
+v1::Verdict JudgeServer(const v1::PoolServer& server) {
+  const auto rank = static_cast<size_t>(RankOfServer(server));
+  if (rank == kServerStates.size()) {
+    return MakeVerdict("unknown", Severity::kUnknown, "Unknown");  // A newer node has reported it.
+  }
+  const ProviderState& state = kServerStates[rank];
+  return MakeVerdict(state.code, state.severity, state.title, "", state.advice);
+}
+
+bool IsAvoided(const v1::PoolServer& server) {
+  return server.state() != "healthy" && server.state() != "busy";
 }
 
 v1::Verdict JudgeHealth(std::string_view health) {

@@ -11,6 +11,12 @@ namespace aurora::verdicts {
 // Requires: its health, its cause and its attempts are set.
 v1::Verdict JudgeProvider(const v1::ProviderStatus& provider);
 
+v1::Verdict JudgeServer(const v1::PoolServer& server);
+// Orders the states of a pool's servers; 0 is healthy.
+int RankOfServer(const v1::PoolServer& server);
+// Whether the server is in a state that an operator should look into.
+bool IsAvoided(const v1::PoolServer& server);
+
 // `health`: as in ProviderStatus.
 v1::Verdict JudgeHealth(std::string_view health);
 

@@ -26,6 +26,7 @@ class CapacityWiring final : public metrics::Source {
   void Stop() { driver_->Stop(); }
   // Call this on every tick.
   void ResolvePools();
+  pool::PoolResolver::Published pools() const { return pools_.pools(); }
 
  private:
   void CollectInto(metrics::Families& families) const override;

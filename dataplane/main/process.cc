@@ -12,6 +12,7 @@
 #include "dataplane/http/headers/cors.h"
 #include "dataplane/main/backup_calls.h"
 #include "dataplane/main/budget_calls.h"
+#include "dataplane/main/erasure_calls.h"
 #include "dataplane/main/hosting_survey.h"
 #include "dataplane/main/unknown_parameters.h"
 #include "dataplane/routing/auth/client_credential.h"
@@ -281,6 +282,7 @@ absl::Status Process::OpenOps() {
   AddBackupCalls(limits_->driver(), *calls_);
   AddBudgetCalls(*limits_, snapshots_, *calls_);
   metering_->AddCalls(*calls_);
+  AddErasureCalls(*metering_, *cache_, *calls_);
   explain_.emplace(workers_, snapshots_, reach_->monitor(), *calls_);
   plans_.emplace(config_, loop_, snapshots_, *calls_);
   httpd::Server::Options options;
@@ -344,7 +346,7 @@ void Process::Tick() {
   const bool second = now >= second_due_;
   if (second) {
     second_due_ = now + Duration::Seconds(1) - kTick / 2;
-    providers_->Look(now);
+    providers_->Look(*capacity_->pools(), now);
     key_watch_.Look(now);
     jobs_->Tick();
     tls_->Reload(*metrics_);

@@ -56,6 +56,13 @@ void ProviderWiring::RecallEarlierRun() {
   }
 }
 
+void ProviderWiring::Look(const pool::Pools& pools, Instant now) {
+  watch_.Look(now);
+  for (pool::News& news : server_watch_.Look(pools, now)) {
+    Report({news.avoided, news.avoided ? "server_avoided" : "server_working", std::move(news.text), {}});
+  }
+}
+
 void ProviderWiring::Report(const ProviderNews& news) const {
   news.bad ? log::Warn(news.text, {{"event", news.type}}) : log::Info(news.text, {{"event", news.type}});
   if (news.lasts) {

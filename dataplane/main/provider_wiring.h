@@ -13,6 +13,7 @@
 #include "dataplane/main/published_snapshots.h"
 #include "dataplane/main/shared_corrections.h"
 #include "dataplane/main/workers.h"
+#include "dataplane/routing/pool/watch.h"
 #include "dataplane/server/downstream/provider_watch.h"
 #include "shared/config/config.h"
 
@@ -31,7 +32,7 @@ class ProviderWiring {
   // Loads which providers were failing when the last run ended. Call this before a policy is loaded.
   void RecallEarlierRun();
   // Call this each second.
-  void Look(Instant now) { watch_.Look(now); }
+  void Look(const pool::Pools& pools, Instant now);
   // Waits for a running test.
   void StopTrials() { trials_.reset(); }
 
@@ -46,6 +47,7 @@ class ProviderWiring {
   const MeteringWiring& metering_;
   limits::Driver& limits_;
   ProviderWatch watch_{[this](const ProviderNews& news) { Report(news); }};
+  pool::Watch server_watch_;
   const std::shared_ptr<SharedCorrections> corrections_ = std::make_shared<SharedCorrections>();
   std::unique_ptr<ProviderTrials> trials_;  // null: no provider has been tested yet
 };

@@ -205,6 +205,24 @@ tests:
       - expr: ALERTS{alertname="AuroraProviderCircuitOpen", alertstate="firing"}
         eval_time: 20m
         exp_samples: []
+  # AuroraPoolServerAvoided
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_pool_server_state{provider="vllm",address="10.0.0.1",state="hung",instance="a",namespace="ai",job="aurora"}', values: '1x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraPoolServerAvoided", alertstate="firing"}
+        eval_time: 10m
+        exp_samples:
+          - labels: 'ALERTS{alertname="AuroraPoolServerAvoided",alertstate="firing",namespace="ai",job="aurora",severity="warning",provider="vllm",address="10.0.0.1",state="hung"}'
+            value: 1
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_pool_server_state{provider="vllm",address="10.0.0.1",state="hung",instance="a",namespace="ai",job="aurora"}', values: '0x30'}
+      - {series: 'aurora_pool_server_state{provider="vllm",address="10.0.0.1",state="busy",instance="a",namespace="ai",job="aurora"}', values: '1x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraPoolServerAvoided", alertstate="firing"}
+        eval_time: 10m
+        exp_samples: []
   # AuroraProviderKeysResting
   - interval: 1m
     input_series:

@@ -51,8 +51,9 @@ def test_each_alert_has_a_page_and_each_page_an_alert():
 
 def test_the_alerts_are_on_metrics_a_node_shows():
     shown = set(re.findall(r"^# TYPE (\w+)", shown_metrics(), re.M))
-    # These are shown for each peer, with TLS, with a bucket, or during a fault: their names are in the source.
+    # These are shown for each peer, with TLS, with a bucket or a pool, or during a fault: their names are in the source.
     rest = metrics() - shown
     assert rest <= {"aurora_sync_streaming", "aurora_sync_replication_lag_seconds", "aurora_tls_certificate_not_after_timestamp_seconds",
-                    "aurora_node_provider_fault", "aurora_node_provider_mismatch", "aurora_bucket_failing", "aurora_bucket_writer"}, rest
+                    "aurora_node_provider_fault", "aurora_node_provider_mismatch", "aurora_bucket_failing", "aurora_bucket_writer",
+                    "aurora_pool_server_state"}, rest
     assert not not_in_source(rest)

@@ -74,6 +74,20 @@ std::string ReachProblem(bool everywhere, const v1::ProviderStatus& provider) {
                       error.empty() ? "" : " (" + error + ")", ".");
 }
 
+void AddServerProblems(v1::ProviderStatus& provider) {
+  constexpr int kServersNamedMax = 5;
+  int count = 0;
+  for (const v1::PoolServer& server : provider.servers()) {
+    if (server.state() != "healthy" && ++count <= kServersNamedMax) {
+      provider.add_problems(
+          absl::StrCat("Server ", server.address(), " is ", server.state(), ": ", server.reason(), "."));
+    }
+  }
+  if (count > kServersNamedMax) {
+    provider.add_problems(absl::StrCat(count - kServersNamedMax, " more of its servers are not healthy."));
+  }
+}
+
 std::string CauseOfOutage(const v1::ProviderStatus& provider) {
   // A 403 often concerns only one model or request.
   const auto is_unusable = [](const v1::ProviderKeyStatus& key) {
@@ -167,6 +181,7 @@ void ExplainProblems(bool unreachable, v1::ProviderStatus* provider) {
     }
   }
 
+  AddServerProblems(*provider);
   if (!provider->failing_models().empty()) {
     provider->add_problems("These keep failing, so others are tried first: " + FirstNames(provider->failing_models()) +
                            ".");

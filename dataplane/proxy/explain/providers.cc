@@ -26,6 +26,28 @@ ProviderSeen Seen(const model::Provider& provider, const health::Health& health,
   return out;
 }
 
+void AddServers(const pool::Pool& pool, Instant now, ProviderSeen& out) {
+  for (const auto& server : pool.servers) {
+    const Duration first_token = server->TypicalFirstToken();
+    out.servers.push_back({server->address(), pool::kStateNames[static_cast<size_t>(server->state())],
+                           server->Reason(now), server->requests(), (first_token.micros() + 999) / 1000});
+  }
+}
+
+void WriteServers(const std::vector<ServerSeen>& servers, dialect::JsonWriter& writer) {
+  if (servers.empty()) {
+    return;  // A control plane of 0.6.0 does not know the member.
+  }
+  memory::Arena arena;
+  writer.Array("servers");
+  for (const ServerSeen& server : servers) {
+    writer.Object().Text("address", dialect::Escape(server.address, arena)).Text("state", server.state);
+    writer.Text("reason", dialect::Escape(server.reason, arena)).Number("running_requests", server.running_requests);
+    writer.Number("first_token_ms", server.first_token_ms).EndObject();
+  }
+  writer.EndArray();
+}
+
 std::optional<FailureSeen> SeenAt(Instant now, const health::Incident* incident) {
   return incident == nullptr ? std::nullopt : std::optional(FailureSeen{*incident, (now - incident->at).millis()});
 }
@@ -71,6 +93,7 @@ void Write(const ProviderSeen& provider, dialect::JsonWriter& writer) {
   if (provider.probe_error.has_value()) {
     writer.Object("probe").Text("error", dialect::Escape(*provider.probe_error, arena)).EndObject();
   }
+  WriteServers(provider.servers, writer);
   writer.Number("answers_after_ms", provider.answers_after_ms).Array("failing_models");
   for (const std::string& model : provider.failing) {
     writer.Text(dialect::Escape(model, arena));
@@ -99,6 +122,9 @@ std::vector<ProviderSeen> SeenOf(const exchange::Context& loop, bool models) {
   out.reserve(catalog.providers.size());
   for (const model::Provider& provider : catalog.providers) {
     out.push_back(Seen(provider, *loop.health, loop.now));
+    if (const pool::Pool* const pool = pool::PoolOf(loop.pools.get(), provider)) {
+      AddServers(*pool, loop.now, out.back());
+    }
   }
   std::vector<int64_t> answered(out.size());
   for (const model::Model& model : catalog.models) {

@@ -28,6 +28,14 @@ struct KeySeen {
   std::optional<FailureSeen> failure = {};
 };
 
+struct ServerSeen {
+  std::string address;
+  std::string_view state;
+  std::string reason;
+  int64_t running_requests = 0;
+  int64_t first_token_ms = 0;
+};
+
 struct ProviderSeen {
   std::string name;
   health::BreakerState circuit = health::BreakerState::kClosed;  // of its connections
@@ -35,6 +43,7 @@ struct ProviderSeen {
   std::vector<KeySeen> keys;
   int64_t answers_after_ms = 0;     // on average over its models; 0 = none has answered yet
   std::vector<std::string> models;  // if they were asked for
+  std::vector<ServerSeen> servers;  // of a pool; all loops see the same
   // AddCauses fills these.
   std::optional<FailureSeen> last_failure;
   std::optional<std::string> probe_error;  // "": the latest probe has succeeded

@@ -31,6 +31,21 @@ void CollectQuota(const QuotaStatus& quota, metrics::Families& families) {
   }
 }
 
+void CollectServer(const pool::Pool& pool, const pool::Server& server, metrics::Families& families) {
+  const metrics::Labels labels = {{"provider", pool.provider}, {"address", server.address()}};
+  const auto state = static_cast<size_t>(server.state());
+  families.Gauge("aurora_pool_server_up", "0 while a server of a pool is failing, unreachable or hung.", labels,
+                 state >= static_cast<size_t>(pool::State::kFailing) ? 0 : 1);
+  for (size_t i = 0; i < pool::kStateNames.size(); ++i) {
+    metrics::Labels of_state = labels;
+    of_state.emplace_back("state", pool::kStateNames[i]);
+    families.Gauge("aurora_pool_server_state", "1 for the state that a server of a pool is in.", of_state,
+                   i == state ? 1 : 0);
+  }
+  families.Gauge("aurora_pool_server_requests", "This node's running requests at a server of a pool.", labels,
+                 static_cast<double>(server.requests()));
+}
+
 }  // namespace
 
 void CollectMetrics(std::vector<QuotaStatus> quotas, const Pacer::Tallies& tallies, const pool::Pools& pools,
@@ -51,10 +66,7 @@ void CollectMetrics(std::vector<QuotaStatus> quotas, const Pacer::Tallies& talli
   }
   for (const auto& [slot, pool] : pools) {
     for (const auto& server : pool.servers) {
-      const metrics::Labels labels = {{"provider", pool.provider}, {"address", server->address()}};
-      families.Gauge("aurora_pool_server_up", "0 while a server of a pool is failing.", labels, server->down() ? 0 : 1);
-      families.Gauge("aurora_pool_server_requests", "This node's running requests at a server of a pool.", labels,
-                     static_cast<double>(server->requests()));
+      CollectServer(pool, *server, families);
     }
   }
 }

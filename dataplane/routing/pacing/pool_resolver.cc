@@ -17,6 +17,9 @@ void PoolResolver::Look(const model::Catalog& catalog, Instant now) {
   if (std::erase_if(pools_, is_gone) > 0) {
     Publish();
   }
+  for (const auto& [slot, pool] : pools_) {
+    pool.Review(now);
+  }
   for (const model::Provider& provider : catalog.providers) {
     if (!provider.pool ||
         (!pools_.try_emplace(provider.slot, Pool{provider.name, provider.host}).second && now < due_[provider.slot])) {

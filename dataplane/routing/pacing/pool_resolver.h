@@ -21,7 +21,7 @@ class PoolResolver {
   PoolResolver(uv::Loop& loop, std::function<void(const Published& pools)> changed)
       : loop_(loop), changed_(std::move(changed)) {}
 
-  // Resolves the names that are new or due.
+  // Resolves the names that are new or due, and reviews the states of the servers.
   void Look(const model::Catalog& catalog, Instant now);
   Published pools() const;
 

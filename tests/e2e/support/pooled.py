@@ -34,5 +34,9 @@ class Pooled(Node):
         own = [line for line in lines if line.startswith("aurora_pool_server_requests")]
         return {line.split('address="')[1].split('"')[0]: float(line.split()[-1]) for line in own}
 
+    def states(self):
+        """The state of each server, as `providers status` shows it."""
+        return {server["address"]: server["state"] for server in self.provider("pool")["servers"]}
+
     def wait_resolved(self):
         until(lambda: set(self.running()) == self.addresses, "the pool has its servers", 30)

@@ -184,6 +184,30 @@ int ModelsList(Session& session, const std::string& which) {
   return kOk;
 }
 
+namespace {
+
+void PrintPoolServers(Session& session, const Json& providers) {
+  Json rows = Json::array();
+  for (const Json& provider : providers) {
+    for (Json server : provider.value("servers", Json::array())) {
+      server["provider"] = provider.value("name", "");
+      rows.push_back(std::move(server));
+    }
+  }
+  if (!rows.empty()) {
+    session.out << "\n";
+    Print(session.out, session.format, rows, rows,
+          {{"POOL", "provider"},
+           {"SERVER", "address"},
+           {"STATE", "state"},
+           {"RUNNING", "running_requests"},
+           {"FIRST-TOKEN-MS", "first_token_ms"},
+           {"SEEN-BY", "nodes"}});
+  }
+}
+
+}  // namespace
+
 int ProvidersStatus(Session& session) {
   static const std::vector<Column> kColumns = {{"NAME", "name"},
                                                {"SOURCE", "source"},
@@ -215,6 +239,7 @@ int ProvidersStatus(Session& session) {
   }
   Print(session.out, session.format, body, rows, kColumns);
   if (session.format == Format::kTable || session.format == Format::kWide) {
+    PrintPoolServers(session, rows);
     session.out.flush();
     for (const v1::ProviderStatus& provider : response.providers()) {
       for (const std::string& problem : provider.problems()) {

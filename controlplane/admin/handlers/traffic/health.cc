@@ -78,6 +78,46 @@ void MergeDiscovery(const v1::ProviderStatus& seen, v1::ProviderStatus& all) {
   }
 }
 
+// Each node judges the servers of a pool by its own requests. The worst state counts.
+void MergeServers(const std::string& node_id, const v1::ProviderStatus& seen, v1::ProviderStatus& all) {
+  std::map<std::string, v1::PoolServer*> by_address;
+  for (v1::PoolServer& server : *all.mutable_servers()) {
+    by_address[server.address()] = &server;
+  }
+  for (const v1::PoolServer& server : seen.servers()) {
+    v1::PoolServer*& merged = by_address[server.address()];
+    if (merged == nullptr) {
+      merged = all.add_servers();
+      merged->set_address(server.address());
+      merged->set_state("healthy");
+    }
+    if (verdicts::RankOfServer(server) > verdicts::RankOfServer(*merged)) {
+      merged->set_state(server.state());
+      merged->set_reason(server.reason());
+      merged->clear_nodes();
+    }
+    if (server.state() == merged->state() && server.state() != "healthy") {
+      merged->add_nodes(node_id);
+    }
+    merged->set_running_requests(merged->running_requests() + server.running_requests());
+    merged->set_first_token_ms(std::max(merged->first_token_ms(), server.first_token_ms()));
+    *merged->mutable_verdict() = verdicts::JudgeServer(*merged);
+  }
+}
+
+// Retries and clients that give up hide the trouble of a pool's servers from the count of failed attempts.
+void LowerHealthByServers(v1::ProviderStatus& provider) {
+  const auto is_hung = [](const v1::PoolServer& server) { return server.state() == "hung"; };
+  if (!provider.enabled() || std::ranges::none_of(provider.servers(), verdicts::IsAvoided)) {
+    return;
+  }
+  if (std::ranges::all_of(provider.servers(), is_hung)) {
+    provider.set_health("failing");
+  } else if (provider.health() != "failing") {
+    provider.set_health("degraded");
+  }
+}
+
 void AddCircuits(const std::string& node_id, const v1::GetProviderStatusResponse& seen,
                  v1::GetProviderStatusResponse* all) {
   *all->add_by_node() = traffic::TrafficOfNode(node_id, seen);
@@ -92,6 +132,7 @@ void AddCircuits(const std::string& node_id, const v1::GetProviderStatusResponse
     }
     provider.add_only_on(node_id);
     MergeDiscovery(*found->second, provider);
+    MergeServers(node_id, *found->second, provider);
     traffic::MergeFailures(*found->second, &provider);
     if (traffic::IsUnreachable(*found->second)) {
       provider.add_unreachable_from(node_id);
@@ -109,6 +150,9 @@ void Judge(const std::string& self, const PeerAnswers& answers, ClusterHealth* h
       AddProvidersOf(seen, &health->status);
       nodes.emplace_back(node_id, std::move(seen));
     }
+  }
+  for (v1::ProviderStatus& provider : *health->status.mutable_providers()) {
+    provider.clear_servers();  // This node's own are among those that are merged.
   }
   for (const auto& [node_id, seen] : nodes) {
     AddCircuits(node_id, seen, &health->status);
@@ -134,6 +178,7 @@ void Judge(const std::string& self, const PeerAnswers& answers, ClusterHealth* h
     if (provider.health() == "failing" && attempts.all == 0 && !unreachable && provider.failing_models().empty()) {
       provider.set_health("degraded");  // Only some nodes have lost it.
     }
+    LowerHealthByServers(provider);
     traffic::ExplainProblems(unreachable, &provider);
     *provider.mutable_verdict() = verdicts::JudgeProvider(provider);
     if (provider.source() != "environment" || provider.only_on_size() == health->status.by_node_size()) {

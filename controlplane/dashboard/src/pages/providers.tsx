@@ -4,7 +4,7 @@ import { useState } from "react";
 import { post, type Answer, type ApiError } from "../api/client";
 import { useHealth, usePolicy } from "../api/hooks";
 import { lastHours } from "../api/range";
-import type { ProviderStatus, TestProviderResponse, TestedKey, UsageGroup } from "../api/responses.gen";
+import type { PoolServer, ProviderStatus, TestProviderResponse, TestedKey, UsageGroup } from "../api/responses.gen";
 import { ActionButton } from "../components/action";
 import { Badge, Empty, Skeleton, Trouble } from "../components/basics";
 import { Menu, type MenuItem } from "../components/menu";
@@ -85,6 +85,46 @@ const kColumns: Column<Row>[] = [
   { title: "Keys", sort: "keys", number: true, roomy: true, value: (row) => row.credentials, cell: (row) => row.credentials },
   { title: "Type", roomy: true, cell: ({ stored }) => <Cut text={stored === undefined ? "from settings" : String(stored.type)} /> },
 ];
+
+interface ServerRow extends PoolServer {
+  provider: string;
+}
+
+const kServerColumns: Column<ServerRow>[] = [
+  { title: "Server", sort: "server", value: (row) => row.address, cell: (row) => <span className="cell-cut name">{row.address}</span> },
+  { title: "Provider", sort: "provider", value: (row) => row.provider, cell: (row) => <Cut text={row.provider} /> },
+  {
+    title: "State",
+    sort: "state",
+    value: (row) => rankOf(row.verdict),
+    cell: ({ verdict, nodes }) => (
+      <>
+        <VerdictBadge of={verdict} />
+        {nodes.length > 0 && <div className="note">{`Seen by ${nodes.join(", ")}. ${explanationOf(verdict)}`}</div>}
+      </>
+    ),
+  },
+  { title: "Running", number: true, roomy: true, cell: (row) => compact(row.running_requests) },
+  { title: "First token", number: true, roomy: true, cell: ({ first_token_ms: ms }) => (ms ? millis(ms) : "–") },
+];
+
+function PoolServers({ of }: { of: Row[] }) {
+  const [sort, setSort] = useState("state");
+  const rows = of.flatMap(({ name, servers }) => servers.map((server): ServerRow => ({ ...server, provider: name })));
+  if (rows.length === 0) {
+    return null;
+  }
+  return (
+    <>
+      <div className="section-head">
+        <h2>Servers of pools</h2>
+      </div>
+      <div className="card">
+        <Table label="Servers of pools" columns={kServerColumns} rows={rows} id={(row) => `${row.provider} ${row.address}`} mark={(row) => ({ "data-server": row.address })} sort={sort} setSort={setSort} />
+      </div>
+    </>
+  );
+}
 
 function Tested({ keys }: { keys: TestedKey[] }) {
   return (
@@ -175,6 +215,7 @@ export default function Providers() {
           )}
         </div>
       )}
+      <PoolServers of={rows} />
       {opened?.action === "try" && <Whereto onClose={close} />}
       {opened?.action === "add" && <EditDialog kind={kKind} of={null} onClose={close} />}
       {opened?.action === "edit" && <EditDialog kind={kKind} of={opened.of} onClose={close} />}

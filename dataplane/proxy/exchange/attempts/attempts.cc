@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "dataplane/http/payload/conversation.h"
 #include "dataplane/proxy/exchange/attempts/fallback.h"
 #include "dataplane/routing/capacity/pacer.h"
 #include "dataplane/routing/detours/detours.h"
@@ -96,6 +95,14 @@ std::optional<health::Cause> HealthCauseOf(AttemptFailure failure, int status) {
                                    .detail = std::string(message)});
 }
 
+void ReportToServer(pool::Lease& lease, bool has_content, Instant now) {
+  if (has_content) {
+    lease.OnFirstToken(now);
+  } else {
+    lease.OnError();
+  }
+}
+
 // A gateway in front of a provider says so if the request may be running there.
 bool MayRunBehindGateway(const Attempts::Latest& attempt) {
   return attempt.last_here && (attempt.status == 502 || attempt.status == 504);
@@ -132,18 +139,20 @@ void Attempts::Begin(Choice choice, bool stream) {
   }
 }
 
-void Attempts::ChooseServer(std::string_view conversation, int64_t load) {
-  if (const pool::Pool* const pool = pool::PoolOf(context_.pools.get(), *latest_->provider)) {
-    pool::Pool::Request request{llm::AnyConversationOf(conversation), load, latest_->provider->address_concurrency};
-    if (log_ != nullptr) {
-      request.tried = log_->servers;
+void Attempts::ChooseServer(pool::Pool::Request request, const pool::Lease* silent) {
+  if (const pool::Pool* const pool = server_pool()) {
+    pool::Servers tried = log_ == nullptr ? pool::Servers() : log_->servers;
+    if (silent != nullptr) {
+      tried.push_back(silent->server());
     }
+    request.tried = tried;
+    request.concurrency = latest_->provider->address_concurrency;
     latest_->server = pool->Choose(request, context_.now, context_.rng);
   }
 }
 
 bool Attempts::HasOtherServer() const {
-  const pool::Pool* const pool = pool::PoolOf(context_.pools.get(), *latest_->provider);
+  const pool::Pool* const pool = server_pool();
   if (pool == nullptr || latest_->server == nullptr) {
     return false;
   }
@@ -158,6 +167,9 @@ void Attempts::Select(Latest& latest) {
 }
 
 void Attempts::Withdraw() {
+  if (latest_->server != nullptr) {
+    latest_->server->OnAbandoned(context_.now);
+  }
   context_.health->Unknown(health_target());
   latest_->connection = Connection::kNone;
 }
@@ -180,6 +192,9 @@ void Attempts::Drop(Outbox& out) {
   }
   if (latest_->connection == Connection::kPending) {
     context_.health->Unknown(health_target());
+    if (latest_->server != nullptr) {
+      latest_->server->OnAbandoned(context_.now);
+    }
   }
   latest_->connection = Connection::kNone;
   if (out.dial != nullptr) {
@@ -205,7 +220,11 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
       health.WakeCredential(credential()->slot, latest_->target_id);
     }
   }
-  if (head.status / 100 == 2 && latest_->failure == AttemptFailure::kNone) [[likely]] {
+  const bool has_succeeded = head.status / 100 == 2 && latest_->failure == AttemptFailure::kNone;
+  if (latest_->server != nullptr) [[unlikely]] {
+    ReportToServer(*latest_->server, has_succeeded, context_.now);
+  }
+  if (has_succeeded) [[likely]] {
     health.Responding(health_target());
   } else {
     RememberCause(*this, latest_->failure, "", context_);
@@ -257,6 +276,9 @@ bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failur
 bool Attempts::OnFailure(AttemptFailure failure, bool replayable, std::string_view message) {
   latest_->connection = Connection::kNone;
   latest_->failure = failure;
+  if (latest_->server != nullptr) {
+    latest_->server->OnError();  // After a timeout, Drop has already recorded the wait.
+  }
   RememberCause(*this, failure, message, context_);
   ReportHealth(failure);
   return failure != AttemptFailure::kNone && (Retry(failure, replayable) || Fallback(*this).Leave(replayable));
@@ -281,6 +303,7 @@ void Attempts::OnEnded(AttemptFailure failure, bool complete) {
     context_.health->Completed(health_target());
     if (latest_->server != nullptr) [[unlikely]] {
       latest_->server->server()->Succeeded();
+      latest_->server->OnComplete();
     }
     if (complete && context_.capacity != nullptr) {
       context_.capacity->outliers().Succeeded(latest_->target_id, latest_->begun);

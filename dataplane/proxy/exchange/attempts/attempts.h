@@ -78,8 +78,10 @@ class Attempts {
   void Start(bool stream, std::string_view asked = {}) { Begin(targets_.Pick(context_, asked), stream); }
   // The same at one of Targets::Alternatives.
   void StartAt(Choice choice, bool stream);
-  // Of a pool. `load`: the request's estimated tokens.
-  void ChooseServer(std::string_view conversation, int64_t load);
+  // Null: the provider is no pool, or its name has not been resolved yet.
+  const pool::Pool* server_pool() const { return pool::PoolOf(context_.pools.get(), *latest_->provider); }
+  // Of a pool. `silent`: the server at which another attempt of the request still waits; null: there is none.
+  void ChooseServer(pool::Pool::Request request, const pool::Lease* silent);
   // Returns "" unless a server of a pool was chosen.
   std::string_view server_address() const {
     return latest_->server == nullptr ? std::string_view() : latest_->server->server()->address();

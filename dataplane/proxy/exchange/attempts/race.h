@@ -13,6 +13,11 @@ namespace aurora::exchange {
 // So many requests that could have been hedged pay for one hedge.
 inline constexpr uint32_t kRequestsPerHedge = 20;
 
+// Whether sending the request a second time has no effect but its cost.
+bool MayRunTwice(const ClientRequest& request);
+// Whether the request may go to a second server of this provider's pool while it still waits at the first one.
+bool MayMoveWithinPool(const ClientSide& client, const model::Provider& provider);
+
 class Race {
  public:
   Race(ClientSide& client, Routing& routing, Upstream& upstream, Waiting& waiting)
@@ -20,8 +25,10 @@ class Race {
 
   // Is called when the first attempt has been written to a target with `hedge_after`.
   void Plan();
+  // Is called when an attempt has been written to a server of a pool, which it may have to leave.
+  void PlanWithinPool();
   // Parks the first attempt, and selects an empty lane for the second one.
-  void Begin(Outbox& out);
+  void Begin(bool within_pool, Outbox& out);
   // Makes the stages work on one of the two attempts.
   void SelectParked() { Select(upstream_.first_lane); }
   void SelectSecond() { Select(*upstream_.hedge->lane); }

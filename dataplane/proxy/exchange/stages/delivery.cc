@@ -192,6 +192,11 @@ Next Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, s
   if (Correcting(client_, routing_, upstream_).OnResponse(head, in_body, body)) [[unlikely]] {
     return Discard(head, out);
   }
+  if (head.status >= 400 && client_.replayable()) [[unlikely]] {
+    if (Fallback(attempts_).LeaveUnable(head.status, body, client_.request.body())) {
+      return Discard(head, out);
+    }
+  }
   const bool maybe_other_account = head.status >= 400 && client_.request.MayBelongToOtherAccount(head.status);
   if (attempts_.OnResponse(head, in_body, client_.replayable(), maybe_other_account)) [[unlikely]] {
     return Discard(head, out);
@@ -346,6 +351,9 @@ Next Delivery::OnRelayed(ResponseRelay::Result result) {
 
   const ResponseRelay& relay = attempt().relay;
   client_.settlement.Progress(relay.output_so_far());
+  if (pool::Lease* const lease = attempts_.latest().server.get(); lease != nullptr) [[unlikely]] {
+    lease->OnProgress(relay.output_so_far(), context_.now);
+  }
   if (attempt().permit != nullptr) [[unlikely]] {
     Quotas(client_, routing_).OnProgress(attempt(), /*is_previewed=*/false);
   }

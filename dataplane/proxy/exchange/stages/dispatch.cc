@@ -41,7 +41,14 @@ bool LosesGuardrail(const Context& context, const ClientRequest& request, const 
 bool MayAdapt(const provider::Capabilities& model, bool by_alias) {
   const bool has_one_api =
       model.native_api != provider::Capabilities::NativeApi::kNone || model.api != provider::Capabilities::Api::kBoth;
-  return has_one_api || model.auto_cache || !model.tool_namespaces || model.AdaptsRelayed(by_alias);
+  const bool has_quirk = !model.tool_namespaces || !model.null_fields ||
+                         model.thinking_switch != provider::Capabilities::ThinkingSwitch::kNone;
+  return has_one_api || model.auto_cache || has_quirk || model.AdaptsRelayed(by_alias);
+}
+
+// The front end of a server whose model hangs still counts tokens and lists models.
+bool NeedsModel(const ClientRequest& request) {
+  return request.by_model() && request.metering() != routes::Metering::kFree;
 }
 
 }  // namespace
@@ -72,7 +79,10 @@ Next Dispatch::Start(Outbox& out) {
     return Next::kOtherWorkflow;
   }
   std::unique_ptr<capacity::Permit> permit;
-  if (!Quotas(client_, routing_).TakeRoom(permit)) [[unlikely]] {
+  if (upstream_.races_within_pool()) [[unlikely]] {
+    // The requests at a hung server may hold all the room that is left, so the request takes its own along.
+    permit = std::move(upstream_.first_lane.attempt->permit);
+  } else if (!Quotas(client_, routing_).TakeRoom(permit)) [[unlikely]] {
     return Next::kQuotaFull;
   }
 
@@ -146,6 +156,8 @@ void Dispatch::ChooseTarget() {
 
   if (routing_.queued != nullptr && routing_.queued->granted.has_value()) {
     attempts_.StartAt(*routing_.queued->granted, request.stream());
+  } else if (upstream_.races_within_pool()) [[unlikely]] {
+    attempts_.StartAt(upstream_.first_lane.latest.choice, request.stream());
   } else {
     attempts_.Start(request.stream(), request.model());
   }
@@ -201,8 +213,12 @@ bool Dispatch::MayNeedTranslation() const {
   if (listed == nullptr || MayAdapt(listed->capabilities, /*by_alias=*/alias != nullptr)) {
     return true;
   }
-  if (alias != nullptr && alias->auto_cache) {
+  const model::TargetDefaults* const defaults = attempts_.defaults();
+  if ((alias != nullptr && alias->auto_cache) || (defaults != nullptr && !defaults->drop_fields.empty())) {
     return true;
+  }
+  if (route.action == routes::Action::kMedia) {
+    return true;  // Azure has APIs of their own for some models.
   }
   return Correcting(client_, routing_, upstream_).MayApply() || dialect::HoldsForeignThinking(request.abridged());
 }
@@ -231,11 +247,36 @@ Next Dispatch::OnBackoffOver() {
   return Ending(EndReason::kRejected, attempts_.ErrorOf(kLate, ""), kLate);
 }
 
+void Dispatch::ChooseServer() {
+  constexpr int64_t kUsualOutput = 256;
+  attempts_.ChooseServer({.conversation = llm::AnyConversationOf(client_.request.conversation()),
+                          .load = client_.settlement.prompt_tokens() + kUsualOutput,
+                          .may_move = [this] { return MayMoveWithinPool(client_, *attempts_.provider()); },
+                          .needs_model = NeedsModel(client_.request) && !upstream_.races()},
+                         upstream_.races_within_pool() ? upstream_.first_lane.latest.server.get() : nullptr);
+  client_.record().server = attempts_.server_address();
+}
+
+// From now on, the time until the first token counts for or against the pool's server.
+void Dispatch::WatchServer() {
+  const ClientRequest& request = client_.request;
+  const pool::Pool* const pool = attempts_.server_pool();
+  if (pool == nullptr || !NeedsModel(request)) {
+    return;
+  }
+  pool::Measure measure = pool::Measure::kOtherOperation;
+  if (request.stream()) {
+    measure = pool::Measure::kStream;
+  } else if (request.route().action == routes::Action::kGenerate) {
+    measure = pool::Measure::kWholeResponse;
+  }
+  attempts_.latest().server->OnSent(*pool, measure, client_.settlement.prompt_tokens(), context_.now);
+  Race(client_, routing_, upstream_, waiting_).PlanWithinPool();
+}
+
 Next Dispatch::Send(Outbox& out) {
   if (attempts_.provider()->pool) [[unlikely]] {
-    constexpr int64_t kUsualOutput = 256;
-    attempts_.ChooseServer(client_.request.conversation(), client_.settlement.prompt_tokens() + kUsualOutput);
-    client_.record().server = attempts_.server_address();
+    ChooseServer();
   }
   if (client_.tracer.active()) [[unlikely]] {
     const Destination to = DestinationOf(client_, attempts_);
@@ -384,6 +425,9 @@ Next Dispatch::AwaitResponse() {
     if (target->hedge_after > Duration() && attempts_.count() == 1) {
       Race(client_, routing_, upstream_, waiting_).Plan();
     }
+  }
+  if (attempts_.latest().server != nullptr) [[unlikely]] {
+    WatchServer();
   }
   return waiting_.Await(Phase::kAwaitHead, deadline);
 }

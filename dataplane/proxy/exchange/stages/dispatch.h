@@ -43,6 +43,8 @@ class Dispatch {
   std::optional<Next> RegainMemory();
   std::optional<Next> Reserve(Outbox& out);
   void ChooseTarget();
+  void ChooseServer();
+  void WatchServer();
   bool HasOtherWorkflow() const;
   std::optional<Next> CheckOmittedHeaders();
   bool MayNeedTranslation() const;

@@ -1,30 +1,19 @@
 #include "dataplane/proxy/exchange/stages/hedging.h"
 
-#include "dataplane/http/roles/ties.h"
+#include <algorithm>
+
 #include "dataplane/proxy/exchange/attempts/native_route.h"
 #include "dataplane/proxy/exchange/attempts/preview_timer.h"
 #include "dataplane/proxy/exchange/attempts/quotas.h"
 
 namespace aurora::exchange {
-namespace {
 
-// Whether sending it to a second provider has no effect but its cost.
-bool MayRunTwice(const ClientRequest& request) {
-  constexpr size_t kBodyBytesMax = size_t{1} << 20;  // It is parsed on the loop.
-  if (request.route().action != routes::Action::kGenerate || request.body().size() > kBodyBytesMax) {
-    return false;
-  }
-  dialect::JsonTree tree;
-  return !request.MayBelongToOtherAccount(400) && tree.Parse(request.body()) &&
-         roles::TieOf(tree.root()) == roles::Tie::kNone;
+bool Hedging::IsSilent() const {
+  return waiting_.in(Phase::kAwaitHead) || (waiting_.in(Phase::kPreview) && upstream_.attempt()->preview.accepted());
 }
 
-}  // namespace
-
-bool Hedging::MayBegin() const {
-  const bool is_silent =
-      waiting_.in(Phase::kAwaitHead) || (waiting_.in(Phase::kPreview) && upstream_.attempt()->preview.accepted());
-  if (!is_silent || attempts_.count() > 1 || context_.hedge_credit < kRequestsPerHedge) {
+bool Hedging::MayCallOtherTarget() const {
+  if (attempts_.count() > 1 || context_.hedge_credit < kRequestsPerHedge) {
     return false;
   }
   // Only with one workflow for all targets do both attempts send the same filtered request.
@@ -32,12 +21,35 @@ bool Hedging::MayBegin() const {
 }
 
 Next Hedging::Begin(Outbox& out) {
-  if (!MayBegin() || !Quotas(client_, routing_).ReserveElsewhere()) {
+  if (!IsSilent()) {
     upstream_.hedge.reset();
     return Next::kWait;
   }
-  race().Begin(out);
-  return Next::kAttemptDue;
+
+  pool::Lease* const lease = attempts_.latest().server.get();
+  const pool::Pool* const pool = attempts_.server_pool();
+  bool watches_server = lease != nullptr && pool != nullptr && lease->waiting();
+  if (watches_server && lease->ShouldMove(*pool, context_.now)) {
+    if (MayMoveWithinPool(client_, *attempts_.provider())) {
+      race().Begin(/*within_pool=*/true, out);
+      return Next::kAttemptDue;
+    }
+    watches_server = false;
+  }
+
+  Hedge& hedge = *upstream_.hedge;
+  if (context_.now >= hedge.other_target_at) {
+    hedge.other_target_at = Instant::Never();
+    if (MayCallOtherTarget() && Quotas(client_, routing_).ReserveElsewhere()) {
+      race().Begin(/*within_pool=*/false, out);
+      return Next::kAttemptDue;
+    }
+  }
+  hedge.due = std::min(hedge.other_target_at, watches_server ? lease->NextCheck(context_.now) : Instant::Never());
+  if (hedge.due == Instant::Never()) {
+    upstream_.hedge.reset();
+  }
+  return Next::kWait;
 }
 
 Next Hedging::OnHead(const http::Head& head, Outbox& out) {

@@ -1,5 +1,5 @@
 // Hedging: the stage that lets a second attempt race a slow one, and reads the response of the slow one meanwhile. The
-// first content wins. Source: docs/reference/routing.md#hedging.
+// first content wins. Source: docs/reference/routing.md#hedging, docs/reference/pools.md.
 // Thread: one loop. Pure. Lifetime: one step.
 #pragma once
 
@@ -32,7 +32,8 @@ class Hedging {
   Next OnEnd(Outbox& out);
 
  private:
-  bool MayBegin() const;
+  bool IsSilent() const;
+  bool MayCallOtherTarget() const;
   Race race() const { return {client_, routing_, upstream_, waiting_}; }
 
   Context& context_;

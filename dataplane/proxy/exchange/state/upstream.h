@@ -34,8 +34,10 @@ struct Lane {
 
 // It exists from when an attempt is written that may get a second one (dataplane/proxy/exchange/attempts/race.h).
 struct Hedge {
-  Instant due = Instant::Never();  // Then the second attempt begins. Never: none is planned.
-  bool racing = false;             // Both attempts run, and neither has begun its relay.
+  Instant due = Instant::Never();              // Then a second attempt is considered. Never: none is planned.
+  Instant other_target_at = Instant::Never();  // by the target's `hedge_after`
+  bool racing = false;                         // Both attempts run, and neither has begun its relay.
+  bool within_pool = false;                    // The second attempt goes to another server of the same target.
   std::string first_model;
   Waiting::Position other;  // of the lane that is not selected
   std::unique_ptr<Lane> lane;
@@ -51,6 +53,7 @@ struct Upstream {
   Attempt* attempt() const { return lane->attempt.has_value() ? &*lane->attempt : nullptr; }
   bool takes_native_route() const { return attempt() != nullptr && attempt()->takes_native_route(); }
   bool races() const { return hedge != nullptr && hedge->racing; }
+  bool races_within_pool() const { return races() && hedge->within_pool; }
   Instant hedge_due() const { return hedge == nullptr ? Instant::Never() : hedge->due; }
   // Returns when all attempts together have used up their time. A stream that has begun may run for any time.
   Instant TotalDeadline(const Attempts& attempts) const {

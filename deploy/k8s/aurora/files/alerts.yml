@@ -96,6 +96,15 @@ groups:
         annotations:
           summary: "The circuit breaker of provider {{ $labels.provider }} is open on every node"
           runbook: docs/reference/runbooks.md#auroraprovidercircuitopen
+      - alert: AuroraPoolServerAvoided
+        expr: |
+          max by (namespace, job, provider, address, state) (
+            aurora_pool_server_state{state=~"slow|failing|unreachable|hung"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Server {{ $labels.address }} of provider {{ $labels.provider }} is {{ $labels.state }}"
+          runbook: docs/reference/runbooks.md#aurorapoolserveravoided
       - alert: AuroraProviderKeysResting
         expr: max by (namespace, job, provider) (aurora_provider_key_up) == 0
         for: 10m
