@@ -116,7 +116,7 @@ function PoolServers({ of }: { of: Row[] }) {
   }
   return (
     <>
-      <div className="section-head">
+      <div className="section-head below">
         <h2>Servers of pools</h2>
       </div>
       <div className="card">
