@@ -58,8 +58,8 @@ constexpr const char* kFilter =
 // The secret is in the body, because URLs get into logs.
 void FindSecret(Call call) {  // NOLINT(performance-unnecessary-value-param): the signature of Route::run
   if (v1::ListFoundSecretsRequest request; OptionalBody(call, &request)) {
-    const bool names_none = request.secret().empty() && request.fingerprints().empty();
-    names_none ? Fail(call, InvalidArgument("secret: is required, unless fingerprints are given")) : Show(call, request);
+    const bool is_empty = request.secret().empty() && request.fingerprints().empty();
+    is_empty ? Fail(call, InvalidArgument("secret: is required, unless fingerprints are given")) : Show(call, request);
   }
 }
 

@@ -31,7 +31,7 @@ using Moves = std::vector<std::vector<double>>;
 
 struct Scenario {
   StringSet providers = {};  // and single models, as in Option::IsAmong
-  Moves moves = {};  // empty: all requests stay
+  Moves moves = {};          // empty: all requests stay
   // No node serves before `serves_from`, and none from `serves_until` on. Both count from the first request.
   Duration serves_from = {};
   Duration serves_until = Duration::Max();

@@ -234,6 +234,13 @@ OTHER_FORMS = {
         "was already rotated",
         lambda node: events(node, "rotate") == 1,
     ),
+    "a token's owner": Turns(
+        "ChangeOwner",
+        token,
+        *pair("access", ("[data-token=one]", "Change the owner…"), "owner", PERSON, "bob@example.com"),
+        CHANGED,
+        lambda node: admin(node, "GET", "admin-tokens/one")["owner"] == PERSON,
+    ),
     "a token's revocation": Turns(
         "RevokeToken",
         token,
@@ -269,6 +276,7 @@ WITHOUT_TURNS = {
     "FormDialog": "It is the frame of the others.",
     "SignOutDialog": "It has no input, and a second sign-out keeps the first.",
     "DeleteKeyDialog": "It has no input, and a revoked key cannot be edited.",
+    "EraseDialog": "It has no input, and a second erasure removes only what has been logged since the first.",
     "ApproveDialog": "It has no input, and adds one pin to the server as that is stored when it saves.",
     "KeyStep": "It has no input, and each administrator gets a key of their own.",
     "Apply": "It is no dialog, and has its own test below.",

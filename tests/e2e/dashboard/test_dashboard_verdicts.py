@@ -75,6 +75,7 @@ GIVEN = {
     "settings_not_applied": "n2 has another settings file",
     "export_behind": "the export of records is 90 s behind",
     "budget_spent": "Budget path:/eng@month: it is used up",
+    "model_retiring": "model openai/o1 retires on 2026-10-23, in 5 days",
     "settings_warning": "the master key is easy to guess",
     "catalog_old": "the model catalog is 61 days old",
 }

@@ -56,7 +56,7 @@ def test_the_file_of_the_guide_serves_with_one_command(run: Run, home: str) -> N
         while head := connection.read_head():
             sent = f"{head} {connection.read_body(head)}"
             if "messages" not in sent:
-                connection.answer(b'{"data": [{"id": "gpt-4o"}, {"id": "claude-sonnet-4-5"}]}')
+                connection.answer(b'{"data": [{"id": "gpt-6-sol"}, {"id": "claude-sonnet-5-5"}]}')
                 continue
             seen.append(sent)
             message = {"id": "m", "type": "message", "role": "assistant", "stop_reason": "end_turn"}

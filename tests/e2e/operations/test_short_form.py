@@ -43,9 +43,9 @@ def validate(folder: Path, text: str) -> tuple[int, list[str]]:
 
 def test_the_example_serves_and_equals_its_documents_however_it_is_saved(run: Run, home: str, shared: Node) -> None:
     openai, anthropic = f"http://{shared.host}:9400/v1", f"http://{shared.host}:9400"
-    short = README.replace("openai: {", f'openai: {{base_url: "{openai}", ').replace("gpt-4o", "demo")
+    short = README.replace("openai: {", f'openai: {{base_url: "{openai}", ').replace("gpt-6-sol", "demo")
     short = short.replace("anthropic: {", f'anthropic: {{base_url: "{anthropic}", ')
-    documents = guide_with(openai, anthropic).replace("gpt-4o", "demo").replace(BUDGET, TEAM)
+    documents = guide_with(openai, anthropic).replace("gpt-6-sol", "demo").replace(BUDGET, TEAM)
 
     Path(home, "aurora.yaml").write_text(short)
     gateway = run("--config", "aurora.yaml", **KEYS)

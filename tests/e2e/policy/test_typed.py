@@ -35,7 +35,7 @@ def test_a_file_means_the_same_however_it_was_saved(
 ) -> None:
     assert apply(shared, tmp_path / "a.yaml", text.replace("{name}", f"typed-{name}"), encoding) == ""
     stored = json.loads(shared.ctl("aliases", "get", f"typed-{name}").stdout)
-    unset = {"only_in_regions": [], "reasoning_effort": "", "max_tokens": None, "extra_body": None}
+    unset = {"only_in_regions": [], "reasoning_effort": "", "max_tokens": None, "extra_body": None, "drop_fields": []}
     unset |= dict.fromkeys(["timeout_ms", "first_token_timeout_ms", "idle_timeout_ms", "hedge_after_ms"])
     assert stored["targets"] == [{"model": "demo/demo", "weight": 3, "order": 0, **unset}]
 

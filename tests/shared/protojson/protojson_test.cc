@@ -152,7 +152,7 @@ TEST_CASE("a wrong type is named with what is wanted") {
   v1::Alias alias;
   constexpr std::string_view kTarget =
       "an object with model, weight, order, only_in_regions, reasoning_effort, max_tokens, extra_body, timeout_ms, "
-      "spill_after_ms, first_token_timeout_ms, idle_timeout_ms, hedge_after_ms";
+      "spill_after_ms, first_token_timeout_ms, idle_timeout_ms, hedge_after_ms, drop_fields";
   CHECK(MistakeOf(R"({"targets":"a/b"})", &alias) == "targets: want an array, each element " + std::string(kTarget));
   CHECK(MistakeOf(R"({"targets":["a/b"]})", &alias) == "targets[0]: want " + std::string(kTarget) + ", or null");
 }

@@ -50,7 +50,8 @@ TEST_CASE("usage has a column for every field of UsageEntry that is not derived"
   const auto* descriptor = v1::UsageEntry::descriptor();
   for (int i = 0; i < descriptor->field_count(); ++i) {
     const std::string name = descriptor->field(i)->name();
-    if (name == "team" || name == "person" || name == "rescued_by" || name == "omitted_headers" || name == "log_id") {
+    if (name == "team" || name == "person" || name == "rescued_by" || name == "omitted_headers" || name == "log_id" ||
+        name == "stopped") {
       continue;  // These are filled in when a row is read, and no query uses them.
     }
     INFO(name);

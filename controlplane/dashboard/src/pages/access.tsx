@@ -1,6 +1,7 @@
 // Admin tokens: who may administer what.
 import { useState } from "react";
 
+import { ApiError, get } from "../api/client";
 import { useList } from "../api/list";
 import type { AdminToken, ListAdminTokensResponse } from "../api/responses.gen";
 import type { Written } from "../api/types";
@@ -13,6 +14,7 @@ import { Cut, ListTable, Search, type Column } from "../components/table";
 import { FormDialog } from "../forms/dialog";
 import { kWait } from "../forms/edits";
 import { NewSecret } from "../keys/result";
+import type { ReviewedRequest } from "../plans/review";
 import { useSession } from "../session";
 import { AccessTabs } from "../traffic/tabs";
 
@@ -102,7 +104,12 @@ function RotateToken({ of, onClose }: { of: AdminToken; onClose: () => void }) {
 }
 
 function ChangeOwner({ of, onClose }: { of: AdminToken; onClose: () => void }) {
-  const request = (form: FormData) => ({ method: "PATCH", path: `${pathOf(of)}?${kWait}`, body: { owner: String(form.get("owner")).trim() }, unplanned: true });
+  const request = async (form: FormData): Promise<ReviewedRequest> => {
+    const owner = String(form.get("owner")).trim();
+    const { data: stored, node } = await get<AdminToken>(pathOf(of));
+    if (stored.owner !== of.owner && stored.owner !== owner) throw new ApiError(412, "", `Its owner is now ${stored.owner || "nobody"}. Close this dialog and look again.`, node);
+    return { method: "PATCH", path: `${pathOf(of)}?${kWait}`, body: { owner }, unplanned: true };
+  };
   return (
     <FormDialog title={`Owner of ${of.name}`} action="Save" request={request} done={`${of.name} is saved`} onClose={onClose} labels={{ owner: "Owner" }}>
       <OwnerField owner={of.owner} />

@@ -73,7 +73,7 @@ TEST_CASE("a viewer reads by every route, and changes nothing by any") {
   std::set<std::string> changes = {"GET backups/:name/download"};  // A backup holds the encrypted secrets.
   for (const auto& [name, route] : EveryRoute()) {
     if (route->method != http::Method::kGet && name != "POST explain" && name != "POST import/litellm" &&
-        name != "POST auth-keys/find") {
+        name != "POST auth-keys/find" && name != "POST usage/secrets/find") {
       changes.insert(name);
     }
   }
@@ -135,6 +135,10 @@ TEST_CASE("a team has its own routes and no others") {
                                       "GET teams",
                                       "POST teams",
                                       "POST edits",
+                                      "GET access",
+                                      "GET access/review",
+                                      "GET usage/secrets",
+                                      "POST usage/secrets/find",
                                       "GET people",
                                       "PUT people/*name/block",
                                       "DELETE people/*name/block",

@@ -184,7 +184,7 @@ TEST_CASE("each mistake in an alias names its field") {
                          s.add_targets()->set_model("m");
                        }
                      }},
-                    {"targets[0].model", [](S& s) { s.mutable_targets(0)->set_model("fast"); }},
+                    {"targets[0].model", [](S& s) { s.mutable_targets(0)->set_model("fast*"); }},
                     {"targets[0].model", [](S& s) { s.mutable_targets(0)->clear_model(); }},
                     {"targets[0].weight", [](S& s) { s.mutable_targets(0)->set_weight(1'000'001); }},
                     {"targets[0].order", [](S& s) { s.mutable_targets(0)->set_order(1'001); }}});

@@ -58,7 +58,7 @@ TEST_CASE("an admin may use every call, and an operator all that a viewer may") 
     INFO(method);
     CHECK((method.starts_with("List") || method.starts_with("Get") || method == "Explain" || method == "CompareUsage" ||
            method == "VerifyAudit" || method == "WhoAmI" || method == "PlanChange" || method == "RehearseOutage" ||
-           method == "FindAuthKey"));
+           method == "FindAuthKey" || method == "ReviewAccess"));
   }
   std::set<std::string> more;
   std::set_difference(operators.begin(), operators.end(), viewer.begin(), viewer.end(),
@@ -70,16 +70,17 @@ TEST_CASE("an admin may use every call, and an operator all that a viewer may") 
 }
 
 TEST_CASE("a team may use what can be bounded by a user path, and names of models") {
-  CHECK(
-      Open(kTeam) ==
-      std::set<std::string>{
-          "Apply",          "CreateAuthKey",    "DeactivateAuthKey", "DeleteAuthKey", "DeleteEntity", "Explain",
-          "GetAlias",       "GetAuthKey",       "GetCatalogModel",   "GetEntity",     "GetModel",     "GetUsageSummary",
-          "ListAliases",    "ListAuthKeys",     "ListEntities",      "ListLimits",    "ListModels",   "ListUsage",
-          "PutEntity",      "RotateAuthKey",    "UpdateAuthKey",     "WhoAmI",        "ListKeyUsage", "ListTeams",
-          "ListFindings",   "ListServedModels", "ListChanges",       "UndoChange",    "PlanChange",   "ListPeople",
-          "GetPerson",      "BlockPerson",      "UnblockPerson",     "FindAuthKey",   "SaveEdits",    "CompareUsage",
-          "ListCacheMisses"});
+  CHECK(Open(kTeam) ==
+        std::set<std::string>{"Apply",           "CreateAuthKey",    "DeactivateAuthKey", "DeleteAuthKey",
+                              "DeleteEntity",    "Explain",          "GetAlias",          "GetAuthKey",
+                              "GetCatalogModel", "GetEntity",        "GetModel",          "GetUsageSummary",
+                              "ListAliases",     "ListAuthKeys",     "ListEntities",      "ListLimits",
+                              "ListModels",      "ListUsage",        "PutEntity",         "RotateAuthKey",
+                              "UpdateAuthKey",   "WhoAmI",           "ListKeyUsage",      "ListTeams",
+                              "ListFindings",    "ListServedModels", "ListChanges",       "UndoChange",
+                              "PlanChange",      "ListPeople",       "GetPerson",         "BlockPerson",
+                              "UnblockPerson",   "FindAuthKey",      "SaveEdits",         "CompareUsage",
+                              "ListCacheMisses", "ListAccess",       "ReviewAccess",      "ListFoundSecrets"});
 }
 
 TEST_CASE("a deployer may apply and undo, and reads only policy and the status") {

@@ -13,8 +13,8 @@ policy:
     name: chat
     spec:
       targets:
-        - {model: openai/gpt-4o}
-        - {model: anthropic/claude-sonnet-4-5, order: 1}  # the fallback
+        - {model: openai/gpt-6-sol}
+        - {model: anthropic/claude-sonnet-5-5, order: 1}  # the fallback
   - {kind: Budget, name: "path:/search@month", spec: {limit_usd: 500}}
   - {kind: AuthKey, name: app, spec: {user_path: /search}}
   - {kind: Guardrail, name: sensitive, spec: {type: sensitive_data}}
