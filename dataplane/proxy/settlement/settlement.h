@@ -85,6 +85,7 @@ class Settlement {
     output_max_ = output_max;
   }
   uint32_t prompt_tokens() const { return prompt_tokens_; }
+  uint32_t output_max() const { return output_max_; }
   // More of the response has passed.
   void Progress(uint64_t unreported_output) {
     if (reservation_.held()) [[unlikely]] {

@@ -16,6 +16,9 @@ constexpr double kShortPrompt = 256;  // tokens; any shorter one takes about as 
 constexpr Duration kFastPrefill = Duration::Micros(100);
 constexpr Duration kSlowPrefill = Duration::Millis(2);
 constexpr Duration kPrefillMax = Duration::Seconds(120);
+// A whole response shows nothing until its last token, and a slow server needs this much for each.
+constexpr Duration kSlowToken = Duration::Millis(50);
+constexpr int64_t kLongOutput = 4096;  // tokens; it stands for any higher limit, and for none
 constexpr Duration kExcusedMin = Duration::Seconds(10);
 // A few requests wait this long, because a server that is only slow would never be seen to respond otherwise.
 constexpr Duration kLongWait = Duration::Seconds(5);
@@ -26,6 +29,12 @@ void RaiseTo(std::atomic<Instant>& kept, Instant value) {
   if (kept.load() < value) {
     kept = value;
   }
+}
+
+void AddLogarithm(std::atomic<double>& mean, int64_t sample) {
+  const double logarithm = std::log(static_cast<double>(sample));
+  const double before = mean;
+  mean = before == 0 ? logarithm : before + (logarithm - before) / 16;
 }
 
 }  // namespace
@@ -43,15 +52,31 @@ Lease::~Lease() {
   server_->load_ -= load_;
 }
 
-void Lease::OnSent(const Pool& pool, Measure measure, int64_t prompt_tokens, Instant now) {
+void Lease::OnSent(const Pool& pool, Measure measure, int64_t prompt_tokens, int64_t output_max, Instant now) {
   Retract();  // It is written again after a redirect, or on a fresh connection.
   measure_ = measure;
   prompt_tokens_ = std::max<int64_t>(prompt_tokens, 1);
+  output_max_ = output_max > 0 ? std::min(output_max, kLongOutput) : kLongOutput;
   sent_ = now;
   if (server_->silence_.DueOf(1) == Instant::Never()) {
     server_->silent_since_ = now;
   }
   Expect(pool, now);
+}
+
+// The further time for a whole response that may be much longer than the pool's usual ones.
+Duration Lease::TimeToGenerate(const Pool& pool, Duration usual_limit) const {
+  double log_usual = 0;
+  for (const auto& server : pool.servers) {
+    const double own = server->log_output_max_;
+    log_usual = own > 0 && (log_usual == 0 || own < log_usual) ? own : log_usual;
+  }
+  const double length = static_cast<double>(output_max_) / std::exp(log_usual);
+  if (measure_ != Measure::kWholeResponse || length < 2) {
+    return {};
+  }
+  const auto in_proportion = Duration::Micros(static_cast<int64_t>(static_cast<double>(usual_limit.micros()) * length));
+  return std::min(in_proportion, kSlowToken * output_max_);
 }
 
 void Lease::Expect(const Pool& pool, Instant now) {
@@ -78,8 +103,9 @@ void Lease::Expect(const Pool& pool, Instant now) {
   const auto in_proportion = Duration::Micros(static_cast<int64_t>(static_cast<double>(limit.micros()) * length));
   const Duration patience = std::max({limit, std::min(in_proportion, limit + prefill), kFastPrefill * prompt_tokens_});
   long_prompt_ = length > 4;
-  due_ = sent_ + patience;
-  excused_until_ = sent_ + std::max(kExcusedMin, limit * 4) + prefill;
+  const Duration generation = guessed_ ? Duration() : TimeToGenerate(pool, limit);
+  due_ = sent_ + patience + generation;
+  excused_until_ = sent_ + std::max(kExcusedMin, limit * 4) + prefill + generation;
 
   // The client of a probe should hardly notice it, so most probes get only a head start on the other server.
   move_at_ = due_;
@@ -122,9 +148,10 @@ void Lease::OnFirstToken(Instant now) {
   RaiseTo(server.served_through_, sent_);
   DropExcuse();
 
-  const double log_prompt = std::log(static_cast<double>(prompt_tokens_));
-  const double before = server.log_prompt_;
-  server.log_prompt_ = before == 0 ? log_prompt : before + (log_prompt - before) / 16;
+  AddLogarithm(server.log_prompt_, prompt_tokens_);
+  if (measure_ == Measure::kWholeResponse) {
+    AddLogarithm(server.log_output_max_, output_max_);
+  }
   if (!long_prompt_) {
     // A server that resumes after a hang responds to very old requests, which say nothing about the next ones.
     server.timings_[static_cast<size_t>(measure_)].Add(std::min(now - sent_, (due_ - sent_) * 8), now);

@@ -77,6 +77,7 @@ class Server {
 
   std::array<Timing, kMeasures> timings_;
   std::atomic<double> log_prompt_{0};               // the mean logarithm of its recent prompts' tokens
+  std::atomic<double> log_output_max_{0};           // the same of the token limits of its whole responses
   std::atomic<Instant> first_token_at_{Instant()};  // the latest one
   std::atomic<Instant> next_token_at_{Instant()};   // the latest one of any stream
   std::atomic<Instant> served_through_{Instant()};  // when the newest request with a first token was sent
@@ -109,7 +110,8 @@ class Lease {
   Lease& operator=(const Lease&) = delete;
 
   // The request has been written, and needs the model. Without this call, the following ones do nothing.
-  void OnSent(const Pool& pool, Measure measure, int64_t prompt_tokens, Instant now);
+  // `output_max` is the client's limit; 0: it has set none.
+  void OnSent(const Pool& pool, Measure measure, int64_t prompt_tokens, int64_t output_max, Instant now);
   void OnFirstToken(Instant now);
   // A stream has had `output_tokens` so far.
   void OnProgress(uint64_t output_tokens, Instant now);
@@ -130,6 +132,7 @@ class Lease {
   enum class Phase : uint8_t { kUnsent, kWaiting, kResponding, kEnded };
 
   void Expect(const Pool& pool, Instant now);
+  Duration TimeToGenerate(const Pool& pool, Duration usual_limit) const;
   void Retract();
   void DropExcuse();
 
@@ -141,6 +144,7 @@ class Lease {
   bool guessed_ = false;      // No server had responded to such a request when `due_` was set.
   bool long_prompt_ = false;  // Its time says little about the server's speed.
   int64_t prompt_tokens_ = 0;
+  int64_t output_max_ = 0;
   uint64_t output_tokens_ = 0;
   double abandoned_elsewhere_ = 1;  // the lowest share among the other servers
   Duration usual_;                  // at the fastest server

@@ -94,8 +94,7 @@ State Server::state() const {
 
 std::string Server::Reason(Instant now) const {
   const Duration silence = now - std::min(silent_since_.load(), now);
-  const std::string silent =
-      "its requests have had no first token for " + std::to_string(silence.millis() / 1000) + " s";
+  std::string silent = "its requests have had no first token for " + std::to_string(silence.millis() / 1000) + " s";
   switch (state()) {
     case State::kHealthy:
       break;

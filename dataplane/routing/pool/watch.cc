@@ -33,8 +33,9 @@ std::vector<News> Watch::Look(const Pools& pools, Instant now) {
       Entry& entry = avoided[subject] = known == avoided_.end() ? Entry{now} : known->second;
       if (!entry.reported && state != State::kBusy && now >= entry.since + DelayOfEvent(state)) {
         entry.reported = true;
-        const std::string name(kStateNames[static_cast<size_t>(state)]);
-        news.push_back({true, subject + " is avoided because it is " + name + ": " + server->Reason(now)});
+        std::string text = subject + " is avoided because it is ";
+        text.append(kStateNames[static_cast<size_t>(state)]).append(": ").append(server->Reason(now));
+        news.push_back({true, std::move(text)});
       }
     }
   }

@@ -270,7 +270,8 @@ void Dispatch::WatchServer() {
   } else if (request.route().action == routes::Action::kGenerate) {
     measure = pool::Measure::kWholeResponse;
   }
-  attempts_.latest().server->OnSent(*pool, measure, client_.settlement.prompt_tokens(), context_.now);
+  attempts_.latest().server->OnSent(*pool, measure, client_.settlement.prompt_tokens(), client_.settlement.output_max(),
+                                    context_.now);
   Race(client_, routing_, upstream_, waiting_).PlanWithinPool();
 }
 

@@ -156,6 +156,21 @@ TEST_CASE("equal servers with very uneven responses are neither hung nor slow, a
   CHECK(all.moved < 0.02 * all.requests);
 }
 
+TEST_CASE("long whole responses after short ones neither run twice nor make a server hung") {
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    Simulation sim({.measure = Measure::kWholeResponse, .spread = 0.1, .output_max = 20}, seed);
+    sim.Run(10);
+    sim.ResetCounts();
+    sim.traffic.per_second = 0.3;
+    sim.traffic.usual = Duration::Seconds(60);
+    sim.traffic.output_max = 4000;
+    sim.Run(600);
+    CHECK(WorstOf(sim) == State::kHealthy);
+    CHECK(sim.counts.moved == 0);
+  }
+}
+
 TEST_CASE("a much slower replica gets less, and its share again when it has recovered") {
   const Simulation::Traffic traffic{.conversations = GENERATE(true, false)};
   const bool between_tokens = GENERATE(false, true);

@@ -24,6 +24,7 @@ class Simulation {
     Duration client_timeout = Duration::Seconds(600);
     bool may_move = true;
     int64_t prompt_tokens = 100;
+    int64_t output_max = 0;
   };
   struct Replica {
     bool hung = false;  // It never responds to what it gets meanwhile, or has not responded to yet.
@@ -119,7 +120,7 @@ class Simulation {
     const Replica& replica = replicas[attempt.replica];
     const auto work = static_cast<int64_t>(static_cast<double>(request.work.micros()) * replica.slowdown);
     attempt.first_token = std::max(now, replica.blocked_until) + Duration::Micros(work);
-    attempt.lease->OnSent(pool, traffic.measure, request.tokens, now);
+    attempt.lease->OnSent(pool, traffic.measure, request.tokens, traffic.output_max, now);
   }
 
   size_t Send(int64_t tokens, std::optional<Duration> work) {
