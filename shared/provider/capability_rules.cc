@@ -249,7 +249,8 @@ constexpr CapabilityRule kProviderRules[] = {
     {.types = "ollama|lmstudio", .set = "adapt_relayed=limit"},
     {.types = "ollama", .set = "tool_namespaces=false thinking_switch=effort"},
     {.types = "vllm|sglang|llamacpp", .set = "thinking_switch=template"},
-    {.family = "gpt-oss", .set = "thinking_switch=none"},  // It always reasons.
+    {.types = "vllm", .family = kMistral, .set = "thinking_switch=none"},  // Its tokenizer has no template.
+    {.family = "gpt-oss", .set = "thinking_switch=none"},                  // It always reasons.
     {.types = "mistral|groq", .set = "null_fields=false"},
     {.types = kOpenAi, .family = kOSeries, .set = "adapt_relayed=true rejected_limit=max_tokens"},
     {.types = kOpenAi, .family = "gpt-", .from = 35, .below = 50, .set = "adapt_relayed=aliases"},

@@ -103,7 +103,8 @@ void WriteMaiEdit(const Request& request, Call& call) {
     dialect::AppendUnescaped(base64, image.base64);
     const std::string bytes = crypto::Base64Decode(base64).value_or("");
     const std::string format = bytes.starts_with("\xff\xd8") ? "jpeg" : "png";  // It takes no others.
-    append_part(R"(name="image"; filename="image.)" + format + "\"\r\nContent-Type: image/" + format, bytes);
+    std::string head = R"(name="image"; filename="image.)";
+    append_part(head.append(format).append("\"\r\nContent-Type: image/").append(format), bytes);
   }
   call.body.append("--").append(boundary).append("--\r\n");
 }

@@ -132,6 +132,8 @@ class Diagnosis {
       AddIfItApplies({.kind = Correction::Kind::kSystemRole});
     } else if (lacks_ && Says("namespace") && !can_.free_text_tools) {
       AddIfItApplies({.kind = Correction::Kind::kNamespaces});
+    } else if (const std::string_view path = RejectedThinkingSwitch(); !path.empty()) {
+      Replace(path, "");
     } else if (!IsAboutContent()) {
       Parameters();
     }
@@ -153,6 +155,19 @@ class Diagnosis {
     const std::string_view place = param_.empty() ? message_ : param_;
     return FindAnyWord(place, "messages|tools|contents") == 0 || param_.starts_with("input") ||
            Says("schema|input_schema|properties|function|tool_choice|signature");
+  }
+
+  // The member with which Aurora turns thinking off, if the server does not know it.
+  std::string_view RejectedThinkingSwitch() const {
+    constexpr std::string_view kTemplate = "chat_template_kwargs";
+    constexpr std::string_view kEffort = "reasoning_effort";
+    if (can_.thinking_switch == Capabilities::ThinkingSwitch::kTemplate) {
+      return lacks_ && Says("chat_template|chat_template_kwargs") && Value(kTemplate).contains("enable_thinking")
+                 ? kTemplate
+                 : "";
+    }
+    const bool is_off = can_.thinking_switch == Capabilities::ThinkingSwitch::kEffort && Word(kEffort) == "none";
+    return is_off && Says("think|thinking|reasoning") ? kEffort : "";
   }
 
   void AddIfItApplies(Correction correction) {

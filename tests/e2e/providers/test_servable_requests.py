@@ -1,5 +1,6 @@
 """Requests that a target would reject or misread as the client has sent them, but that the alias can serve."""
 
+import json
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -8,6 +9,7 @@ from support import replay
 from support.node import Node, Response, until
 from support.own_servers import CONTEXT, SERVERS, Json, OwnServers, limit_of, tokens_of
 from support.released import admin
+from support.upstream import Scripted
 
 DATA = "AAAA"
 IMAGE = {"type": "image_url", "image_url": {"url": f"data:image/png;base64,{DATA}"}}
@@ -252,3 +254,19 @@ def test_thinking_is_turned_off_in_the_way_that_the_server_reads(rig: Rig, model
         assert switch.items() <= rig.servers.calls[0].items(), protocol
         rig.send(protocol, model, {})
         assert not switch.keys() & rig.servers.calls[0].keys(), protocol
+
+
+def test_a_server_that_rejects_the_switch_for_thinking_still_serves(request: pytest.FixtureRequest) -> None:
+    def mistral(connection, _head, body):
+        if b"chat_template_kwargs" in body:
+            error = {"error": {"message": "chat_template is not supported for Mistral tokenizers.", "code": 400}}
+            return connection.answer(json.dumps(error), 400) or True
+        return connection.answer('{"choices": []}') or True
+
+    request.addfinalizer((server := Scripted({"devstral-small": mistral, "own-name": mistral})).stop)
+    request.addfinalizer((node := Node(server.toml(kind="vllm", retries=2))).stop)
+    key = node.start().create_key()[1]
+    for model in ("devstral-small", "own-name"):
+        response = node.chat(key, f"up/{model}", thinking={"type": "disabled"})
+        assert response.status == 200, response.body
+    assert sum(head.startswith("POST") for head in server.heads) == 3
