@@ -140,6 +140,7 @@ class ManifestReader {
       }
     } else if (value.is_object()) {
       ReadVariable(value);
+      const bool was_in_secret = std::exchange(is_in_secret_, is_in_secret_ || value.value("kind", Json()) == "Secret");
       for (auto member = value.begin(); member != value.end(); ++member) {
         origin.prefix = prefix;
         if (member->is_string()) {
@@ -150,6 +151,7 @@ class ManifestReader {
           Walk(*member, origin, FieldBelow(field, member.key()), of_secret);
         }
       }
+      is_in_secret_ = was_in_secret;
     }
     origin.prefix = prefix;
   }
@@ -165,8 +167,13 @@ class ManifestReader {
 
   void AddVariable(const std::string& name, const std::string& value) {
     const bool is_filled_in_later = value.contains("${") || value.contains("$(") || value.contains("{{");
-    if (IsVariableName(name) && !is_filled_in_later) {
-      manifest_.environment.emplace(name, value);
+    if (!IsVariableName(name) || is_filled_in_later || is_in_secret_ || ambiguous_.contains(name)) {
+      return;
+    }
+    // Another program of the manifest may use the same name for something else.
+    if (const auto [known, is_new] = manifest_.environment.emplace(name, value); known->second != value) {
+      manifest_.environment.erase(known);
+      ambiguous_.insert(name);
     }
   }
 
@@ -195,6 +202,8 @@ class ManifestReader {
   const yaml::Limits limits_;
   yaml::Limits of_text_;
   size_t texts_ = 0;
+  bool is_in_secret_ = false;  // Its values must not get into the policy.
+  std::set<std::string> ambiguous_;
   std::vector<Found> found_;
   absl::Status unreadable_;
   Manifest manifest_;

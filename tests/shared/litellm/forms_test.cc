@@ -86,6 +86,19 @@ spec: {template: {spec: {containers: [{env: [{name: URL, value: "http://vllm/v1"
   CHECK(!Has(provider, "sk-4711"));
 }
 
+TEST_CASE("a variable of a Secret, or one that two containers set differently, is not written into the policy") {
+  const std::string config = kConfigMap +
+                             "    model_list: [{model_name: a, litellm_params: {model: hosted_vllm/a, "
+                             "api_base: os.environ/URL}}]\n---\n";
+  const std::string container = "kind: Pod\nspec: {containers: [{env: [{name: URL, value: 'http://vllm/";
+  const auto is_written = [&config](const std::string& rest) {
+    return Has(Spec(ImportText(config + rest), "Provider", "vllm"), "http://vllm/one");
+  };
+  CHECK(is_written(container + "one'}]}]}\n"));
+  CHECK(!is_written(container + "one'}]}]}\n---\n" + container + "two'}]}]}\n"));
+  CHECK(!is_written("kind: Secret\nstringData: {URL: 'http://vllm/one'}\n"));
+}
+
 TEST_CASE("a file with two configurations, a broken one or a template is rejected with the place") {
   const auto error_of = [](const std::string& text) {
     return std::string(Import({{"f.yaml", text}}, {}, nullptr).status().message());
