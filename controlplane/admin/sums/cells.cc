@@ -5,6 +5,7 @@
 
 #include "shared/base/civil.h"
 #include "shared/base/lower_case.h"
+#include "shared/base/model_pattern.h"
 #include "shared/base/status.h"
 #include "shared/base/tags.h"
 
@@ -218,7 +219,8 @@ double Sums::PromptCacheHitRate() const {
 bool Filter::Matches(const Cell& cell) const {
   return (cell.failed || !only_failed) && (key.empty() || key == cell.names[kKey]) &&
          IsAtOrBelow(cell.names[kPath], path) && (provider.empty() || provider == cell.names[kProvider]) &&
-         IsModel(model, cell.names[kProvider], cell.names[kModel]) && (alias.empty() || alias == cell.names[kAlias]) &&
+         IsModel(model, cell.names[kProvider], cell.names[kModel]) &&
+         (alias.empty() || ModelMatches(alias, "", cell.names[kAlias])) &&
          (tag.empty() || HasTag(cell.names[kTags], tag)) &&
          (person.empty() || IsPathOfPerson(cell.names[kPath], *this));
 }

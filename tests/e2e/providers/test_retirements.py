@@ -36,7 +36,7 @@ class Vendor(Upstream):
 
     def complete(self, connection, body):
         reason = body["messages"][0]["content"]
-        if reason == "fail" and body["model"] == "shaky":
+        if reason == "fail" and body["model"].endswith("shaky"):
             connection.answer('{"error": {"message": "The server had an error"}}', 500)
             return
         end = {"index": 0, "finish_reason": reason if reason in ("length", "content_filter") else "stop"}
@@ -165,6 +165,27 @@ def test_an_alias_keeps_a_share_on_its_own_name_and_its_targets_are_compared(nod
         assert (row["truncated"], row["refused"]) == (texts.count("length"), texts.count("content_filter"))
         assert row["usd_per_request"] == pytest.approx(price) and row["first_token_ms"] > 0
     assert rows["up/last"]["failed_attempts"] == 0
+
+
+def test_patterns_and_unlisted_models_are_reported_under_their_own_names(node, vendor):
+    apply(
+        node,
+        vendor.document("up"),
+        document("Catalog", "up", models=[dated("v-spare", 20)]),
+        document("Alias", "m-*", targets=[{"model": "up/next"}, {"model": "up/v-*", "order": 1}]),
+        document("Alias", "trial", targets=[{"model": "up/unlisted-shaky"}, {"model": "up/unlisted", "order": 1}]),
+    )
+    key = node.create_key()[1]
+    assert [node.chat(key, "m-spare").status, node.chat(key, "trial", "fail").status] == [200, 200]
+    await_logged(node, 2)
+    assert retiring(node)["up/v-spare"]["uses"] == [
+        {"kind": "Alias", "name": "m-*", "role": "fallback", "unused": True}
+    ]
+
+    def failures(alias):
+        return {row["target"]: row["failed_attempts"] for row in csv_rows(node, "aliases", "compare", alias)}
+
+    assert (failures("m-*"), failures("trial")) == ({"up/next": "0"}, {"up/unlisted-shaky": "1", "up/unlisted": "0"})
 
 
 SERVERS = {

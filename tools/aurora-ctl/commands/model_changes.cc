@@ -139,6 +139,7 @@ int AliasesCompare(Session& session, const ModelChangeFlags& flags) {
         {{"TARGET", "target"},
          {"ATTEMPTS", "attempts"},
          {"FAILED", "failed_attempts"},
+         {"ERRORS", "errors"},
          {"SERVED", "served"},
          {"TRUNCATED", "truncated"},
          {"REFUSED", "refused"},
@@ -162,7 +163,7 @@ void AddModelChanges(CLI::App& models, CLI::App& aliases, ListFlags& list, std::
   const auto flags = std::make_shared<ModelChangeFlags>();
   CLI::App* const retiring =
       models.add_subcommand("retiring", "List the models in use that retire soon, with their aliases and callers");
-  retiring->add_option("--days", flags->days, "How far to look ahead; default: 90")->check(CLI::PositiveNumber);
+  retiring->add_option("--days", flags->days, "How far to look ahead; default: 90")->check(CLI::Range(1, 3650));
   retiring->add_flag("--all", flags->all, "Also the models that nothing uses");
   retiring->add_flag("--callers", flags->callers, "List the callers of the last 30 days instead");
   AddListFlags(retiring, list);

@@ -23,6 +23,32 @@ void KeepFlag(std::string_view id, std::optional<std::string_view> value, Test t
   }
 }
 
+void ApplyProvider(std::string_view id, std::optional<std::string_view> value, KnownPolicy& policy) {
+  auto& providers = policy.providers;
+  const auto found = providers.find(id);
+  v1::ProviderSpec spec;
+  const bool is_stored = value.has_value() && spec.ParseFromString(std::string(*value));
+  if (found != providers.end() && found->second.from_settings) {
+    found->second.enabled = !is_stored || spec.enabled();
+    return;
+  }
+  if (!is_stored) {
+    providers.erase(std::string(id));
+    return;
+  }
+  KnownProvider& known = providers[std::string(id)];
+  known.enabled = spec.enabled();
+  const provider::TypeInfo* const type =
+      provider::Known(spec.type()) ? &provider::InfoOf(static_cast<provider::Type>(spec.type())) : nullptr;
+  known.type = type == nullptr ? "" : type->name;
+  known.self_hosted = spec.has_self_hosted() ? spec.self_hosted() : type != nullptr && type->self_hosted;
+  if (known.closed || !spec.models().empty()) {
+    known.models = NameSet(spec.models().begin(), spec.models().end());
+  }
+  known.closed = !spec.models().empty();
+  known.reports = type != nullptr && !type->models->path.empty();
+}
+
 }  // namespace
 
 void KnownPolicy::AddSettings(std::span<const config::ProviderConfig> settings) {
@@ -63,28 +89,7 @@ void KnownPolicy::Apply(std::string_view kind, std::string_view id, std::optiona
   } else if (kind == schema::kModelOverride) {
     KeepFlag<v1::ModelOverrideSpec>(id, value, OpensToSomebody, overrides);
   } else if (kind == schema::kProvider) {
-    const auto found = providers.find(id);
-    v1::ProviderSpec spec;
-    const bool is_stored = value.has_value() && spec.ParseFromString(std::string(*value));
-    if (found != providers.end() && found->second.from_settings) {
-      found->second.enabled = !is_stored || spec.enabled();
-      return;
-    }
-    if (!is_stored) {
-      providers.erase(std::string(id));
-      return;
-    }
-    KnownProvider& known = providers[std::string(id)];
-    known.enabled = spec.enabled();
-    const provider::TypeInfo* const type =
-        provider::Known(spec.type()) ? &provider::InfoOf(static_cast<provider::Type>(spec.type())) : nullptr;
-    known.type = type == nullptr ? "" : type->name;
-    known.self_hosted = spec.has_self_hosted() ? spec.self_hosted() : type != nullptr && type->self_hosted;
-    if (known.closed || !spec.models().empty()) {
-      known.models = NameSet(spec.models().begin(), spec.models().end());
-    }
-    known.closed = !spec.models().empty();
-    known.reports = type != nullptr && !type->models->path.empty();
+    ApplyProvider(id, value, *this);
   }
 }
 

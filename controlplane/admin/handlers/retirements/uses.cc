@@ -8,6 +8,7 @@
 #include "controlplane/admin/sums/grouping.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/store/values.h"
+#include "shared/base/model_pattern.h"
 #include "shared/base/status.h"
 #include "shared/fields/stored_form.h"
 #include "shared/schema/kinds.h"
@@ -112,6 +113,21 @@ void AddUse(std::string_view kind, std::string_view id, const std::string& role,
   }
 }
 
+// A target with a * stands for the models into which it has turned the names that clients send.
+std::vector<std::string> NamesOfTarget(const KnownPolicy& policy, std::string_view alias, const std::string& target,
+                                       const RetiringQuery& query) {
+  if (!target.ends_with('*')) {
+    return {target};
+  }
+  std::vector<std::string> names;
+  for (const std::string& requested : query.requested_aliases) {
+    if (requested.starts_with(WithoutStar(alias)) && !policy.aliases.contains(requested)) {
+      names.push_back(std::string(WithoutStar(target)).append(requested, WithoutStar(alias).size()));
+    }
+  }
+  return names;
+}
+
 std::vector<std::string> AllModelNames(const KnownPolicy& policy) {
   std::vector<std::string> names;
   for (const auto& [provider, known] : policy.providers) {
@@ -163,7 +179,9 @@ absl::StatusOr<v1::ListRetiringModelsResponse> FindRetiringModels(RetirementDate
   for (const std::string_view kind : {schema::kAlias, schema::kGuardrail}) {
     AURORA_RETURN_IF_ERROR(store::VisitAllValues(reader, kind, [&](std::string_view id, std::string_view value) {
       for (const NamedModel& named : ModelsNamedIn(kind, value)) {
-        for_each_of(named.name, [&](v1::RetiringModel& model) { AddUse(kind, id, named.role, model); });
+        for (const std::string& name : NamesOfTarget(policy, id, named.name, query)) {
+          for_each_of(name, [&](v1::RetiringModel& model) { AddUse(kind, id, named.role, model); });
+        }
       }
       return true;
     }));

@@ -24,6 +24,7 @@ struct RetiringQuery {
   int32_t days = kRetirementListedDays;
   bool all = false;                      // also the models that are only listed
   std::vector<std::string> called = {};  // "provider/model" of those that had requests
+  NameSet requested_aliases = {};        // as clients have named them
 };
 
 // The models that aliases and guardrails use or that were called, by date. They have no callers yet.

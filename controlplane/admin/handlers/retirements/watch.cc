@@ -59,6 +59,7 @@ RetiringQuery QueryFor(int32_t days, bool all, const RetirementWatch::Calls* cal
   if (calls != nullptr) {
     for (const auto& [id, called] : calls->models) {
       query.called.push_back(id);
+      query.requested_aliases.insert(called.aliases.begin(), called.aliases.end());
     }
   }
   return query;

@@ -62,6 +62,7 @@ const kTargetColumns: Column<UsageGroup>[] = [
   { title: "Target", cell: ({ values }) => <Cut text={values.join("/")} /> },
   { title: "Attempts", number: true, cell: (group) => count(group.attempts) },
   { title: "Failed", number: true, cell: ({ failed_attempts: failed, attempts }) => `${count(failed)} (${percent(failed, attempts)})` },
+  { title: "Errors", number: true, cell: (group) => count(group.errors) },
   { title: "Truncated", number: true, cell: (group) => count(group.truncated) },
   { title: "Refused", number: true, cell: (group) => count(group.refused) },
   { title: "First token", number: true, cell: ({ first_token_ms: ms }) => (ms === 0 ? "–" : millis(ms)) },

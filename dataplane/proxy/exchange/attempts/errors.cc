@@ -65,7 +65,9 @@ void Attempts::LogAttempt(AttemptFailure failure) {
   }
   std::string line = "\t";
   if (log_->target != targets_.current()) {
-    line = latest_->provider->name + "\t" + (model() == nullptr ? "" : model()->id);
+    // Only a name that the client has sent, and that no list has, stays empty. The row has that one.
+    line = latest_->provider->name + "\t";
+    line += route().count == 0 ? "" : routing::ModelName(targets_.catalog(), target(), /*asked=*/"");
   }
   line += "\t" + std::to_string(latest_->status) + "\t" + std::to_string(static_cast<int>(failure)) + "\t" +
           std::to_string((context_.now - log_->ended).millis());
