@@ -4,8 +4,10 @@
 #include <string>
 
 #include "dataplane/guardrails/content/unescaper.h"
+#include "dataplane/guardrails/engine/hiding.h"
 #include "dataplane/guardrails/engine/originals.h"
 #include "shared/crypto/sha256.h"
+#include "shared/http/url.h"
 
 namespace aurora::guard {
 namespace {
@@ -30,23 +32,38 @@ bool ContinuesPrivateKey(std::string_view text, const detect::Found& earlier, co
   return gap.size() <= kGapBytesMax && !gap.contains("--");
 }
 
-}  // namespace
-
-void SecretPrints::Add(const Guardrail& by, std::string_view text, std::span<const detect::Found> matches) {
-  using Fate = model::FoundSecret::Fate;
-  const Fate fate = in_fixed_text_ ? Fate::kLeftInPlace : by.monitor ? Fate::kMonitored : Fate::kHidden;
+// `visit` gets the value and the rule of each secret, until it returns false.
+template <class Visit>
+void ForEachSecret(std::string_view text, std::span<const detect::Found> matches, const Visit& visit) {
   std::string value;
-  for (size_t i = 0; i < matches.size() && !cluster_key_.empty() && !found_.has_more; ++i) {
+  for (size_t i = 0; i < matches.size(); ++i) {
     const detect::Found& match = matches[i];
     if (match.match != pii::Match::kYes || match.entity != Originals::kSecret) {
       continue;
     }
     value += text.substr(match.begin, match.end - match.begin);
-    if (i + 1 == matches.size() || !ContinuesPrivateKey(text, match, matches[i + 1])) {
-      found_.Add({FingerprintOfSecret(cluster_key_, value), std::string(match.rule), fate});
-      value.clear();
+    if (i + 1 < matches.size() && ContinuesPrivateKey(text, match, matches[i + 1])) {
+      continue;
     }
+    if (!visit(value, match.rule)) {
+      return;
+    }
+    value.clear();
   }
+}
+
+}  // namespace
+
+void SecretPrints::Add(const Guardrail& by, std::string_view text, std::span<const detect::Found> matches) {
+  if (cluster_key_.empty() || found_.has_more) {
+    return;
+  }
+  using Fate = model::FoundSecret::Fate;
+  const Fate fate = in_fixed_text_ ? Fate::kLeftInPlace : by.monitor ? Fate::kMonitored : Fate::kHidden;
+  ForEachSecret(text, matches, [&](std::string_view value, std::string_view rule) {
+    found_.Add({FingerprintOfSecret(cluster_key_, value), std::string(rule), fate});
+    return !found_.has_more;
+  });
 }
 
 void SecretPrints::AddTo(model::UsageRecord& record) const {
@@ -67,14 +84,16 @@ std::vector<uint64_t> FingerprintsOfText(std::string_view cluster_key, std::stri
   std::vector<detect::Found> matches;
   detect::Detector::Compile({.entities = {std::string(Originals::kSecret)}, .allow = {}, .patterns = {}})
       ->Find(decoded, 0, /*last=*/true, matches);
-  SecretPrints prints;
-  prints.Begin(cluster_key, "");
-  prints.Add(Guardrail(), decoded, matches);
 
-  std::vector<uint64_t> fingerprints = {FingerprintOfSecret(cluster_key, text)};
-  for (const model::FoundSecret& secret : prints.found().list) {
-    fingerprints.push_back(secret.fingerprint);
+  // A password stands in a prompt as it is, in a URL, or in a JSON text.
+  std::vector<uint64_t> fingerprints;
+  for (const std::string& form : {std::string(text), http::PercentEncoded(text), JsonEscaped(text)}) {
+    fingerprints.push_back(FingerprintOfSecret(cluster_key, form));
   }
+  ForEachSecret(decoded, matches, [&](std::string_view value, std::string_view /*rule*/) {
+    fingerprints.push_back(FingerprintOfSecret(cluster_key, value));
+    return true;
+  });
   return fingerprints;
 }
 

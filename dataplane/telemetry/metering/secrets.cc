@@ -105,14 +105,20 @@ std::vector<SecretEvents::Event> SecretEvents::Add(const model::UsageRecord& rec
       }
     }
 
-    int& count = events_[{std::string(record.auth_key_id.view()), sent}];
-    if (count == kPerKeyMax) {
+    Counts& counts = events_[{std::string(record.auth_key_id.view()), sent}];
+    if (counts.of_key == kPerKeyMax) {
+      continue;
+    }
+    int& of_path = counts.by_path[std::string(record.user_path.view())];
+    if (of_path == kPerPathMax) {
       continue;
     }
     reported_[secret.fingerprint] = {day_, sent};
     events.push_back({sent, SecretEventText(secret, record, sent)});
-    if (++count == kPerKeyMax) {
-      events.back().text += ". Further secrets of this key raise no event today; see aurora-ctl secrets list";
+    ++counts.of_key;
+    ++of_path;
+    if (counts.of_key == kPerKeyMax || of_path == kPerPathMax) {
+      events.back().text += ". Further secrets of this sender raise no event today; see aurora-ctl secrets list";
     }
   }
   return events;

@@ -43,8 +43,10 @@ class SecretBounds {
 class SecretEvents {
  public:
   static constexpr std::string_view kType = "secret_found";
-  // It applies separately to those that reach a provider, so that harmless findings do not silence them.
-  static constexpr int kPerKeyMax = 10;
+  // They apply separately to those that reach a provider, so that harmless findings do not silence them. With a bound
+  // for each person, one of them cannot silence the others of a shared key.
+  static constexpr int kPerPathMax = 10;
+  static constexpr int kPerKeyMax = 100;
   // A secret that no request has held for so long is reported again.
   static constexpr int64_t kRememberedDays = 7;
 
@@ -64,11 +66,16 @@ class SecretEvents {
     bool sent = false;
   };
 
+  struct Counts {
+    int of_key = 0;
+    StringMap<int> by_path;
+  };
+
   void BeginDay(int64_t day);
 
   int64_t day_ = 0;
   absl::flat_hash_map<uint64_t, Reported> reported_;
-  absl::flat_hash_map<std::pair<std::string, bool>, int> events_;  // of this day, by key and Event::sent
+  absl::flat_hash_map<std::pair<std::string, bool>, Counts> events_;  // of this day, by key and Event::sent
 };
 
 }  // namespace aurora::metering

@@ -76,11 +76,15 @@ TEST_CASE("a secret raises one event, and another when it first reaches a provid
   CHECK(restarted.Add(RecordWith({.day = 12, .sent = true})).empty());
 }
 
-TEST_CASE("harmless findings of a key do not silence a secret that reaches a provider") {
+TEST_CASE("one person does not silence the others, and harmless findings do not silence a secret that has left") {
   SecretEvents events;
   size_t raised = 0;
   for (uint64_t i = 1; i <= 100; ++i) {
     raised += events.Add(RecordWith({.fingerprint = i})).size();
+  }
+  CHECK(raised == SecretEvents::kPerPathMax);
+  for (uint64_t i = 1000; i < 2000; ++i) {
+    raised += events.Add(RecordWith({.fingerprint = i, .path = absl::StrCat("/eng/", i)})).size();
   }
   CHECK(raised == SecretEvents::kPerKeyMax);
   CHECK(events.Add(RecordWith({.fingerprint = 200, .sent = true})).size() == 1);
