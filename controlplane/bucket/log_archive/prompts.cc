@@ -70,7 +70,7 @@ absl::StatusOr<std::string> EraseInPromptsObject(bucket::Vault& vault, const std
   }
 
   // A new name keeps two nodes that know different erasures from overwriting each other's result.
-  const std::string replacement = name.substr(0, name.rfind('-') + 1) + bucket::RandomName();
+  std::string replacement = name.substr(0, name.rfind('-') + 1) + bucket::RandomName();
   AURORA_RETURN_IF_ERROR(others.prompts().empty() ? absl::OkStatus() : StorePrompts(vault, replacement, others));
   AURORA_RETURN_IF_ERROR(vault.store().Delete(name));
   return replacement;

@@ -6,6 +6,7 @@
 #include "dataplane/base/types/aliases.h"
 #include "dataplane/routing/auth/access.h"
 #include "shared/base/model_pattern.h"
+#include "shared/http/message.h"
 
 namespace aurora::plan {
 namespace {
@@ -103,7 +104,11 @@ ModelNames NamesLeadingTo(const model::Catalog& catalog, const std::string& want
   for (const auto& [qualified, index] : catalog.model_by_qualified_name) {
     const model::Model& known = catalog.models[index];
     const std::string& provider = catalog.providers[known.provider_index].name;
-    if (known.upstream_id == wanted || provider + "/" + known.upstream_id == wanted) {
+    const auto is_wanted = [&](const std::string& name) {
+      return http::EqualsIgnoreCase(name, wanted) ||
+             http::EqualsIgnoreCase(std::string(provider).append("/").append(name), wanted);
+    };
+    if (is_wanted(known.id) || is_wanted(known.upstream_id)) {
       AddNamesOfModel(catalog, qualified, names);
     }
   }

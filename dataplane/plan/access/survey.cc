@@ -10,6 +10,7 @@
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/proxy/admission/admit.h"
 #include "dataplane/routing/mcp/servers.h"
+#include "shared/http/message.h"
 
 namespace aurora::plan {
 namespace {
@@ -31,10 +32,9 @@ std::string WayTo(const std::string& name, const routing::Route& route, uint32_t
   return how.empty() ? name : name + " (" + how + ")";
 }
 
-// Returns "$500.00 a month for /sales".
+// Returns "$500 per month for /sales".
 std::string DescribeBudget(const model::CountedLimit& limit, std::string_view child) {
-  const std::string period =
-      limit.window == model::LimitWindow::kTotal ? " in total" : " per " + std::string(NameOfWindow(limit.window));
+  const std::string period = " " + charges::PerWindow(limit.window);
   const std::string holder = !child.empty() ? std::string(child) : limit.path == nullptr ? "the key" : *limit.path;
   const std::string name(limit.model_budget());
   return "$" + charges::UsdText(limit.max) + period + " for " + holder + (name.empty() ? "" : " (" + name + ")");
@@ -76,7 +76,7 @@ Survey::Survey(std::shared_ptr<const model::Snapshot> snapshot, Wanted wanted, i
 
   if (wants_alias_) {
     names_ = {wanted_.model};
-  } else {
+  } else if (!wanted_.model.starts_with(mcp::kProviderPrefix)) {
     names_ = wanted_.model.empty() ? NamesInCatalog(catalog_) : NamesLeadingTo(catalog_, wanted_.model);
     std::erase_if(names_, [this](const std::string& name) { return !MayLeadToWanted(name); });
   }
@@ -92,9 +92,10 @@ Survey::Survey(std::shared_ptr<const model::Snapshot> snapshot, Wanted wanted, i
 
 bool Survey::IsWanted(std::string_view provider, std::string_view model, std::string_view upstream) const {
   const auto is_named = [&](std::string_view name) {
-    return wanted_.model == name || wanted_.model == std::string(provider).append("/").append(name);
+    return http::EqualsIgnoreCase(wanted_.model, name) ||
+           http::EqualsIgnoreCase(wanted_.model, std::string(provider).append("/").append(name));
   };
-  return (wanted_.provider.empty() || wanted_.provider == provider) &&
+  return (wanted_.provider.empty() || http::EqualsIgnoreCase(wanted_.provider, provider)) &&
          (wanted_.model.empty() || wants_alias_ || is_named(model) || is_named(upstream));
 }
 
@@ -242,7 +243,24 @@ Grant& Survey::GrantAt(const model::AuthKey& key, std::string_view provider, std
               DescribeBudget(child.empty() ? limit : charges::InstanceOf(*shared, limit, child), child));
         }
       });
+
+  // The budget that each person of a shared key has by default.
+  if (reach.user_path == key.user_path && IsSharedByPeople(key)) {
+    const std::string anyone = model::PersonPath(key.user_path, "*");
+    charges::ForEachShared(*shared, key.id, anyone, [&](const model::CountedLimit& limit, std::string_view child) {
+      if (child == anyone && limit.unit == model::LimitUnit::kMicroUsd &&
+          charges::CountsModel(limit, provider, model)) {
+        grant.budgets.push_back(DescribeBudget(limit, "each person"));
+      }
+    });
+  }
   return grant;
+}
+
+bool Survey::IsSharedByPeople(const model::AuthKey& key) const {
+  const auto& jwt_keys = environment_.snapshot->jwt_keys;
+  const bool serves_tokens = jwt_keys != nullptr && (jwt_keys->contains(key.id) || jwt_keys->contains(key.name));
+  return serves_tokens || key.person_from_body || !key.person_header.empty();
 }
 
 std::set<std::string> Survey::PeopleWithOwnRules(const model::AuthKey& key) const {

@@ -47,6 +47,7 @@ class Survey {
   // `person` is "" for the key's owner, or for a request that names no person. If only a provider is wanted, the result
   // has just the first grant there.
   Reach Of(const model::KeySecret& secret, const std::string& person);
+  bool IsSharedByPeople(const model::AuthKey& key) const;
   // The people for whom this shared key may reach more than it does by itself, because a rule or a grant names them.
   std::set<std::string> PeopleWithOwnRules(const model::AuthKey& key) const;
   // Whether a budget for all models covers the key's requests.

@@ -67,12 +67,6 @@ void AppendGrants(const model::AuthKey& key, const Reach& reach, const Reach& kn
   }
 }
 
-bool IsSharedByPeople(const model::Snapshot& snapshot, const model::AuthKey& key) {
-  const bool serves_tokens =
-      snapshot.jwt_keys != nullptr && (snapshot.jwt_keys->contains(key.id) || snapshot.jwt_keys->contains(key.name));
-  return serves_tokens || key.person_from_body || !key.person_header.empty();
-}
-
 void NoteOtherRegions(const model::Catalog& catalog, v1::AccessResult& out) {
   for (const auto& [name, regions] : std::map(catalog.elsewhere.begin(), catalog.elsewhere.end())) {
     if (name.ends_with('/') || catalog.aliases.contains(name)) {
@@ -114,7 +108,7 @@ absl::StatusOr<v1::AccessResult> SurveyAccess(const std::shared_ptr<const model:
       out.add_notes(absl::StrCat("Requests with the key \"", key.name, "\" are rejected. ", reach.rejection));
     }
     query.merge() ? team.Add(reach) : AppendGrants(key, reach, Reach(), out);
-    const bool has_people = caller.person().empty() && IsSharedByPeople(*snapshot, key);
+    const bool has_people = caller.person().empty() && survey.IsSharedByPeople(key);
     for (const std::string& person : has_people ? survey.PeopleWithOwnRules(key) : std::set<std::string>()) {
       AppendGrants(key, survey.Of(*secret, person), reach, out);
     }

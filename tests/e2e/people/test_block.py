@@ -9,6 +9,7 @@ from support.cluster import Cluster
 from support.issuer import Issuer
 from support.node import until
 from support.openid import NONE
+from support.plans import rest
 from support.released import admin
 from support.sign_in import Visitor, direct, query_of, running_company
 
@@ -142,6 +143,15 @@ def test_a_teams_administrator_sees_and_blocks_only_under_the_teams_path(company
     assert "still blocked everywhere" in str(lead("DELETE", f"{dan}/block").json()["warnings"])
     assert lead("DELETE", f"{dan}/block").status == 404
     assert statuses(company.nodes, company.portal, "dan@example.com") == {403}
+
+
+def test_a_teams_administrator_sees_no_personal_key(company):
+    node, gus = company.nodes[0], "people/gus%40example.com"
+    company.sign_in("gus", client_id="aurora-web", redirect_uri=f"{company.url}/key", scope="personal_key")
+    until(lambda: rest(node, "GET", gus).json().get("personal_keys"), "an administrator sees it")
+    token = company.ctl("tokens", "create", "--name", "green", "--role", "team", "--user-path", "/green")["value"]
+    assert rest(node, "PUT", f"{gus}/block", token=token).status == 200
+    assert rest(node, "GET", gus, token=token).json()["personal_keys"] == []
 
 
 @pytest.mark.parametrize("name", ["corp/joe", "x~y@example.com", "z" * 80])

@@ -127,7 +127,7 @@ def test_a_person_has_their_fallbacks_tools_guardrails_and_budgets(shared):
     apply(
         shared,
         document("Alias", "chat", targets=[{"model": "demo/demo"}, {"model": "demo-gemini/demo", "order": 1}]),
-        document("Team", "/sales", budget_usd=500, allowed_models=["chat"]),
+        document("Team", "/sales", budget_usd=500, person_budget_usd=5, allowed_models=["chat"]),
         document("Guardrail", "secrets", type="sensitive_data", action="monitor"),
         document(
             "McpServer",
@@ -137,18 +137,22 @@ def test_a_person_has_their_fallbacks_tools_guardrails_and_budgets(shared):
         ),
         key_document("laptop", "/sales", owner="ann@example.com"),
         key_document("other", "/legal"),
+        key_document("open", "/apps"),
+        key_document("portal", "/sales", person_from_body=True),
     )
     found = {(row["provider"], row["model"]): row for row in rows(shared, "--person", "Ann@example.com")}
     assert set(found) == {("demo", "demo"), ("demo-gemini", "demo"), ("mcp:crm", "read_*")}
     fallback = found["demo-gemini", "demo"]
     assert (fallback["names"], fallback["guardrails"]) == ("chat (fallback)", "secrets (monitor)")
-    assert fallback["budgets"] == "$500.00 per month for /sales"
+    assert fallback["budgets"] == "$5 per month for /sales/ann@example.com,$500 per month for /sales"
     assert [row["auth_key_name"] for row in rows(shared, "--model", "mcp:crm/delete")] == ["other"]
-    assert {row["keys"] for row in rows(shared, "--team", "sales")} == {"1"}
+    assert {row["keys"] for row in rows(shared, "--team", "sales")} == {"2"}
+    portal = rows(shared, "--key", "portal", "--model", "Demo/Demo")
+    assert [row["budgets"] for row in portal] == ["$500 per month for /sales,$5 per month for each person"]
 
     token = admin(shared, "POST", "admin-tokens", {"name": "lead", "role": "team", "user_path": "/sales"})["value"]
     seen = rest(shared, "GET", "access?provider=demo", token=token)
-    assert [grant["auth_key_name"] for grant in seen.json()["grants"]] == ["laptop"]
+    assert [grant["auth_key_name"] for grant in seen.json()["grants"]] == ["laptop", "portal"]
     for path in ("access?auth_key_id=other", "access?user_path=/legal", "access/review?user_path=/legal"):
         assert rest(shared, "GET", path, token=token).status in (403, 404), path
     assert b"other" not in rest(shared, "GET", "access/review", token=token).body

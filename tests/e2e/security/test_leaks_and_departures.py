@@ -60,8 +60,12 @@ def test_only_a_block_of_the_whole_cluster_stops_a_persons_admin_token(trio):
 
     assert rest(first, "PUT", "people/ann%40example.com/block?wait=all", token=lead).status == 200
     assert statuses(own) == {200}
+    token("ci", "--role", "viewer")
+    assert rest(first, "POST", "admin-tokens/ci/rotate?wait=all", {}, token=own).status == 200
     done = json.loads(first.ctl("people", "block", "ann@example.com").stdout)
     assert any('"ann", "later"' in line or '"later", "ann"' in line for line in done["ended"])
+    assert any("rotate these" in line and '"ci"' in line for line in done["left_alone"])
+    assert admin(first, "GET", "access/review")["admin_tokens"] == 2
     assert (statuses(own), statuses(later), statuses(lead)) == ({401}, {401}, {200})
 
     refused = second.chat(key)
@@ -114,6 +118,8 @@ def test_a_secret_is_one_entry_and_one_event_on_three_nodes(trio, receiver):
     lookup = with_stdin(trio.nodes[2], f"export TOKEN={hidden}\r\n", "secrets", "find")
     assert [one["fingerprint"] for one in json.loads(lookup.stdout)["secrets"]] == [kept["fingerprint"]]
     assert with_stdin(first, github_token(3), "secrets", "find").returncode == 5
+    many = "\n".join([*map(github_token, range(100, 300)), sent])
+    assert len(json.loads(with_stdin(first, many, "secrets", "find").stdout)["secrets"]) == 1
 
     until(lambda: sum(len(secret_events(node)) for node in trio.nodes) == 4, "each node has raised its events")
     until(lambda: len(receiver.of("secret_found")) >= 2, "both are delivered")
@@ -147,3 +153,19 @@ def test_the_secrets_of_a_key_are_bounded_and_stay_within_their_team(shared):
     assert rest(shared, "POST", "usage/secrets/find", guess, token=lead).json()["secrets"] == []
     assert rest(shared, "POST", "usage/secrets/find", guess, token=viewer).status == 403
     assert len(rest(shared, "POST", "usage/secrets/find", guess).json()["secrets"]) == 1
+
+
+def test_a_password_is_found_although_a_url_has_encoded_it(node):
+    apply(node, document("Guardrail", "secrets", type="sensitive_data"))
+    assert node.chat(node.create_key()[1], text="postgres://app:Zq8r%40T2vLx9Wm4@db.example.com/shop").status == 200
+    until(lambda: with_stdin(node, "Zq8r@T2vLx9Wm4", "secrets", "find").returncode == 0, "it is found")
+
+
+def test_an_erasure_names_the_requests_from_before_the_person_owned_the_key(node):
+    key = node.create_key("desk", "--team", "sales")[1]
+    assert node.chat(key).status == 200
+    node.ctl("keys", "update", "desk", "--owner", "eve@example.com", "--wait", "all")
+    assert node.chat(key).status == 200
+    until(lambda: logged(node, "person=eve%40example.com"), "the last request is logged")
+    report = admin(node, "POST", "people/eve%40example.com/erase", {"dry_run": True})["report"]
+    assert report["requests"] == 1 and 'requests of the key "desk" from before they owned it' in str(report["warnings"])

@@ -240,7 +240,7 @@ void AccessCalls::Handle(const Caller& c, const v1::RotateAdminTokenRequest& r,
   using Response = v1::RotateAdminTokenResponse;
   WithTokenId<Response>(deps_, r.id(), std::move(reply), [this, c, r](const std::string& id, Reply<Response> done) {
     NewSecret secret = MakeSecret(kAdminTokenPrefix);
-    store::Edit edit = [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000, seen = r.replaces(),
+    store::Edit edit = [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000, seen = r.replaces(), c,
                         now = deps_.unix_ms()](const store::EditContext& ctx) -> MaybeTokenWrite {
       if (!ctx.current.resolved.has_value()) {
         return NotFound("this admin token was revoked");
@@ -249,6 +249,7 @@ void AccessCalls::Handle(const Caller& c, const v1::RotateAdminTokenRequest& r,
       AURORA_RETURN_IF_ERROR(CheckReplacedSecret(spec, seen));
       replication::Write write;
       ReplaceSecret(stored, overlap_ms, now, &spec, &write.facts);
+      spec.set_created_by(PersonBehind(c, ctx.reader));  // It names who has seen the present secret.
       write.spec = spec.SerializeAsString();
       return write;
     };
@@ -258,6 +259,7 @@ void AccessCalls::Handle(const Caller& c, const v1::RotateAdminTokenRequest& r,
   });
 }
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): The analyzer loses a std::function that a lambda captures.
 void AccessCalls::Handle(const Caller& c, const v1::UpdateAdminTokenRequest& r,
                          Reply<v1::UpdateAdminTokenResponse> reply) {
   const absl::StatusOr<std::string> owner =
@@ -289,6 +291,7 @@ void AccessCalls::Handle(const Caller& c, const v1::UpdateAdminTokenRequest& r,
                            });
   });
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 void AccessCalls::Handle(const Caller& c, const v1::RevokeAdminTokenRequest& r,
                          Reply<v1::RevokeAdminTokenResponse> reply) {

@@ -51,6 +51,7 @@ bool TokenUses::TakeChange() {
   return std::exchange(changed_, false);
 }
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): The analyzer loses a std::function that a lambda captures.
 void CollectTokenUses(const Deps& deps, const std::function<void(const v1::TokenUses&)>& done) {
   TokenUses* const uses = deps.token_uses;
   if (uses == nullptr || deps.cluster == nullptr) {
@@ -67,6 +68,7 @@ void CollectTokenUses(const Deps& deps, const std::function<void(const v1::Token
                            done(uses->known());
                          });
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 void SetLastUse(const v1::TokenUses& uses, v1::AdminToken& token) {
   if (const auto used = uses.used_unix_s().find(token.id()); used != uses.used_unix_s().end()) {

@@ -8,20 +8,18 @@
 #include "absl/strings/str_cat.h"
 #include "controlplane/admin/handlers/erasure/run.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/people/block_effects.h"
 #include "controlplane/admin/handlers/people/named_usage.h"
 #include "controlplane/admin/handlers/people/names.h"
 #include "controlplane/admin/services/services.h"
 #include "controlplane/admin/usage/summary.h"
+#include "controlplane/admin/usage_copies/keeper.h"
 #include "controlplane/policy/kinds/field.h"
+#include "shared/base/lower_case.h"
+#include "shared/signin/person.h"
 
 namespace aurora::admin {
 namespace {
-
-bool HasBlockOfCluster(const people::Directory& directory, const std::string& person) {
-  const auto [first, end] = directory.blocks().equal_range(person);
-  return std::any_of(first, end,
-                     [](const auto& block) { return block.second.active() && block.second.user_path().empty(); });
-}
 
 absl::StatusOr<ErasureOrder> OrderForPerson(const Caller& caller, const v1::ErasePersonRequest& request,
                                             const people::Directory& directory) {
@@ -47,6 +45,26 @@ absl::StatusOr<ErasureOrder> OrderForPerson(const Caller& caller, const v1::Eras
     order.report.add_warnings("they are not blocked, so their next requests are logged; see `aurora-ctl people block`");
   }
   return order;
+}
+
+// Such requests may be the person's, but an erasure cannot be undone, so it takes only those that name them.
+// `usage` is grouped by auth_key and user_path.
+void WarnOfUnnamedRequests(const people::Directory& directory, const traffic::Report& usage, ErasureOrder& order) {
+  constexpr int kWarningsMax = 10;
+  const std::string& person = order.erasure.person();
+  for (const auto& [values, sums] : usage.groups) {
+    const std::string& path = values[1];
+    const bool is_of_own_key = std::ranges::contains(order.erasure.own_key_ids(), values[0]) &&
+                               signin::SegmentOfPath(path) != person && directory.PersonAt(path).empty();
+    const bool is_below_them = Utf8ToLower(path).contains("/" + person + "/");
+    if ((is_of_own_key || is_below_them) && order.report.warnings_size() < kWarningsMax) {
+      order.report.add_warnings(absl::StrCat(sums[sums::kRequests], " requests of the key ",
+                                             kinds::Quote(std::string(directory.KeyName(values[0]))),
+                                             is_of_own_key ? " from before they owned it" : " under " + path,
+                                             " do not name them, and stay; see `aurora-ctl requests list --key ",
+                                             values[0], "` and `requests erase-text`"));
+    }
+  }
 }
 
 ErasureOrder OrderForText(const Caller& caller, const v1::EraseRequestTextRequest& request,
@@ -101,7 +119,18 @@ void TrafficCalls::Handle(const Caller& c, const v1::ErasePersonRequest& r,
       reply(order.status());
       return;
     }
-    std::make_shared<ErasureRun>(deps_, services_.erasures(), *std::move(order), warning_if_unknown)->Start();
+    v1::GetUsageSummaryRequest logged;
+    logged.set_group_by("auth_key,user_path");
+    const int64_t oldest_s = (deps_.unix_ms() - deps_.config->storage.traffic_max_age.millis()) / 1000;
+    logged.mutable_since()->set_seconds(sums::StartOf(sums::TimeUnit::kDay, std::max<int64_t>(oldest_s, 0)));
+    const auto start = [=, this, order = *std::move(order)](const absl::StatusOr<UsageKeeper::SharedReport>& usage) {
+      ErasureOrder complete = order;
+      if (usage.ok()) {
+        WarnOfUnnamedRequests(**directory, **usage, complete);
+      }
+      std::make_shared<ErasureRun>(deps_, services_.erasures(), std::move(complete), warning_if_unknown)->Start();
+    };
+    deps_.usage->Summarize(logged, {.latencies = false}, start);
   });
 }
 

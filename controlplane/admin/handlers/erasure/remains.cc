@@ -30,7 +30,9 @@ void AddRemainsOfPerson(const config::Storage& storage, int64_t last_s, int64_t 
                EndOfRetention(last_s, storage.usage_sums_max_age, "storage.usage_sums_max_age"), report);
   AddRemainder("the amounts behind them", "the time and those amounts of each request, which no list shows",
                EndOfRetention(last_s, storage.traffic_max_age, "storage.traffic_max_age"), report);
-  AddRemainder("audit log and events", "their name, and the changes and sign-outs that they have made, with addresses",
+  AddRemainder("audit log and events",
+               "their name; their changes and sign-outs, with addresses; and the events about secrets in their "
+               "prompts, with fingerprints and request ids",
                EndOfRetention(now_s, storage.changes_max_age, "storage.changes_max_age"), report);
   AddRemainder("policy", "their keys, budgets and blocks, and their name in the record of this erasure",
                "you delete the keys and budgets; the rest is permanent", report);

@@ -1,4 +1,5 @@
 // Blocks a person, and lifts a block. Source: docs/reference/teams-and-people.md#block-a-person.
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -32,6 +33,7 @@ struct BlockTarget {
 struct BlockSurvey {
   people::SharedDirectory directory;
   BlockEffects effects;
+  bool owns_token = false;
 };
 
 template <class Request>
@@ -200,7 +202,6 @@ void AccessCalls::Handle(const Caller& c, const v1::BlockPersonRequest& r, Reply
   block.set_reason(r.reason());
   block.set_actor(c.actor);
   SetMillis(deps_.unix_ms(), block.mutable_blocked_at());
-  reply = WarningIfUnknown(deps_, target->covered(), std::move(reply));
 
   // A key that they get between this read and the write is not disabled, but the block rejects it all the same.
   const auto read = [this, target = *target](store::Reader& reader, BlockSurvey* out) -> absl::Status {
@@ -209,6 +210,7 @@ void AccessCalls::Handle(const Caller& c, const v1::BlockPersonRequest& r, Reply
     if (target.paths.empty()) {
       AURORA_ASSIGN_OR_RETURN(const std::vector<v1::AdminToken> tokens, ReadAdminTokens(reader));
       AddEffectsOnTokens(tokens, target.person, out->effects);
+      out->owns_token = std::ranges::contains(tokens, target.person, &v1::AdminToken::owner);
     }
     return absl::OkStatus();
   };
@@ -219,7 +221,8 @@ void AccessCalls::Handle(const Caller& c, const v1::BlockPersonRequest& r, Reply
     }
     v1::BlockPersonResponse response = DescribeBlock(deps_, *target, found->effects);
     WarnOfEarlierBlocks(*target, *found->directory, r.reason(), response);
-    CommitAndAwait(deps_, WritesOfBlock(c, *target, found->effects, block), r.options(), response, reply);
+    CommitAndAwait(deps_, WritesOfBlock(c, *target, found->effects, block), r.options(), response,
+                   found->owns_token ? reply : WarningIfUnknown(deps_, target->covered(), reply));
   };
   ReplyFromStore<BlockSurvey>(*deps_.store, write, read);
 }

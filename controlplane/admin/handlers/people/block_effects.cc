@@ -88,11 +88,18 @@ void AddEffectsOnTokens(std::span<const v1::AdminToken> tokens, const std::strin
   }
 
   AddKeySentence("their admin tokens", own, effects.ended);
-  AddKeySentence("admin tokens that they have created, and so have seen; rotate these", created, effects.left_alone);
+  AddKeySentence("admin tokens that they have created or rotated, and so have seen; rotate these", created,
+                 effects.left_alone);
   AddKeySentence("admin tokens that may be theirs, and still work; revoke those that are", similar, effects.left_alone);
   if (std::ranges::any_of(tokens, [](const v1::AdminToken& token) { return token.owner().empty(); })) {
     effects.left_alone.emplace_back("admin tokens without an owner; see `aurora-ctl tokens list`");
   }
+}
+
+bool HasBlockOfCluster(const people::Directory& directory, const std::string& person) {
+  const auto [first, end] = directory.blocks().equal_range(person);
+  return std::any_of(first, end,
+                     [](const auto& block) { return block.second.active() && block.second.user_path().empty(); });
 }
 
 bool HasOtherWaysIn(const people::Directory& directory, const std::string& person) {

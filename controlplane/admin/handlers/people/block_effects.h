@@ -22,6 +22,7 @@ struct BlockEffects {
 BlockEffects EffectsOfBlock(const people::Directory& directory, const std::string& person, const std::string& paths);
 // Adds what a block in the whole cluster does with admin tokens.
 void AddEffectsOnTokens(std::span<const v1::AdminToken> tokens, const std::string& person, BlockEffects& effects);
+bool HasBlockOfCluster(const people::Directory& directory, const std::string& person);
 // Whether the person can send requests without signing in.
 bool HasOtherWaysIn(const people::Directory& directory, const std::string& person);
 

@@ -74,11 +74,18 @@ void AddBudgetsOfPerson(const Budgets& budgets, v1::GetPersonResponse& out) {
   }
 }
 
-// A person who has nothing else is known by these, but not to a team, because they belong to no path.
+absl::Status UnknownPerson(const std::string& name) {
+  return NotFound("no person " + kinds::Quote(name) + " owns a key, is blocked or has sent a request in this period");
+}
+
+// A person who has nothing else is known by these. A team sees none of them, because they belong to no path.
 absl::Status AddOtherCredentials(const Deps& deps, const Caller& caller, const std::string& name, store::Reader& reader,
                                  v1::GetPersonResponse& out) {
   const bool is_known = out.has_person();
-  const bool is_team = caller.role == access::kTeam;
+  if (caller.role == access::kTeam) {
+    return is_known ? absl::OkStatus() : UnknownPerson(name);
+  }
+
   AURORA_ASSIGN_OR_RETURN(const v1::PersonalKeysSpec personal, LoadPersonalKeys(reader, name, deps.unix_ms() / 1000));
   for (const v1::PersonalKey& key : personal.keys()) {
     v1::OwnedPersonalKey& shown = *out.add_personal_keys();
@@ -90,13 +97,13 @@ absl::Status AddOtherCredentials(const Deps& deps, const Caller& caller, const s
 
   AURORA_ASSIGN_OR_RETURN(std::vector<v1::AdminToken> tokens, ReadAdminTokens(reader));
   for (v1::AdminToken& token : tokens) {
-    if (!is_team && token.owner() == name) {
+    if (token.owner() == name) {
       *out.add_admin_tokens() = std::move(token);
     }
   }
 
-  if (!is_known && (is_team || (out.personal_keys().empty() && out.admin_tokens().empty()))) {
-    return NotFound("no person " + kinds::Quote(name) + " owns a key, is blocked or has sent a request in this period");
+  if (!is_known && out.personal_keys().empty() && out.admin_tokens().empty()) {
+    return UnknownPerson(name);
   }
   if (!is_known) {
     out.mutable_person()->set_name(name);

@@ -75,10 +75,14 @@ class AccessQuestion {
       out.add_notes(has_person ? kinds::Quote(filter_.person()) + " owns no API key, and has used none in 90 days."
                                : "There is no working API key at or below " + paths_ + ".");
     }
+    if (NamesTarget() && out.grants().empty()) {
+      out.add_notes(
+          "No such request would be admitted. If that is unexpected, compare the name with the served models.");
+    }
     if (has_person && filter_.auth_key_id().empty() && jwt.enabled()) {
       out.add_notes(
-          "Only the identity provider knows a person's groups, so this has the keys that their sign-ins have used in "
-          "90 days. Name a key as well to see what another group would give them.");
+          "Only the identity provider knows a person's groups, so this has the keys that their sign-ins and personal "
+          "keys have used in 90 days. Name a key as well to see what another group would give them.");
     }
   }
 

@@ -12,6 +12,8 @@
 #include "controlplane/admin/handlers/access/token_uses.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
+#include "controlplane/admin/handlers/people/block_effects.h"
+#include "controlplane/admin/handlers/people/names.h"
 #include "controlplane/admin/handlers/review/survey_call.h"
 #include "controlplane/admin/sums/grouping.h"
 #include "controlplane/admin/usage/summary.h"
@@ -122,7 +124,12 @@ class AccessReview : public std::enable_shared_from_this<AccessReview> {
         }));
     if (sees_tokens_) {
       AURORA_ASSIGN_OR_RETURN(const std::vector<v1::AdminToken> tokens, ReadAdminTokens(reader));
-      std::ranges::for_each(tokens, [this](const v1::AdminToken& token) { AddToken(token); });
+      AURORA_ASSIGN_OR_RETURN(const people::SharedDirectory directory, deps_.directory->Read(reader.db()));
+      for (const v1::AdminToken& token : tokens) {
+        if (!HasBlockOfCluster(*directory, token.owner())) {
+          AddToken(token);
+        }
+      }
     }
     return absl::OkStatus();
   }
@@ -146,9 +153,13 @@ class AccessReview : public std::enable_shared_from_this<AccessReview> {
     if (without_budget.contains(key.id())) {
       key.add_concerns("no_budget");
     }
-    if (const auto used = usage.groups.find({key.id()}); used != usage.groups.end()) {
+    const auto used = usage.groups.find({key.id()});
+    if (used != usage.groups.end()) {
       key.mutable_last_used_at()->set_seconds(used->second.last_start_s);
-    } else if (key.created_at().seconds() < unused_since_s_) {
+    }
+    // A forgotten client whose attempts all fail does not keep a key in use.
+    const bool has_served = used != usage.groups.end() && used->second[sums::kRequests] > used->second[sums::kErrors];
+    if (!has_served && key.created_at().seconds() < unused_since_s_) {
       key.add_concerns("unused");
     }
   }
