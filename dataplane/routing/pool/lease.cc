@@ -31,10 +31,10 @@ void RaiseTo(std::atomic<Instant>& kept, Instant value) {
   }
 }
 
-void AddLogarithm(std::atomic<double>& mean, int64_t sample) {
+void AddLogarithm(std::atomic<double>& mean, int64_t sample, int remembered) {
   const double logarithm = std::log(static_cast<double>(sample));
   const double before = mean;
-  mean = before == 0 ? logarithm : before + (logarithm - before) / 16;
+  mean = before == 0 ? logarithm : before + (logarithm - before) / remembered;
 }
 
 }  // namespace
@@ -66,10 +66,14 @@ void Lease::OnSent(const Pool& pool, Measure measure, int64_t prompt_tokens, int
 
 // The further time for a whole response that may be much longer than the pool's usual ones.
 Duration Lease::TimeToGenerate(const Pool& pool, Duration usual_limit) const {
+  // A silent server still has the mean of earlier traffic.
   double log_usual = 0;
+  Instant latest;
   for (const auto& server : pool.servers) {
-    const double own = server->log_output_max_;
-    log_usual = own > 0 && (log_usual == 0 || own < log_usual) ? own : log_usual;
+    if (server->log_output_max_ > 0 && server->first_token_at_.load() > latest) {
+      latest = server->first_token_at_;
+      log_usual = server->log_output_max_;
+    }
   }
   const double length = static_cast<double>(output_max_) / std::exp(log_usual);
   if (measure_ != Measure::kWholeResponse || length < 2) {
@@ -148,9 +152,9 @@ void Lease::OnFirstToken(Instant now) {
   RaiseTo(server.served_through_, sent_);
   DropExcuse();
 
-  AddLogarithm(server.log_prompt_, prompt_tokens_);
+  AddLogarithm(server.log_prompt_, prompt_tokens_, 16);
   if (measure_ == Measure::kWholeResponse) {
-    AddLogarithm(server.log_output_max_, output_max_);
+    AddLogarithm(server.log_output_max_, output_max_, 6);
   }
   if (!long_prompt_) {
     // A server that resumes after a hang responds to very old requests, which say nothing about the next ones.

@@ -171,6 +171,21 @@ TEST_CASE("long whole responses after short ones neither run twice nor make a se
   }
 }
 
+TEST_CASE("a replica that hangs while the token limits rise is still found") {
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    Simulation sim({.measure = Measure::kWholeResponse, .client_timeout = Duration::Seconds(30), .output_max = 50},
+                   seed);
+    sim.Run(10);
+    sim.ResetCounts();
+    sim.traffic.output_max = 0;
+    sim.replicas[0].hung = true;
+    sim.Run(120);
+    CHECK(sim.StateOf(0) == State::kHung);
+    CHECK(sim.counts.at_hung < 0.03 * sim.counts.requests);
+  }
+}
+
 TEST_CASE("a much slower replica gets less, and its share again when it has recovered") {
   const Simulation::Traffic traffic{.conversations = GENERATE(true, false)};
   const bool between_tokens = GENERATE(false, true);
