@@ -162,18 +162,24 @@ class ManifestReader {
     const auto value = object.find("value");
     if (name != object.end() && value != object.end() && name->is_string() && value->is_string()) {
       AddVariable(name->get<std::string>(), value->get<std::string>());
+    } else if (name != object.end() && name->is_string() && object.contains("valueFrom")) {
+      ForgetVariable(name->get<std::string>());
     }
+  }
+
+  // Another program of the manifest may use the same name for something else.
+  void ForgetVariable(const std::string& name) {
+    manifest_.environment.erase(name);
+    unknown_variables_.insert(name);
   }
 
   void AddVariable(const std::string& name, const std::string& value) {
     const bool is_filled_in_later = value.contains("${") || value.contains("$(") || value.contains("{{");
-    if (!IsVariableName(name) || is_filled_in_later || is_in_secret_ || ambiguous_.contains(name)) {
+    if (!IsVariableName(name) || unknown_variables_.contains(name)) {
       return;
     }
-    // Another program of the manifest may use the same name for something else.
-    if (const auto [known, is_new] = manifest_.environment.emplace(name, value); known->second != value) {
-      manifest_.environment.erase(known);
-      ambiguous_.insert(name);
+    if (is_filled_in_later || is_in_secret_ || manifest_.environment.emplace(name, value).first->second != value) {
+      ForgetVariable(name);
     }
   }
 
@@ -203,7 +209,7 @@ class ManifestReader {
   yaml::Limits of_text_;
   size_t texts_ = 0;
   bool is_in_secret_ = false;  // Its values must not get into the policy.
-  std::set<std::string> ambiguous_;
+  std::set<std::string> unknown_variables_;
   std::vector<Found> found_;
   absl::Status unreadable_;
   Manifest manifest_;

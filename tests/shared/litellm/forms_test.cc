@@ -96,6 +96,7 @@ TEST_CASE("a variable of a Secret, or one that two containers set differently, i
   };
   CHECK(is_written(container + "one'}]}]}\n"));
   CHECK(!is_written(container + "one'}]}]}\n---\n" + container + "two'}]}]}\n"));
+  CHECK(!is_written(container + "one'}]}, {env: [{name: URL, valueFrom: {secretKeyRef: {name: s, key: u}}}]}]}\n"));
   CHECK(!is_written("kind: Secret\nstringData: {URL: 'http://vllm/one'}\n"));
 }
 
