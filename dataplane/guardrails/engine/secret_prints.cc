@@ -45,6 +45,10 @@ void ForEachSecret(std::string_view text, std::span<const detect::Found> matches
     if (i + 1 < matches.size() && ContinuesPrivateKey(text, match, matches[i + 1])) {
       continue;
     }
+    // Programs differ in which characters they encode.
+    if (std::string plain; match.rule == "url_password" && http::PercentDecode(value, plain)) {
+      value = std::move(plain);
+    }
     if (!visit(value, match.rule)) {
       return;
     }
@@ -87,7 +91,9 @@ std::vector<uint64_t> FingerprintsOfText(std::string_view cluster_key, std::stri
 
   // A password stands in a prompt as it is, in a URL, or in a JSON text.
   std::vector<uint64_t> fingerprints;
-  for (const std::string& form : {std::string(text), http::PercentEncoded(text), JsonEscaped(text)}) {
+  std::string plain;
+  for (const std::string& form :
+       {std::string(text), http::PercentDecode(text, plain) ? plain : "", JsonEscaped(text)}) {
     fingerprints.push_back(FingerprintOfSecret(cluster_key, form));
   }
   ForEachSecret(decoded, matches, [&](std::string_view value, std::string_view /*rule*/) {

@@ -159,6 +159,8 @@ def test_a_password_is_found_although_a_url_has_encoded_it(node):
     apply(node, document("Guardrail", "secrets", type="sensitive_data"))
     assert node.chat(node.create_key()[1], text="postgres://app:Zq8r%40T2vLx9Wm4@db.example.com/shop").status == 200
     until(lambda: with_stdin(node, "Zq8r@T2vLx9Wm4", "secrets", "find").returncode == 0, "it is found")
+    for spelling in ("DB_PASSWORD=Zq8r@T2vLx9Wm4", "Zq8r%40T2vLx9Wm4"):
+        assert with_stdin(node, spelling, "secrets", "find").returncode == 0, spelling
 
 
 def test_an_erasure_names_the_requests_from_before_the_person_owned_the_key(node):
