@@ -2,8 +2,10 @@
 // Source: docs/reference/erasure.md.
 #include <algorithm>
 #include <memory>
+#include <ranges>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "controlplane/admin/handlers/erasure/run.h"
@@ -52,13 +54,13 @@ absl::StatusOr<ErasureOrder> OrderForPerson(const Caller& caller, const v1::Eras
 void WarnOfUnnamedRequests(const people::Directory& directory, const traffic::Report& usage, ErasureOrder& order) {
   constexpr int kWarningsMax = 10;
   const std::string& person = order.erasure.person();
-  for (const auto& [values, sums] : usage.groups) {
+  for (const std::vector<std::string>& values : usage.groups | std::views::keys) {
     const std::string& path = values[1];
     const bool is_of_own_key = std::ranges::contains(order.erasure.own_key_ids(), values[0]) &&
                                signin::SegmentOfPath(path) != person && directory.PersonAt(path).empty();
     const bool is_below_them = Utf8ToLower(path).contains("/" + person + "/");
     if ((is_of_own_key || is_below_them) && order.report.warnings_size() < kWarningsMax) {
-      order.report.add_warnings(absl::StrCat(sums[sums::kRequests], " requests of the key ",
+      order.report.add_warnings(absl::StrCat("the requests of the key ",
                                              kinds::Quote(std::string(directory.KeyName(values[0]))),
                                              is_of_own_key ? " from before they owned it" : " under " + path,
                                              " do not name them, and stay; see `aurora-ctl requests list --key ",
