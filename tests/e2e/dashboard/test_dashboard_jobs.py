@@ -68,7 +68,7 @@ def test_a_key_is_found_by_its_secret_which_stays_out_of_the_address(browser: Br
     visit(browser, shared, "keys?show=expired")
     browser.click("text=Find by secret…")
     shortened = admin(shared, "GET", f"auth-keys/{key_id}")["redacted_value"]
-    for typed, error in ((shortened, "not a whole key"), (secret[:-1], "no API key has this secret")):
+    for typed, error in ((shortened, "not a whole key"), (secret[:-1], "no API key has or had this secret")):
         browser.fill("dialog input", typed)
         browser.click(SUBMIT)
         browser.see(f"dialog [role=alert]:has-text('{error}')")

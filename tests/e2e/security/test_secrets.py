@@ -147,7 +147,7 @@ def routes():
     return found
 
 
-QUERIES = {"catalog-models": "?name=gpt-4o"}  # what these routes cannot do without
+QUERIES = {"access": "?user_path=/", "catalog-models": "?name=gpt-4o"}  # what these routes cannot do without
 
 
 def read_all(node, ask):

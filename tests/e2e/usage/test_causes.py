@@ -137,7 +137,7 @@ def test_every_command_has_a_section_and_every_example_parses(shared: Node, tmp_
     top = printed(shared, "--help")
     assert "\nOther:" not in top
     helps = [printed(shared, name, "--help") for name in re.findall(r"^  ([a-z][a-z-]+)(?:,|  )", top, re.MULTILINE)]
-    examples = set(re.findall(r"^  aurora-ctl ([^>\n]+)", top + "".join(helps), re.MULTILINE))
+    examples = set(re.findall(r"^  aurora-ctl ([^<>\n]+)", top + "".join(helps), re.MULTILINE))
     assert len(examples) > 30
 
     # The program checks this variable only after the command line, so no example has an effect.
