@@ -1,5 +1,7 @@
 #include "dataplane/telemetry/metering/reprice.h"
 
+#include <algorithm>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -91,38 +93,52 @@ std::string EncodeRows(const std::vector<schema::UsageRow>& rows) {
   return std::string(encoder.Finish());
 }
 
-// Computes the next batch behind `last` anew, and moves `last` to it. Returns the number of its rows; 0 = there is
-// none.
-absl::StatusOr<int64_t> RepriceBatch(sqlite::Database& db, const RepriceRange& range, const ChargeFunction& charge,
-                                     int64_t& last, Repriced& out) {
-  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db));
-  std::string blob;  // the rows' texts point into it
-  {
-    AURORA_ASSIGN_OR_RETURN(sqlite::Statement select,
-                            db.Prepare("SELECT last_id, data FROM usage_batch WHERE last_id > ?1 AND last_id >= ?2 AND "
-                                       "first_id < ?3 ORDER BY last_id LIMIT 1"));
-    select.Bind(1, last).Bind(2, range.since_us).Bind(3, range.until_us + kLongestUs);
+struct StoredBatch {
+  int64_t last_id = 0;
+  std::string data;
+};
+
+// Returns the batches of one transaction, and adds their work to `work`.
+absl::StatusOr<std::vector<StoredBatch>> ReadBatchesToReprice(sqlite::Database& db, const RepriceRange& range,
+                                                              int64_t after_id, int64_t& work) {
+  // A commit rewrites whole pages, and a quiet gateway has a batch for each request.
+  constexpr int64_t kWorkPerTransaction = 5000;
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement select,
+                          db.Prepare("SELECT last_id, data, row_count FROM usage_batch WHERE last_id > ?1 AND "
+                                     "first_id < ?2 ORDER BY last_id"));
+  select.Bind(1, std::max(after_id, range.since_us - 1)).Bind(2, range.until_us + kLongestUs);
+
+  std::vector<StoredBatch> batches;
+  for (const int64_t end = work + kWorkPerTransaction; work < end;) {
     AURORA_ASSIGN_OR_RETURN(const bool more, select.Step());
     if (!more) {
-      return 0;
+      break;
     }
-    last = select.Int64(0);
-    blob = select.Blob(1);
+    batches.push_back({select.Int64(0), std::string(select.Blob(1))});
+    work += kRepriceWorkPerBatch + select.Int64(2);
   }
+  return batches;
+}
+
+absl::Status RepriceBatches(sqlite::Database& db, std::span<const StoredBatch> batches, const RepriceRange& range,
+                            const ChargeFunction& charge, Repriced& out) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement update, db.Prepare("UPDATE usage_batch SET data = ?2 WHERE last_id = ?1"));
   std::vector<schema::UsageRow> rows;
-  AURORA_RETURN_IF_ERROR(schema::DecodeUsageBatch(blob, &rows));
-  std::vector<RepricedRequest> changes;
-  if (RepriceRows(range, charge, rows, out, changes)) {
-    const std::string data = EncodeRows(rows);
-    AURORA_ASSIGN_OR_RETURN(sqlite::Statement update,
-                            db.Prepare("UPDATE usage_batch SET data = ?2 WHERE last_id = ?1"));
-    AURORA_RETURN_IF_ERROR(update.Bind(1, last).BindBlob(2, data).Run());
+  std::vector<RepricedRequest> changes;  // Their texts point into the batches.
+  for (const StoredBatch& batch : batches) {
+    AURORA_RETURN_IF_ERROR(schema::DecodeUsageBatch(batch.data, &rows));
+    if (RepriceRows(range, charge, rows, out, changes)) {
+      const std::string data = EncodeRows(rows);
+      AURORA_RETURN_IF_ERROR(update.Bind(1, batch.last_id).BindBlob(2, data).Run());
+    }
   }
   AURORA_RETURN_IF_ERROR(std::move(tx).Commit());
+
   for (const RepricedRequest& change : changes) {
     range.on_change(change);
   }
-  return std::ssize(rows);
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -165,12 +181,13 @@ absl::StatusOr<Repriced> Reprice(sqlite::Database& db, const RepriceRange& range
                                  const std::function<absl::Status()>& pause) {
   Repriced out;
   int64_t last = range.after;
-  for (int64_t read = 0; read < kRepriceRows;) {
-    AURORA_ASSIGN_OR_RETURN(const int64_t rows, RepriceBatch(db, range, charge, last, out));
-    if (rows == 0) {
+  for (int64_t work = 0; work < kRepriceWork;) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<StoredBatch> batches, ReadBatchesToReprice(db, range, last, work));
+    if (batches.empty()) {
       return out;
     }
-    read += rows;
+    AURORA_RETURN_IF_ERROR(RepriceBatches(db, batches, range, charge, out));
+    last = batches.back().last_id;
     AURORA_RETURN_IF_ERROR(pause());
   }
   out.next = last;

@@ -1,5 +1,5 @@
 // Reprice: computes the cost of stored requests anew. Source: shared/schema/usage_batch.h.
-// Thread: that of the file. Bounds: one call reads at most kRepriceRows requests, and the next one goes on behind them.
+// Thread: that of the file. Bounds: one call does about kRepriceWork, and the next one goes on behind that.
 // Errors: SQLite's, as Status; what was changed before stays. Rows from before version 3 of the file have no cost.
 #pragma once
 
@@ -15,7 +15,9 @@
 
 namespace aurora::metering {
 
-inline constexpr int64_t kRepriceRows = 100'000;
+// The unit is one request. A call must end well before its caller gives up, also if each batch has only one.
+inline constexpr int64_t kRepriceWork = 100'000;
+inline constexpr int64_t kRepriceWorkPerBatch = 4;
 
 // A request whose cost has changed.
 struct RepricedRequest {
@@ -46,7 +48,7 @@ struct Repriced {
 
 using ChargeFunction = std::function<model::Charge(const model::Bill& bill)>;
 
-// Each batch is a transaction of its own. `pause` is called between two of them.
+// A transaction has a few thousand requests. `pause` is called between two of them.
 absl::StatusOr<Repriced> Reprice(sqlite::Database& db, const RepriceRange& range, const ChargeFunction& charge,
                                  const std::function<absl::Status()>& pause);
 

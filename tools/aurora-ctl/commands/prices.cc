@@ -48,6 +48,9 @@ grpc::Status Reprice(Session& session, v1::RepriceUsageRequest request, v1::Repr
     total->set_before_nano_usd(total->before_nano_usd() + page.before_nano_usd());
     total->set_after_nano_usd(total->after_nano_usd() + page.after_nano_usd());
     request.set_page_token(page.next_page_token());
+    if (!page.next_page_token().empty()) {
+      session.err << "repriced " << total->requests() << " requests so far\n";
+    }
   } while (!page.next_page_token().empty());
   return grpc::Status::OK;
 }

@@ -78,7 +78,7 @@ TEST_CASE("only requests of the time asked for get another cost, and their other
   CHECK(done.before_nano_usd == 5);
   CHECK(done.after_nano_usd == 50);
   CHECK(done.next == 0);
-  CHECK(s.pauses == 3);  // after each batch that may hold such a request
+  CHECK(s.pauses == 1);  // after each transaction
   CHECK(s.Sum() == 5 + 20 + 30 + 5);
   CHECK(*s.file->db().QueryInt64("SELECT count(*) FROM usage WHERE request_id = 'r' || (started_at_us / 1000000) AND "
                                  "cache_creation_1h_input_tokens = 7 AND service_tier = 1") == 4);
@@ -101,6 +101,36 @@ TEST_CASE("an answer from the response cache stays free, whatever the price is n
   CHECK(s.Run(0, 1000).requests == 1);
   CHECK(s.Sum() == 10);
   CHECK(*s.file->db().QueryInt64("SELECT started_at_us FROM usage WHERE cache_hit") == 100 * kSecondUs);
+}
+
+TEST_CASE("batches of one request share a transaction, and a call ends early if there are very many") {
+  Stored s;
+  s.Add(1, 1, 0);
+  constexpr int64_t kBatches = kRepriceWork / kRepriceWorkPerBatch;
+  REQUIRE(s.file->db()
+              .Execute("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < " +
+                       std::to_string(kBatches - 1) +
+                       ") INSERT INTO usage_batch SELECT last_id + i, first_id + i, newest_start_us, row_count, data "
+                       "FROM usage_batch, n")
+              .ok());
+
+  int transactions = 0;
+  const auto reprice = [&](int64_t after) {
+    const auto charge = [](const model::Bill&) { return model::Charge{model::CostSource::kStored, 7}; };
+    const auto pause = [&transactions] {
+      ++transactions;
+      return absl::OkStatus();
+    };
+    const absl::StatusOr<Repriced> done = Reprice(s.file->db(), {0, INT64_MAX / 2, after}, charge, pause);
+    REQUIRE(done.ok());
+    return *done;
+  };
+  const Repriced first = reprice(0);
+  REQUIRE(first.next > 0);
+  const Repriced rest = reprice(first.next);
+  CHECK(rest.next == 0);
+  CHECK(first.changed + rest.changed == kBatches);
+  CHECK(transactions <= kBatches / 1000 + 1);
 }
 
 TEST_CASE("a long time is worked off in several calls, each from where the last one ended") {
