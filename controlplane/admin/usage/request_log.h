@@ -23,12 +23,16 @@ struct LogQuery {
   int64_t until_us = INT64_MAX;
   int64_t first_id = 0;
   int64_t last_id = INT64_MAX;
-  // These four only spare work, so the visitor must still check each row.
+  // The remaining members only spare work, so the visitor must still check each row.
   Terms terms = {};
   // If set, the rows of such callers are wanted whether or not they have the terms.
   std::function<bool(std::string_view key, std::string_view path)> is_wanted_caller = {};
   // If set, only the rows of such callers' conversations are wanted. It is not set together with the one above.
   std::function<bool(std::string_view key, std::string_view path)> is_only_caller = {};
+  // If set, only the rows with such a key and path are wanted.
+  std::string only_key = {};
+  std::function<bool(std::string_view path)> is_only_path = {};
+  bool only_failed = false;
   std::string text = {};  // as in schema::ForEachUsageRow
   // If set, it may get the encoded sums of sessions by day instead of their rows. False ends the search.
   std::function<bool(std::string_view cells)> take_sessions = {};

@@ -78,7 +78,11 @@ std::string_view TextOfMatches(const sums::Filter& filter, std::string_view sess
   }
   // The root also matches rows without a path, and a reader of several teams has a path on each line.
   const std::string_view path = filter.path;
-  return path == "/" || path.find('\n') != std::string_view::npos ? std::string_view() : path;
+  if (!path.empty() && path != "/" && !path.contains('\n')) {
+    return path;
+  }
+  // The name may begin with that of the provider, which a row has apart from the model.
+  return std::string_view(filter.model).substr(filter.model.rfind('/') + 1);
 }
 
 int64_t LengthUs(const schema::UsageRow& row) {

@@ -165,6 +165,24 @@ bool IsResult(std::string_view status) {
   return std::ranges::find(kResults, status) != kResults.end();
 }
 
+bool IsResultOfFailure(std::string_view status) {
+  return status == "rejected" || status == "cancelled" || status == "client_error" || status == "provider_error";
+}
+
+void NarrowToCallers(const sums::Filter& filter, LogQuery& query) {
+  query.only_key = filter.key;
+  if (!filter.path.empty() || !filter.person.empty()) {
+    sums::Filter of_path;
+    of_path.path = filter.path;
+    of_path.person = filter.person;
+    query.is_only_path = [of_path](std::string_view path) {
+      sums::Cell cell;
+      cell.names[sums::kPath] = path;
+      return of_path.Matches(cell);
+    };
+  }
+}
+
 bool HasResult(const schema::UsageRow& row, std::string_view result) {
   if (result == "rejected") {
     return IsRejected(row);
@@ -227,6 +245,8 @@ class RequestSearch {
     }
     return request_id.starts_with(text_) || NamesCaller(key, path);
   }
+
+  bool NamesErrorStatus() const { return statuses_.has_value() && statuses_->first >= 400; }
 
   // Gives the query the terms that the matching rows have, if there are any.
   void Narrow(LogQuery& query) const {
@@ -358,6 +378,8 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(RequestLog& log, const v1::ListU
   if (session.empty()) {
     search.Narrow(query);
   }
+  NarrowToCallers(filter, query);
+  query.only_failed = filter.only_failed || IsResultOfFailure(r.status()) || search.NamesErrorStatus();
   AURORA_ASSIGN_OR_RETURN(const int64_t unread_id, log.ForEach(query, add));
   AURORA_RETURN_IF_ERROR(log.Describe(out.add_nodes()));
   if (ranking.sorts()) {

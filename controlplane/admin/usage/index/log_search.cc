@@ -25,6 +25,12 @@ class LogSearch::Pass {
     if (query.is_only_caller != nullptr) {
       path_terms_ = search.PathsOfCallers(query.is_only_caller).transform(Terms::OfConversationsOn);
     }
+    if (std::optional<Terms> callers = uses_terms_ ? std::nullopt : search.TermsOfCallers(query)) {
+      conditions_.push_back(*std::move(callers));
+    }
+    if (query.only_failed) {
+      conditions_.push_back(Terms::OfFailures());
+    }
   }
 
   absl::StatusOr<int64_t> Run() {
@@ -45,10 +51,8 @@ class LogSearch::Pass {
       return absl::OkStatus();
     }
     last_id = std::min(last_id - segment.longest_us, query_.until_us) + segment.longest_us;
-    const bool uses_paths =
-        path_terms_.has_value() && PostingReader::HasPaths(*search_.index_, segment).value_or(false);
-    if (uses_terms_ || uses_paths) {
-      if (auto ids = FindIds(segment, uses_paths); ids.ok()) {
+    if (const std::vector<const Terms*> lookups = LookupsIn(segment); !lookups.empty()) {
+      if (auto ids = FindIds(segment, lookups); ids.ok()) {
         std::erase_if(*ids, [&](int64_t id) { return id > last_id || id < first_id_; });
         return schema::ForUsageRows(*search_.log_.db(), *ids, std::bind_front(&Pass::Visit, this), proceed_);
       }
@@ -58,12 +62,26 @@ class LogSearch::Pass {
     return Scan({segment.first_id - 1, last_id});
   }
 
-  absl::StatusOr<std::vector<int64_t>> FindIds(const Segment& segment, bool uses_paths) {
-    AURORA_ASSIGN_OR_RETURN(std::vector<int64_t> ids,
-                            postings_.Find(*search_.index_, segment, uses_paths ? *path_terms_ : query_.terms));
-    if (uses_paths && uses_terms_) {
-      AURORA_ASSIGN_OR_RETURN(const std::vector<int64_t> others,
-                              postings_.Find(*search_.index_, segment, query_.terms));
+  // Each wanted row is in the result of each lookup.
+  std::vector<const Terms*> LookupsIn(const Segment& segment) const {
+    std::vector<const Terms*> lookups;
+    if (path_terms_.has_value() && PostingReader::HasPaths(*search_.index_, segment).value_or(false)) {
+      lookups.push_back(&*path_terms_);
+    }
+    if (uses_terms_) {
+      lookups.push_back(&query_.terms);
+    } else if (!conditions_.empty() && PostingReader::HasCallers(*search_.index_, segment).value_or(false)) {
+      for (const Terms& terms : conditions_) {
+        lookups.push_back(&terms);
+      }
+    }
+    return lookups;
+  }
+
+  absl::StatusOr<std::vector<int64_t>> FindIds(const Segment& segment, const std::vector<const Terms*>& lookups) {
+    AURORA_ASSIGN_OR_RETURN(std::vector<int64_t> ids, postings_.Find(*search_.index_, segment, *lookups.front()));
+    for (size_t i = 1; i < lookups.size() && !ids.empty(); ++i) {
+      AURORA_ASSIGN_OR_RETURN(const std::vector<int64_t> others, postings_.Find(*search_.index_, segment, *lookups[i]));
       std::erase_if(ids, [&others](int64_t id) { return !std::ranges::binary_search(others, id, std::greater()); });
     }
     return ids;
@@ -114,6 +132,7 @@ class LogSearch::Pass {
   const int64_t first_id_;
   const bool uses_terms_;
   std::optional<Terms> path_terms_;
+  std::vector<Terms> conditions_;  // of the callers and of failures
   const schema::UsageProgress proceed_ = [this](int64_t id) { return Proceed(id); };
   PostingReader postings_;
   bool advanced_ = false;
@@ -161,6 +180,35 @@ std::optional<StringSet> LogSearch::PathsOfCallers(
     }
   };
   return index_ != nullptr && find().ok() ? std::optional(std::move(paths)) : std::nullopt;
+}
+
+std::optional<Terms> LogSearch::TermsOfCallers(const LogQuery& query) {
+  constexpr size_t kCallersMax = 256;
+  if (index_ == nullptr || (query.only_key.empty() && query.is_only_path == nullptr)) {
+    return std::nullopt;
+  }
+
+  std::vector<std::pair<std::string, std::string>> callers;
+  const auto find = [&]() -> absl::Status {
+    AURORA_ASSIGN_OR_RETURN(
+        sqlite::Statement s,
+        index_->Prepare(query.only_key.empty() ? "SELECT auth_key_id, user_path FROM caller"
+                                               : "SELECT auth_key_id, user_path FROM caller WHERE auth_key_id = ?1"));
+    if (!query.only_key.empty()) {
+      s.BindText(1, query.only_key);
+    }
+    while (callers.size() <= kCallersMax) {
+      AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
+      if (!more) {
+        break;
+      }
+      if (query.is_only_path == nullptr || query.is_only_path(s.Text(1))) {
+        callers.emplace_back(s.Text(0), s.Text(1));
+      }
+    }
+    return absl::OkStatus();
+  };
+  return find().ok() && callers.size() <= kCallersMax ? std::optional(Terms::OfCallers(callers)) : std::nullopt;
 }
 
 absl::Status LogSearch::Describe(v1::NodePart* part) {

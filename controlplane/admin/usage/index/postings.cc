@@ -7,6 +7,7 @@
 #include <span>
 
 #include "controlplane/admin/usage/block_reads.h"
+#include "controlplane/admin/usage/usage_log.h"
 #include "shared/base/status.h"
 #include "shared/erasure/rows.h"
 
@@ -28,6 +29,22 @@ std::string SessionTerm(std::string_view session) {
 
 std::string PathTerm(std::string_view path) {
   return SessionTerm(path).replace(0, 1, "p");
+}
+
+std::string CallerTerm(std::string_view key, std::string_view path) {
+  return SessionTerm(std::string(key).append("\n").append(path)).replace(0, 1, "c");
+}
+
+constexpr std::string_view kFailureTerm = "e";
+// These two count the rows that were indexed with the terms of paths, and with those of callers and failures.
+constexpr std::string_view kRowsWithPathsTerm = "n";
+constexpr std::string_view kRowsWithCallersTerm = "m";
+
+absl::StatusOr<bool> CountsAllRows(sqlite::Database& index, const Segment& segment, std::string_view term) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          index.Prepare("SELECT total(more_ids) FROM posting WHERE segment = ?1 AND term = ?2"));
+  AURORA_RETURN_IF_ERROR(s.Bind(1, segment.id).BindBlob(2, term).Step().status());
+  return s.Int64(0) == segment.rows;
 }
 
 // Returns "" for a row of no conversation.
@@ -63,6 +80,10 @@ void PostingWriter::Add(const schema::UsageRow& row) {
     ids_[std::move(term)].push_back(row.id);
     ids_[PathTerm(row.user_path)].push_back(row.id);
   }
+  ids_[CallerTerm(row.auth_key_id, row.user_path)].push_back(row.id);
+  if (IsFailed(row)) {
+    ids_[std::string(kFailureTerm)].push_back(row.id);
+  }
   ++rows_;
   if (const auto key = paths_.find(row.auth_key_id); key == paths_.end() || !key->second.contains(row.user_path)) {
     paths_[std::string(row.auth_key_id)].insert(std::string(row.user_path));
@@ -82,7 +103,9 @@ absl::Status PostingWriter::Write(sqlite::Database& index, const Segment& segmen
     insert.Bind(1, segment.id).BindBlob(2, term).Bind(3, ids.front());
     AURORA_RETURN_IF_ERROR(insert.BindBlob(4, {reinterpret_cast<const char*>(more.data()), more.size_bytes()}).Run());
   }
-  AURORA_RETURN_IF_ERROR(insert.Bind(1, segment.id).BindBlob(2, "n").Bind(3, segment.last_id).Bind(4, rows_).Run());
+  for (const std::string_view term : {kRowsWithPathsTerm, kRowsWithCallersTerm}) {
+    AURORA_RETURN_IF_ERROR(insert.Bind(1, segment.id).BindBlob(2, term).Bind(3, segment.last_id).Bind(4, rows_).Run());
+  }
   return WriteCallers(index, segment);
 }
 
@@ -122,6 +145,20 @@ Terms Terms::OfConversationsOn(const StringSet& paths) {
   return terms;
 }
 
+Terms Terms::OfCallers(const std::vector<std::pair<std::string, std::string>>& keys_and_paths) {
+  Terms terms;
+  for (const auto& [key, path] : keys_and_paths) {
+    terms.ranges.emplace_back(CallerTerm(key, path), CallerTerm(key, path));
+  }
+  return terms;
+}
+
+Terms Terms::OfFailures() {
+  Terms terms;
+  terms.ranges.emplace_back(kFailureTerm, kFailureTerm);
+  return terms;
+}
+
 bool IsInSample(const schema::UsageRow& row, uint32_t one_in) {
   const std::string term = ConversationTerm(row);
   return !term.empty() && term <= LastTermOfSample(one_in);
@@ -149,10 +186,11 @@ Terms Terms::OfRequestIdPrefix(std::string_view prefix) {
 }
 
 absl::StatusOr<bool> PostingReader::HasPaths(sqlite::Database& index, const Segment& segment) {
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
-                          index.Prepare("SELECT total(more_ids) FROM posting WHERE segment = ?1 AND term = ?2"));
-  AURORA_RETURN_IF_ERROR(s.Bind(1, segment.id).BindBlob(2, "n").Step().status());
-  return s.Int64(0) == segment.rows;
+  return CountsAllRows(index, segment, kRowsWithPathsTerm);
+}
+
+absl::StatusOr<bool> PostingReader::HasCallers(sqlite::Database& index, const Segment& segment) {
+  return CountsAllRows(index, segment, kRowsWithCallersTerm);
 }
 
 absl::StatusOr<std::vector<int64_t>> PostingReader::Find(sqlite::Database& index, const Segment& segment,

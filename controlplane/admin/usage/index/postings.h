@@ -1,6 +1,5 @@
-// Postings: which rows of a segment have a request id, a session, or a conversation on a user path.
-// Source: docs/internals/request-log.md#the-index.
-// Thread: that of the database. Errors: those of SQLite.
+// Postings: which rows of a segment have a request id, a session, a conversation on a user path, a caller, or a
+// failure. Source: docs/internals/request-log.md#the-index. Thread: that of the database. Errors: those of SQLite.
 // Always: a lookup returns every matching row, and may return others, because terms are shortened.
 #pragma once
 
@@ -36,6 +35,8 @@ struct Terms {
   static Terms OfSession(std::string_view session);  // none for ""
   static Terms OfSample(uint32_t one_in);            // of the rows for which IsInSample holds
   static Terms OfConversationsOn(const StringSet& paths);
+  static Terms OfCallers(const std::vector<std::pair<std::string, std::string>>& keys_and_paths);
+  static Terms OfFailures();
   static Terms OfRequestId(std::string_view id);
   static Terms OfRequestIdPrefix(std::string_view prefix);
 
@@ -56,6 +57,8 @@ class PostingReader {
   absl::StatusOr<std::vector<int64_t>> Find(sqlite::Database& index, const Segment& segment, const Terms& terms);
   // False if version 0.6.0, which has no terms for paths, has indexed any of the rows.
   static absl::StatusOr<bool> HasPaths(sqlite::Database& index, const Segment& segment);
+  // The same for the terms of callers and failures.
+  static absl::StatusOr<bool> HasCallers(sqlite::Database& index, const Segment& segment);
 
  private:
   sqlite::Statement select_;

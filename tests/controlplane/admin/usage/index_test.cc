@@ -26,6 +26,14 @@ struct Logged {
   int64_t cost = 0;
 };
 
+std::string_view KeyOf(const Logged& row) {
+  return row.start_us % 7 == 0 ? "rare" : "usual";
+}
+
+bool HasFailed(const Logged& row) {
+  return row.start_us % 5 == 0;
+}
+
 // A log that changes through plain SQL, as under an older program, beside a list of what it holds.
 class IndexedLog {
  public:
@@ -93,6 +101,10 @@ class IndexedLog {
       row.request_id = logged.request_id;
       row.session = logged.session;
       row.user_path = logged.path;
+      row.auth_key_id = KeyOf(logged);
+      row.model = KeyOf(logged);
+      row.outcome = HasFailed(logged) ? "rejected" : "success";
+      row.status = HasFailed(logged) ? 429 : 200;
       row.input_tokens = kCachedTokensMin;
       row.cost_nano_usd = logged.cost;
       batch.Add(row);
@@ -276,6 +288,33 @@ TEST_CASE("a search without time advances and finds each row once", "[usage]") {
   }
   CHECK(calls > found);
   CHECK(found == std::ranges::count(log.Rows(), "session-3", &Logged::session));
+}
+
+TEST_CASE("a list by key, path or failure reads only its rows, and scans a segment of an older release", "[usage]") {
+  IndexedLog log;
+  log.Index();
+  const auto is_wanted = [](const Logged& row) { return KeyOf(row) == "rare" && row.path == "/red" && HasFailed(row); };
+  const LogQuery query = {
+      .only_key = "rare", .is_only_path = [](std::string_view path) { return path == "/red"; }, .only_failed = true};
+  CHECK(log.Visited(query) == std::ranges::count_if(log.Rows(), is_wanted));
+  CHECK(log.Visited({.only_key = "unknown"}) == 0);
+
+  const auto check_lists = [&] {
+    v1::ListUsageRequest request;
+    request.set_status("429");
+    CheckList(log, request, HasFailed);
+    request.mutable_filter()->set_auth_key_id("rare");
+    request.mutable_filter()->set_user_path("/red");
+    CheckList(log, request, is_wanted);
+    request.Clear();
+    request.mutable_filter()->set_person("blue");
+    request.mutable_filter()->set_model("rare");
+    CheckList(log, request, [](const Logged& row) { return row.path == "/blue" && KeyOf(row) == "rare"; });
+  };
+  check_lists();
+  sqlite::Database index = Must(schema::OpenTrafficIndex(log.index_path()));
+  REQUIRE(index.Execute("DELETE FROM posting WHERE segment % 2 = 0 AND term < x'6e'").ok());
+  check_lists();
 }
 
 TEST_CASE("a lookup by time does not read later days", "[usage]") {
