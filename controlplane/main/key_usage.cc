@@ -246,6 +246,8 @@ void KeyUsageReader::ReadFailures(const std::shared_ptr<Job>& job) {
       for (const v1::UsageEntry& entry : log->entries()) {
         failures.push_back(FailureOf(entry));
       }
+      const auto is_missing = [](const v1::NodePart& node) { return !node.error().empty() && !node.gone(); };
+      job->body["failures_complete"] = !log->has_searched_back_to() && std::ranges::none_of(log->nodes(), is_missing);
     }
     Continue(job, &KeyUsageReader::Finish);
   };
