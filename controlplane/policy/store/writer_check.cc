@@ -15,9 +15,10 @@ namespace {
 constexpr std::string_view kSets = "SELECT DISTINCT kind, bucket FROM row";
 constexpr std::string_view kSetRows =
     "SELECT r.kind, r.id, r.row, r.seq, r.parked, v.spec, r.hlc, r.siblings, r.dead, r.bucket, r.digest, c.urgent, "
-    "c.kind IS r.kind AND c.id IS r.id FROM row r LEFT JOIN resolved v ON v.kind = r.kind AND v.id = r.id "
+    "c.kind IS r.kind AND c.id IS r.id FROM row r INDEXED BY row_bucket "
+    "LEFT JOIN resolved v ON v.kind = r.kind AND v.id = r.id "
     "LEFT JOIN change c ON c.seq = r.seq WHERE r.kind = ?1 AND r.bucket = ?2";
-constexpr std::string_view kSetDigests = "SELECT digest FROM row WHERE kind = ?1 AND bucket = ?2";
+constexpr std::string_view kSetDigests = "SELECT digest FROM row INDEXED BY row_bucket WHERE kind = ?1 AND bucket = ?2";
 constexpr std::string_view kOrphans =
     "SELECT v.kind, v.id FROM resolved v LEFT JOIN row r ON r.kind = v.kind AND r.id = v.id WHERE r.id IS NULL";
 constexpr size_t kTextMax = 200;
