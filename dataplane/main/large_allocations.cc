@@ -1,5 +1,5 @@
-// Replaces operator new in the data plane's program, so that every string of several megabytes gets huge pages. Pure
-// modules write such strings, and cannot ask the kernel for that. Thread: any.
+// Replaces operator new in the programs with a data plane, so that every string of several megabytes gets huge pages.
+// Pure modules write such strings, and cannot ask the kernel for that. Thread: any.
 // A sanitizer keeps its own operator, with which it checks each delete.
 #include <cstddef>
 #include <cstdlib>

@@ -8,7 +8,7 @@ aurora_module(launcher
               DEPS aurora::base aurora::cluster_installation aurora::config aurora::rolepage aurora::uv
               PRIVATE_DEPS aurora::channel aurora::crypto aurora::ctl CLI11::CLI11 aurora::json aurora::cluster_node_db
                            aurora::cluster_ca_keeper aurora::gossip_driver aurora::httpclient aurora::policy_store aurora::tls)
-aurora_binary(aurora SOURCES main.cc
+aurora_binary(aurora SOURCES main.cc ${PROJECT_SOURCE_DIR}/dataplane/main/large_allocations.cc
               DEPS aurora::launcher aurora::client_commands aurora::controlplane aurora::ctl aurora::dataplane aurora::demo)
 target_compile_definitions(aurora PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 # tools/release reads here which libraries are in the program. A linker writes only one such file, and Ninja would delete
