@@ -102,7 +102,8 @@ absl::Status Scrubber::ScrubSomePages(Database& db) {
     return FailedPrecondition(db.path() + " is too large to be scrubbed");
   }
   sqlite3_file* file = nullptr;
-  AURORA_RETURN_IF_ERROR(FileStatus(sqlite3_file_control(handle, "main", SQLITE_FCNTL_FILE_POINTER, &file)));
+  AURORA_RETURN_IF_ERROR(
+      FileStatus(sqlite3_file_control(handle, "main", SQLITE_FCNTL_FILE_POINTER, static_cast<void*>(&file))));
 
   const int64_t last = std::min(last_page_, pages);
   const int64_t first = std::max<int64_t>(last - kScrubbedBytesPerStep / page_bytes + 1, 1);
