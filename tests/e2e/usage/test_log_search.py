@@ -16,6 +16,8 @@ from support.node import until
 from support.released import chat_in_session
 
 ROWS = 15_000
+# No index covers the latency, so this search reads the whole log.
+HURRIED = "min_latency_ms=600000&time_limit_ms=1"
 # Shortens the dashboard's calls, and holds those that continue a search until the test resumes them.
 HOLD_SEARCH = """{
   const real = window.fetch, held = new Promise((resume) => (window.resume = resume));
@@ -33,8 +35,9 @@ def cluster() -> Iterator[Elastic]:
         first, second, third = made.nodes
         began = int(time.time() - 2 * 86_400) * 10**6
         like = usage_rows.Row(0, "key", "/old", "demo", "demo", 200, "success", 1000, 10, 10, 1)
+        rare = like._replace(status=418, latency_us=700 * 10**6)
         rows = (
-            like._replace(id=began + i * 1000, session=f"{i:060}", cost_nano_usd=i + 1, status=200 if i % 5000 else 418)
+            (like if i % 5000 else rare)._replace(id=began + i * 1000, session=f"{i:060}", cost_nano_usd=i + 1)
             for i in range(ROWS)
         )
         key = new_key(first, "agent")[1]
@@ -83,12 +86,12 @@ def test_a_sorted_list_has_the_highest_values_of_all_nodes(cluster: Elastic) -> 
     page = cluster.get(cluster.nodes[0], "usage/log?sort=-cost&page_size=3&user_path=/old")
     assert [entry["cost_nano_usd"] for entry in page["entries"]] == [ROWS, ROWS - 1, ROWS - 2]
     assert not page["next_page_token"] and not page["searched_back_to"]
-    hurried = cluster.get(cluster.nodes[0], "usage/log?sort=-cost&status=418&time_limit_ms=1")
+    hurried = cluster.get(cluster.nodes[0], f"usage/log?sort=-cost&{HURRIED}")
     assert hurried["searched_back_to"] and not hurried["next_page_token"]
 
 
 def test_a_search_that_runs_out_of_time_continues_with_its_token(cluster: Elastic) -> None:
-    first, query = cluster.nodes[0], "usage/log?status=418&time_limit_ms=1"
+    first, query = cluster.nodes[0], f"usage/log?{HURRIED}"
     pages = [cluster.get(first, query)]
     while token := pages[-1]["next_page_token"]:
         assert pages[-1]["searched_back_to"]
