@@ -112,6 +112,7 @@ void Lease::Expect(const Pool& pool, Instant now) {
   excused_until_ = sent_ + std::max(kExcusedMin, limit * 4) + prefill + generation;
 
   // The client of a probe should hardly notice it, so most probes get only a head start on the other server.
+  // A few wait longer, so that a server is also taken back if it has become slower.
   move_at_ = due_;
   if (probe_ > 0) {
     const Duration head_start = kPatienceMin + std::max(own.Typical() - usual_, Duration());

@@ -174,6 +174,7 @@ absl::StatusOr<std::optional<replication::Write>> Undo::WriteOf(const v1::Change
     return std::nullopt;
   }
 
+  // The whole entity stays as it is, and not only its secret, because a secret belongs to its URL.
   AURORA_ASSIGN_OR_RETURN(const bool restores_secret, RestoresReplacedSecret(row, context));
   if (restores_secret && !request_.restore_secrets()) {
     why = "a secret that was replaced would be in use again";

@@ -28,7 +28,8 @@ void SettleAttempt(ClientSide& client, Routing& routing, Attempt& attempt, Phase
   model::UsageRecord& record = part.record();
   settlement::Ending ending = SummarizeAttempt(client, routing, &attempt, phase, record);
 
-  // A provider bills the prompt of an attempt that this node has stopped waiting for.
+  // A provider bills the prompt of an attempt that this node has stopped waiting for. No output is assumed, so that
+  // an outage spends little of a budget.
   const Attempts::Latest& latest = routing.attempts.latest();
   const bool was_accepted = latest.sent && latest.status < 300 && ending.metering != routes::Metering::kFree;
   const bool abandoned = was_accepted && MayHaveRun(latest.failure, context.now - latest.written);
