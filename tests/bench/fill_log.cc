@@ -2,10 +2,15 @@
 // them: one row in a batch, 200 sessions at a time, and 50 requests in a session. It does not change the schema.
 // fill_log TRAFFIC_DB ROWS turns: the same with 62 days of 3000 developers, whose sessions are conversations of 20
 // turns. Each uses three models, and so misses the prompt cache twice.
+// fill_log TRAFFIC_DB ROWS callers: the first form with copies of all its rows, whose callers are the lines of stdin.
+// A line has the id of a key and a user path.
 #include <cstdint>
+#include <deque>
 #include <iostream>
 #include <random>
+#include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -30,7 +35,23 @@ void MakeTurn(int64_t turn, schema::UsageRow& row) {
   row.opening_hash = row.system_hash = row.tools_hash = 0x7654'3210;
 }
 
-absl::Status InsertCopies(sqlite::Database& db, const schema::UsageRow& real, int64_t count, bool are_turns) {
+struct Caller {
+  std::string key;
+  std::string path;
+};
+
+std::vector<Caller> ReadCallers() {
+  std::vector<Caller> callers;
+  for (Caller caller; std::cin >> caller.key >> caller.path;) {
+    callers.push_back(caller);
+  }
+  return callers;
+}
+
+absl::Status InsertCopies(sqlite::Database& db, std::span<const schema::UsageRow> real, int64_t count,
+                          std::string_view form) {
+  const bool are_turns = form == "turns";
+  const std::vector<Caller> callers = form == "callers" ? ReadCallers() : std::vector<Caller>();
   const int64_t span_us = (are_turns ? 62 : 29) * kDayUs;
   const int64_t people = are_turns ? 3000 : 2000;
   const int64_t session_rows = are_turns ? 20 : 50;
@@ -42,13 +63,18 @@ absl::Status InsertCopies(sqlite::Database& db, const schema::UsageRow& real, in
     const std::string id = absl::StrCat(absl::Hex(random(), absl::kZeroPad16), absl::Hex(random(), absl::kZeroPad16));
     const std::string session = absl::StrCat("00000000-0000-4000-8000-", absl::Dec(number, absl::kZeroPad12));
     const std::string path = absl::StrCat("/engineering/team", number % 40, "/dev", number % people, "@example.com");
-    schema::UsageRow row = real;
-    row.id = real.id - span_us + i * (span_us / count);
+    schema::UsageRow row = callers.empty() ? real.back() : real[random() % real.size()];
+    row.id = real.back().id - span_us + i * (span_us / count);
     row.latency_us = 1'000'000 + static_cast<int64_t>(random() % 60'000'000);
     row.request_id = id;
     row.session = session;
     row.user_path = path;
     row.cost_nano_usd = 1'000'000 + number;
+    if (!callers.empty()) {
+      const Caller& caller = callers[static_cast<size_t>(number) % callers.size()];
+      row.auth_key_id = caller.key;
+      row.user_path = caller.path;
+    }
     if (are_turns) {
       MakeTurn(i / 200 % session_rows, row);
     }
@@ -60,16 +86,22 @@ absl::Status InsertCopies(sqlite::Database& db, const schema::UsageRow& real, in
   return absl::OkStatus();
 }
 
-absl::Status Fill(const char* path, int64_t count, bool are_turns) {
+absl::Status Fill(const char* path, int64_t count, std::string_view form) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, sqlite::Database::Open(path, {}));
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement newest, db.Prepare("SELECT data FROM usage_batch ORDER BY last_id DESC"));
-  AURORA_RETURN_IF_ERROR(newest.Step().status());
-  const std::string blob(newest.Blob(0));
-  newest.Reset();
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement batches, db.Prepare("SELECT data FROM usage_batch ORDER BY last_id"));
+  std::deque<std::string> blobs;  // The texts of the rows point into them.
   std::vector<schema::UsageRow> rows;
-  AURORA_RETURN_IF_ERROR(schema::DecodeUsageBatch(blob, &rows));
+  while (batches.Step().value_or(false)) {
+    std::vector<schema::UsageRow> batch;
+    AURORA_RETURN_IF_ERROR(schema::DecodeUsageBatch(blobs.emplace_back(batches.Blob(0)), &batch));
+    rows.insert(rows.end(), batch.begin(), batch.end());
+  }
+  if (rows.empty()) {
+    return absl::FailedPreconditionError("the log has no row to copy");
+  }
+
   AURORA_RETURN_IF_ERROR(db.Execute("PRAGMA journal_mode = OFF; BEGIN; DELETE FROM usage_batch"));
-  AURORA_RETURN_IF_ERROR(InsertCopies(db, rows.back(), count, are_turns));
+  AURORA_RETURN_IF_ERROR(InsertCopies(db, rows, count, form));
   return db.Execute("COMMIT; PRAGMA journal_mode = WAL");
 }
 
@@ -79,10 +111,10 @@ absl::Status Fill(const char* path, int64_t count, bool are_turns) {
 int main(int argc, char** argv) {
   int64_t count = 0;
   if (argc < 3 || argc > 4 || !absl::SimpleAtoi(argv[2], &count)) {
-    std::cerr << "usage: fill_log TRAFFIC_DB ROWS [turns]\n";
+    std::cerr << "usage: fill_log TRAFFIC_DB ROWS [turns|callers]\n";
     return 2;
   }
-  const absl::Status status = aurora::Fill(argv[1], count, /*are_turns=*/argc == 4);
+  const absl::Status status = aurora::Fill(argv[1], count, argc == 4 ? argv[3] : "");
   if (!status.ok()) {
     std::cerr << status << "\n";
   }

@@ -1,0 +1,1 @@
+"""The parts of `tools/bench --sweep`; docs/internals/testing.md describes the method."""
