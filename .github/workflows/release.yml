@@ -10,17 +10,19 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     container: debian:12
-    timeout-minutes: 180
+    timeout-minutes: 300
     steps:
       # Without git the checkout has no commit, whose time the packages carry.
       - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git python3
       - uses: actions/checkout@v4
-      # With it, tools/release installs the compilers and the other tools that are too old in Debian 12.
+      # With it, tools/test and tools/release install the compilers and the other tools that are too old in Debian 12.
       - uses: mamba-org/setup-micromamba@v2
         with: {init-shell: none}
+      - run: git config --global --add safe.directory "$PWD"
+      # Nothing is published unless this job succeeds.
+      - run: tools/test --no-skips
       - shell: bash
         run: |
-          git config --global --add safe.directory "$PWD"
           tools/release "${GITHUB_REF_NAME#v}" --architecture x86_64 --architecture aarch64 \
             --registry "ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" --out build/packages/all
       - uses: actions/upload-artifact@v4
