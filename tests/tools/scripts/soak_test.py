@@ -125,6 +125,18 @@ class Soak(RepositoryTest):
         self.call("bash", "-n", "-c", commands)
         self.assertNotRegex(commands, r"\|\| (?!exit;)")
 
+    def test_commands_that_run_together_overlap_and_hide_neither_a_failure_nor_a_skip(self) -> None:
+        together = f"{ROOT}/tests/together"
+        self.rows(
+            timeout=1,
+            overlap=f"mkfifo build/pipe && {together} 'cat build/pipe' 'echo >build/pipe'",
+            failure=f"{together} 'exit 77' 'false | cat' 'exit 77' true",
+            skip=f"{together} 'exit 77' true",
+            report=f"{together} true 'echo 1 passed, 2 skipped'",
+        )
+        self.run_rows()
+        self.assertEqual(self.states(), ["passed", "failed", "skipped", "skipped"])
+
 
 if __name__ == "__main__":
     unittest.main()
