@@ -12,8 +12,12 @@ namespace aurora::server {
 
 void MeteringWiring::Wire(Worker::Options& worker) {
   rings_.push_back(std::make_unique<metering::UsageRing>());
-  worker.usage = [ring = rings_.back().get()](const model::UsageRecord& record, const IpAddress& client) {
-    return metering::PushUsage(*ring, record, client);
+  worker.usage = [this, ring = rings_.back().get()](const model::UsageRecord& record, const IpAddress& client) {
+    const bool pushed = metering::PushUsage(*ring, record, client);
+    if (metering::Writer* const writer = started_writer_.load(std::memory_order_acquire)) {
+      writer->OnPushed();
+    }
+    return pushed;
   };
   worker.texts = {[this](model::KeptText text) { writer_->SaveText(std::move(text)); },
                   static_cast<size_t>(config_.server.audit_body_max_bytes)};
@@ -55,6 +59,7 @@ void MeteringWiring::Start(std::function<void(const model::UsageRecord&)> on_unp
     rings.push_back(ring.get());
   }
   writer_ = std::make_unique<metering::Writer>(std::move(options), std::move(rings));
+  started_writer_.store(writer_.get(), std::memory_order_release);
 }
 
 void MeteringWiring::RecallSecretEvents(const std::string& traffic_path) {

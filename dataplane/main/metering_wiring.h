@@ -4,6 +4,7 @@
 // before Start, so nothing needs the writer earlier.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <vector>
@@ -49,6 +50,7 @@ class MeteringWiring {
   metering::GuardrailLog guardrail_log_;
   metering::SecretEvents secret_events_;
   std::unique_ptr<metering::Writer> writer_;
+  std::atomic<metering::Writer*> started_writer_ = nullptr;  // The loops reject requests before Start too.
 };
 
 }  // namespace aurora::server

@@ -29,6 +29,7 @@ class LogEraser {
 
   // Call it after rows were changed for another reason.
   void OnRowsChanged() { scrubber_ = {}; }
+  bool is_idle() const { return phase_ == Phase::kIdle; }
   // While it is true, old rows should wait for their deletion, which would make the scrubbing begin again.
   bool is_scrubbing() const { return phase_ == Phase::kScrubbing; }
   // The writer applies these to requests that end after their erasure.

@@ -3,7 +3,8 @@
 // Bounds: kCapacity values. Their memory is reserved once, but the ring reuses its latest chunks first, so it touches
 // only as much as its longest backlog has needed.
 // Errors: a full ring drops the new value and counts it; Push never blocks or allocates.
-// Always: values leave in the order in which they came; At(i) is valid until Consume.
+// Always: values leave in the order in which they came; At(i) is valid until Consume. Push and Readable are
+// sequentially consistent, so a consumer that announces its sleep in an atomic flag misses no value.
 #pragma once
 
 #include <algorithm>
@@ -45,7 +46,7 @@ class Ring {
       BeginChunk(head, tail);
     }
     SlotAt(tail) = std::forward<U>(value);
-    tail_.store(tail + 1, std::memory_order_release);
+    tail_.store(tail + 1);
 
     // The consumer has read the next slot last, so it is not in this core's cache. The first level would lose it again
     // before the next Push.
@@ -58,7 +59,7 @@ class Ring {
   }
 
   size_t Readable() const {
-    return static_cast<size_t>(tail_.load(std::memory_order_acquire) - head_.load(std::memory_order_relaxed));
+    return static_cast<size_t>(tail_.load() - head_.load(std::memory_order_relaxed));
   }
   // The i-th oldest value, which may be moved from. `i` must be less than an earlier result of Readable().
   T& At(size_t i) const { return SlotAt(head_.load(std::memory_order_relaxed) + i); }

@@ -80,6 +80,16 @@ class Writer::Thread {
     }
   }
 
+  void WakeIfIdle() {
+    if (idle_.load()) [[unlikely]] {
+      {
+        const std::lock_guard lock(mu_);
+        idle_.store(false);
+      }
+      wake_.notify_all();
+    }
+  }
+
   void SaveDiscovered(std::string provider, ProviderList list) {
     {
       const std::lock_guard lock(mu_);
@@ -161,14 +171,8 @@ class Writer::Thread {
   void Run() {
     ::pthread_setname_np(::pthread_self(), "aurora-metering");
     while (true) {
-      bool stop = false;
-      {
-        std::unique_lock lock(mu_);
-        // A new note alone does not wake a failing writer early, because it would then run without pause.
-        wake_.wait_for(lock, Chrono(options_.flush_every),
-                       [&] { return stop_ || order_.has_value() || (HasNews() && file_ != nullptr); });
-        stop = stop_;
-      }
+      AwaitCycle();
+      const bool stop = stopping();
       Cycle(stop);
       RunReprice();
       AdvanceErasures();
@@ -178,6 +182,21 @@ class Writer::Thread {
         return;
       }
     }
+  }
+
+  void AwaitCycle() {
+    const Clock::time_point earliest = Clock::now() + Chrono(options_.flush_every);
+    // A new note alone does not wake a failing writer early, because it would then run without pause.
+    const auto is_urgent = [this] { return stop_ || order_.has_value() || (HasNews() && file_ != nullptr); };
+
+    std::unique_lock lock(mu_);
+    if (file_ != nullptr && file_->eraser().is_idle() && erasures_.empty()) {
+      idle_.store(true);
+      wake_.wait_until(lock, std::min(next_watch_, next_upkeep_),
+                       [&] { return !idle_.load() || HasRecords() || is_urgent(); });
+      idle_.store(false);
+    }
+    wake_.wait_until(lock, earliest, is_urgent);
   }
 
   void Cycle(bool last) {
@@ -207,11 +226,14 @@ class Writer::Thread {
   // Requires mu_.
   bool HasNews() const { return !notes_.empty() || !charges_.empty(); }
 
+  bool HasRecords() const {
+    return std::ranges::any_of(rings_, [](const UsageRing* ring) { return ring->Readable() > 0; });
+  }
+
   // The writer looks at its disk every `retry_every`, even if it is idle.
   bool HasWork() const {
-    const bool records = std::ranges::any_of(rings_, [](const UsageRing* ring) { return ring->Readable() > 0; });
     const std::lock_guard lock(mu_);
-    return records || HasNews() || file_ == nullptr || Clock::now() >= std::min(next_watch_, next_upkeep_);
+    return HasRecords() || HasNews() || file_ == nullptr || Clock::now() >= std::min(next_watch_, next_upkeep_);
   }
 
   absl::Status WriteAll() {
@@ -514,8 +536,10 @@ class Writer::Thread {
   std::atomic<uint64_t> dropped_disk_{0};
   std::atomic<uint64_t> errors_{0};
   std::atomic<bool> alarm_{false};
+  // The thread sleeps until there is work. Every request reads this flag, so it has a cache line of its own.
+  alignas(64) std::atomic<bool> idle_{false};
 
-  mutable std::mutex mu_;
+  alignas(64) mutable std::mutex mu_;
   std::condition_variable wake_;
   bool stop_ = false;   // guarded by mu_
   Notes notes_;         // guarded by mu_
@@ -531,6 +555,9 @@ Writer::~Writer() = default;
 void Writer::Stop() {
   thread_->Stop();
 }
+void Writer::OnPushed() {
+  thread_->WakeIfIdle();
+}
 void Writer::SaveDiscovered(std::string provider, std::vector<std::string> models,
                             std::vector<ListedRetirement> retirements) {
   thread_->SaveDiscovered(std::move(provider), {std::move(models), std::move(retirements)});
@@ -540,6 +567,7 @@ void Writer::SaveListErrors(std::vector<ListError> errors) {
 }
 void Writer::SaveUnpriced(std::vector<ProviderModel> models) {
   thread_->SaveUnpriced(std::move(models));
+  thread_->WakeIfIdle();
 }
 
 void Writer::SaveEvent(std::string severity, std::string type, std::string text) {
@@ -547,12 +575,14 @@ void Writer::SaveEvent(std::string severity, std::string type, std::string text)
 }
 void Writer::SaveText(model::KeptText text) {
   thread_->SaveText(std::move(text));
+  thread_->WakeIfIdle();
 }
 void Writer::ChangeCharge(ChargeChange change) {
   thread_->ChangeCharge(std::move(change));
 }
 void Writer::Erase(const v1::Erasure& erasure) {
   thread_->Erase(erasure);
+  thread_->WakeIfIdle();
 }
 void Writer::Reprice(RepriceRange range, ChargeFunction charge, std::function<void(absl::StatusOr<Repriced>)> done) {
   thread_->Reprice({std::move(range), std::move(charge), std::move(done)});

@@ -1,7 +1,8 @@
 // Writer: writes finished requests to traffic.db, on a thread of its own. Source: shared/schema/traffic_db.h.
 // Thread: the constructor opens the file on the caller's thread; everything later runs on the writer's, including
 // on_alarm. The Save functions and counters may be called from any thread.
-// Units: every 50 ms transactions of at most 256 records of each ring, with pauses in which requests are served.
+// Units: a record is written within 50 ms, in a transaction of at most 256 records of each ring. Requests are served in
+// the pauses between them.
 // Every 60 s old rows are deleted in batches of 2000.
 // Errors: never fatal. While the file cannot be written (error, disk nearly full, directory missing), the alarm is on
 // and the file is opened again each second. Each ring then keeps its newest 2048 records; older ones are dropped and
@@ -78,6 +79,9 @@ class Writer {
   // Writes the records in the rings and ends the thread. Records pushed later are not written. May be called
   // repeatedly.
   void Stop();
+
+  // Call it after each push into a ring. An idle writer otherwise finds the record only after `retry_every`.
+  void OnPushed();
 
   // Replaces the stored list of `provider`. The list is kept in memory until it is written.
   void SaveDiscovered(std::string provider, std::vector<std::string> models,

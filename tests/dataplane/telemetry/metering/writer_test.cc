@@ -107,6 +107,28 @@ TEST_CASE("ten thousand records through two rings become ten thousand rows") {
   CHECK(!c.alarm);
 }
 
+TEST_CASE("an idle writer wakes for each record, text and list of unpriced models") {
+  const testing::TempDir dir;
+  const std::string path = dir.Path("traffic.db");
+  UsageRing ring;
+  Options options = At(path);
+  options.flush_every = Duration::Micros(0);
+  options.retry_every = options.upkeep_every = Duration::Seconds(86'400);
+  Writer writer(options, {&ring});
+
+  // Each push races with the writer's falling asleep.
+  for (uint64_t count = 1; count <= 500; ++count) {
+    ring.Push(Record(static_cast<int64_t>(count)));
+    writer.OnPushed();
+    REQUIRE(Eventually([&] { return writer.counters().written == count; }));
+  }
+
+  writer.SaveUnpriced({{"openai", "new"}});
+  CHECK(Eventually([&] { return Query(path, "SELECT count(*) FROM unpriced_model") == 1; }));
+  writer.SaveText({});
+  CHECK(Eventually([&] { return Query(path, "SELECT count(*) FROM request_text") == 1; }));
+}
+
 TEST_CASE("the rows of several loops are in the order of their ends, and each loop keeps its own order") {
   const testing::TempDir dir;
   const std::string path = dir.Path("traffic.db");
