@@ -39,12 +39,6 @@ void AddBeginnings(Json opened, uint64_t group, EventTexts& out) {
   }
 }
 
-void AddLogprobs(Json logprobs, Texts& texts) {
-  if (logprobs) {
-    texts.logprobs.push_back(logprobs.raw());
-  }
-}
-
 uint64_t GroupOf(Json index) {
   return PlaceBelow(1, IndexText(index));
 }
@@ -85,11 +79,11 @@ void ReadChoice(Json choice, EventTexts& out, Texts& texts) {
     if (name == "delta" || name == "text") {
       AddParts(member, group, group, last, out, texts);
     } else if (name == "logprobs" || RepeatsText("choices", member)) {
-      AddLogprobs(member, texts);
+      texts.AddLogprobs(member);
     } else if (name == "finish_reason") {
       AddKeyword(member, texts);
     } else if (name == "message" && continues) {  // Perplexity repeats the text so far, with the end that is held back
-      AddLogprobs(member["content"], texts);
+      texts.AddLogprobs(member["content"]);
       FindTextsBeside(member, "content", texts);
     } else {
       AddMember(member, texts);
@@ -138,7 +132,7 @@ class CandidateReader {
       if (name == "content" && member.is_object()) {
         ReadContent(member);
       } else if (name == "logprobsResult" || name == "logprobs_result") {
-        AddLogprobs(member, texts_);
+        texts_.AddLogprobs(member);
       } else if (name == "finishReason") {
         AddKeyword(member, texts_);
       } else if (name != "safetyRatings") {

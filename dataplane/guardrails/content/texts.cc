@@ -322,7 +322,7 @@ struct Walk {
       StoredInput(name, member);
     } else if ((answer && name.Has(Role::kTokenCopy, of, member)) ||
                (name.Has(Role::kLogprobs, of, member) && (answer || of.type == "output_text"))) {
-      out.logprobs.push_back(member.raw());
+      out.AddLogprobs(member);
     } else if (name.Has(Role::kEncodedRequest, of, member)) {
       String(of, Name("file_data"), member);
     } else if (name.Has(Role::kToolValue, of, member)) {

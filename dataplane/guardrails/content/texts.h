@@ -78,6 +78,12 @@ struct Texts {
     unreadable = unreadable || !room;
     return room;
   }
+  // The Responses API has an empty list in each event and each message. It must not cost them their shortcuts.
+  void AddLogprobs(dialect::Json value) {
+    if (value && !(value.is_array() && value.empty())) {
+      logprobs.push_back(value.raw());
+    }
+  }
   void MarkAsFiles(size_t first) {
     for (; first < list.size(); ++first) {
       list[first].may_be_file = true;

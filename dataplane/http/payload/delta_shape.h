@@ -2,11 +2,14 @@
 // before it only in its part of the text means the same, so it need not be parsed. After the pause between two events
 // the processor's caches and predictions are cold, and parsing takes ten times as long as in a loop.
 // Source: the events of all providers. Two of them hide the size of a text with padding at the end of the data, which
-// may differ as well: Anthropic with spaces, and OpenAI with the member `obfuscation`.
+// may differ as well: Anthropic with spaces, and OpenAI with the member `obfuscation`. So may the `sequence_number` of
+// an event of the Responses API.
 // Thread: pure. Bounds: kBytesMax.
 #pragma once
 
+#include <array>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -25,10 +28,19 @@ class DeltaShape {
   std::string_view TextOf(std::string_view event) const;
 
  private:
-  std::string bytes_;  // the event without its text and its padding; "": there is no shape
-  size_t text_at_ = 0;
-  size_t padding_at_ = 0;
-  bool pads_with_spaces_ = true;  // otherwise with letters and digits
+  enum class Filling : uint8_t { kText, kSpaces, kLetters, kNumber };
+  // A place at which events may differ.
+  struct Hole {
+    uint16_t at = 0;  // in bytes_
+    Filling filling = Filling::kText;
+  };
+  class HoleFinder;
+
+  static size_t SizeOfFilling(std::string_view rest, Filling filling);
+
+  std::string bytes_;  // the event without the fillings of its holes; "": there is no shape
+  std::array<Hole, 3> holes_ = {};
+  uint8_t hole_count_ = 0;
 };
 
 }  // namespace aurora::llm

@@ -32,7 +32,7 @@ class RepeatedDeltas {
     const bool only_text =
         facts.quarters > 0 && facts.error.empty() && !facts.has_usage && !facts.has_finish_reason && !facts.closes;
 
-    // Some providers number their events. Then no two are alike, and the attempts become ever rarer.
+    // Some providers give each event an id or a time. Then no two are alike, and the attempts become ever rarer.
     if (only_text && std::has_single_bit(++misses_)) {
       shape_.Learn(event, SoleOutputOf(data));
     }

@@ -210,6 +210,17 @@ TEST_CASE("a remembered message is not read again, although its texts are short"
   }
 }
 
+TEST_CASE("an empty list of logprobs does not keep a message from being remembered") {
+  const std::string item = R"({"type":"message","role":"assistant","content":[{"type":"output_text",)"
+                           R"("text":"a short text of the model","annotations":[],"logprobs":[]}]})";
+  Compiler compiler(SecretOf('a'));
+  Checker checker(compiler, {std::make_shared<Guardrail>(NoSecrets())}, false);
+  for (int turn = 0; turn < 2; ++turn) {
+    CHECK(std::get<0>(checker.Check(R"({"input":[)" + item + "]}")));
+    CHECK(checker.asked() == 1);
+  }
+}
+
 TEST_CASE("a short text that a body repeats is checked once for each way in which it is read") {
   Compiler compiler;
   Checker checker(compiler, AgentGuardrails(false), false);
@@ -323,6 +334,9 @@ TEST_CASE("events with a known shape are checked like events that are parsed") {
       R"({"choices":[{"index":0,"delta":{"content":"TEXT"},"finish_reason":"stop"}]})",
       R"({"choices":[{"index":0,"delta":{"content":"TEXT"},"logprobs":{"content":[]}}]})",
       R"({"choices":[{"index":0,"delta":{"content":"TEXT"}}],"note":"bob@example.org"})",
+      R"({"type":"response.output_text.delta","sequence_number":0,"item_id":"m","delta":"TEXT","logprobs":[]})",
+      R"({"type":"response.output_text.delta","sequence_number":12,"item_id":"m","delta":"TEXT","logprobs":[]})",
+      R"({"type":"response.output_text.delta","sequence_number":3,"item_id":"m","delta":"TEXT","logprobs":["a"]})",
       R"({"candidates":[{"content":{"parts":[{"text":"TEXT"}]}}]})"};
   const std::vector<std::string> pieces = {
       "",     " ann",    "@example", ".org ", " secret", " plan",      " 7",   "\\n",

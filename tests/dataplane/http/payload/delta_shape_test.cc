@@ -37,6 +37,26 @@ TEST_CASE("an event has a shape if it differs only in a valid text and in its pa
   CHECK(TextAfter(R"({"delta":"TEXT"})", R"({"delta":"a"})") == "a");
 }
 
+TEST_CASE("the events of the Responses API have a shape although they are numbered") {
+  const std::string front = R"({"type":"d","sequence_number":9,"delta":"TEXT","obfuscation":"a"})";
+  CHECK(TextAfter(front, R"({"type":"d","sequence_number":10,"delta":"a","obfuscation":"bc"})") == "a");
+  for (const std::string number : {"", "01", "1.5", "-1", "4111111111111111", R"(1,"text":"b")"}) {
+    INFO(number);
+    CHECK(TextAfter(front, R"({"type":"d","sequence_number":)" + number + R"(,"delta":"a","obfuscation":""})").empty());
+  }
+
+  const std::string sorted = R"({"delta":"TEXT","obfuscation":"a","output_index":1,"sequence_number":9})";
+  CHECK(TextAfter(sorted, R"({"delta":"a","obfuscation":"bc","output_index":1,"sequence_number":10})") == "a");
+  CHECK(TextAfter(sorted, R"({"delta":"a","obfuscation":"bc","output_index":2,"sequence_number":10})").empty());
+
+  CHECK(TextAfter(R"({"args":{"a":1,"sequence_number":1},"delta":"TEXT"})",
+                  R"({"args":{"a":1,"sequence_number":2},"delta":"a"})")
+            .empty());
+  CHECK(TextAfter(R"({"delta":"TEXT","args":{"a":1,"sequence_number":1}})",
+                  R"({"delta":"a","args":{"a":1,"sequence_number":2}})")
+            .empty());
+}
+
 TEST_CASE("a shape is replaced by a longer or a shorter one, up to the limit") {
   DeltaShape shape;
   for (const size_t id_bytes : {size_t{10}, size_t{500}, size_t{3}, DeltaShape::kBytesMax, size_t{900}}) {
