@@ -6,6 +6,7 @@ runs another data plane. The loads of FEATURES each switch a feature on for one 
 with a body of the same size that is only relayed.
 CPU is that of all threads, and a ratio is the median of the ratios of interleaved rounds.
 "Held" is the most CPU that the loop used between two looks at its sockets (loop_hold.cc), as a median over requests.
+A static program cannot preload that library, so a further gateway with shared libraries gives this figure.
 Exit 1: a target is missed.
 """
 
@@ -33,6 +34,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import agent_loads
+import shipped
 import turns
 import workload
 
@@ -43,7 +46,7 @@ HELD_MS_MAX = 5
 GROWTH_MAX = 12
 SECRET = b"ann.lee@example.com"
 NO_TRACING, NO_FILE, OTHER = "without tracing", "without the file", "the other program"
-RELAYED = "relayed"
+RELAYED, PRELOADED = "relayed", "preloaded"
 MCP_VERSION = "2026-07-28"
 MCP_BYTES = 700_000  # A message may have at most 8 MiB.
 CLAUDE = "messages-gap/claude-sonnet-4-5"
@@ -54,6 +57,7 @@ STRICT_KEY = ["--person-from-body", "true", "--deny-models", "gap/*"]
 FEATURE_KEYS = {
     "plain": ["/agents/plain", "--tools", "docs/*"],
     "logged": ["/agents/logged", "--tools", "docs/*"],
+    "guarded": ["/agents/guarded"],
     "cached": ["/agents/cached"],
     "prompted": ["/agents/prompted"],
     "ruled": ["/agents/ruled", *STRICT_KEY],
@@ -158,6 +162,7 @@ class Provider(http.server.BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         request = self.rfile.read(int(self.headers["content-length"]))
         count = request.count(b"a text to embed")
+        kind = "application/json"
         self.send_response(200)
         if self.path.startswith("/otlp"):
             body = b""
@@ -165,6 +170,8 @@ class Provider(http.server.BaseHTTPRequestHandler):
             body = b'{"id":"file-6F2ksmvXxt4VdoqmHRw6kL","object":"file"}'
         elif asked := re.search(rb"Respond at scale (\d+)", request[:1000]):
             body = long_response(re.split("[/:]", self.path)[-1], int(asked[1]))
+        elif asked := re.search(rb"Write a file at scale (\d+)", request[:1000]):
+            kind, body = "text/event-stream", agent_loads.file_events(int(asked[1]))
         elif self.path.endswith("/mcp"):
             tools = [{"name": "look", "inputSchema": {"type": "object"}}]
             listed = {"resultType": "complete", "supportedVersions": [MCP_VERSION], "tools": tools, "ttlMs": 300_000}
@@ -176,7 +183,7 @@ class Provider(http.server.BaseHTTPRequestHandler):
             self.send_header("Content-Encoding", "gzip")
         else:
             body = vectors(count, google=b"base64" in request or "batchEmbed" in self.path)
-        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Type", kind)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -248,7 +255,7 @@ class Load:
     path: str = ""  # By default it is that of embeddings or of messages, as the provider says.
     key: str = ""  # of FEATURE_KEYS. By default it is the one with the recommended guardrails.
     headers: dict[str, str] = dataclasses.field(default_factory=dict)
-    expected: bytes = b""  # A response has it. By default one of `vectors` must be long.
+    expected: bytes = b""  # A response has it. By default one of `vectors` must be long, and another one be complete.
     relayed: Load | None = None  # the same body without the feature
     relayed_max: float | None = None  # the bound of the CPU relative to that
 
@@ -307,6 +314,30 @@ LOADS = {
     "compressed": Load(functools.partial(texts, "vectors/compressed", "float")),
     "turn": Load(conversation, "gap", {NO_FILE: 1.05}),
     "screenshots": Load(functools.partial(screenshots, "messages-gap/claude-sonnet-4-5", b"Look."), "gap"),
+    "gemini-turn": Load(
+        agent_loads.gemini_turn, "gap", path=f"/v1beta/models/{CLAUDE}:streamGenerateContent?alt=sse", expected=b"STOP"
+    ),
+    "converse-turn": Load(
+        agent_loads.converse_turn,
+        "gap",
+        path=f"/model/{CLAUDE.replace('/', '%2F')}/converse-stream",
+        expected=b"end_turn",
+    ),
+    "responses-turn": Load(
+        functools.partial(agent_loads.responses_turn, CLAUDE),
+        "gap",
+        path="/v1/responses",
+        expected=b"response.completed",
+    ),
+    "many-tools": Load(
+        functools.partial(agent_loads.many_tools, CLAUDE.replace("gap", "brief")), "brief", key="guarded"
+    ),
+    "arguments": Load(
+        functools.partial(agent_loads.ask_for_file, "claude/m"),
+        path="/v1/messages",
+        key="guarded",
+        expected=b"message_stop",
+    ),
     "rewritten": Load(functools.partial(screenshots, "chat-tls/gpt-4o", SECRET), "tls"),
     **FEATURES,
 }
@@ -328,9 +359,13 @@ class Proxy:
 
     def cpu_ms(self, load: Load, body: bytes) -> float:
         embeds = load.provider == "vectors"
+        path, expected = load.path or "/v1/embeddings", load.expected
+        if not embeds and not (self.key and load.path):  # The mock behind nginx streams only what looks like this.
+            path, expected = "/v1/messages", b"message_stop"
+            body = body if b'"stream":true' in body[:200] else b'{"stream":true,' + body[1:]
+
         before = self.tool.cpu_us(self.pids)
-        status, response = self.post(load.path or ("/v1/embeddings" if embeds else "/v1/messages"), body, load.headers)
-        expected = load.expected if embeds else b"message_stop"
+        status, response = self.post(path, body, load.headers)
         assert status == 200 and (expected in response if expected else len(response) > 500_000), response[:600]
         time.sleep(0.005)  # The proxy frees its buffers after the last byte.
         return float(self.tool.cpu_us(self.pids) - before) / 1000
@@ -342,7 +377,10 @@ class Company(turns.Rig):
     def __init__(self, tool: Any, args: argparse.Namespace, variant: str, provider_port: int) -> None:
         super().__init__(tool, args)
         self.variant, self.ports["vectors"] = variant, provider_port
-        self.bench.dataplane = os.path.abspath(args.against) if variant == OTHER else None
+        if variant == OTHER:
+            self.bench.dataplane = os.path.abspath(args.against)
+        elif variant == PRELOADED:
+            self.bench.dataplane = shipped.with_shared_libraries(args.bin)
 
         with open(f"{self.bench.dir}/hold", "w+b") as file:
             file.truncate(16)
@@ -351,7 +389,7 @@ class Company(turns.Rig):
 
     def start_aurora(self, settings: str = "") -> None:
         url = f"http://127.0.0.1:{self.ports['vectors']}"
-        for name, kind in (("vectors", "openai"), ("google", "gemini")):
+        for name, kind in (("vectors", "openai"), ("google", "gemini"), ("claude", "anthropic")):
             settings += f'[providers.{name}]\ntype = "{kind}"\nbase_url = "{url}/v1"\napi_key = "sk-mock"\n'
             settings += f"models = {json.dumps(['m', 'compressed', *(MEDIA_MODELS if name == 'google' else [])])}\n"
         settings += f'[providers.cloud]\ntype = "vertex"\nbase_url = "{url}/v1/projects/p/locations/global"\n'
@@ -441,7 +479,7 @@ def measure(report: turns.Report, gateways: dict[str, Company], name: str) -> No
             compare(title, f"CPU / {key}", scale, (key, scale), most)
         if scale > 1:
             compare(title, "CPU / usual size", scale, ("aurora", 1), GROWTH_MAX)
-        for key, row, bound in (("aurora", "held, ms", HELD_MS_MAX), (OTHER, "the other held, ms", None)):
+        for key, row, bound in ((PRELOADED, "held, ms", HELD_MS_MAX), (OTHER, "the other held, ms", None)):
             if key in gateways:
                 held = gateways[key].held_ms(load, body)
                 report.row(title, row, statistics.median(held), bound, note=f"at most {max(held):.1f}")
@@ -454,6 +492,7 @@ def run(tool: Any, args: argparse.Namespace) -> int | str:
     names = args.cliffs or list(LOADS)
     variants = [
         "aurora",
+        PRELOADED,
         *(key for name in names for key in LOADS[name].relative_to),
         *([OTHER] if args.against else []),
     ]
@@ -462,7 +501,9 @@ def run(tool: Any, args: argparse.Namespace) -> int | str:
 
     report = turns.Report(tool, args)
     with contextlib.ExitStack() as stack:
-        gateways = {key: stack.enter_context(Company(tool, args, key, provider.server_port)) for key in variants}
+        gateways = {
+            key: stack.enter_context(Company(tool, args, key, provider.server_port)) for key in dict.fromkeys(variants)
+        }
         for name in names:
             measure(report, gateways, name)
     if args.json:
