@@ -1,7 +1,10 @@
 #include "dataplane/main/body_wiring.h"
 
+#include <algorithm>
+
 #include <malloc.h>
 
+#include "dataplane/server/loop/large_blocks.h"
 #include "shared/process/memory_limit.h"
 
 namespace aurora::server {
@@ -13,6 +16,9 @@ BodyWiring::BodyWiring(const config::Server& server) {
   const int64_t bytes = configured > 0 ? configured : static_cast<int64_t>(process::MemoryLimit() / 2);
   budget_ = std::make_shared<memory::BodyBudget>(bytes);
   work_memory_ = std::make_shared<loop::WorkMemory>(static_cast<uint64_t>(bytes / 2));
+
+  constexpr int64_t kKeptBytesMax = 256 << 20;
+  loop::LargeBlocks::OfProcess().SetLimit(static_cast<size_t>(std::min(bytes / 16, kKeptBytesMax)));
 #ifdef M_MMAP_THRESHOLD
   // Otherwise glibc raises both thresholds after the first large body, and every thread keeps up to 64 MiB that is
   // free.

@@ -1,11 +1,13 @@
-// Replaces operator new in the programs with a data plane, so that every string of several megabytes gets huge pages.
-// Pure modules write such strings, and cannot ask the kernel for that. Thread: any.
+// Replaces operator new in the programs with a data plane, so that every large buffer comes from LargeBlocks. Pure
+// modules write such buffers, and can neither take a lock nor advise the kernel. Thread: any.
 // A sanitizer keeps its own operator, with which it checks each delete.
 #include <cstddef>
 #include <cstdlib>
 #include <new>
 
-#include "dataplane/server/loop/huge_pages.h"
+#include <malloc.h>
+
+#include "dataplane/server/loop/large_blocks.h"
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define AURORA_SANITIZED 1
@@ -16,11 +18,14 @@
 #endif
 
 #ifndef AURORA_SANITIZED
+using aurora::loop::LargeBlocks;
+
 // simdjson reports a lack of memory through this form, whose default would call the next one and abort.
 void* operator new(size_t size, const std::nothrow_t& /*tag*/) noexcept {
-  void* const memory = std::malloc(size == 0 ? 1 : size);
-  aurora::loop::PreferHugePages({static_cast<char*>(memory), memory == nullptr ? 0 : size});
-  return memory;
+  if (size >= LargeBlocks::kBytesMin) [[unlikely]] {
+    return LargeBlocks::OfProcess().Take(size);
+  }
+  return std::malloc(size == 0 ? 1 : size);
 }
 
 void* operator new[](size_t size, const std::nothrow_t& tag) noexcept {
@@ -35,11 +40,15 @@ void* operator new(size_t size) {
   return memory;
 }
 
-void operator delete(void* memory) noexcept {
+void operator delete(void* memory, size_t size) noexcept {
+  if (size >= LargeBlocks::kBytesMin && memory != nullptr) [[unlikely]] {
+    LargeBlocks::OfProcess().Give(memory);
+    return;
+  }
   std::free(memory);
 }
 
-void operator delete(void* memory, size_t /*size*/) noexcept {
-  std::free(memory);
+void operator delete(void* memory) noexcept {
+  operator delete(memory, malloc_usable_size(memory));
 }
 #endif

@@ -1,8 +1,8 @@
 // BufferPool and BodyBuffer: memory for bytes that are needed longer than one step, such as request bodies kept for a
 // retry and incomplete events.
 // Thread: one loop. Bounds: free lists of 1, 4, 16, 64 and 256 KiB, each with at most kIdleBytesMax of unused memory.
-// Larger buffers come from malloc, or from a Spill, and are freed at once. The driver reads `bytes_in_use` to shed
-// load.
+// Larger buffers come from operator new, or from a Spill, and are freed at once. The driver reads `bytes_in_use` to
+// shed load.
 // Always: kPaddingBytes readable bytes follow `capacity`, because simdjson needs them. A BodyBuffer never outlives its
 // pool.
 // AddressSanitizer: a buffer in a free list is poisoned, and the one that has been there longest is used first.
@@ -11,8 +11,8 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <cstdlib>
 #include <cstring>
+#include <new>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -46,7 +46,7 @@ class BufferPool {
   ~BufferPool() {
     for (auto& list : free_) {
       for (char* p : list) {
-        std::free(p);
+        ::operator delete(p);
       }
     }
   }
@@ -60,8 +60,6 @@ class BufferPool {
     spill_above_ = bytes;
     spill_ = spill;
   }
-  // `prepare` gets each new buffer above the largest class, before its first use.
-  void PrepareLargeWith(void (*prepare)(std::span<char> buffer)) { prepare_ = prepare; }
 
  private:
   friend class BodyBuffer;
@@ -94,11 +92,7 @@ class BufferPool {
       Unpoison(p, capacity + kPaddingBytes);
       return p;
     }
-    char* p = static_cast<char*>(std::malloc(capacity + kPaddingBytes));
-    AURORA_CHECK(p != nullptr);
-    if (c == kClasses.size() && prepare_ != nullptr) {
-      prepare_({p, capacity});
-    }
+    char* p = static_cast<char*>(::operator new(capacity + kPaddingBytes));
     std::memset(p + capacity, 0, kPaddingBytes);
     return p;
   }
@@ -119,7 +113,7 @@ class BufferPool {
         std::rotate(free_[c].begin(), free_[c].end() - 1, free_[c].end());
       }
     } else {
-      std::free(p);
+      ::operator delete(p);
     }
   }
 
@@ -127,7 +121,6 @@ class BufferPool {
   size_t bytes_in_use_ = 0;
   size_t spill_above_ = 0;
   Spill* spill_ = nullptr;
-  void (*prepare_)(std::span<char> buffer) = nullptr;
   std::vector<char*> spilled_;  // the buffers that came from it
 };
 
