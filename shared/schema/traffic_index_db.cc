@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "shared/base/status.h"
 #include "shared/schema/migrate.h"
 
 namespace aurora::schema {
@@ -46,7 +47,14 @@ absl::StatusOr<sqlite::Database> OpenTrafficIndex(std::string_view path) {
   options.checkpoint_on_close = false;  // It is opened for each step, and its journal files should not come and go.
   options.incremental_vacuum = true;
   options.synchronous = sqlite::Synchronous::kNormal;
-  return OpenOwned(path, options, kTrafficIndexScripts);
+  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenOwned(path, options, kTrafficIndexScripts));
+
+  // These are in no script, so that version 0.6.0 still opens the file.
+  AURORA_RETURN_IF_ERROR(db.Execute(std::string("CREATE INDEX IF NOT EXISTS caller_by_path ON caller (user_path); "
+                                                "CREATE INDEX IF NOT EXISTS caller_by_person ON caller (")
+                                        .append(kPersonOfCaller)
+                                        .append(")")));
+  return db;
 }
 
 absl::StatusOr<sqlite::Database> OpenTrafficIndexForRead(std::string_view path) {

@@ -21,4 +21,10 @@ std::string TrafficIndexPath(std::string_view traffic_path);
 absl::StatusOr<sqlite::Database> OpenTrafficIndex(std::string_view path);
 absl::StatusOr<sqlite::Database> OpenTrafficIndexForRead(std::string_view path);
 
+// An indexed expression for the table `caller`: the last segment of its path in lower case. It is '' if the path is not
+// ASCII, because SQLite knows no other letters.
+inline constexpr std::string_view kPersonOfCaller =
+    "iif(user_path GLOB '*[^ -~]*', '', "
+    "lower(substr(user_path, 1 + length(rtrim(user_path, replace(user_path, '/', ''))))))";
+
 }  // namespace aurora::schema

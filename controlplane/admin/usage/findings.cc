@@ -166,6 +166,8 @@ absl::StatusOr<v1::ListFindingsResponse> CountFindings(RequestLog& log, const v1
   const LogQuery query = {.since_us = MicrosOf(request.since()),
                           .until_us = MicrosOf(request.until()),
                           .terms = Terms::OfSession(session),
+                          .filter = filter,
+                          .only_with_findings = true,
                           .text = wanted.Text()};
   v1::ListFindingsResponse counted;
   FindingCounter counter(counted);

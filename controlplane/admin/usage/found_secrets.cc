@@ -116,6 +116,8 @@ absl::StatusOr<v1::ListFoundSecretsResponse> ListSecrets(RequestLog& log, const 
   const LogQuery query = {.since_us = MicrosOf(request.since()),
                           .until_us = MicrosOf(request.until()),
                           .terms = Terms::OfSession(session),
+                          .filter = filter,
+                          .only_with_findings = true,
                           .text = std::string(schema::kSecretMark)};
   v1::ListFoundSecretsResponse found;
   SecretList list(found);

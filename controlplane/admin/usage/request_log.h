@@ -4,11 +4,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "aurora/v1/admin.pb.h"
+#include "controlplane/admin/sums/cells.h"
 #include "controlplane/admin/usage/index/postings.h"
 #include "shared/base/time.h"
 #include "shared/schema/usage_table.h"
@@ -29,10 +32,12 @@ struct LogQuery {
   std::function<bool(std::string_view key, std::string_view path)> is_wanted_caller = {};
   // If set, only the rows of such callers' conversations are wanted. It is not set together with the one above.
   std::function<bool(std::string_view key, std::string_view path)> is_only_caller = {};
-  // If set, only the rows with such a key and path are wanted.
-  std::string only_key = {};
-  std::function<bool(std::string_view path)> is_only_path = {};
-  bool only_failed = false;
+  // Only the rows that match this filter, and whose status is from the first of these to the second, are wanted.
+  sums::Filter filter = {};
+  std::optional<std::pair<int64_t, int64_t>> statuses = {};
+  // These are as in RowResult.
+  bool only_with_findings = false;
+  bool only_long_prompts = false;
   std::string text = {};  // as in schema::ForEachUsageRow
   // If set, it may get the encoded sums of sessions by day instead of their rows. False ends the search.
   std::function<bool(std::string_view cells)> take_sessions = {};

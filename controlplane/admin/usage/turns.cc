@@ -50,6 +50,7 @@ absl::Status AddTurns(RequestLog& log, const v1::TurnsRequest& request, v1::Conv
   LogQuery query = {.since_us = request.since_us(),
                     .until_us = request.until_us(),
                     .terms = sample == 1 ? Terms::OfSession(session) : Terms::OfSample(sample),
+                    .only_long_prompts = true,
                     .text = std::string(TextOfMatches(filter, session))};
   if (!filter.key.empty() || !filter.path.empty() || !filter.person.empty()) {
     query.is_only_caller = [&filter](std::string_view key, std::string_view path) {

@@ -169,20 +169,6 @@ bool IsResultOfFailure(std::string_view status) {
   return status == "rejected" || status == "cancelled" || status == "client_error" || status == "provider_error";
 }
 
-void NarrowToCallers(const sums::Filter& filter, LogQuery& query) {
-  query.only_key = filter.key;
-  if (!filter.path.empty() || !filter.person.empty()) {
-    sums::Filter of_path;
-    of_path.path = filter.path;
-    of_path.person = filter.person;
-    query.is_only_path = [of_path](std::string_view path) {
-      sums::Cell cell;
-      cell.names[sums::kPath] = path;
-      return of_path.Matches(cell);
-    };
-  }
-}
-
 bool HasResult(const schema::UsageRow& row, std::string_view result) {
   if (result == "rejected") {
     return IsRejected(row);
@@ -246,8 +232,6 @@ class RequestSearch {
     return request_id.starts_with(text_) || NamesCaller(key, path);
   }
 
-  bool NamesErrorStatus() const { return statuses_.has_value() && statuses_->first >= 400; }
-
   // Gives the query the terms that the matching rows have, if there are any.
   void Narrow(LogQuery& query) const {
     if (!request_id_.empty()) {
@@ -278,8 +262,9 @@ absl::Status ForRequestId(RequestLog& log, const std::string& request_id, LogQue
   const auto matching = [&](const schema::UsageRow& row) { return row.request_id != request_id || visit(row); };
   AURORA_ASSIGN_OR_RETURN(const int64_t unread_id, log.ForEach(query, matching));
   return unread_id == 0 ? absl::OkStatus()
-                        : ResourceExhausted("the lookup takes too long while the request log is being indexed or "
-                                            "fetched; try again, or use `aurora-ctl requests list --search ID`");
+                        : ResourceExhausted(
+                              "the lookup takes too long while the request log is being indexed or "
+                              "fetched; try again, or use `aurora-ctl requests list --search ID`");
 }
 
 // Visits the row with this log id, if it is in this log.
@@ -378,8 +363,10 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(RequestLog& log, const v1::ListU
   if (session.empty()) {
     search.Narrow(query);
   }
-  NarrowToCallers(filter, query);
-  query.only_failed = filter.only_failed || IsResultOfFailure(r.status()) || search.NamesErrorStatus();
+  query.filter = filter;
+  query.filter.only_failed = filter.only_failed || IsResultOfFailure(r.status());
+  query.statuses = StatusesOf(r.status());
+  query.only_with_findings = !finding.empty();
   AURORA_ASSIGN_OR_RETURN(const int64_t unread_id, log.ForEach(query, add));
   AURORA_RETURN_IF_ERROR(log.Describe(out.add_nodes()));
   if (ranking.sorts()) {
@@ -451,9 +438,8 @@ absl::Status FillDiscovered(const std::string& path, v1::GetProviderStatusRespon
   if (db == nullptr) {
     return absl::OkStatus();
   }
-  AURORA_ASSIGN_OR_RETURN(
-      sqlite::Statement s,
-      db->Prepare("SELECT COUNT(*), MAX(fetched_at_ms) FROM discovered_model WHERE provider = ?1"));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          db->Prepare("SELECT COUNT(*), MAX(fetched_at_ms) FROM discovered_model WHERE provider = ?1"));
   for (v1::ProviderStatus& provider : *out->mutable_providers()) {
     sqlite::ResetGuard guard(s);
     s.BindText(1, provider.name());
@@ -523,9 +509,8 @@ absl::StatusOr<std::vector<TrafficEvent>> EventsAfter(const std::string& path, i
   if (db == nullptr) {
     return events;
   }
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
-                          db->Prepare("SELECT id, started_at_us, event, detail FROM request_audit "
-                                      "WHERE id > ?1 AND request_id = '' ORDER BY id LIMIT ?2"));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db->Prepare("SELECT id, started_at_us, event, detail FROM request_audit "
+                                                           "WHERE id > ?1 AND request_id = '' ORDER BY id LIMIT ?2"));
   s.Bind(1, after).Bind(2, static_cast<int64_t>(limit));
   while (true) {
     AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());

@@ -10,6 +10,48 @@
 #include "shared/schema/traffic_index_db.h"
 
 namespace aurora::traffic {
+namespace {
+
+sums::Filter FilterOfResults(const sums::Filter& filter) {
+  sums::Filter part;
+  part.provider = filter.provider;
+  part.model = filter.model;
+  part.alias = filter.alias;
+  part.only_failed = filter.only_failed;
+  return part;
+}
+
+sums::Filter FilterOfCallers(const sums::Filter& filter) {
+  sums::Filter part;
+  part.key = filter.key;
+  part.path = filter.path;
+  part.person = filter.person;
+  return part;
+}
+
+bool NarrowsResults(const LogQuery& query) {
+  const sums::Filter& filter = query.filter;
+  const bool names_target = !filter.provider.empty() || !filter.model.empty() || !filter.alias.empty();
+  const bool needs_flag = filter.only_failed || query.only_with_findings || query.only_long_prompts;
+  return names_target || needs_flag || query.statuses.has_value();
+}
+
+// Returns the SQL condition that the callers of the filter meet, and its parameter. "" if it has all callers.
+std::pair<std::string, std::string_view> ConditionOnCallers(const sums::Filter& filter) {
+  if (!filter.person.empty()) {
+    return {std::string(schema::kPersonOfCaller) + " IN (?1, '')", filter.person};
+  }
+  if (filter.path.size() > 1 && !filter.path.contains('\n')) {
+    return {"user_path >= ?1 AND user_path < ?1 || '0'", filter.path};  // '0' follows '/'.
+  }
+  if (!filter.key.empty()) {
+    return {"auth_key_id = ?1", filter.key};
+  }
+  // The administrator of several teams has a path on each line.
+  return {filter.path.size() > 1 ? "instr(?1, char(10))" : "", filter.path};
+}
+
+}  // namespace
 
 // One call of ForEach.
 class LogSearch::Pass {
@@ -25,11 +67,8 @@ class LogSearch::Pass {
     if (query.is_only_caller != nullptr) {
       path_terms_ = search.PathsOfCallers(query.is_only_caller).transform(Terms::OfConversationsOn);
     }
-    if (std::optional<Terms> callers = uses_terms_ ? std::nullopt : search.TermsOfCallers(query)) {
-      conditions_.push_back(*std::move(callers));
-    }
-    if (query.only_failed) {
-      conditions_.push_back(Terms::OfFailures());
+    if (!uses_terms_) {
+      caller_terms_ = search.TermsOfCallers(query.filter);
     }
   }
 
@@ -45,46 +84,76 @@ class LogSearch::Pass {
   }
 
  private:
+  using Ids = std::optional<std::vector<int64_t>>;  // in descending order; absent if the index does not help
+
   absl::Status ReadSegment(const Segment& segment, int64_t last_id) {
     if (ended_ || last_id < segment.first_id || segment.newest_start_us < query_.since_us ||
         segment.oldest_start_us >= query_.until_us) {
       return absl::OkStatus();
     }
     last_id = std::min(last_id - segment.longest_us, query_.until_us) + segment.longest_us;
-    if (const std::vector<const Terms*> lookups = LookupsIn(segment); !lookups.empty()) {
-      if (auto ids = FindIds(segment, lookups); ids.ok()) {
-        std::erase_if(*ids, [&](int64_t id) { return id > last_id || id < first_id_; });
-        return schema::ForUsageRows(*search_.log_.db(), *ids, std::bind_front(&Pass::Visit, this), proceed_);
-      }
-    } else if (SumsSuffice(segment) && OfferSums(segment).value_or(false)) {
+    absl::StatusOr<Ids> ids = FindIds(segment);
+    if (ids.ok() && ids->has_value()) {
+      std::erase_if(**ids, [&](int64_t id) { return id > last_id || id < first_id_; });
+      return schema::ForUsageRows(*search_.log_.db(), **ids, std::bind_front(&Pass::Visit, this), proceed_);
+    }
+    if (ids.ok() && SumsSuffice(segment) && OfferSums(segment).value_or(false)) {
       return absl::OkStatus();
     }
     return Scan({segment.first_id - 1, last_id});
   }
 
-  // Each wanted row is in the result of each lookup.
-  std::vector<const Terms*> LookupsIn(const Segment& segment) const {
-    std::vector<const Terms*> lookups;
-    if (path_terms_.has_value() && PostingReader::HasPaths(*search_.index_, segment).value_or(false)) {
-      lookups.push_back(&*path_terms_);
+  // Returns the ids of all wanted rows and perhaps of others.
+  absl::StatusOr<Ids> FindIds(const Segment& segment) {
+    sqlite::Database& index = *search_.index_;
+    Ids ids;
+    if (path_terms_.has_value() && PostingReader::HasPaths(index, segment).value_or(false)) {
+      AURORA_RETURN_IF_ERROR(Intersect(segment, *path_terms_, ids));
     }
     if (uses_terms_) {
-      lookups.push_back(&query_.terms);
-    } else if (!conditions_.empty() && PostingReader::HasCallers(*search_.index_, segment).value_or(false)) {
-      for (const Terms& terms : conditions_) {
-        lookups.push_back(&terms);
-      }
+      AURORA_RETURN_IF_ERROR(Intersect(segment, query_.terms, ids));
+      return ids;
     }
-    return lookups;
+
+    const bool has_conditions = caller_terms_.has_value() || NarrowsResults(query_);
+    if (!has_conditions || !PostingReader::HasCallers(index, segment).value_or(false)) {
+      return ids;
+    }
+    if (caller_terms_.has_value()) {
+      AURORA_RETURN_IF_ERROR(Intersect(segment, *caller_terms_, ids));
+    }
+    if (NarrowsResults(query_) && (!ids.has_value() || !ids->empty())) {
+      AURORA_ASSIGN_OR_RETURN(const Terms results,
+                              postings_.TermsOfResults(index, segment, std::bind_front(&Pass::IsWanted, this)));
+      AURORA_RETURN_IF_ERROR(Intersect(segment, results, ids));
+    }
+    // A scan reads most rows of a segment faster than a lookup of each.
+    const bool has_most_rows = ids.has_value() && 4 * std::ssize(*ids) > 3 * segment.rows;
+    return has_most_rows ? std::nullopt : std::move(ids);
   }
 
-  absl::StatusOr<std::vector<int64_t>> FindIds(const Segment& segment, const std::vector<const Terms*>& lookups) {
-    AURORA_ASSIGN_OR_RETURN(std::vector<int64_t> ids, postings_.Find(*search_.index_, segment, *lookups.front()));
-    for (size_t i = 1; i < lookups.size() && !ids.empty(); ++i) {
-      AURORA_ASSIGN_OR_RETURN(const std::vector<int64_t> others, postings_.Find(*search_.index_, segment, *lookups[i]));
-      std::erase_if(ids, [&others](int64_t id) { return !std::ranges::binary_search(others, id, std::greater()); });
+  absl::Status Intersect(const Segment& segment, const Terms& terms, Ids& ids) {
+    AURORA_ASSIGN_OR_RETURN(std::vector<int64_t> found, postings_.Find(*search_.index_, segment, terms));
+    if (ids.has_value()) {
+      std::erase_if(found, [&ids](int64_t id) { return !std::ranges::binary_search(*ids, id, std::greater()); });
     }
-    return ids;
+    std::ranges::sort(found, std::greater());
+    ids = std::move(found);
+    return absl::OkStatus();
+  }
+
+  bool IsWanted(const RowResult& result) const {
+    if ((query_.only_with_findings && !result.has_findings) || (query_.only_long_prompts && !result.has_long_prompt)) {
+      return false;
+    }
+
+    sums::Cell cell;
+    cell.names[sums::kProvider] = result.provider;
+    cell.names[sums::kModel] = result.model;
+    cell.names[sums::kAlias] = result.alias;
+    cell.failed = result.failed;
+    const auto [first, last] = query_.statuses.value_or(std::pair(result.status, result.status));
+    return result.status >= first && result.status <= last && of_results_.Matches(cell);
   }
 
   bool SumsSuffice(const Segment& segment) const {
@@ -132,7 +201,8 @@ class LogSearch::Pass {
   const int64_t first_id_;
   const bool uses_terms_;
   std::optional<Terms> path_terms_;
-  std::vector<Terms> conditions_;  // of the callers and of failures
+  std::optional<Terms> caller_terms_;
+  const sums::Filter of_results_ = FilterOfResults(query_.filter);
   const schema::UsageProgress proceed_ = [this](int64_t id) { return Proceed(id); };
   PostingReader postings_;
   bool advanced_ = false;
@@ -182,27 +252,28 @@ std::optional<StringSet> LogSearch::PathsOfCallers(
   return index_ != nullptr && find().ok() ? std::optional(std::move(paths)) : std::nullopt;
 }
 
-std::optional<Terms> LogSearch::TermsOfCallers(const LogQuery& query) {
+std::optional<Terms> LogSearch::TermsOfCallers(const sums::Filter& filter) {
   constexpr size_t kCallersMax = 256;
-  if (index_ == nullptr || (query.only_key.empty() && query.is_only_path == nullptr)) {
+  const auto [condition, parameter] = ConditionOnCallers(filter);
+  if (index_ == nullptr || condition.empty()) {
     return std::nullopt;
   }
 
+  const sums::Filter wanted = FilterOfCallers(filter);
   std::vector<std::pair<std::string, std::string>> callers;
   const auto find = [&]() -> absl::Status {
-    AURORA_ASSIGN_OR_RETURN(
-        sqlite::Statement s,
-        index_->Prepare(query.only_key.empty() ? "SELECT auth_key_id, user_path FROM caller"
-                                               : "SELECT auth_key_id, user_path FROM caller WHERE auth_key_id = ?1"));
-    if (!query.only_key.empty()) {
-      s.BindText(1, query.only_key);
-    }
+    AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                            index_->Prepare("SELECT auth_key_id, user_path FROM caller WHERE " + condition));
+    s.BindText(1, parameter);
     while (callers.size() <= kCallersMax) {
       AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
       if (!more) {
         break;
       }
-      if (query.is_only_path == nullptr || query.is_only_path(s.Text(1))) {
+      sums::Cell cell;
+      cell.names[sums::kKey] = s.Text(0);
+      cell.names[sums::kPath] = s.Text(1);
+      if (wanted.Matches(cell)) {
         callers.emplace_back(s.Text(0), s.Text(1));
       }
     }

@@ -34,8 +34,8 @@ class LogSearch final : public RequestLog {
   absl::Status OpenIndex(const std::string& path);
   // Returns the paths of the indexed rows that have such a key and path, or nothing if that is not known.
   std::optional<StringSet> PathsOfCallers(absl::FunctionRef<bool(std::string_view key, std::string_view path)> matches);
-  // Nothing if the query wants all callers, or so many that a scan soon finds a page.
-  std::optional<Terms> TermsOfCallers(const LogQuery& query);
+  // Nothing if the filter wants all callers, or so many that a scan soon finds a page.
+  std::optional<Terms> TermsOfCallers(const sums::Filter& filter);
 
   UsageLog log_;
   std::unique_ptr<sqlite::Database> index_;  // null: there are no segments

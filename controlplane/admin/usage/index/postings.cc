@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
-#include <functional>
 #include <span>
 
 #include "controlplane/admin/usage/block_reads.h"
+#include "controlplane/admin/usage/turns.h"
 #include "controlplane/admin/usage/usage_log.h"
 #include "shared/base/status.h"
 #include "shared/erasure/rows.h"
@@ -17,6 +17,9 @@ namespace {
 // A term is a letter for its kind, and a request id or the hash of a session or a path. A request id is cut to the
 // first of these sizes that distinguishes it from those written with it: eight characters of a random id are enough.
 constexpr std::array<size_t, 3> kTermSizes = {1 + 8, 1 + 16, 1 + 32};
+
+// SQLite reads all of a longer record, with its overflow pages, whenever a lookup compares with it.
+constexpr size_t kIdsPerPosting = 100;
 
 std::string RequestTerm(std::string_view id) {
   return std::string("r").append(id);
@@ -35,8 +38,53 @@ std::string CallerTerm(std::string_view key, std::string_view path) {
   return SessionTerm(std::string(key).append("\n").append(path)).replace(0, 1, "c");
 }
 
-constexpr std::string_view kFailureTerm = "e";
-// These two count the rows that were indexed with the terms of paths, and with those of callers and failures.
+// The term of a result is this letter, a ResultHead, and the three names. It is never shortened.
+constexpr char kResultLetter = 'k';
+
+constexpr uint16_t kResultFailed = 1;
+constexpr uint16_t kResultHasFindings = 2;
+constexpr uint16_t kResultHasLongPrompt = 4;
+
+struct ResultHead {
+  uint16_t status = 0;
+  uint16_t flags = 0;
+  uint32_t provider_size = 0;
+  uint32_t model_size = 0;
+};
+
+std::string ResultTerm(const schema::UsageRow& row) {
+  ResultHead head{.status = static_cast<uint16_t>(row.status),
+                  .provider_size = static_cast<uint32_t>(row.provider.size()),
+                  .model_size = static_cast<uint32_t>(row.model.size())};
+  const bool has_findings = !row.findings.empty() || !row.secrets.empty();
+  head.flags = static_cast<uint16_t>((IsFailed(row) ? kResultFailed : 0) | (has_findings ? kResultHasFindings : 0) |
+                                     (row.input_tokens >= kCachedTokensMin ? kResultHasLongPrompt : 0));
+
+  std::string term(1, kResultLetter);
+  term.append(reinterpret_cast<const char*>(&head), sizeof head);
+  return term.append(row.provider).append(row.model).append(row.alias);
+}
+
+absl::StatusOr<RowResult> ResultOfTerm(std::string_view term) {
+  ResultHead head;
+  if (term.size() > sizeof head) {
+    std::memcpy(&head, term.data() + 1, sizeof head);
+  }
+  if (term.size() < 1 + sizeof head + head.provider_size + head.model_size) {
+    return DataLoss("traffic_index.db has a malformed term");
+  }
+
+  const std::string_view names = term.substr(1 + sizeof head);
+  return RowResult{.provider = names.substr(0, head.provider_size),
+                   .model = names.substr(head.provider_size, head.model_size),
+                   .alias = names.substr(size_t{head.provider_size} + head.model_size),
+                   .status = head.status,
+                   .failed = (head.flags & kResultFailed) != 0,
+                   .has_findings = (head.flags & kResultHasFindings) != 0,
+                   .has_long_prompt = (head.flags & kResultHasLongPrompt) != 0};
+}
+
+// These two count the rows that were indexed with the terms of paths, and with those of callers and results.
 constexpr std::string_view kRowsWithPathsTerm = "n";
 constexpr std::string_view kRowsWithCallersTerm = "m";
 
@@ -81,9 +129,7 @@ void PostingWriter::Add(const schema::UsageRow& row) {
     ids_[PathTerm(row.user_path)].push_back(row.id);
   }
   ids_[CallerTerm(row.auth_key_id, row.user_path)].push_back(row.id);
-  if (IsFailed(row)) {
-    ids_[std::string(kFailureTerm)].push_back(row.id);
-  }
+  ids_[ResultTerm(row)].push_back(row.id);
   ++rows_;
   if (const auto key = paths_.find(row.auth_key_id); key == paths_.end() || !key->second.contains(row.user_path)) {
     paths_[std::string(row.auth_key_id)].insert(std::string(row.user_path));
@@ -96,12 +142,15 @@ absl::Status PostingWriter::Write(sqlite::Database& index, const Segment& segmen
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement insert, index.Prepare("INSERT INTO posting VALUES (?1, ?2, ?3, ?4)"));
   for (size_t i = 0; i < sorted.size(); ++i) {
     auto [term, ids] = sorted[i];
-    const std::span<const int64_t> more = ids.subspan(1);
-    if (more.empty()) {  // A repeated id stays whole, or a lookup of a similar one would read all its rows.
+    // A repeated id stays whole, or a lookup of a similar one would read all its rows.
+    if (ids.size() == 1 && term.front() != kResultLetter) {
       term = Shortened(term, i > 0 ? sorted[i - 1].first : "", i + 1 < sorted.size() ? sorted[i + 1].first : "");
     }
-    insert.Bind(1, segment.id).BindBlob(2, term).Bind(3, ids.front());
-    AURORA_RETURN_IF_ERROR(insert.BindBlob(4, {reinterpret_cast<const char*>(more.data()), more.size_bytes()}).Run());
+    for (size_t at = 0; at < ids.size(); at += kIdsPerPosting) {
+      const std::span<const int64_t> more = ids.subspan(at + 1, std::min(kIdsPerPosting, ids.size() - at) - 1);
+      insert.Bind(1, segment.id).BindBlob(2, term).Bind(3, ids[at]);
+      AURORA_RETURN_IF_ERROR(insert.BindBlob(4, {reinterpret_cast<const char*>(more.data()), more.size_bytes()}).Run());
+    }
   }
   for (const std::string_view term : {kRowsWithPathsTerm, kRowsWithCallersTerm}) {
     AURORA_RETURN_IF_ERROR(insert.Bind(1, segment.id).BindBlob(2, term).Bind(3, segment.last_id).Bind(4, rows_).Run());
@@ -150,12 +199,6 @@ Terms Terms::OfCallers(const std::vector<std::pair<std::string, std::string>>& k
   for (const auto& [key, path] : keys_and_paths) {
     terms.ranges.emplace_back(CallerTerm(key, path), CallerTerm(key, path));
   }
-  return terms;
-}
-
-Terms Terms::OfFailures() {
-  Terms terms;
-  terms.ranges.emplace_back(kFailureTerm, kFailureTerm);
   return terms;
 }
 
@@ -215,8 +258,31 @@ absl::StatusOr<std::vector<int64_t>> PostingReader::Find(sqlite::Database& index
       }
     }
   }
-  std::sort(ids.begin(), ids.end(), std::greater());
   return ids;
+}
+
+absl::StatusOr<Terms> PostingReader::TermsOfResults(sqlite::Database& index, const Segment& segment,
+                                                    absl::FunctionRef<bool(const RowResult&)> is_wanted) {
+  if (!next_term_.prepared()) {
+    AURORA_ASSIGN_OR_RETURN(
+        next_term_, index.Prepare("SELECT term FROM posting WHERE segment = ?1 AND term > ?2 ORDER BY term LIMIT 1"));
+  }
+
+  Terms terms;
+  for (std::string term(1, kResultLetter);;) {
+    const std::string previous = std::move(term);
+    const sqlite::ResetGuard guard(next_term_);
+    AURORA_ASSIGN_OR_RETURN(const bool found, next_term_.Bind(1, segment.id).BindBlob(2, previous).Step());
+    if (!found || !next_term_.Blob(0).starts_with(kResultLetter)) {
+      return terms;
+    }
+
+    term = next_term_.Blob(0);
+    AURORA_ASSIGN_OR_RETURN(const RowResult result, ResultOfTerm(term));
+    if (is_wanted(result)) {
+      terms.ranges.emplace_back(term, term);
+    }
+  }
 }
 
 }  // namespace aurora::traffic

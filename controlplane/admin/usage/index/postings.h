@@ -1,5 +1,5 @@
-// Postings: which rows of a segment have a request id, a session, a conversation on a user path, a caller, or a
-// failure. Source: docs/internals/request-log.md#the-index. Thread: that of the database. Errors: those of SQLite.
+// Postings: which rows of a segment have a request id, a session, a conversation on a user path, a caller, or a result.
+// Source: docs/internals/request-log.md#the-index. Thread: that of the database. Errors: those of SQLite.
 // Always: a lookup returns every matching row, and may return others, because terms are shortened.
 #pragma once
 
@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "controlplane/admin/usage/index/segments.h"
 #include "shared/base/string_map.h"
@@ -36,7 +37,6 @@ struct Terms {
   static Terms OfSample(uint32_t one_in);            // of the rows for which IsInSample holds
   static Terms OfConversationsOn(const StringSet& paths);
   static Terms OfCallers(const std::vector<std::pair<std::string, std::string>>& keys_and_paths);
-  static Terms OfFailures();
   static Terms OfRequestId(std::string_view id);
   static Terms OfRequestIdPrefix(std::string_view prefix);
 
@@ -51,17 +51,33 @@ struct Terms {
 inline constexpr uint32_t kSampleMax = 4096;
 bool IsInSample(const schema::UsageRow& row, uint32_t one_in);
 
+// Where a request has gone and how it has ended. A segment has few distinct ones, so a filter can try them all.
+struct RowResult {
+  std::string_view provider;
+  std::string_view model;
+  std::string_view alias;
+  int64_t status = 0;
+  bool failed = false;
+  bool has_findings = false;     // of guardrails, or secrets
+  bool has_long_prompt = false;  // of kCachedTokensMin or more
+};
+
+// Every call must have the same `index`.
 class PostingReader {
  public:
-  // The row ids in descending order. Every call must have the same `index`.
+  // The row ids, in no particular order.
   absl::StatusOr<std::vector<int64_t>> Find(sqlite::Database& index, const Segment& segment, const Terms& terms);
+  // The terms of those results of the segment that are wanted.
+  absl::StatusOr<Terms> TermsOfResults(sqlite::Database& index, const Segment& segment,
+                                       absl::FunctionRef<bool(const RowResult&)> is_wanted);
   // False if version 0.6.0, which has no terms for paths, has indexed any of the rows.
   static absl::StatusOr<bool> HasPaths(sqlite::Database& index, const Segment& segment);
-  // The same for the terms of callers and failures.
+  // The same for the terms of callers and results.
   static absl::StatusOr<bool> HasCallers(sqlite::Database& index, const Segment& segment);
 
  private:
   sqlite::Statement select_;
+  sqlite::Statement next_term_;
 };
 
 }  // namespace aurora::traffic

@@ -30,6 +30,10 @@ std::string_view KeyOf(const Logged& row) {
   return row.start_us % 7 == 0 ? "rare" : "usual";
 }
 
+bool HasSecret(const Logged& row) {
+  return row.start_us % 11 == 0;
+}
+
 bool HasFailed(const Logged& row) {
   return row.start_us % 5 == 0;
 }
@@ -106,6 +110,7 @@ class IndexedLog {
       row.outcome = HasFailed(logged) ? "rejected" : "success";
       row.status = HasFailed(logged) ? 429 : 200;
       row.input_tokens = kCachedTokensMin;
+      row.secrets = HasSecret(logged) ? "a secret" : "";
       row.cost_nano_usd = logged.cost;
       batch.Add(row);
     }
@@ -294,10 +299,13 @@ TEST_CASE("a list by key, path or failure reads only its rows, and scans a segme
   IndexedLog log;
   log.Index();
   const auto is_wanted = [](const Logged& row) { return KeyOf(row) == "rare" && row.path == "/red" && HasFailed(row); };
-  const LogQuery query = {
-      .only_key = "rare", .is_only_path = [](std::string_view path) { return path == "/red"; }, .only_failed = true};
+  LogQuery query;
+  query.filter.key = "rare";
+  query.filter.path = "/red";
+  query.filter.only_failed = true;
   CHECK(log.Visited(query) == std::ranges::count_if(log.Rows(), is_wanted));
-  CHECK(log.Visited({.only_key = "unknown"}) == 0);
+  query.filter.key = "unknown";
+  CHECK(log.Visited(query) == 0);
 
   const auto check_lists = [&] {
     v1::ListUsageRequest request;
@@ -315,6 +323,38 @@ TEST_CASE("a list by key, path or failure reads only its rows, and scans a segme
   sqlite::Database index = Must(schema::OpenTrafficIndex(log.index_path()));
   REQUIRE(index.Execute("DELETE FROM posting WHERE segment % 2 = 0 AND term < x'6e'").ok());
   check_lists();
+}
+
+TEST_CASE("a list by model, status, finding or person reads only its rows", "[usage]") {
+  IndexedLog log;
+  log.Index();
+  LogQuery query;
+  query.filter.model = "rare";
+  CHECK(log.Visited(query) == std::ranges::count(log.Rows(), "rare", KeyOf));
+  query.filter.provider = "unused";
+  CHECK(log.Visited(query) == 0);
+
+  CHECK(log.Visited({.statuses = std::pair(400, 499)}) == std::ranges::count_if(log.Rows(), HasFailed));
+  CHECK(log.Visited({.statuses = std::pair(503, 503)}) == 0);
+  CHECK(log.Visited({.only_with_findings = true}) == std::ranges::count_if(log.Rows(), HasSecret));
+  CHECK(log.Visited({.only_long_prompts = true}) == std::ssize(log.Rows()));
+
+  query = {};
+  query.filter.person = "blue";
+  CHECK(log.Visited(query) == std::ranges::count(log.Rows(), "/blue", &Logged::path));
+}
+
+TEST_CASE("the index of callers finds a person in any case and alphabet", "[usage]") {
+  const IndexedLog log;
+  sqlite::Database index = Must(schema::OpenTrafficIndex(log.index_path()));
+  REQUIRE(index
+              .Execute("INSERT INTO caller VALUES ('k', '/a/Ann', 0), ('k', '/ann/bob', 0), ('k', '/a/joann', 0), "
+                       "('k', '/a/Änne', 0), ('k', '/ann', 0)")
+              .ok());
+  const std::string count = absl::StrCat("SELECT count(*) FROM caller INDEXED BY caller_by_person WHERE ",
+                                         std::string(schema::kPersonOfCaller));
+  CHECK(Must(index.QueryInt64(count + " = 'ann'")) == 2);
+  CHECK(Must(index.QueryInt64(count + " = ''")) == 1);
 }
 
 TEST_CASE("a lookup by time does not read later days", "[usage]") {
