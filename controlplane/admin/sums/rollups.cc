@@ -23,6 +23,25 @@ Rollup CoarsestRollup(const Selection& selection, const Filter& filter) {
                                                                                 : Rollup::kWithoutPaths;
 }
 
+// This is FNV-1a, because the result is stored and so must not depend on a library.
+size_t ShardOfKey(std::string_view key) {
+  uint32_t hash = 2166136261;
+  for (const char c : key) {
+    hash = (hash ^ static_cast<unsigned char>(c)) * 16777619;
+  }
+  return (hash ^ hash >> 16) % kKeyShards;
+}
+
+std::vector<std::string> SplitByKey(const Cells& daily) {
+  std::vector<Cells> shards(kKeyShards, Cells({.unit = TimeUnit::kDay}));
+  daily.ForEach(
+      [&shards](const Cell& cell, const Sums& sums) { shards[ShardOfKey(cell.names[kKey])].Add(cell, sums); });
+
+  std::vector<std::string> encoded(kKeyShards);
+  std::ranges::transform(shards, encoded.begin(), &Cells::Encode);
+  return encoded;
+}
+
 Selection SelectionOf(WeeklyRollup rollup) {
   Selection selection{.unit = TimeUnit::kMonth, .names = {}, .by_failed = false};
   selection.names[kPath] = true;

@@ -6,6 +6,9 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "controlplane/admin/sums/cells.h"
 
@@ -18,6 +21,12 @@ inline constexpr std::array kRollups = {Rollup::kByTeam, Rollup::kWithoutPaths};
 Selection SelectionOf(Rollup rollup);
 // The coarsest rollup that has all the names which a report selects or filters by.
 Rollup CoarsestRollup(const Selection& selection, const Filter& filter);
+
+// A large block is also stored in shards, each with the daily cells of some keys. The numbers are stored.
+inline constexpr size_t kKeyShards = 64;
+size_t ShardOfKey(std::string_view key);
+// The encoded cells of each shard.
+std::vector<std::string> SplitByKey(const Cells& daily);
 
 // Of the blocks of a week, by month. The values are stored.
 enum class WeeklyRollup : uint8_t { kByKey, kByPathAndModel };

@@ -34,6 +34,10 @@ absl::Status ForEachBlock(sqlite::Database& db, std::string_view where, int64_t 
   }
 }
 
+int64_t ShardLevelOf(std::string_view key) {
+  return kFirstShardLevel + static_cast<int64_t>(sums::ShardOfKey(key));
+}
+
 }  // namespace
 
 void AddSpans(const v1::UsageBlockHeader& header, Coverage* coverage) {
@@ -108,6 +112,17 @@ absl::StatusOr<std::string> ReadRollup(sqlite::Database& db, const Block& block,
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
                           db.Prepare("SELECT cells FROM rollup WHERE id = ?1 AND level <= ?2 ORDER BY level DESC"));
   AURORA_ASSIGN_OR_RETURN(const bool found, s.Bind(1, block.id).Bind(2, static_cast<int64_t>(rollup)).Step());
+  return found ? std::string(s.Blob(0)) : ReadCells(db, block, false);
+}
+
+absl::StatusOr<bool> HasShardOfKey(sqlite::Database& db, const Block& block, std::string_view key) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db.Prepare("SELECT 1 FROM rollup WHERE id = ?1 AND level = ?2"));
+  return s.Bind(1, block.id).Bind(2, ShardLevelOf(key)).Step();
+}
+
+absl::StatusOr<std::string> ReadCellsOfKey(sqlite::Database& db, const Block& block, std::string_view key) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db.Prepare("SELECT cells FROM rollup WHERE id = ?1 AND level = ?2"));
+  AURORA_ASSIGN_OR_RETURN(const bool found, s.Bind(1, block.id).Bind(2, ShardLevelOf(key)).Step());
   return found ? std::string(s.Blob(0)) : ReadCells(db, block, false);
 }
 

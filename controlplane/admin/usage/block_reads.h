@@ -53,4 +53,10 @@ absl::StatusOr<std::string> ReadCells(sqlite::Database& db, const Block& block, 
 // The encoded cells of this rollup, or the next finer ones that the block has.
 absl::StatusOr<std::string> ReadRollup(sqlite::Database& db, const Block& block, sums::Rollup rollup);
 
+// The table `rollup` has the shards of keys from this level on, where version 0.6.0 does not look.
+inline constexpr int64_t kFirstShardLevel = 1000;
+absl::StatusOr<bool> HasShardOfKey(sqlite::Database& db, const Block& block, std::string_view key);
+// Encoded daily cells that include all those of this key.
+absl::StatusOr<std::string> ReadCellsOfKey(sqlite::Database& db, const Block& block, std::string_view key);
+
 }  // namespace aurora::traffic

@@ -19,6 +19,8 @@ constexpr int64_t kHeldBeforeFoldMs = kHourMs;
 // size.
 constexpr int64_t kConflictLastsMs = kDayMs;
 constexpr int kDaysPerFold = 32;
+// A block with fewer daily cells is read about as fast as a shard is found.
+constexpr size_t kShardedFromCells = 1000;
 
 // A span may begin on an earlier day, at the row before its first one.
 sums::Interval WithinDay(const v1::UsageSpan& span) {
@@ -63,16 +65,35 @@ absl::Status PutCells(sqlite::Database& db, const std::string& table, int64_t id
   return put.Bind(1, id).BindBlob(2, cells).Run();
 }
 
-// A rollup is stored only if it at least halves what a report reads.
-absl::Status PutDailyCells(sqlite::Database& db, int64_t id, std::string cells) {
+// A rollup is stored only if it at least halves what a report reads. Returns whether it does.
+absl::StatusOr<bool> PutRollup(sqlite::Database& db, int64_t id, int64_t level, std::string_view cells,
+                               size_t finer_bytes) {
+  if (2 * cells.size() > finer_bytes) {
+    return false;
+  }
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement put, db.Prepare("INSERT INTO rollup VALUES (?1, ?2, ?3)"));
+  AURORA_RETURN_IF_ERROR(put.Bind(1, id).Bind(2, level).BindBlob(3, cells).Run());
+  return true;
+}
+
+absl::Status PutDailyCells(sqlite::Database& db, int64_t id, const sums::Cells& daily) {
+  std::string cells = daily.Encode();
   AURORA_RETURN_IF_ERROR(PutCells(db, "daily", id, cells));
+
+  if (daily.size() >= kShardedFromCells) {
+    int64_t level = kFirstShardLevel;
+    for (const std::string& shard : sums::SplitByKey(daily)) {
+      AURORA_RETURN_IF_ERROR(PutRollup(db, id, level++, shard, cells.size()).status());
+    }
+  }
+
   for (const sums::Rollup rollup : sums::kRollups) {
     sums::Cells coarser(sums::SelectionOf(rollup));
     AURORA_RETURN_IF_ERROR(coarser.AddEncoded(cells));
-    if (std::string bytes = coarser.Encode(); 2 * bytes.size() <= cells.size()) {
+    std::string bytes = coarser.Encode();
+    AURORA_ASSIGN_OR_RETURN(const bool stored, PutRollup(db, id, static_cast<int64_t>(rollup), bytes, cells.size()));
+    if (stored) {
       cells = std::move(bytes);
-      AURORA_ASSIGN_OR_RETURN(sqlite::Statement put, db.Prepare("INSERT INTO rollup VALUES (?1, ?2, ?3)"));
-      AURORA_RETURN_IF_ERROR(put.Bind(1, id).Bind(2, static_cast<int64_t>(rollup)).BindBlob(3, cells).Run());
     }
   }
   return absl::OkStatus();
@@ -88,7 +109,7 @@ absl::Status RecomputeDailyCells(sqlite::Database& db, const Block& block) {
   const std::string of_block = " WHERE id = " + std::to_string(block.id) + ";";
   AURORA_RETURN_IF_ERROR(
       db.Execute("DELETE FROM daily" + of_block + "DELETE FROM rollup" + of_block + "DELETE FROM week"));
-  return PutDailyCells(db, block.id, daily.Encode());
+  return PutDailyCells(db, block.id, daily);
 }
 
 // Version 0.3 keeps the hourly cells of a newer node as they came, but derives daily ones without tags and savings.
@@ -254,7 +275,7 @@ absl::Status Blocks::Store(const Block& block, std::string_view cells, bool offe
   put.Bind(1, block.day).BindText(2, block.source).Bind(3, block.last_id).Bind(4, block.header.requests());
   AURORA_RETURN_IF_ERROR(put.Bind(5, block.stored_ms).BindBlob(6, header).Run());
   const int64_t id = db_.LastInsertRowid();
-  AURORA_RETURN_IF_ERROR(PutDailyCells(db_, id, daily.Encode()));
+  AURORA_RETURN_IF_ERROR(PutDailyCells(db_, id, daily));
   AURORA_RETURN_IF_ERROR(MarkComplete(db_, id));
   AURORA_RETURN_IF_ERROR(unit == sums::TimeUnit::kHour ? PutCells(db_, "hourly", id, cells) : absl::OkStatus());
   AURORA_RETURN_IF_ERROR(offered ? OfferOne(id) : absl::OkStatus());
@@ -404,6 +425,10 @@ absl::Status Blocks::Prune(int64_t days_since_ms, int64_t hours_since_ms) {
   const int64_t first_day = std::max<int64_t>(days_since_ms / kDayMs, 0);
   AURORA_RETURN_IF_ERROR(Set("first_day", first_day));
   const int64_t first_hourly_day = hours_since_ms / kDayMs;
+  // The shards double the size of a block, so they go with its hours.
+  AURORA_RETURN_IF_ERROR(db_.Execute(
+      absl::StrFormat("DELETE FROM rollup WHERE level >= %d AND id IN (SELECT id FROM block WHERE day < %d)",
+                      kFirstShardLevel, first_hourly_day)));
   return db_.Execute(absl::StrFormat(
       "DELETE FROM block WHERE day < %d; DELETE FROM hourly WHERE id IN (SELECT id FROM block WHERE day < %d AND "
       "(day < %d OR '01' NOT IN (strftime('%%d', day * 86400, 'unixepoch'), "

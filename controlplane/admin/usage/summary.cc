@@ -333,6 +333,10 @@ absl::Status Summary::AddWeeks(sums::WeeklyRollup rollup) {
   const sums::TimeRange months = {since_month ? inner_.since_s : 0, until_month ? inner_.until_s : sums::kTimeMaxS};
   std::map<int64_t, const Block*> usable;
   for (const Block& block : blocks_) {
+    // The shards of one key are smaller than a week of all keys.
+    if (!filter_.key.empty() && HasShardOfKey(*db_, block, filter_.key).value_or(false)) {
+      continue;
+    }
     const sums::TimeRange starts = StartsOf(block);
     if (RangeOf(block).has_value() && (since_month || starts.since_s >= inner_.since_s) &&
         (until_month || starts.until_s <= inner_.until_s)) {
@@ -368,9 +372,11 @@ absl::Status Summary::AddBlock(const Block& block) {
   const sums::TimeRange starts = StartsOf(block);
   const auto cuts = [&](int64_t s) { return s % sums::kDayS != 0 && s > starts.since_s && s < starts.until_s; };
   const bool by_hour = grouping_.selection().unit == TimeUnit::kHour || cuts(range.since_s) || cuts(range.until_s);
-  const sums::Rollup rollup = sums::CoarsestRollup(grouping_.selection(), filter_);
-  AURORA_ASSIGN_OR_RETURN(const std::string bytes,
-                          by_hour ? ReadCells(*db_, block, true) : ReadRollup(*db_, block, rollup));
+  const auto read_days = [&] {
+    return filter_.key.empty() ? ReadRollup(*db_, block, sums::CoarsestRollup(grouping_.selection(), filter_))
+                               : ReadCellsOfKey(*db_, block, filter_.key);
+  };
+  AURORA_ASSIGN_OR_RETURN(const std::string bytes, by_hour ? ReadCells(*db_, block, true) : read_days());
   AURORA_ASSIGN_OR_RETURN(const TimeUnit unit, sums::UnitOfEncoded(bytes));
   if (unit == TimeUnit::kDay && !request_.time_zone().empty() && (cuts(range.since_s) || cuts(range.until_s))) {
     return FailedPrecondition("time_zone: the hours of " + sums::TimeLabel(unit, block.day * sums::kDayS) +

@@ -31,9 +31,9 @@ std::string_view ParentOf(std::string_view path) {
   return slash == 0 || slash == std::string_view::npos ? "/" : path.substr(0, slash);
 }
 
-Budgets::Budgets(Caller caller, const config::Config& config, int64_t now_s)
+Budgets::Budgets(Caller caller, const config::Config& config, int64_t now_s, std::string_view only_key)
     : caller_(std::move(caller)), config_(config), now_s_(now_s) {
-  Add(AskForAllLimits(config_));
+  Add(AskForAllLimits(config_, only_key));
 }
 
 bool Budgets::MaySee(std::string_view path) const {

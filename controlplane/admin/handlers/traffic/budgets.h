@@ -22,8 +22,8 @@ class Budgets {
  public:
   using ByName = std::map<std::string, v1::LimitState, std::less<>>;  // the most used one of each
 
-  // Reads the budgets that are stored.
-  Budgets(Caller caller, const config::Config& config, int64_t now_s);
+  // Reads the budgets that are stored. With `only_key`, it leaves out those of the other keys.
+  Budgets(Caller caller, const config::Config& config, int64_t now_s, std::string_view only_key = "");
 
   // Adds the instances of defaults ("/team/*") that these paths and those above them have. No node has a list of them.
   void ReadInstances(std::span<const std::string_view> paths);

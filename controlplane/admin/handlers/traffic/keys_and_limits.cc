@@ -57,9 +57,17 @@ void AddZoneAndImport(absl::string_view zone, int64_t imported, v1::LimitState& 
 }
 
 // The lines are those of dataplane/proxy/explain/limits.h.
-void AddLimitLines(const std::string& text, v1::ListLimitsResponse* out) {
+void AddLimitLines(const std::string& text, std::string_view only_key, v1::ListLimitsResponse* out) {
+  bool is_skipped = false;  // the limit to which the line belongs
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     const std::vector<absl::string_view> fields = absl::StrSplit(line, '\t');
+    if (fields.size() >= 7) {
+      is_skipped = !only_key.empty() && !fields[5].empty() && Std(fields[5]) != only_key;
+    }
+    if (is_skipped) {
+      continue;
+    }
+
     if (fields.size() >= 7) {
       v1::LimitState* const limit = out->add_limits();
       limit->set_unit(std::string(fields[0]));
@@ -106,6 +114,20 @@ absl::Status ReadKeys(store::Reader& reader, const std::string& path, int64_t no
   return readable ? absl::OkStatus() : UnreadableValue();
 }
 
+absl::Status ReadOneKey(store::Reader& reader, const std::string& id, const std::string& path, int64_t now_ms,
+                        std::vector<v1::KeyUsage>* keys) {
+  const absl::StatusOr<store::Entry> entry = GetLive(reader, schema::kAuthKey, id);
+  if (!entry.ok()) {
+    return absl::IsNotFound(entry.status()) ? absl::OkStatus() : entry.status();
+  }
+
+  AURORA_ASSIGN_OR_RETURN(const auto key, DecodeStored<v1::AuthKeyResolved>(*entry->resolved));
+  if (path.empty() || access::Covers(path, key.spec().user_path())) {
+    keys->push_back(KeyUsageOf(id, key, now_ms));
+  }
+  return absl::OkStatus();
+}
+
 void SetUsed(v1::LimitState* limit) {
   const auto spent = static_cast<double>(limit->max() - limit->left() - limit->set_aside());
   limit->set_used(limit->max() <= 0 ? 1 : std::clamp(spent / static_cast<double>(limit->max()), 0.0, 1.0));
@@ -117,12 +139,12 @@ void SetUsed(v1::LimitState* limit) {
   }
 }
 
-absl::StatusOr<v1::ListLimitsResponse> AskForAllLimits(const config::Config& config) {
+absl::StatusOr<v1::ListLimitsResponse> AskForAllLimits(const config::Config& config, std::string_view only_key) {
   v1::DataPlaneCall call;
   call.mutable_list_all_limits();
   AURORA_ASSIGN_OR_RETURN(const std::string text, traffic::CallDataPlane(config, call));
   v1::ListLimitsResponse out;
-  AddLimitLines(text, &out);
+  AddLimitLines(text, only_key, &out);
   return out;
 }
 
@@ -138,7 +160,7 @@ absl::StatusOr<v1::ListLimitsResponse> AskForInstances(const config::Config& con
     v1::DataPlaneCall call;
     call.set_list_limits_of_paths(std::move(body));
     AURORA_ASSIGN_OR_RETURN(const std::string text, traffic::CallDataPlane(config, call));
-    AddLimitLines(text, &out);
+    AddLimitLines(text, /*only_key=*/"", &out);
   }
   return out;
 }

@@ -61,7 +61,7 @@ void FromSpending(const SpendingSources& from, const Caller& caller, const v1::G
     OnWorker(worker, std::move(all->reply), [=, &deps]() -> absl::StatusOr<Response> {
       AURORA_RETURN_IF_ERROR(all->report_status);
       AURORA_RETURN_IF_ERROR(all->keys_status);
-      Budgets budgets(caller, *deps.config, deps.unix_ms() / 1000);
+      Budgets budgets(caller, *deps.config, deps.unix_ms() / 1000, request.filter().auth_key_id());
       return build(all->spending, budgets);
     });
   };
@@ -71,9 +71,14 @@ void FromSpending(const SpendingSources& from, const Caller& caller, const v1::G
                          all->spending.report = report.value_or(nullptr);
                          arrived();
                        });
-  const auto read_keys = [all, &deps, path = from.keys_path](store::Reader& reader) -> absl::Status {
+  const auto read_keys = [all, &deps, path = from.keys_path,
+                          id = request.filter().auth_key_id()](store::Reader& reader) -> absl::Status {
     AURORA_ASSIGN_OR_RETURN(all->spending.directory, deps.directory->Read(reader.db()));
-    return path.has_value() ? ReadKeys(reader, *path, deps.unix_ms(), &all->spending.keys) : absl::OkStatus();
+    if (!path.has_value()) {
+      return absl::OkStatus();
+    }
+    return id.empty() ? ReadKeys(reader, *path, deps.unix_ms(), &all->spending.keys)
+                      : ReadOneKey(reader, id, *path, deps.unix_ms(), &all->spending.keys);
   };
   deps.store->Read(read_keys, [all, arrived](const absl::Status& status) {
     all->keys_status = status;

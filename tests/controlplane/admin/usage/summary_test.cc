@@ -79,6 +79,37 @@ TEST_CASE("a node that has stopped before a time range adds nothing to its first
   CHECK(cost_since(hour + 60'000) == 0);
 }
 
+TEST_CASE("a report on one key reads its shard of a large block, or the block once the shards are gone") {
+  constexpr int kKeys = 1200;
+  Node a("a");
+  std::vector<Served> served;
+  for (int i = 0; i < kKeys; ++i) {
+    served.push_back({kNow - kDayMs + i, i + 1, 0, "/k" + std::to_string(i)});
+  }
+  a.Serve(served);
+  a.Count(kNow);
+  a.DeleteLogBefore(kNow);
+
+  const auto check_costs = [&] {
+    v1::GetUsageSummaryRequest request = Between(0, kNow, "day,model");
+    for (int i = 0; i < kKeys; i += 97) {
+      request.mutable_filter()->set_auth_key_id("/k" + std::to_string(i));
+      CHECK(a.Sum(request, kNow).total[sums::kCostNanoUsd] == i + 1);
+    }
+  };
+  const std::string count_shards = "SELECT count(*) FROM rollup WHERE level >= " + std::to_string(kFirstShardLevel);
+  CHECK(a.Number(count_shards) == sums::kKeyShards);
+  CHECK(a.Cost(kNow) == kKeys * (kKeys + 1) / 2);
+
+  REQUIRE(a.blocks().db().Execute("ALTER TABLE daily RENAME TO hidden").ok());
+  check_costs();
+  REQUIRE(a.blocks().db().Execute("ALTER TABLE hidden RENAME TO daily").ok());
+
+  REQUIRE(a.blocks().Prune(/*days_since_ms=*/0, /*hours_since_ms=*/kNow).ok());
+  CHECK(a.Number(count_shards) == 0);
+  check_costs();
+}
+
 TEST_CASE("a filtered scan of the log skips no row that matches, and no damaged batch") {
   Node a("a");
   a.Serve({{kNow - 4, 1, 0, "/a"}, {kNow - 3, 2, 0, "/a/x"}, {kNow - 2, 4, 0, "/ab"}, {kNow - 1, 8, 0, ""}});
