@@ -9,8 +9,8 @@
 #include "shared/config/encoding/text_file.h"
 #include "shared/config/toml_file.h"
 #include "shared/config/value.h"
-#include "shared/protojson/protojson.h"
 #include "shared/policyfile/documents.h"
+#include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/plans/review.h"
 
 namespace aurora::ctl {
@@ -112,13 +112,12 @@ void Apply(const WriteFlags& flags, v1::WriteOptions* options) {
                     : flags.wait == "local" ? v1::WAIT_FOR_LOCAL
                                             : v1::WAIT_FOR_UNSPECIFIED);
   options->set_timeout_ms(flags.timeout_ms);
-  options->set_revert_on_errors_seconds(
-      config::ParseDuration(flags.revert_on_errors).value_or(Duration()).millis() / 1000);
+  options->set_revert_on_errors_seconds(config::ParseDuration(flags.revert_on_errors).value_or(Duration()).millis() /
+                                        1000);
   options->set_no_history(flags.no_history);
 }
 
 grpc::Status Session::List(const google::protobuf::Message& request, google::protobuf::Message* response) {
-  constexpr int kPageMax = 1000;
   const std::unique_ptr<google::protobuf::Message> ask(request.New());
   const google::protobuf::Reflection& asked = *ask->GetReflection();
   const google::protobuf::Reflection& got = *response->GetReflection();
@@ -135,7 +134,8 @@ grpc::Status Session::List(const google::protobuf::Message& request, google::pro
   // A list that is whole by default stays as it was.
   const bool paged = !token->has_presence() || !list.search.empty() || !list.sort.empty() || list.limit > 0;
   for (int left = list.limit > 0 ? list.limit : INT32_MAX; left > 0;) {
-    asked.SetInt32(ask.get(), of_request("page_size"), paged ? std::min(left, kPageMax) : 0);
+    // The node shortens a page that is too long.
+    asked.SetInt32(ask.get(), of_request("page_size"), paged ? left : 0);
     const std::unique_ptr<google::protobuf::Message> page(response->New());
     if (grpc::Status status = Call(*ask, page.get()); !status.ok()) {
       return status;

@@ -26,6 +26,7 @@ using Field = pb::FieldDescriptor;
 
 constexpr size_t kSearchBytesMax = 256;
 constexpr char kTokenSeparator = '~';
+constexpr size_t kLongPageBytesMax = size_t{3} << 20;  // A response may have 4 MiB.
 
 struct SortKey {
   bool present = false;
@@ -397,6 +398,10 @@ bool PageChooser::Add(int index, const pb::Message& item) {
   return true;
 }
 
+void PageChooser::AllowPageOf(size_t items) {
+  state_->wanted.size = std::max(state_->wanted.size, items);
+}
+
 std::vector<int> PageChooser::Finish(pb::Message* response) {
   return ChoosePage(state_->wanted, state_->matches, response);
 }
@@ -412,9 +417,14 @@ absl::Status Arrange(const ListQuery& query, pb::Message* response) {
 
   AURORA_ASSIGN_OR_RETURN(PageChooser chooser, PageChooser::For(query, *items->message_type()));
   const pb::Reflection& r = *response->GetReflection();
+  size_t item_bytes = 1;
   for (int i = 0; i < r.FieldSize(*response, items); ++i) {
-    chooser.Add(i, r.GetRepeatedMessage(*response, items, i));
+    const pb::Message& item = r.GetRepeatedMessage(*response, items, i);
+    if (chooser.Add(i, item) && query.page_size > kPageMax) {
+      item_bytes = std::max(item_bytes, item.ByteSizeLong() + query.later_bytes);
+    }
   }
+  chooser.AllowPageOf(std::min(static_cast<size_t>(query.page_size), kLongPageBytesMax / item_bytes));
   KeepItems(chooser.Finish(response), items, response);
   return absl::OkStatus();
 }

@@ -19,6 +19,7 @@ struct ListQuery {
   std::string sort;
   int page_size = 0;
   std::string page_token;
+  size_t later_bytes = 0;  // the most that the handler adds to an item of the page afterwards
 };
 
 template <class Request>
@@ -30,7 +31,8 @@ ListQuery QueryOf(const Request& request, std::string_view default_sort = "") {
 absl::Status CheckSearch(std::string_view search);
 
 // Reduces the first repeated field of the response to the requested page. Sets `next_page_token`, and `total` or
-// `total_groups`. The items are messages, or JSON objects as texts.
+// `total_groups`. The items are messages, or JSON objects as texts. Each page costs as much as the whole list, so a
+// page of messages may have more than kPageMax items, if the query asks for them and they fit into a response.
 absl::Status Arrange(const ListQuery& query, google::protobuf::Message* response);
 
 // Arrange for a list of messages that is too long to build: it sees each item once, and keeps only what it sorts by.
@@ -43,6 +45,8 @@ class PageChooser {
 
   // Returns whether the item matches the search. `index` must grow from call to call.
   bool Add(int index, const google::protobuf::Message& item);
+  // Raises the size of the page, which is at most kPageMax otherwise.
+  void AllowPageOf(size_t items);
   // Returns the indexes of the page's items, in order. Sets the same fields as Arrange, except for the items.
   std::vector<int> Finish(google::protobuf::Message* response);
 

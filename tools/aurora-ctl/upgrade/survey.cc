@@ -65,6 +65,7 @@ grpc::Status SurveyUse(Session& session, const std::string& group_by, std::vecto
   v1::GetUsageSummaryRequest request;
   request.mutable_since()->set_seconds(absl::ToUnixSeconds(absl::Now() - absl::Hours(24 * kSurveyedDays)));
   request.set_group_by(group_by);
+  request.set_page_size(INT32_MAX);  // The node shortens it.
   do {
     v1::GetUsageSummaryResponse page;
     if (grpc::Status status = session.Call(request, &page); !status.ok()) {

@@ -6,6 +6,7 @@
 
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/changes/recorder.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
 #include "shared/base/status.h"
 #include "shared/protojson/valid_text.h"
 
@@ -115,6 +116,12 @@ void HandleEncoded(AnyHandler handle, Handlers& handlers, const Caller& caller, 
   if (!decoded->ParseFromString(request)) {
     reply(InvalidArgument("the query cannot be read"));
     return;
+  }
+
+  // The response must fit into one frame between nodes, which a long page does not.
+  if (const auto* const size = decoded->GetDescriptor()->FindFieldByName("page_size")) {
+    const google::protobuf::Reflection& fields = *decoded->GetReflection();
+    fields.SetInt32(decoded.get(), size, std::min(fields.GetInt32(*decoded, size), kPageMax));
   }
   handle(handlers, caller, *decoded, [reply = std::move(reply)](const absl::StatusOr<AnyResponse>& response) mutable {
     if (!response.ok()) {

@@ -28,6 +28,9 @@ namespace {
 
 constexpr int64_t kLastUseDays = 90;
 constexpr size_t kTeamModelsMax = 5;
+// These are generous estimates of what a row gains after its page is chosen.
+constexpr size_t kBudgetBytes = 1000;
+constexpr size_t kKeyNameBytes = 256;
 
 // The administrator of several teams has a list of paths.
 std::string TopOfPaths(const std::string& paths) {
@@ -54,15 +57,20 @@ double RankOf(std::string_view sort, const sums::Sums& sums) {
 // below which a group is neither on the requested page nor the next after it, or 0.
 int64_t LeastListedCost(const v1::GetUsageSummaryRequest& request, const sums::Groups& groups) {
   if ((request.sort() != "-cost_nano_usd" && request.sort() != "-cost_usd") || !request.search().empty() ||
-      !request.page_token().empty() || request.top() > 0 || std::cmp_less_equal(groups.size(), kPageMax)) {
+      !request.page_token().empty() || request.top() > 0) {
     return 0;
   }
+  const int page_size = std::max(request.page_size(), kPageMax);
+  if (std::cmp_less_equal(groups.size(), page_size)) {
+    return 0;
+  }
+
   std::vector<int64_t> costs;
   costs.reserve(groups.size());
   for (const auto& [values, sums] : groups) {
     costs.push_back(sums[sums::kCostNanoUsd]);
   }
-  const auto beyond_page = costs.begin() + kPageMax;
+  const auto beyond_page = costs.begin() + page_size;
   std::nth_element(costs.begin(), beyond_page, costs.end(), std::greater());
   return *beyond_page;
 }
@@ -115,12 +123,13 @@ void NameGroups(store::Reader& reader, int position, v1::GetUsageSummaryResponse
 }
 
 // A list may have 100 000 people, so only a sort by budget asks for those of all rows.
-absl::Status ArrangeWithBudgets(const ListQuery& query, google::protobuf::Message* list,
+absl::Status ArrangeWithBudgets(ListQuery query, google::protobuf::Message* list,
                                 const std::function<void()>& add_budgets) {
   if (query.sort.find("budget") != std::string::npos) {
     add_budgets();
     return Arrange(query, list);
   }
+  query.later_bytes = kBudgetBytes;
   AURORA_RETURN_IF_ERROR(Arrange(query, list));
   add_budgets();
   return absl::OkStatus();
@@ -381,6 +390,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
   query.page_size = query.page_size == 0 ? kPageMax : query.page_size;
   const auto key = static_cast<int>(grouping->Find("auth_key"));
   const bool by_key = static_cast<size_t>(key) < grouping->size();
+  query.later_bytes = by_key ? kKeyNameBytes : 0;
   const auto is_empty = [](const Response& out) { return out.total().requests() == 0; };
   reply = PersonFallback(*this, *deps_.store, services_.usage()).Wrap(c, r, is_empty, std::move(reply));
   auto respond = [this, request, query, key, by_key,
