@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "aurora/v1/admin.pb.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::policyfile {
@@ -40,6 +41,7 @@ constexpr std::array kReferences = {
     Reference{schema::kWorkflow, "scope", Names::kModel},
     Reference{schema::kWorkflow, "guardrails.ref", Names::kGuardrail},
     Reference{schema::kModelOverride, "selector", Names::kModelOrAlias},
+    // Dependents::MayInclude reads the same fields of a key.
     Reference{schema::kAuthKey, "allowed_providers", Names::kProvider},
     Reference{schema::kAuthKey, "allowed_models", Names::kModelOrAlias},
     Reference{schema::kAuthKey, "denied_models", Names::kModelOrAlias},
@@ -148,6 +150,15 @@ void Dependents::Add(std::string_view kind, const Json& entity) {
       return;
     }
   }
+}
+
+bool Dependents::MayInclude(const v1::AuthKey& key) const {
+  const auto names_entity = [this](const auto& texts) {
+    return std::ranges::any_of(texts,
+                               [this](const std::string& text) { return text == name_ || IsModelOfEntity(text); });
+  };
+  return names_entity(key.allowed_providers().values()) || names_entity(key.allowed_models().values()) ||
+         names_entity(key.denied_models());
 }
 
 std::string Dependents::Warning() const {

@@ -13,6 +13,10 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+namespace aurora::v1 {
+class AuthKey;
+}  // namespace aurora::v1
+
 namespace aurora::policyfile {
 
 struct Dependent {
@@ -29,6 +33,8 @@ class Dependents {
   std::vector<std::string_view> KindsToRead() const;
   // `entity`: as the admin API shows it.
   void Add(std::string_view kind, const nlohmann::ordered_json& entity);
+  // False if Add would ignore the key, so that it need not become JSON. The earlier kinds must have been added.
+  bool MayInclude(const v1::AuthKey& key) const;
 
   // Empty also if the entity itself was not among those added.
   std::vector<Dependent> List() const { return exists_ ? found_ : std::vector<Dependent>(); }

@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "tools/aurora-ctl/commands/commands.h"
 #include "shared/policyfile/documents.h"
+#include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/session.h"
 
 namespace aurora::ctl {
@@ -18,7 +18,7 @@ namespace aurora::ctl {
 struct TextFile {
   std::string path;
   std::string text;
-  size_t documents = 0;  // how many are in it
+  size_t documents = 0;                             // how many are in it
   std::optional<yaml::Node> policy = std::nullopt;  // the list of documents, if this is a settings file
   bool is_short = false;                            // that list was expanded from the short form
 };
@@ -34,9 +34,10 @@ std::optional<Source> ReadSource(Session& session, const std::string& kind, cons
 std::string Where(const Source& source, const policyfile::Mistake& mistake);
 int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, const WriteFlags& write);
 
-// Calls `each` with every entity of a kind, as JSON.
+// Calls `each` with every entity of a kind, as JSON. It omits the API keys that `is_wanted` rejects, if that is set.
 grpc::Status EachEntity(Session& session, const std::string& kind,
-                        const std::function<void(const nlohmann::ordered_json&)>& each);
+                        const std::function<void(const nlohmann::ordered_json&)>& each,
+                        const std::function<bool(const v1::AuthKey&)>& is_wanted = nullptr);
 
 // The scope of a budget or a rate limit that a user names: "/team" is "path:/team", and a key's name is "key:ID".
 // InvalidArgument: several keys have the name.

@@ -29,7 +29,8 @@ void FindDependents(const Call& call, std::string_view kind, const std::string& 
         }
         return absl::OkStatus();
       },
-      [dependents, done = std::move(done)](const absl::Status& status) { done(status, *dependents); });
+      [dependents, done = std::move(done)](const absl::Status& status) { done(status, *dependents); },
+      [dependents](const v1::AuthKey& key) { return dependents->MayInclude(key); });
 }
 
 void ListDependents(Call call) {

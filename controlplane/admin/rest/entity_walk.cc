@@ -24,6 +24,7 @@ struct EntityWalk {
   std::vector<std::string_view> kinds;
   PageVisitor visit;
   std::function<void(const absl::Status&)> done;
+  KeyFilter is_wanted;
   size_t at = 0;
 };
 using Running = std::shared_ptr<EntityWalk>;
@@ -53,6 +54,19 @@ void ReadPage(const Running& job, Request request, Entities entities) {
 template <class Request, class Response>
 void ReadOwn(const Running& job, const char* list) {
   ReadPage<Request, Response>(job, Request(), [list](const Response& page) { return protojson::ToJson(page)[list]; });
+}
+
+void ReadKeys(const Running& job) {
+  using Response = v1::ListAuthKeysResponse;
+  ReadPage<v1::ListAuthKeysRequest, Response>(job, {}, [is_wanted = job->is_wanted](const Response& page) {
+    Json out = Json::array();
+    for (const v1::AuthKey& key : page.auth_keys()) {
+      if (is_wanted == nullptr || is_wanted(key)) {
+        out.push_back(protojson::ToJson(key));
+      }
+    }
+    return out;
+  });
 }
 
 void ReadShared(const Running& job) {
@@ -85,7 +99,7 @@ void ReadKind(const Running& job) {
   } else if (kind == schema::kAlias) {
     ReadOwn<v1::ListAliasesRequest, v1::ListAliasesResponse>(job, "aliases");
   } else if (kind == schema::kAuthKey) {
-    ReadOwn<v1::ListAuthKeysRequest, v1::ListAuthKeysResponse>(job, "auth_keys");
+    ReadKeys(job);
   } else if (kind == schema::kModelOverride) {
     ReadOwn<v1::ListModelOverridesRequest, v1::ListModelOverridesResponse>(job, "model_overrides");
   } else {
@@ -96,12 +110,12 @@ void ReadKind(const Running& job) {
 }  // namespace
 
 void WalkEntities(const Call& call, std::vector<std::string_view> kinds, PageVisitor visit,
-                  std::function<void(const absl::Status&)> done) {
+                  std::function<void(const absl::Status&)> done, KeyFilter is_wanted) {
   Caller caller = call.caller;
   caller.if_match.clear();
   caller.if_none_match.clear();
-  ReadKind(std::make_shared<EntityWalk>(
-      EntityWalk{call.handlers, std::move(caller), std::move(kinds), std::move(visit), std::move(done)}));
+  ReadKind(std::make_shared<EntityWalk>(EntityWalk{call.handlers, std::move(caller), std::move(kinds), std::move(visit),
+                                                   std::move(done), std::move(is_wanted)}));
 }
 
 }  // namespace aurora::admin::rest

@@ -1,6 +1,7 @@
 // Which entities are affected when another one is deleted.
 #include "shared/policyfile/dependents.h"
 
+#include "aurora/v1/admin.pb.h"
 #include "shared/policyfile/documents.h"
 #include "tests/support/test.h"
 
@@ -60,6 +61,25 @@ TEST_CASE("an entity that is unused, missing or of another kind has no dependent
   CHECK(WarningFor("Provider", "idle").empty());
   CHECK(WarningFor("Model", "ab/both").empty());
   CHECK(Dependents("Budget", "path:/@day").KindsToRead().empty());
+}
+
+TEST_CASE("a key is worth reading only if one of its rules may name the entity") {
+  Dependents dependents("Provider", "a");
+  dependents.Add("Provider", ParseValues(kEntities)->front().at("Provider").front());
+
+  v1::AuthKey key;
+  key.add_denied_models("ab/both");
+  CHECK_FALSE(dependents.MayInclude(key));
+  key.add_denied_models("a/own");
+  CHECK(dependents.MayInclude(key));
+
+  key.Clear();
+  key.mutable_allowed_models()->add_values("only");
+  CHECK(dependents.MayInclude(key));
+
+  key.Clear();
+  key.mutable_allowed_providers()->add_values("a");
+  CHECK(dependents.MayInclude(key));
 }
 
 }  // namespace

@@ -76,7 +76,8 @@ void WarnOfDependents(Session& session, const std::string& kind, const std::stri
   policyfile::Dependents dependents(kind, id);
   for (const std::string_view other : dependents.KindsToRead()) {
     const auto add = [&dependents, other](const Json& entity) { dependents.Add(other, entity); };
-    if (!EachEntity(session, std::string(other), add).ok()) {
+    const auto may_depend = [&dependents](const v1::AuthKey& key) { return dependents.MayInclude(key); };
+    if (!EachEntity(session, std::string(other), add, may_depend).ok()) {
       break;  // the delete reports its own errors
     }
   }

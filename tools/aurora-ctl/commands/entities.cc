@@ -7,13 +7,13 @@
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/fields/fields.h"
+#include "shared/policyfile/documents.h"
 #include "shared/policyfile/form.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
 #include "tools/aurora-ctl/commands/commands.h"
 #include "tools/aurora-ctl/kinds.h"
-#include "shared/policyfile/documents.h"
 
 namespace aurora::ctl {
 namespace {
@@ -21,22 +21,22 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 // NOLINTBEGIN: one macro for all four kinds keeps them the same, and the generated names require a macro.
-#define TRAITS(Kind, Plural, list_field, entity_field, id_setter)                \
-  struct Kind##Traits {                                                          \
-    using Entity = v1::Kind;                                                     \
-    using ListRequest = v1::List##Plural##Request;                               \
-    using ListResponse = v1::List##Plural##Response;                             \
-    using GetRequest = v1::Get##Kind##Request;                                   \
-    using GetResponse = v1::Get##Kind##Response;                                 \
-    using DeleteRequest = v1::Delete##Kind##Request;                             \
-    using DeleteResponse = v1::Delete##Kind##Response;                           \
-    static constexpr std::string_view kListName = #list_field;                   \
-    static const auto& Rows(const ListResponse& r) { return r.list_field(); }    \
-    static const Entity& Get(const GetResponse& r) { return r.entity_field(); }  \
-    template <class R>                                                           \
-    static void SetId(R& r, const std::string& id) {                             \
-      r.set_##id_setter(id);                                                     \
-    }                                                                            \
+#define TRAITS(Kind, Plural, list_field, entity_field, id_setter)               \
+  struct Kind##Traits {                                                         \
+    using Entity = v1::Kind;                                                    \
+    using ListRequest = v1::List##Plural##Request;                              \
+    using ListResponse = v1::List##Plural##Response;                            \
+    using GetRequest = v1::Get##Kind##Request;                                  \
+    using GetResponse = v1::Get##Kind##Response;                                \
+    using DeleteRequest = v1::Delete##Kind##Request;                            \
+    using DeleteResponse = v1::Delete##Kind##Response;                          \
+    static constexpr std::string_view kListName = #list_field;                  \
+    static const auto& Rows(const ListResponse& r) { return r.list_field(); }   \
+    static const Entity& Get(const GetResponse& r) { return r.entity_field(); } \
+    template <class R>                                                          \
+    static void SetId(R& r, const std::string& id) {                            \
+      r.set_##id_setter(id);                                                    \
+    }                                                                           \
   }
 TRAITS(Provider, Providers, providers, provider, name);
 TRAITS(Model, Models, models, model, id);
@@ -102,13 +102,19 @@ int DeleteOne(Session& session, const std::string& id, const WriteFlags& write) 
 
 }  // namespace
 
-grpc::Status EachEntity(Session& session, const std::string& kind, const std::function<void(const Json&)>& each) {
+grpc::Status EachEntity(Session& session, const std::string& kind, const std::function<void(const Json&)>& each,
+                        const std::function<bool(const v1::AuthKey&)>& is_wanted) {
   const auto as_json = [&each](const google::protobuf::Message& row) { each(protojson::ToJson(row)); };
+  const auto if_wanted = [&](const v1::AuthKey& key) {
+    if (is_wanted == nullptr || is_wanted(key)) {
+      as_json(key);
+    }
+  };
   return IsShared(kind)       ? SharedEach(session, kind, each)
          : kind == "Provider" ? ForEach<ProviderTraits>(session, as_json)
          : kind == "Model"    ? ForEach<ModelTraits>(session, as_json)
          : kind == "Alias"    ? ForEach<AliasTraits>(session, as_json)
-         : kind == "AuthKey"  ? ForEach<AuthKeyTraits>(session, as_json)
+         : kind == "AuthKey"  ? ForEach<AuthKeyTraits>(session, if_wanted)
                               : ForEach<ModelOverrideTraits>(session, as_json);
 }
 
@@ -144,8 +150,7 @@ int PrintEntityTag(Session& session, const std::function<int(Session&)>& get) {
   return kOk;
 }
 
-int EntityDelete(Session& session, const std::string& kind, const std::string& id,
-                 const WriteFlags& write) {
+int EntityDelete(Session& session, const std::string& kind, const std::string& id, const WriteFlags& write) {
   if (IsShared(kind)) {
     return SharedDelete(session, kind, id, write);
   }
@@ -298,8 +303,8 @@ grpc::Status ResealSharedKinds(Session& session, const WriteFlags& write, Json& 
       Apply(write, request.mutable_options());
       v1::PutEntityResponse response;
       status = session.Call(request, &response);
-      rows.push_back({{"name", kind + "/" + response.name()},
-                      {"result", response.changed() ? "resealed" : "unchanged"}});
+      rows.push_back(
+          {{"name", kind + "/" + response.name()}, {"result", response.changed() ? "resealed" : "unchanged"}});
     }
     if (!status.ok()) {
       return status;
