@@ -27,6 +27,7 @@ constexpr int64_t kFailsForMs = 3'000;
 constexpr size_t kReusedFromGroups = 2000;
 constexpr int64_t kReusedForMs = 15'000;
 constexpr size_t kReusedMax = 4;
+constexpr int64_t kNextRepricingPageWithinMs = 5000;
 // Upkeep runs hourly, so a node that was off for a month deletes its backlog within a week.
 constexpr int64_t kRetentionStepMs = 6 * traffic::kHourMs;
 
@@ -61,9 +62,10 @@ struct UsageKeeper::State {
   traffic::NodeIds left;  // the members that have shut down
   int64_t counted_ms = 0;
   int64_t rewound_ms = 0;
-  int64_t failing_since_ms = 0;  // 0: the last count has succeeded
-  bool catching_up = false;      // another Count is queued
-  std::string warned;            // the last error in the log
+  std::optional<int64_t> repricing_page_ms;  // absent unless another page is expected
+  int64_t failing_since_ms = 0;              // 0: the last count has succeeded
+  bool catching_up = false;                  // another Count is queued
+  std::string warned;                        // the last error in the log
 
   struct Reused {
     int64_t at_ms = 0;
@@ -189,6 +191,11 @@ void UsageKeeper::Tick(int64_t now_ms) {
 void UsageKeeper::Count() {
   state_->counted_ms = deps().unix_ms();
   state_->ForgetOldReports(state_->counted_ms);
+  const std::optional<int64_t> page_ms = state_->repricing_page_ms;
+  if (page_ms.has_value() && std::abs(state_->counted_ms - *page_ms) < kNextRepricingPageWithinMs) {
+    return;
+  }
+
   const absl::StatusOr<Files*> files = Opened();
   const absl::StatusOr<bool> all = files.ok() ? (*files)->own->Count(deps().unix_ms()) : files.status();
   NoteCounted(all.status());
@@ -264,6 +271,10 @@ void UsageKeeper::Repriced(int64_t since_us) {
   }
 }
 
+void UsageKeeper::NoteRepricingPage(bool is_last) {
+  state_->repricing_page_ms = is_last ? std::nullopt : std::optional(deps().unix_ms());
+}
+
 absl::StatusOr<std::string> UsageKeeper::Request(bool all) {
   AURORA_ASSIGN_OR_RETURN(Files* const files, Opened());
   AURORA_ASSIGN_OR_RETURN(const v1::UsageBlocksRequest request, files->feed.Request(all, deps().unix_ms()));
@@ -288,6 +299,9 @@ absl::StatusOr<v1::UsageBlocksResponse> UsageKeeper::RespondWithBlocks(const v1:
   if (const absl::StatusOr<Files*> files = Opened(); files.ok()) {  // otherwise Count reports the error
     traffic::OwnSums& own = *(*files)->own;
     AURORA_RETURN_IF_ERROR(own.RaiseFloor(traffic::Feed::CursorOf(request, own.state().node_id).folded_id()));
+  }
+  if (request.all()) {
+    state_->repricing_page_ms.reset();  // A handover cannot wait for the next page.
   }
   if (request.all() || std::abs(deps().unix_ms() - state_->counted_ms) >= kCountFreshMs) {
     Count();

@@ -57,6 +57,9 @@ class UsageKeeper final : public service::Service, public Fetcher {
   void AskForTurns(const v1::TurnsRequest& request, std::function<void(peers::Responses)> done);
   // On the worker's thread: the costs of requests since this time have changed.
   void Repriced(int64_t since_us);
+  // On the worker's thread, after each page of a repricing. Counting waits for a few seconds if another page follows,
+  // because that page would make it start again.
+  void NoteRepricingPage(bool is_last);
   // On the worker's thread, and valid until its next task.
   absl::StatusOr<traffic::Blocks*> OpenBlocks();
   UsageFileState FileState() const;

@@ -250,6 +250,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Rep
         if (answer.requests() > 0) {
           services_.usage().Repriced(since);
         }
+        services_.usage().NoteRepricingPage(/*is_last=*/answer.next_page_token().empty());
         done(std::move(answer));
       });
 }
