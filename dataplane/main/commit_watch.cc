@@ -20,7 +20,7 @@ CommitWatch::~CommitWatch() {
 void CommitWatch::Run() {
   uint32_t seen = 0;  // an earlier commit shows that the control plane announces them
   while (!stop_) {
-    page_.WaitForCommit(seen, Duration::Seconds(1));
+    page_.WaitForCommit(seen, Duration::Seconds(3600));
     const uint32_t now = page_.commits();
     if (std::exchange(seen, now) != now && !stop_) {
       on_commit_();

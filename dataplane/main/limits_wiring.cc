@@ -29,6 +29,7 @@ LimitsWiring::LimitsWiring(const config::Config& config, size_t loops, Workers& 
     options.socket = config.storage.runtime_dir + "/limits.sock";
   }
   options.usage_clock = &metering.clock();
+  options.usage_rows = [this] { return usage_rows_.load(); };
   options.on_hint = [&workers](const health::Hint& hint) { workers.HearFromNode(hint); };
   capacity.Wire(options);
   driver_ = std::make_unique<limits::Driver>(std::move(options));
@@ -40,6 +41,7 @@ void LimitsWiring::Wire(Worker::Options& worker) const {
   worker.words = &driver_->words();
   worker.keeper = driver_.get();
   worker.park = park_;
+  worker.on_rest = [driver = driver_.get()](bool resting) { driver->SetLoopResting(resting); };
 }
 
 void LimitsWiring::Report(std::span<const limits::BudgetNews> news, const model::Snapshot& snapshot) const {
@@ -51,6 +53,9 @@ void LimitsWiring::Report(std::span<const limits::BudgetNews> news, const model:
 }
 
 void LimitsWiring::WatchBudgets(ProcessMetrics& metrics) {
+  usage_rows_ = metering_.writer().counters().written;
+  driver_->WithLedger([](quota::Keeper&, const quota::Moment&) {});  // A keeper that rests notices the end of a period.
+
   const limits::LeafState leaf = driver_->leaf_state();
   metrics.SetLeaf(leaf.divisor, leaf.totals_at);
   const std::shared_ptr<const model::Snapshot> snapshot = snapshots_.Latest();

@@ -4,6 +4,7 @@
 // logged by the driver. Always: it outlives the loops.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <span>
 
@@ -43,6 +44,7 @@ class LimitsWiring {
   const MeteringWiring& metering_;
   limits::BudgetWatch budget_watch_;
   limits::BudgetLabels budget_labels_;
+  std::atomic<uint64_t> usage_rows_{0};  // A copy for the driver, which starts before the writer.
   std::unique_ptr<limits::Driver> driver_;
   std::unique_ptr<limits::BudgetCorrector> corrector_;
 };

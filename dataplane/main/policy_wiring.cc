@@ -2,16 +2,19 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <functional>
 #include <utility>
 
 #include "dataplane/base/types/network_hint.h"
+#include "dataplane/main/failover_wiring.h"
 #include "dataplane/main/hosting_survey.h"
 #include "dataplane/main/policy_services.h"
 #include "dataplane/main/provider_wiring.h"
 #include "dataplane/telemetry/metering/earlier_run.h"
 #include "shared/config/secret_file.h"
 #include "shared/log/log.h"
+#include "shared/time_zone/time_zone.h"
 
 namespace aurora::server {
 
@@ -68,6 +71,16 @@ void PolicyWiring::FollowKeyFiles() {
   }
 }
 
+void PolicyWiring::WatchFile() {
+  const std::string path = config_.storage.state_dir + "/aurora.db";
+  std::error_code missing;
+  const std::tuple now(std::filesystem::last_write_time(path, missing),
+                       std::filesystem::last_write_time(path + "-wal", missing), std::time(nullptr) / tz::kOffsetStepS);
+  if (std::exchange(watched_, now) != now) {
+    reader_->Look();
+  }
+}
+
 reach::Names PolicyWiring::UnusableProviders() const {
   const std::lock_guard lock(mutex_);
   return unusable_providers_;
@@ -110,10 +123,9 @@ void PolicyWiring::StartReader(std::vector<std::string> jwt_keys) {
   options.placer = &limits_;
   options.region = config_.cluster.region;
   options.jwt_keys = std::move(jwt_keys);
-  options.hosting = hosting_;     // Discovery begins with the reader's first snapshot.
-  if (config_.cluster.enabled) {  // a failover must not depend on an announcement
-    options.announced_poll_every = Duration::Millis(100);
-  }
+  options.hosting = hosting_;  // Discovery begins with the reader's first snapshot.
+  // A failover must not depend on an announcement. Otherwise WatchFile notices what is not announced.
+  options.announced_poll_every = NeedsLease(config_.cluster) ? Duration::Millis(100) : Duration::Seconds(10);
   options.publish = [this](std::shared_ptr<const model::Snapshot> s) { Published(std::move(s)); };
   options.on_state = [this](const snapshot::ReaderState& state) { PolicyState(state); };
   auto reader = std::make_unique<snapshot::Reader>(std::move(options));

@@ -5,9 +5,11 @@
 // until another one is loaded; no snapshot is freed on a loop.
 #pragma once
 
+#include <filesystem>
 #include <memory>
 #include <mutex>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "dataplane/limits/driver/driver.h"
@@ -49,6 +51,9 @@ class PolicyWiring {
   void RetireSnapshots();
   // Puts the keys of providers into effect whose files were reloaded. Call this on every tick.
   void FollowKeyFiles();
+  // Call this once a second. It wakes the reader if aurora.db was written, replaced or deleted, or the clock has
+  // jumped.
+  void WatchFile();
   // True until every provider's models and access token have been requested once.
   bool discovering() const { return !discovery_->first_round_done() || !tokens_->first_round_done(); }
   // Returns the providers that are left out of the policy because this node cannot load them.
@@ -82,6 +87,8 @@ class PolicyWiring {
   ProcessMetrics& metrics_;
   snapshot::ReaderState logged_;  // as the log has it; of the reader's thread
   std::vector<KeyFile> key_files_;
+  // The times of aurora.db and its journal, and the quarter of an hour, at the last WatchFile.
+  std::tuple<std::filesystem::file_time_type, std::filesystem::file_time_type, int64_t> watched_;
   mutable std::mutex mutex_;
   reach::Names unusable_providers_;    // guarded by mutex_
   snapshot::HostingFindings hosting_;  // guarded by mutex_

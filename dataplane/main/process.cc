@@ -16,6 +16,7 @@
 #include "dataplane/main/hosting_survey.h"
 #include "dataplane/main/unknown_parameters.h"
 #include "dataplane/routing/auth/client_credential.h"
+#include "dataplane/server/loop/large_blocks.h"
 #include "dataplane/server/upstream/outbound_proxy.h"
 #include "shared/crypto/random.h"
 #include "shared/crypto/sha256.h"
@@ -31,6 +32,8 @@ namespace {
 constexpr Duration kTick = Duration::Millis(50);
 // Without a cluster nobody waits for the ticks of a node that is ready.
 constexpr Duration kStandaloneTick = Duration::Millis(250);
+// The same while all its loops rest.
+constexpr Duration kIdleTick = Duration::Seconds(1);
 // A node that still does not know what others spent is ready all the same; only keys with limits are refused.
 constexpr Duration kCountingMax = Duration::Seconds(10);
 constexpr size_t kMailboxCapacity = 1024;
@@ -86,15 +89,12 @@ loop::ServerOptions OptionsFrom(const config::Config& config, upstream::Outbound
   if (config.server.tls.enabled()) {
     options.exchange.announced_idle_s = static_cast<uint8_t>(std::min(options.idle_timeout.seconds(), 50.0));
   }
-  options.connections_max =
-      std::max<size_t>(1, static_cast<size_t>(config.server.limits.connections_max) / loops);
+  options.connections_max = std::max<size_t>(1, static_cast<size_t>(config.server.limits.connections_max) / loops);
   options.proxy = std::make_shared<const upstream::OutboundProxy>(std::move(proxy));
   if (config.admin.ForwardOn(config.server.listen)) {
     model::Provider admin;
     admin.name = "admin";
-    admin.host = config::IsWildcardHost(config.admin.rest_listen.host)
-                     ? "127.0.0.1"
-                     : config.admin.rest_listen.host;
+    admin.host = config::IsWildcardHost(config.admin.rest_listen.host) ? "127.0.0.1" : config.admin.rest_listen.host;
     admin.port = config.admin.rest_listen.port;
     options.admin = std::move(admin);
     options.admin_relay_proof = config::RelayProof(config.admin.master_key);
@@ -124,8 +124,7 @@ size_t LoopCount(const config::Server& server) {
 
 Process::Process(config::Config config) : config_(std::move(config)) {}
 
-absl::StatusOr<std::unique_ptr<Process>> Process::Create(config::Config config,
-                                                         std::string_view version) {
+absl::StatusOr<std::unique_ptr<Process>> Process::Create(config::Config config, std::string_view version) {
   std::unique_ptr<Process> process(new Process(std::move(config)));
   AURORA_RETURN_IF_ERROR(process->Open(version));
   return process;
@@ -168,9 +167,8 @@ absl::Status Process::OpenDirectories() {
     std::error_code error;
     std::filesystem::create_directories(directory, error);
     if (error) {
-      return InvalidArgument(
-          directory + ": " + error.message() +
-          ": create it for this user or set storage.state_dir and storage.runtime_dir");
+      return InvalidArgument(directory + ": " + error.message() +
+                             ": create it for this user or set storage.state_dir and storage.runtime_dir");
     }
   }
 
@@ -197,9 +195,8 @@ bool Process::MustReleaseFiles() const {
 }
 
 absl::Status Process::TakeLocks() {
-  auto lock = WithPatience(absl::StatusCode::kUnavailable, [&] {
-    return rolepage::LockFile::Acquire(config_.storage.state_dir + "/dataplane.lock");
-  });
+  auto lock = WithPatience(absl::StatusCode::kUnavailable,
+                           [&] { return rolepage::LockFile::Acquire(config_.storage.state_dir + "/dataplane.lock"); });
   AURORA_RETURN_IF_ERROR(lock.status());
   lock_.emplace(*std::move(lock));
   auto page = WithPatience(absl::StatusCode::kUnavailable, [&] {
@@ -235,14 +232,17 @@ Worker::Options Process::WorkerOptions(size_t index, const loop::ServerOptions& 
   failover_->Wire(worker);
   reach_->Wire(worker);
   jobs_->Wire(worker);
+  worker.on_tick = [this, of_role = std::move(worker.on_tick)](size_t loop) {
+    of_role(loop);
+    HurryTick();
+  };
   return worker;
 }
 
 absl::Status Process::StartWorkers() {
   AURORA_ASSIGN_OR_RETURN(upstream::OutboundProxy proxy, upstream::OutboundProxy::Create(config_.proxy));
-  AURORA_ASSIGN_OR_RETURN(
-      Listeners listeners,
-      BindListeners(config_.server.listen, static_cast<int>(loops_), kPatience, "server.listen"));
+  AURORA_ASSIGN_OR_RETURN(Listeners listeners,
+                          BindListeners(config_.server.listen, static_cast<int>(loops_), kPatience, "server.listen"));
   std::optional<Listeners> peers;
   if (config_.cluster.enabled) {
     auto bound = BindListeners(config_.cluster.peer_listen, static_cast<int>(loops_), kPatience, "cluster.peer_listen");
@@ -273,8 +273,7 @@ absl::Status Process::StartWorkers() {
   for (const auto& worker : workers_.all()) {
     worker->Start();
   }
-  log::Info("listening",
-            {{"address", config_.server.listen.host}, {"port", listeners.port}, {"loops", loops_}});
+  log::Info("listening", {{"address", config_.server.listen.host}, {"port", listeners.port}, {"loops", loops_}});
   return absl::OkStatus();
 }
 
@@ -289,9 +288,9 @@ absl::Status Process::OpenOps() {
   options.host = config_.metrics.dataplane_listen.host;
   options.port = config_.metrics.dataplane_listen.port;
   auto server = WithPatience(absl::StatusCode::kAlreadyExists, [&] {
-    return httpd::Server::Open(
-        loop_, options,
-        [this](httpd::Request request, httpd::Responder responder) { routes_->Respond(request, responder); });
+    return httpd::Server::Open(loop_, options, [this](httpd::Request request, httpd::Responder responder) {
+      routes_->Respond(request, responder);
+    });
   });
   if (!server.ok()) {
     return WithContext("metrics.dataplane_listen: stop the process that listens there or choose another address",
@@ -327,6 +326,7 @@ void Process::Tick() {
   role_->WatchSync(reach_->AwaitsPeers());
   role_->PublishRolePage();
   role_->WatchRolePage(*metrics_);
+  role_->WakeLoopsAtChange();
   policy_->RetireSnapshots();
   policy_->FollowKeyFiles();
   revocations_->ReleaseStored();
@@ -341,26 +341,52 @@ void Process::Tick() {
   };
   ops_.SetCounting(driver.ready() ||
                    (uv::Loop::Now() - started_ > kCountingMax && (!driver.blocked() || needs_no_hub())));
-  workers_.source().SetControlPlaneConnected(page_->ControlPlaneAlive());
+
+  // A control plane that has died may not have announced its last commit.
+  const bool control_plane_runs = page_->ControlPlaneAlive();
+  workers_.source().SetControlPlaneConnected(control_plane_runs);
+  if (std::exchange(control_plane_ran_, control_plane_runs) && !control_plane_runs) {
+    policy_->reader().Look();
+  }
+
   const Instant now = uv::Loop::Now();
   const bool second = now >= second_due_;
   if (second) {
     second_due_ = now + Duration::Seconds(1) - kTick / 2;
     providers_->Look(*capacity_->pools(), now);
     key_watch_.Look(now);
+    policy_->WatchFile();
     jobs_->Tick();
     tls_->Reload(*metrics_);
+    loop::LargeBlocks::OfProcess().Age();
   }
   if (second || !limits_->watched_budgets()) {
     limits_->WatchBudgets(*metrics_);
   }
-  const bool calm = !config_.cluster.enabled && ops_.Answer("/readyz", now).status == 200;
-  tick_->Start(calm ? kStandaloneTick : kTick);
+  ArmTick(now);
   if (phase_ == Phase::kServing && MustReleaseFiles()) {
     log::Warn("this node switches to another cluster");
     BeginDrain(/*grace=*/Duration());
   }
   Advance();
+}
+
+void Process::ArmTick(Instant now) {
+  const bool is_calm = !config_.cluster.enabled && ops_.Answer("/readyz", now).status == 200;
+  const bool is_idle = is_calm && std::ranges::all_of(workers_.all(), &Worker::resting);
+  ticks_slowly_ = is_idle;
+  if (is_idle) {
+    tick_->Start(kIdleTick);
+  } else {
+    tick_->Start(is_calm ? kStandaloneTick : kTick);
+  }
+}
+
+// Runs on each loop that ticks. A request or a new policy may have left work for the main thread.
+void Process::HurryTick() {
+  if (ticks_slowly_.exchange(false)) {
+    (void)mailbox_->Post([this] { tick_->Start(Duration()); });  // A full mailbox only leaves the tick slow.
+  }
 }
 
 void Process::Stopping() {
@@ -454,7 +480,7 @@ Process::~Process() {
   }
   plans_.reset();
   workers_.Clear();
-  restored_.reset();  // It saves now, because the export may outlast the grace period.
+  restored_.reset();   // It saves now, because the export may outlast the grace period.
   telemetry_.reset();  // sends what the workers recorded
   if (capacity_ != nullptr) {
     capacity_->Stop();

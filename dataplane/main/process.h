@@ -9,6 +9,7 @@
 // Errors: Create says in one line what to change; main prints it and exits 2.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -54,8 +55,7 @@ size_t LoopCount(const config::Server& server);
 
 class Process {
  public:
-  static absl::StatusOr<std::unique_ptr<Process>> Create(config::Config config,
-                                                         std::string_view version);
+  static absl::StatusOr<std::unique_ptr<Process>> Create(config::Config config, std::string_view version);
   ~Process();
 
   // When the node switches to another cluster, this object is destroyed and created again.
@@ -77,6 +77,8 @@ class Process {
   void StartMetering();
   void StartPolicy();
   void Tick();
+  void ArmTick(Instant now);
+  void HurryTick();
   void Stopping();
   void BeginDrain(Duration grace);
   bool AwaitsLeaves(Instant now);
@@ -127,7 +129,9 @@ class Process {
   std::unique_ptr<uv::Timer> tick_;
   std::unique_ptr<uv::Signal> term_;
   std::unique_ptr<uv::Signal> interrupt_;
-  Instant second_due_;  // for the work that Tick does once a second
+  std::atomic<bool> ticks_slowly_{false};  // because all loops rested at the last tick
+  bool control_plane_ran_ = false;         // at the last tick
+  Instant second_due_;                     // for the work that Tick does once a second
   Phase phase_ = Phase::kServing;
   Ending ending_ = Ending::kReopen;  // until a signal arrives
   Instant stopping_since_;

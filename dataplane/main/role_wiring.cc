@@ -1,6 +1,7 @@
 #include "dataplane/main/role_wiring.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "shared/log/log.h"
 
@@ -37,6 +38,16 @@ void RoleWiring::PublishRolePage() {
   }
   page_.SetInFlight(static_cast<uint64_t>(std::max<int64_t>(in_flight, 0)));
   watch_.PublishReadiness();
+}
+
+void RoleWiring::WakeLoopsAtChange() {
+  const std::tuple role(page_.close_seq(), ops_.admission(), ops_.cordoned());
+  if (std::exchange(loops_know_, role) == role) {
+    return;
+  }
+  for (const auto& worker : workers_.all()) {
+    worker->TickIfResting();
+  }
 }
 
 // A page that does not match counts as absent. The control plane writes it again when it starts.

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string>
+#include <tuple>
 
 #include "dataplane/limits/driver/driver.h"
 #include "dataplane/main/process_metrics.h"
@@ -27,6 +28,8 @@ class RoleWiring {
   void WatchSync(bool awaits_peers);
   void PublishRolePage();
   void WatchRolePage(ProcessMetrics& metrics);
+  // Call this on every tick, after the three above. Loops that rest do not notice a change of the role themselves.
+  void WakeLoopsAtChange();
   // The loops have been sent all revocations that the control plane holds in memory. Any thread.
   void OnRevocationsHeld() { watch_.OnRevocationsHeld(); }
 
@@ -37,7 +40,8 @@ class RoleWiring {
   limits::Driver& limits_;
   uv::Mailbox& mailbox_;
   probes::RoleWatch watch_;
-  std::string page_problem_;  // as last logged
+  std::string page_problem_;                                    // as last logged
+  std::tuple<uint64_t, exchange::Admission, bool> loops_know_;  // close_seq, the admission and the cordon
 };
 
 }  // namespace aurora::server

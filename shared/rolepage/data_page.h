@@ -37,8 +37,7 @@ class DataPage {
  public:
   // `fresh_nonce`: random, not 0. It is used if no control plane runs or the page has no nonce; otherwise the old nonce
   // stays.
-  static absl::StatusOr<std::unique_ptr<DataPage>> Open(std::string_view path, size_t loops,
-                                                        uint64_t fresh_nonce,
+  static absl::StatusOr<std::unique_ptr<DataPage>> Open(std::string_view path, size_t loops, uint64_t fresh_nonce,
                                                         std::optional<BootId> boot_id = {});
 
   std::string_view problem() const { return HeaderProblem(mapped_.page().header, boot_id_); }
@@ -89,6 +88,8 @@ class DataPage {
   void WakeWaiters() const;
 
   uint64_t start_nonce() const;
+  // Changes whenever the control plane asks the loops to acknowledge a close.
+  uint64_t close_seq() const { return mapped_.page().control.close_seq.load(std::memory_order_acquire); }
   // Loop `i` acknowledges a close. Never call this between a check of the gate and the write that it allows.
   void CopyCloseSeq(size_t i);
   void SetTick(uint64_t now_ns);

@@ -52,6 +52,7 @@ class Limits {
   void SetJobs(std::vector<HeldJob> jobs) { shared_.SetJobs(std::move(jobs)); }
   // True: other credits or imported amounts may apply now, so a new snapshot is needed.
   bool SetTime(int64_t unix_s) { return shared_.SetTime(unix_s); }
+  int64_t import_ends_s() const { return shared_.import_ends_s(); }
   void Clear();  // after Gone() for every key
   // Fills in the places of what was added since the last call, and the snapshot's own fields.
   absl::Status PlaceIn(model::Snapshot& snapshot);

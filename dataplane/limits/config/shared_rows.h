@@ -40,6 +40,8 @@ class SharedRows {
   }
   // True: other credits or imported amounts may apply now.
   bool SetTime(int64_t unix_s);
+  // The Unix time at which the next imported amount stops counting. INT64_MAX: none does.
+  int64_t import_ends_s() const { return time_.stale_from_s; }
   void Clear();
 
   // Whether current() lacks a change. It does so until a draft is accepted.

@@ -7,7 +7,11 @@ namespace aurora::limits {
 void Driver::WithLedger(absl::FunctionRef<void(quota::Keeper&, const quota::Moment&)> call) {
   const std::lock_guard lock(mu_);
   if (keeper_ != nullptr) {
-    call(*keeper_, clock_.Now());
+    const quota::Moment now = clock_.Now();
+    if (resting_) {
+      keeper_->Resume(now);
+    }
+    call(*keeper_, now);
   }
 }
 

@@ -183,6 +183,7 @@ absl::StatusOr<Driver::Placed> Driver::Place(std::span<const quota::Limit> limit
   AURORA_ASSIGN_OR_RETURN(quota::Keeper::Placed placed, keeper_->SetLimits(clock_.Now(), limits, gone));
   placed_ = true;
   UpdateReady(clock_.Now());
+  Wake();  // The keeper may have rested for lack of limits.
   return Placed{placed.generation, std::move(placed.places)};
 }
 
@@ -197,6 +198,33 @@ void Driver::Wake() {
   if (!woken_.exchange(true) && !mailbox_.Post([this] { Step(); })) {
     woken_ = false;
   }
+}
+
+void Driver::SetLoopResting(bool resting) {
+  if (resting) {
+    --working_loops_;
+    return;
+  }
+
+  ++working_loops_;
+  if (resting_) {
+    const std::lock_guard lock(mu_);
+    keeper_->Resume(clock_.Now());
+    resting_ = false;
+    Wake();
+  }
+}
+
+Instant Driver::KeeperDeadline() {
+  // The flag is set before the loops are counted, and a loop counts itself before it reads the flag. So one of the two
+  // threads always sees the other. Without limits, requests need nothing of the keeper.
+  resting_ = placed_;
+  const bool is_needed = placed_ && working_loops_ > 0;
+  if (is_needed || !ready_ || IsClient() || stepping_down_) {
+    resting_ = false;
+    return keeper_->NextDeadline();
+  }
+  return keeper_->NextDeadlineAtRest();
 }
 
 Duration Driver::RetryAfter(quota::Index limit, int64_t units) {
@@ -231,7 +259,7 @@ void Driver::With(F&& call) {
   Send(out_);
   {
     const std::lock_guard lock(mu_);
-    step_.StartAt(std::min(keeper_->NextDeadline(), pacer_.NextDeadline()));
+    step_.StartAt(std::min(KeeperDeadline(), pacer_.NextDeadline()));
   }
   if ((asks_hub_ || stepping_down_) && !leaf_) {
     ChooseHubs();

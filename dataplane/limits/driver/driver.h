@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -55,6 +56,8 @@ struct DriverOptions {
   std::string sessions;              // path of the file with the counts of agent sessions; "": none
   // It is required, and lives longer than the driver, which sets it to the time of the ledger.
   model::UsageClock* usage_clock = nullptr;
+  // It is required. Returns a number that changes with each row that is written to traffic.db.
+  std::function<uint64_t()> usage_rows;
   // Called on the driver's thread with what another node says about a provider. May be empty.
   std::function<void(const health::Hint& hint)> on_hint;
   // The same with its report on providers' quotas, and each second with the nodes that share those.
@@ -97,6 +100,9 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
     serving_ = serving;
   }
 
+  // A loop calls this when it has no request left, and again before it admits the next one.
+  void SetLoopResting(bool resting);
+
   // Tells all nodes that are connected now. From any thread. A hint that is lost is not repeated.
   void TellNodes(const health::Hint& hint);
   void SendReport(quota::NodeId to, std::string report);
@@ -133,6 +139,11 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
     remote::StoredShare share;
     bool new_disk = true;
   };
+  // What the last save of the totals has covered.
+  struct Progress {
+    int64_t complete_until_us = 0;
+    uint64_t usage_rows = 0;
+  };
   enum class Saving : uint8_t { kShare, kChanges, kAll };  // kShare: and the totals if a hub has sent any
 
   bool IsClient() const { return expects_hub_ || asks_hub_; }
@@ -140,6 +151,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // Calls the keeper, then sends what it wants sent.
   template <class F>
   void With(F&& call);
+  Instant KeeperDeadline();  // requires mu_
   void Send(const quota::Outbox& out);
   void SendTo(quota::NodeId node, std::string frame);
   void SendClaims(quota::NodeId node, const remote::Batch& batch);
@@ -173,6 +185,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void SaveShareSoon();
   void SaveMembersSoon();
   bool MaySave();
+  bool IsSaved(const Progress& progress) const;
   void Save(Saving what);
   absl::Status Write(const HubLink::Unsaved& unsaved, std::span<const quota::Total> totals, int64_t complete_until_us);
 
@@ -182,6 +195,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   uv::Mailbox mailbox_;
   std::atomic<bool> ready_{false};
   std::atomic<bool> woken_{false};
+  std::atomic<size_t> working_loops_{options_.loops};
+  std::atomic<bool> resting_{false};  // The keeper's time may be too old for a request.
   std::atomic<bool> speaks_{true};
   std::atomic<bool> expects_hub_{false};
   std::atomic<bool> serving_{false};
@@ -221,6 +236,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   Instant awaits_hubs_since_;
   Instant alone_since_;
   std::unique_ptr<TotalsFile> file_;  // null: the last totals were not written, so all are taken again
+  std::optional<Progress> saved_;     // in file_, by this run
   FramePacer pacer_;
   quota::Outbox out_;
   std::vector<quota::Entry> entries_;

@@ -123,19 +123,35 @@ void Driver::Save(Saving what) {
   }
 }
 
+// Returns true if a start after a kill would rebuild the same totals from the saved progress as from this one.
+bool Driver::IsSaved(const Progress& progress) const {
+  if (!saved_.has_value()) {
+    return false;
+  }
+  if (saved_->complete_until_us == 0 || progress.complete_until_us == 0) {
+    return saved_->complete_until_us == progress.complete_until_us;
+  }
+  const bool clock_went_back = progress.complete_until_us < saved_->complete_until_us;
+  return progress.usage_rows == saved_->usage_rows && !clock_went_back;
+}
+
 // The totals come first, because the share drops its amounts when they have become totals.
 absl::Status Driver::Write(const HubLink::Unsaved& unsaved, std::span<const quota::Total> totals,
                            int64_t complete_until_us) {
   if (file_ == nullptr) {
     AURORA_ASSIGN_OR_RETURN(file_, TotalsFile::Open(options_.totals));
     has_unsaved_members_ = true;
+    saved_.reset();
   }
   if (has_unsaved_members_) {
     AURORA_RETURN_IF_ERROR(file_->SaveMembers(sharing_));
     has_unsaved_members_ = false;
   }
   if (unsaved.totals) {
-    AURORA_RETURN_IF_ERROR(file_->Save(totals, complete_until_us));
+    if (const Progress progress{complete_until_us, options_.usage_rows()}; !totals.empty() || !IsSaved(progress)) {
+      AURORA_RETURN_IF_ERROR(file_->Save(totals, complete_until_us));
+      saved_ = progress;
+    }
     AURORA_RETURN_IF_ERROR(clock_.ForgetEndedPeriods(*file_));
   }
   return unsaved.share_changed ? file_->SaveShare(unsaved.share) : absl::OkStatus();

@@ -94,9 +94,15 @@ int64_t UnsavedSpending::TotalOf(const Spending::key_type& limit, int64_t base) 
   return units_in(saved) + std::max<int64_t>(units_in(unsaved) - grown, 0);
 }
 
-static absl::StatusOr<UnsavedSpending> SpentBetween(const std::string& traffic_path, int64_t after_us,
-                                                    int64_t until_us) {
+static absl::StatusOr<UnsavedSpending> SpentAfter(const std::string& traffic_path, int64_t after_us) {
+  constexpr Duration kRebuildSpan = Duration::Seconds(30);  // three times the interval of saves
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenTrafficForRead(traffic_path));
+
+  // An idle node does not save, so the next save was due only after the first rows that follow the last one.
+  const std::string first_rows =
+      std::format("SELECT coalesce(min(last_id), {0}) FROM usage_batch WHERE last_id > {0}", after_us);
+  const int64_t until_us = db.QueryInt64(first_rows).value_or(after_us) + kRebuildSpan.micros();
+
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(SpentByQuarterHourSql()));
   rows.Bind(1, after_us).Bind(2, until_us);
   UnsavedSpending all;
@@ -115,11 +121,10 @@ static absl::StatusOr<UnsavedSpending> SpentBetween(const std::string& traffic_p
 
 UnsavedSpending FindUnsaved(const std::string& traffic_path, int64_t after_us, quota::NodeId own,
                             std::span<const quota::Total> saved) {
-  constexpr Duration kRebuildSpan = Duration::Seconds(30);  // three times the interval of saves
   if (after_us == 0 || traffic_path.empty()) {
     return {};
   }
-  absl::StatusOr<UnsavedSpending> spent = SpentBetween(traffic_path, after_us, after_us + kRebuildSpan.micros());
+  absl::StatusOr<UnsavedSpending> spent = SpentAfter(traffic_path, after_us);
   if (!spent.ok()) {
     log::Warn("cannot recover limit usage from just before the restart", {{"why", Std(spent.status().message())}});
     return {};

@@ -92,6 +92,7 @@ class Books {
   const std::vector<Index>& active() const { return active_; }
   // Those of them that the keeper visits. It removes a settled one, which returns when it is opened or published.
   std::vector<Awake>& awake() { return awake_; }
+  const std::vector<Awake>& awake() const { return awake_; }
   // The limits with cells that the next frame reports.
   std::vector<Index>& dirty() { return dirty_; }
   const std::array<uint32_t, kWindows>& aside_ppm() const { return aside_ppm_; }

@@ -14,6 +14,7 @@
 // Always, on the keeper's thread
 //   - After each call: send the envelopes of the Outbox in their order, clear it, and ask NextDeadline() again.
 //   - Step() at NextDeadline(), and at once when a Verdict or Settle() says so. More than 125 ms late costs refunds.
+//     While no loop has a request, NextDeadlineAtRest() is enough.
 //   - SetMembers() with a newcomer before Connected() with it, and before anything is sent to it.
 //   - Frames of one link arrive in order. Lost ones are noticed and cost a table.
 //   - Down() only if the other data plane is known not to admit: its lock is free, or the node said Bye.

@@ -56,6 +56,19 @@ Instant Keeper::NextDeadline() const {
   return std::min(schedule_.due(), looked_at_ + kLook);
 }
 
+Instant Keeper::NextDeadlineAtRest() const {
+  if (!books_.awake().empty()) {
+    return NextDeadline();
+  }
+  if (members_.size() == 0) {
+    constexpr Duration kAloneAtRest = Duration::Seconds(10);
+    return looked_at_ + kAloneAtRest;  // No member waits for a frame.
+  }
+
+  // The silence of members is counted in slots, so none may be skipped.
+  return std::min(schedule_.due(), time_.start + Duration::Millis(int64_t{time_.slot} * kSlotMs));
+}
+
 void Keeper::Advance(const Moment& now) {
   time_.at = std::max(time_.at, now.at);
   if (std::exchange(time_.unix_s, now.unix_seconds) != now.unix_seconds) {

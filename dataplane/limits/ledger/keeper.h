@@ -98,6 +98,9 @@ class Keeper {
   // What is due. Calling early is harmless, and right when a Verdict says so.
   void Step(const Moment& now, Outbox& out);
   Instant NextDeadline() const;
+  // The same while no loop has a request. Call Resume() before a loop admits the next one, and then Step().
+  Instant NextDeadlineAtRest() const;
+  void Resume(const Moment& now) { Advance(now); }
 
   // This node may admit: it knows what every node that it reaches knows.
   bool ready() const { return members_.ready(); }

@@ -11,13 +11,13 @@
 #include "dataplane/limits/remote/client.h"
 #include "dataplane/objects/registry/checked_files.h"
 #include "dataplane/routing/capacity/pacer.h"
-#include "dataplane/server/loop/huge_pages.h"
 #include "shared/log/log.h"
 
 namespace aurora::server {
 namespace {
 constexpr size_t kMailboxCapacity = 1024;
 constexpr int kBacklog = 4096;
+constexpr Duration kRestAfter = Duration::Millis(100);
 constexpr std::string_view kBusyResponse =
     "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nx-aurora-not-executed: busy\r\nContent-Length: 0\r\n"
     "Connection: close\r\n\r\n";
@@ -111,7 +111,6 @@ absl::Status Worker::ListenForPeers(Fd fd) {
 }
 
 void Worker::Start() {
-  state_.buffers.PrepareLargeWith(loop::PreferHugePages);
   tick_due_ = uv::Loop::Now() + tick_every_;
   tick_.StartRepeating(tick_every_);
   thread_ = std::thread([this] {
@@ -327,7 +326,20 @@ size_t Worker::client_queued_bytes() const {
   return sum;
 }
 
+void Worker::TickIfResting() {
+  Post([this] {
+    if (resting()) {
+      Tick();
+    }
+  });
+}
+
 void Worker::Tick() {
+  // Every callback sets the time, so one has run if the time is no longer that of the last tick.
+  if (state_.context.now != ticked_at_) {
+    called_at_ = state_.context.now;
+  }
+
   state_.Refresh();
   const Instant now = state_.context.now;
   state_.metrics.lag.Observe(now > tick_due_ ? (now - tick_due_).seconds() : 0);
@@ -352,9 +364,64 @@ void Worker::Tick() {
   if (state_.health.changed()) {
     ReportBreakers();
   }
-  if (++tick_count_ % (Duration::Seconds(1).millis() / tick_every_.millis()) != 0) {
-    return;
+
+  // What the last requests have left to report must not wait for the end of a rest.
+  const bool is_idle = now - called_at_ >= kRestAfter && !HasWork();
+  if (++tick_count_ % (Duration::Seconds(1).millis() / tick_every_.millis()) == 0 || is_idle) {
+    TendEachSecond();
   }
+  ticked_at_ = state_.context.now;
+  if (is_idle && !HasWork()) {
+    Rest();
+  }
+}
+
+bool Worker::HasWork() const {
+  // The handover of a lease waits for a tick of every loop.
+  if (state_.context.gate != nullptr) {
+    return true;
+  }
+  if (state_.draining || providers_recover_ || in_flight() > 0 || !state_.turns.idle()) {
+    return true;
+  }
+  if (failover_ != nullptr && (!failover_->serving().here || !failover_->former_peers().empty())) {
+    return true;
+  }
+  if (detours_ != nullptr && !detours_->former_peers().empty()) {
+    return true;
+  }
+  return pool_.idle_count() < pool_.connection_count() || std::ranges::any_of(connections_, &ClientConnection::busy);
+}
+
+void Worker::Rest() {
+  tick_.StartAt(pool_.NextExpiry());
+  options_.ops->LoopRests(options_.index);
+  resting_.store(true, std::memory_order_relaxed);
+  state_.on_next_refresh = [this] { EndRest(); };
+  if (options_.on_rest) {
+    options_.on_rest(/*resting=*/true);
+  }
+}
+
+// It runs before the callback does anything else, and catches up on what the ticks would have kept current.
+void Worker::EndRest() {
+  resting_.store(false, std::memory_order_relaxed);
+  options_.ops->LoopTicked(options_.index, state_.context.now);
+  tick_due_ = state_.context.now + tick_every_;
+  tick_.StartRepeating(tick_every_);
+
+  if (options_.term) {
+    state_.context.term = options_.term();
+  }
+  if (failover_ != nullptr) {
+    (void)failover_->Refresh();  // No request waits for a change.
+  }
+  if (options_.on_rest) {
+    options_.on_rest(/*resting=*/false);
+  }
+}
+
+void Worker::TendEachSecond() {
   const bool was_cordoned = std::exchange(cordoned_, options_.ops->cordoned());
   if (ports_closed_.load() || (cordoned_ && !was_cordoned)) {
     EndSessions();
@@ -485,6 +552,7 @@ void Worker::ReportProviders(const model::Catalog& catalog) {
   const Instant now = state_.context.now;
   models_.assign(catalog.providers.size(), 0);
   failing_.assign(catalog.providers.size(), 0);
+  providers_recover_ = false;
   for (const model::Model& m : catalog.models) {
     if (m.provider_index < catalog.providers.size() && !model::IsPlaceholder(m)) {
       const health::Target target{catalog.providers[m.provider_index], m.slot};
@@ -503,6 +571,7 @@ void Worker::ReportProviders(const model::Catalog& catalog) {
     for (size_t i = 0; i < std::min<size_t>(provider.credentials.size(), 32); ++i) {
       resting |= state_.health.CooldownEnd(provider.credentials[i].slot) <= now ? 0 : 1LL << i;
     }
+    providers_recover_ = providers_recover_ || resting != 0 || breaker != health::BreakerState::kClosed;
     metrics.resting.Set(resting);
     metrics.circuit_state.Set(breaker == health::BreakerState::kClosed     ? 0
                               : breaker == health::BreakerState::kHalfOpen ? 1

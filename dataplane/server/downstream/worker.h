@@ -2,6 +2,7 @@
 // construction and Listen before Start; afterwards the methods below on any thread, the rest on the loop. Loops share
 // only immutable snapshots (docs/internals/adr/0003-one-owner-thread.md).
 // In a cluster there is a second listener for other nodes. Requests from it are marked as forwarded.
+// A loop without work rests: it does not tick until its next callback (docs/internals/idle.md).
 // Always: applied_seq() names a policy that this loop enforces: its snapshot is in use, and every running request was
 // checked against it.
 #pragma once
@@ -14,21 +15,21 @@
 #include <thread>
 #include <vector>
 
-#include "dataplane/limits/admission/charges.h"
 #include "dataplane/guardrails/engine/source.h"
+#include "dataplane/limits/admission/charges.h"
 #include "dataplane/objects/driver/ledger_client.h"
 #include "dataplane/routing/health/hint.h"
-#include "dataplane/server/loop/detours.h"
-#include "dataplane/server/loop/failover.h"
-#include "dataplane/server/loop/state.h"
-#include "dataplane/translate/response_store/keep_step.h"
 #include "dataplane/server/downstream/client_connection.h"
 #include "dataplane/server/downstream/handlers.h"
 #include "dataplane/server/downstream/listener.h"
 #include "dataplane/server/downstream/running_report.h"
+#include "dataplane/server/loop/detours.h"
+#include "dataplane/server/loop/failover.h"
+#include "dataplane/server/loop/state.h"
 #include "dataplane/server/upstream/peer_warmth.h"
 #include "dataplane/server/upstream/pool.h"
 #include "dataplane/server/upstream/prober.h"
+#include "dataplane/translate/response_store/keep_step.h"
 #include "shared/tls/context.h"
 #include "shared/uv/mailbox.h"
 
@@ -51,9 +52,11 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
     std::shared_ptr<loop::LoopMetrics> metrics;
     probes::Ops* ops = nullptr;
     loop::UsageSink usage;
-    // Called on the loop between callbacks, every kTick, for the role page's close_seq.
+    // Called on the loop between callbacks, every kTick unless the loop rests, for the role page's close_seq.
     std::function<void(size_t index)> on_tick;
-    // The leader's term for new requests, read every kTick. May be empty.
+    // Called on the loop when it begins to rest, and at the start of the callback that ends the rest. May be empty.
+    std::function<void(bool resting)> on_rest;
+    // The leader's term for new requests, read every kTick and after a rest. May be empty.
     std::function<uint64_t()> term;
     // Called on the loop when it enforces a newer policy. May be empty.
     std::function<void()> on_applied;
@@ -83,17 +86,17 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
     // It lives longer than the worker. Null: usage is dated by this node's clock.
     const model::UsageClock* usage_clock = nullptr;
     capacity::Scheduler* capacity = nullptr;  // of all loops; lives longer than the worker. Null: nothing is paced
-    cache::Answers* cache = nullptr;  // of all loops; lives longer than the worker. Null: none
-    restored::Memory* restored = nullptr;  // likewise
+    cache::Answers* cache = nullptr;          // of all loops; lives longer than the worker. Null: none
+    restored::Memory* restored = nullptr;     // likewise
     const telemetry::Recorder* recorder = nullptr;  // of this loop; lives longer than the worker. Null: none
     policy::JwtReader* jwt = nullptr;  // of this loop; lives longer than the worker. Null: clients send API keys only
-    Duration park;  // charges::Charges::Options
+    Duration park;                     // charges::Charges::Options
     // Where translated answers of /v1/responses are kept; null: nowhere. It lives longer than the worker.
     responses::Store* responses = nullptr;
-    bool clustered = false;      // other nodes may have such responses
-    std::string runtime_dir;     // "": the owners of stored objects are not recorded
-    objects::JobServices jobs;   // It is required with runtime_dir.
-    model::TextKeeper texts;  // for workflows that keep the texts of their requests
+    bool clustered = false;     // other nodes may have such responses
+    std::string runtime_dir;    // "": the owners of stored objects are not recorded
+    objects::JobServices jobs;  // It is required with runtime_dir.
+    model::TextKeeper texts;    // for workflows that keep the texts of their requests
     Handlers::Options handlers;
     // used by this loop only; null: other nodes are dialled without TLS
     std::shared_ptr<tls::ClientContext> peer_trust;
@@ -118,6 +121,8 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   void StopAccepting(Duration idle);
   // Cuts running requests and ends the thread. Returns when it has ended.
   void Stop();
+  // Call this when something has changed that the loop reads in its ticks. A loop that rests then ticks once.
+  void TickIfResting();
   // What another loop or another node says about a provider.
   void Hear(health::Hint hint);
   // Runs `task` on the loop. For tests and reports.
@@ -136,6 +141,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   uint64_t applied_seq() const { return applied_seq_.load(std::memory_order_acquire); }
   uint64_t applied_epoch() const { return applied_epoch_.load(std::memory_order_acquire); }
   int64_t in_flight() const { return options_.metrics->InFlight(); }
+  bool resting() const { return resting_.load(std::memory_order_relaxed); }
   // After StopAccepting: no port and no connection is open any more.
   bool drained() const { return ports_closed_.load() && options_.metrics->connections.value() == 0; }
   uint64_t cut_count() const { return cut_count_; }
@@ -171,6 +177,10 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
     return handlers_.Make(route, source, std::move(wake));
   }
   void Tick();
+  void TendEachSecond();
+  bool HasWork() const;
+  void Rest();
+  void EndRest();
   void Adopt(std::shared_ptr<const model::Snapshot> snapshot);
   void ClosePorts(Duration idle, int tries);
   void Shut();
@@ -206,6 +216,10 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   Instant tick_due_ = Instant::Never();
   const Duration tick_every_ = options_.clustered || options_.failover.has_value() ? kTick : kStandaloneTick;
   int64_t tick_count_ = 0;
+  Instant ticked_at_;
+  Instant called_at_;               // the latest callback other than a tick
+  bool providers_recover_ = false;  // At the last ReportProviders, a breaker was not closed or a cooldown was running.
+  std::atomic<bool> resting_{false};
   bool recalled_ = false;  // RecallFailures was called
   std::unique_ptr<uv::TcpListener> listener_;
   std::unique_ptr<uv::TcpListener> peer_listener_;

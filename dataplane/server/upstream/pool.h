@@ -33,8 +33,8 @@ class UpstreamPool {
 
   // Returns a connection for `user`. `*reused`: it can be written at once; otherwise OnUpstreamReady/Failed follows.
   // Null: TLS cannot be set up, and `*problem` says why. `address`: the server of a pool; "": any.
-  UpstreamConnection* Take(const model::Provider& provider, bool fresh, UpstreamUser& user,
-                           bool* reused, std::string* problem, std::string_view address = {});
+  UpstreamConnection* Take(const model::Provider& provider, bool fresh, UpstreamUser& user, bool* reused,
+                           std::string* problem, std::string_view address = {});
   void Release(UpstreamConnection& connection);
   void Close(UpstreamConnection& connection);
 
@@ -45,6 +45,8 @@ class UpstreamPool {
   // Closes connections that were idle for too long or are dead, and reports which providers are in use or do not
   // accept connections. Call it every second.
   void Sweep();
+  // Returns when Sweep can first close a connection, provided that all are idle. Never(): there is none.
+  Instant NextExpiry() const;
   void OnConnected(uint32_t pool_index) { targets_[pool_index]->dials_since = Instant::Never(); }
   void OnConnectFailed(uint32_t pool_index) { Suspect(*targets_[pool_index]); }
   // The provider no longer acknowledges packets on this connection, so the idle ones beside it are discarded.

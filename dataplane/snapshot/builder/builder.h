@@ -80,6 +80,7 @@ class Builder {
   }
   // See Limits::SetTime.
   bool SetTime(int64_t unix_s) { return limits_.SetTime(unix_s); }
+  int64_t import_ends_s() const { return limits_.import_ends_s(); }
 
   // Returns the next Snapshot, which shares unchanged parts with the last one.
   std::shared_ptr<const model::Snapshot> Build(uint64_t seq, std::string revision, uint64_t epoch = 0);

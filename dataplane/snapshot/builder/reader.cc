@@ -1,5 +1,6 @@
 #include "dataplane/snapshot/builder/reader.h"
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <condition_variable>
@@ -16,6 +17,7 @@
 #include "shared/base/status.h"
 #include "shared/schema/aurora_db.h"
 #include "shared/sqlite/database.h"
+#include "shared/time_zone/time_zone.h"
 
 namespace aurora::snapshot {
 namespace {
@@ -35,7 +37,7 @@ struct Stamp {
 
   static Stamp Of(const std::string& path) {
     Stamp stamp;
-    struct stat s {};
+    struct stat s{};
     if (::stat(path.c_str(), &s) == 0) {
       stamp.modified_ns = int64_t{s.st_mtim.tv_sec} * 1'000'000'000 + s.st_mtim.tv_nsec;
     }
@@ -45,6 +47,17 @@ struct Stamp {
     return stamp;
   }
 };
+
+// Returns when the time may next change the policy. Credits end with periods, and in every zone those end at a quarter
+// of an hour.
+Duration UntilTimeMatters(int64_t import_ends_s) {
+  constexpr Duration kCoarseClockLag = Duration::Millis(15);  // of std::time
+  const int64_t now_us =
+      std::chrono::system_clock::now().time_since_epoch() / std::chrono::microseconds(1) - kCoarseClockLag.micros();
+  const int64_t now_s = now_us / 1'000'000;
+  const int64_t period_ends_s = (now_s / tz::kOffsetStepS + 1) * tz::kOffsetStepS;
+  return Duration::Micros(std::clamp(import_ends_s, now_s + 1, period_ends_s) * 1'000'000 - now_us);
+}
 
 FileState StateOf(const absl::Status& status) {
   switch (status.code()) {
@@ -127,6 +140,7 @@ class Reader::Thread {
   void Retire(std::shared_ptr<const model::Snapshot> snapshot) {
     const std::lock_guard lock(mu_);
     retired_.push_back(std::move(snapshot));
+    wake_.notify_all();
   }
 
   ReaderState state() const {
@@ -141,8 +155,9 @@ class Reader::Thread {
       std::vector<std::shared_ptr<const model::Snapshot>> retired;  // freed outside the lock
       std::unique_lock lock(mu_);
       const Duration pause = announced_ && file_ != nullptr ? options_.announced_poll_every : options_.poll_every;
-      wake_.wait_for(lock, std::chrono::microseconds(pause.micros()),
-                     [&] { return stop_ || look_ || !changes_.empty() || !holds_.empty(); });
+      const Duration wait = std::min(pause, UntilTimeMatters(builder_.import_ends_s()));
+      wake_.wait_for(lock, std::chrono::microseconds(wait.micros()),
+                     [&] { return stop_ || look_ || !changes_.empty() || !holds_.empty() || !retired_.empty(); });
       called_ = std::exchange(look_, false);
       announced_ = announced_ || called_;
       unwatched_ = unwatched_ + pause;
@@ -241,8 +256,7 @@ class Reader::Thread {
     AURORA_ASSIGN_OR_RETURN(std::string uid, file.NodeUid());
     AURORA_ASSIGN_OR_RETURN(schema::Position head, schema::HeadPosition(file.db()));
     if (uid.empty()) {
-      return Unavailable(
-          "aurora.db has no node identity yet; waiting for the control plane to finish its start");
+      return Unavailable("aurora.db has no node identity yet; waiting for the control plane to finish its start");
     }
     if (loaded_ && !Continues(uid, head)) {
       return false;
@@ -358,7 +372,9 @@ class Reader::Thread {
   }
 
   bool Lose(const absl::Status& status) {
-    if (!absl::IsUnavailable(status)) {  // busy: the next poll tries again
+    if (absl::IsUnavailable(status)) {
+      announced_ = false;  // The file is busy, so the next poll must come soon.
+    } else {
       file_ = nullptr;
       SetState(StateOf(status), std::string(Std(status.message())));
     }
@@ -383,9 +399,8 @@ class Reader::Thread {
   void Announce(ReaderState next) {
     {
       const std::lock_guard lock(mu_);
-      if (next.file == state_.file && next.detail == state_.detail &&
-          next.problems == state_.problems && next.decrypt_errors == state_.decrypt_errors &&
-          next.sealed_with_other == state_.sealed_with_other) {
+      if (next.file == state_.file && next.detail == state_.detail && next.problems == state_.problems &&
+          next.decrypt_errors == state_.decrypt_errors && next.sealed_with_other == state_.sealed_with_other) {
         return;
       }
       state_ = next;
@@ -414,9 +429,9 @@ class Reader::Thread {
 
   mutable std::mutex mu_;
   std::condition_variable wake_;
-  bool stop_ = false;                                                             // guarded by mu_
-  bool look_ = false;                                                             // guarded by mu_
-  ReaderState state_;                                                             // guarded by mu_
+  bool stop_ = false;                                            // guarded by mu_
+  bool look_ = false;                                            // guarded by mu_
+  ReaderState state_;                                            // guarded by mu_
   std::vector<std::function<void(Builder&)>> changes_;           // of what no file holds; guarded by mu_
   std::vector<std::shared_ptr<const model::Snapshot>> retired_;  // guarded by mu_
   std::vector<Hold> holds_;                                      // guarded by mu_

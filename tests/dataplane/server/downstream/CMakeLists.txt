@@ -1,6 +1,6 @@
 aurora_module(server_harness SOURCES harness.cc DEPS aurora::server_downstream)
-aurora_test(server_test SOURCES early_answer_test.cc fault_test.cc provider_watch_test.cc relay_test.cc reuse_test.cc
-            running_test.cc side_call_test.cc side_calls_test.cc
+aurora_test(server_test SOURCES early_answer_test.cc fault_test.cc provider_watch_test.cc relay_test.cc rest_test.cc
+            reuse_test.cc running_test.cc side_call_test.cc side_calls_test.cc
             DEPS aurora::server_harness LABELS integration)
 aurora_test(server_tls_test
             SOURCES tls_test.cc

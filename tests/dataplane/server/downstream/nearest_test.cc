@@ -21,6 +21,7 @@ void PassTo(Node& node, const std::string& id, uint16_t port) {
 
 void Admit(Node& node, exchange::Admission admission) {
   node.gateway().ops().SetAdmission(admission, false);
+  node.gateway().worker().TickIfResting();
   REQUIRE(Eventually([&] {
     return node.gateway().OnLoop([&] { return node.gateway().worker().state().context.admission; }) == admission;
   }));
