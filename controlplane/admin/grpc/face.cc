@@ -3,29 +3,29 @@
 #include <atomic>
 #include <charconv>
 #include <chrono>
+#include <future>
 #include <map>
 #include <mutex>
 #include <optional>
+#include <thread>
 #include <utility>
 
-#include <grpcpp/alarm.h>
 #include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/grpcpp.h>
-#include <grpcpp/health_check_service_interface.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
-#include <grpcpp/impl/codegen/server_callback_handlers.h>
 #include <grpcpp/impl/codegen/service_type.h>
 #include <grpcpp/resource_quota.h>
 #include <grpcpp/security/tls_certificate_provider.h>
 #include <grpcpp/security/tls_credentials_options.h>
 #include <grpcpp/server_posix.h>
+#include <grpcpp/support/method_handler.h>
 
 #include "absl/strings/str_join.h"
 #include "aurora/v1/admin.pb.h"
+#include "controlplane/admin/grpc/own_socket.h"
 #include "controlplane/admin/handlers/access/serve.h"
 #include "controlplane/admin/handlers/methods.h"
 #include "controlplane/admin/handlers/policy/precondition.h"
-#include "controlplane/admin/grpc/own_socket.h"
 #include "controlplane/key_pair/checked_pair.h"
 #include "shared/log/log.h"
 #include "shared/protojson/valid_text.h"
@@ -50,24 +50,39 @@ grpc::Status ToGrpc(const absl::Status& status) {
           std::string({'\x08', static_cast<char>(status.code())})};
 }
 
-// The answer to a wrong token. It is delayed to slow down guessing, and deletes itself.
-class Refusal final : public grpc::ServerUnaryReactor {
- public:
-  Refusal(grpc::Status status, std::atomic<size_t>* waiting)
-      : status_(std::move(status)), waiting_(waiting) {
-    alarm_.Set(std::chrono::system_clock::now() + std::chrono::microseconds(kLoginDelay.micros()),
-               [this](bool) { Finish(status_); });
-  }
-  void OnCancel() override { alarm_.Cancel(); }
-  void OnDone() override {
-    waiting_->fetch_sub(1);
-    delete this;
-  }
+// A service whose methods take and return bytes. The generated services instantiate gRPC's handler templates once per
+// method, which made this file the slowest of the build.
+// Its methods are synchronous. With the callback API, gRPC 1.51 runs up to 16 threads that wake twice a second each,
+// and that delay the first call after a pause by up to 0.1 s.
+class RawService : public grpc::Service {
+ protected:
+  using Serve = std::function<grpc::Status(grpc::ServerContext&, const grpc::ByteBuffer&, grpc::ByteBuffer&)>;
 
- private:
-  const grpc::Status status_;
-  std::atomic<size_t>* const waiting_;
-  grpc::Alarm alarm_;
+  void Add(const char* path, Serve serve) {
+    auto call = [serve = std::move(serve)](RawService* /*service*/, grpc::ServerContext* context,
+                                           const grpc::ByteBuffer* request,
+                                           grpc::ByteBuffer* response) { return serve(*context, *request, *response); };
+    using Handler = grpc::internal::RpcMethodHandler<RawService, grpc::ByteBuffer, grpc::ByteBuffer>;
+    AddMethod(new grpc::internal::RpcServiceMethod(path, grpc::internal::RpcMethod::NORMAL_RPC,
+                                                   new Handler(std::move(call), this)));
+  }
+};
+
+// Check of grpc.health.v1.Health, because gRPC's own health service uses the callback API.
+class Health final : public RawService {
+ public:
+  Health() {
+    Add("/grpc.health.v1.Health/Check",
+        [](grpc::ServerContext& /*context*/, const grpc::ByteBuffer& request, grpc::ByteBuffer& response) {
+          // The request's only field names a service. It is empty for the server as a whole.
+          if (request.Length() > 0) {
+            return grpc::Status(grpc::StatusCode::NOT_FOUND, "service name unknown");
+          }
+          const grpc::Slice serving(std::string("\x08\x01"));
+          response = grpc::ByteBuffer(&serving, 1);
+          return grpc::Status::OK;
+        });
+  }
 };
 
 // The user behind each descriptor of the unix socket. The kernel reuses a descriptor only after its connection was
@@ -82,8 +97,7 @@ class Peers {
   std::optional<uid_t> Find(std::string_view peer) const {
     int fd = -1;
     if (!peer.starts_with(kPrefix) ||
-        std::from_chars(peer.data() + kPrefix.size(), peer.data() + peer.size(), fd).ec !=
-            std::errc()) {
+        std::from_chars(peer.data() + kPrefix.size(), peer.data() + peer.size(), fd).ec != std::errc()) {
       return std::nullopt;
     }
     const std::lock_guard lock(mutex_);
@@ -97,9 +111,7 @@ class Peers {
   std::map<int, uid_t> uid_of_;
 };
 
-// Registers its methods as the generated service does, but for byte buffers. The generated one instantiates gRPC's
-// handler templates once per method, which made this file the slowest of the build.
-class Service final : public grpc::Service {
+class Service final : public RawService {
  public:
   // `token` null: calls come over the unix socket, and `peers` identifies the caller.
   Service(Handlers* handlers, const TokenCheck* token, logins::LoginWatch* logins, CallCounts* counts,
@@ -111,7 +123,7 @@ class Service final : public grpc::Service {
         peers_(peers),
         oidc_(std::move(oidc)),
         clients_(std::move(clients)) {
-#define AURORA_ADD(name) Add("/aurora.v1.AdminService/" #name, #name);
+#define AURORA_ADD(name) AddAdminMethod("/aurora.v1.AdminService/" #name, #name);
     AURORA_ADMIN_METHODS(AURORA_ADD)
 #undef AURORA_ADD
   }
@@ -123,21 +135,17 @@ class Service final : public grpc::Service {
   // gRPC owns what it points to, until the call is finished.
   struct Call {
     const char* method;
-    grpc::CallbackServerContext* context;
+    grpc::ServerContext* context;
     const grpc::ByteBuffer* request;
     grpc::ByteBuffer* response;
   };
 
-  void Add(const char* path, const char* method) {
-    AddMethod(new grpc::internal::RpcServiceMethod(path, grpc::internal::RpcMethod::NORMAL_RPC, nullptr));
-    MarkMethodRawCallback(added_++, new grpc::internal::CallbackUnaryHandler<grpc::ByteBuffer, grpc::ByteBuffer>(
-                                        [this, method](grpc::CallbackServerContext* context,
-                                                       const grpc::ByteBuffer* request, grpc::ByteBuffer* response) {
-                                          return Serve({method, context, request, response});
-                                        }));
+  void AddAdminMethod(const char* path, const char* method) {
+    Add(path, [this, method](grpc::ServerContext& context, const grpc::ByteBuffer& request,
+                             grpc::ByteBuffer& response) { return Respond({method, &context, &request, &response}); });
   }
 
-  static std::vector<std::string_view> ForwardedFor(const grpc::CallbackServerContext& context) {
+  static std::vector<std::string_view> ForwardedFor(const grpc::ServerContext& context) {
     std::vector<std::string_view> forwarded_for;
     for (auto [line, end] = context.client_metadata().equal_range("x-forwarded-for"); line != end; ++line) {
       forwarded_for.emplace_back(line->second.data(), line->second.size());
@@ -145,7 +153,7 @@ class Service final : public grpc::Service {
     return forwarded_for;
   }
 
-  absl::Status Admit(const grpc::CallbackServerContext& context, Caller* caller) const {
+  absl::Status Admit(const grpc::ServerContext& context, Caller* caller) const {
     if (token_ == nullptr) {
       const std::optional<uid_t> uid = peers_->Find(context.peer());
       if (!uid.has_value()) {
@@ -156,9 +164,8 @@ class Service final : public grpc::Service {
     }
     const auto& metadata = context.client_metadata();
     const auto found = metadata.find("authorization");
-    const std::string_view authorization = found == metadata.end()
-                                               ? std::string_view()
-                                               : std::string_view(found->second.data(), found->second.size());
+    const std::string_view authorization =
+        found == metadata.end() ? std::string_view() : std::string_view(found->second.data(), found->second.size());
     const IpAddress peer = config::ParseAddress(logins::AddressOf(context.peer()));
     const std::vector<std::string_view> forwarded_for = ForwardedFor(context);
     const std::string client = config::AddressText(clients_.trusted_proxies.ClientOf(peer, forwarded_for));
@@ -172,28 +179,27 @@ class Service final : public grpc::Service {
     return status;
   }
 
-  grpc::ServerUnaryReactor* Refuse(const char* method, grpc::CallbackServerContext* context,
-                                   absl::Status why) {
+  grpc::Status Refuse(const Call& call, absl::Status why) {
+    // The response to a wrong token is delayed to slow down guessing.
     if (absl::IsUnauthenticated(why)) {
-      TellIssuer(context);
+      TellIssuer(call.context);
       if (delayed_.fetch_add(1) < kLoginsDelayed) {
-        counts_->Count(method, why.code());
-        return new Refusal(ToGrpc(why), &delayed_);
+        std::this_thread::sleep_for(std::chrono::microseconds(kLoginDelay.micros()));
+      } else {
+        why = ResourceExhausted(kTooManyLogins);
       }
       delayed_.fetch_sub(1);
-      why = ResourceExhausted(kTooManyLogins);
     }
-    counts_->Count(method, why.code());
+
+    counts_->Count(call.method, why.code());
     if (const int64_t seconds = logins::RetryAfter(why); seconds > 0) {
-      context->AddTrailingMetadata("retry-after", std::to_string(seconds));
+      call.context->AddTrailingMetadata("retry-after", std::to_string(seconds));
     }
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    reactor->Finish(ToGrpc(why));
-    return reactor;
+    return ToGrpc(why);
   }
 
   // Where `aurora-ctl login` can sign in.
-  void TellIssuer(grpc::CallbackServerContext* context) const {
+  void TellIssuer(grpc::ServerContext* context) const {
     if (oidc_.enabled()) {
       context->AddTrailingMetadata("aurora-issuer", oidc_.issuer);
       context->AddTrailingMetadata("aurora-client-id",
@@ -202,14 +208,14 @@ class Service final : public grpc::Service {
     }
   }
 
-  // Fills in `caller`, or returns the reactor that rejects the call.
-  grpc::ServerUnaryReactor* Identify(const Call& call, Caller* caller) {
+  // Fills in `caller`, or returns why the call is rejected.
+  absl::Status Identify(const Call& call, Caller* caller) {
     const auto& metadata = call.context->client_metadata();
     if (absl::Status admitted = Admit(*call.context, caller); !admitted.ok()) {
       if (metadata.count("authorization") > 0) {
         handlers_->NoteSignIn(caller->address, false);
       }
-      return Refuse(call.method, call.context, std::move(admitted));
+      return admitted;
     }
     if (const auto node = metadata.find("x-aurora-node"); node != metadata.end()) {
       caller->node_id.assign(node->second.data(), node->second.size());
@@ -221,44 +227,42 @@ class Service final : public grpc::Service {
       caller->if_none_match.assign(tag->second.data(), tag->second.size());
     }
     caller->explicit_zero = metadata.contains("x-aurora-explicit-zero");
-    return nullptr;
+    return absl::OkStatus();
   }
 
-  // `response` is null unless `status` is OK.
-  static void Finish(const Call& call, grpc::ServerUnaryReactor* reactor, CallCounts* counts,
-                     const absl::Status& status, Message* response) {
-    counts->Count(call.method, status.code());
-    if (!status.ok()) {
-      reactor->Finish(ToGrpc(status));
-      return;
+  grpc::Status Finish(const Call& call, const absl::StatusOr<AnyResponse>& response) {
+    counts_->Count(call.method, response.status().code());
+    if (!response.ok()) {
+      return ToGrpc(response.status());
     }
-    if (const std::string tag = EntityTagOf(*response); !tag.empty()) {
+    if (const std::string tag = EntityTagOf(**response); !tag.empty()) {
       call.context->AddTrailingMetadata("etag", tag);
     }
-    protojson::MakeTextValid(*response);
+    protojson::MakeTextValid(**response);
     bool own_buffer = false;
-    reactor->Finish(Codec::Serialize(*response, call.response, &own_buffer));
+    return Codec::Serialize(**response, call.response, &own_buffer);
   }
 
-  grpc::ServerUnaryReactor* Serve(const Call& call) {
+  // It blocks its thread until the handler has replied. gRPC starts further threads for other calls.
+  grpc::Status Respond(const Call& call) {
     const std::unique_ptr<Message> request(FindMethod(call.method)->request->New());
     if (grpc::ByteBuffer bytes = *call.request; !Codec::Deserialize(&bytes, request.get()).ok()) {
-      return nullptr;  // gRPC then responds as it does when a generated service cannot parse a request
+      return {grpc::StatusCode::UNIMPLEMENTED, ""};  // as the generated callback service responds
     }
     Caller caller;
-    if (grpc::ServerUnaryReactor* rejection = Identify(call, &caller)) {
-      return rejection;
+    if (absl::Status identified = Identify(call, &caller); !identified.ok()) {
+      return Refuse(call, std::move(identified));
     }
     if (!(caller.if_match + caller.if_none_match).empty() && !TakesPrecondition(*request)) {
-      return Refuse(call.method, call.context,
-                    InvalidArgument("If-Match: applies only to writes of one policy entity"));
+      return Refuse(call, InvalidArgument("If-Match: applies only to writes of one policy entity"));
     }
-    grpc::ServerUnaryReactor* reactor = call.context->DefaultReactor();
-    ServeAny(*handlers_, caller, *request,
-             [call, reactor, counts = counts_](const absl::StatusOr<AnyResponse>& response) {
-               Finish(call, reactor, counts, response.status(), response.ok() ? response->get() : nullptr);
-             });
-    return reactor;
+
+    const auto finished = std::make_shared<std::promise<grpc::Status>>();
+    std::future<grpc::Status> status = finished->get_future();
+    ServeAny(*handlers_, caller, *request, [this, call, finished](const absl::StatusOr<AnyResponse>& response) {
+      finished->set_value(Finish(call, response));
+    });
+    return status.get();
   }
 
   Handlers* const handlers_;
@@ -268,7 +272,6 @@ class Service final : public grpc::Service {
   const Peers* const peers_;
   const config::Oidc oidc_;
   const GrpcFace::Clients clients_;
-  int added_ = 0;                   // methods
   std::atomic<size_t> delayed_{0};  // refusals whose delayed answer is still due
 };
 
@@ -286,8 +289,12 @@ std::shared_ptr<grpc::ServerCredentials> Credentials(const key_pair::CheckedPair
   return tls_api::TlsServerCredentials(options);
 }
 
-void Common(grpc::ServerBuilder& builder, Service* service) {
+void Common(grpc::ServerBuilder& builder, Service* service, Health* health) {
   builder.RegisterService(service);
+  builder.RegisterService(health);
+  builder.SetSyncServerOption(grpc::ServerBuilder::CQ_TIMEOUT_MSEC, kIdleMs);
+  // Two pollers of one server would keep all sockets of the process to themselves, and pass on each frame of a peer.
+  builder.SetSyncServerOption(grpc::ServerBuilder::MAX_POLLERS, 1);
   builder.SetMaxReceiveMessageSize(kMessageMax);
   builder.SetMaxSendMessageSize(kMessageMax);
   builder.AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, kMetadataMax);
@@ -308,6 +315,8 @@ struct GrpcFace::State {
   std::unique_ptr<key_pair::CheckedPair> pair;  // first, because it must outlive `tcp`
   std::unique_ptr<Service> tcp_service;
   std::unique_ptr<Service> socket_service;
+  Health tcp_health;
+  Health socket_health;
   std::unique_ptr<grpc::Server> tcp;
   std::unique_ptr<grpc::Server> socket;
   Peers peers;
@@ -325,14 +334,13 @@ absl::Status GrpcFace::State::OpenTcp(const Options& options) {
               {{"socket", options.admin.socket}, {"not_served", listen.ToString()}});
     return absl::OkStatus();
   }
-  if (!options.admin.tls.enabled() && !config::IsLoopbackHost(listen.host) &&
-      !options.admin.allow_insecure) {
+  if (!options.admin.tls.enabled() && !config::IsLoopbackHost(listen.host) && !options.admin.allow_insecure) {
     return InvalidArgument("admin.grpc_listen = " + listen.ToString() +
                            " is not loopback: set admin.tls, or admin.allow_insecure = true");
   }
   // gRPC only says that binding failed; this probe finds out why.
-  AURORA_RETURN_IF_ERROR(WithContext("admin.grpc_listen " + listen.ToString(),
-                                     uv::TcpListener::Probe(listen.host, listen.port)));
+  AURORA_RETURN_IF_ERROR(
+      WithContext("admin.grpc_listen " + listen.ToString(), uv::TcpListener::Probe(listen.host, listen.port)));
   if (options.admin.tls.enabled()) {
     auto watched = key_pair::CheckedPair::Watch(options.admin.tls.cert, options.admin.tls.key);
     AURORA_RETURN_IF_ERROR(WithContext("admin.tls", watched.status()));
@@ -341,12 +349,11 @@ absl::Status GrpcFace::State::OpenTcp(const Options& options) {
   tcp_service = std::make_unique<Service>(options.handlers, options.token, options.logins, options.counts, nullptr,
                                           options.admin.oidc, options.clients);
   grpc::ServerBuilder builder;
-  Common(builder, tcp_service.get());
+  Common(builder, tcp_service.get(), &tcp_health);
   builder.AddListeningPort(listen.ToString(), Credentials(pair.get()), &port);
   tcp = builder.BuildAndStart();
   if (tcp == nullptr || port == 0) {
-    return AlreadyExists("admin.grpc_listen " + listen.ToString() +
-                         ": cannot listen (is the port in use?)");
+    return AlreadyExists("admin.grpc_listen " + listen.ToString() + ": cannot listen (is the port in use?)");
   }
   return absl::OkStatus();
 }
@@ -354,24 +361,23 @@ absl::Status GrpcFace::State::OpenTcp(const Options& options) {
 absl::Status GrpcFace::State::OpenSocket(const Options& options) {
   socket_service = std::make_unique<Service>(options.handlers, nullptr, nullptr, options.counts, &peers);
   grpc::ServerBuilder builder;
-  Common(builder, socket_service.get());
+  Common(builder, socket_service.get(), &socket_health);
   socket = builder.BuildAndStart();
   if (socket == nullptr) {
     return InvalidArgument("admin.socket: gRPC cannot serve it");
   }
-  AURORA_ASSIGN_OR_RETURN(
-      listener, OwnSocket::Open(options.admin.socket, options.socket_owner, [this](int fd, uid_t uid) {
-        peers.Set(fd, uid);
-        grpc::AddInsecureChannelFromFd(socket.get(), fd);
-      }));
+  AURORA_ASSIGN_OR_RETURN(listener,
+                          OwnSocket::Open(options.admin.socket, options.socket_owner, [this](int fd, uid_t uid) {
+                            peers.Set(fd, uid);
+                            grpc::AddInsecureChannelFromFd(socket.get(), fd);
+                          }));
   return absl::OkStatus();
 }
 
 GrpcFace::GrpcFace(std::unique_ptr<State> state) : state_(std::move(state)) {}
 
 absl::StatusOr<std::unique_ptr<GrpcFace>> GrpcFace::Open(const Options& options) {
-  // Both must be called before the first server is built. Repeating them does no harm.
-  grpc::EnableDefaultHealthCheckService(true);
+  // It must be called before the first server is built. Repeating it does no harm.
   grpc::reflection::InitProtoReflectionServerBuilderPlugin();
   std::unique_ptr<GrpcFace> face(new GrpcFace(std::make_unique<State>()));
   AURORA_RETURN_IF_ERROR(face->state_->OpenTcp(options));

@@ -1,7 +1,7 @@
 // GrpcFace: aurora.v1.AdminService over TCP, where the caller shows the token, and over the node's own unix socket,
 // where the kernel names the caller's user.
 // Source: proto/aurora/v1/admin.proto; docs/reference/admin-api.md. Thread: Open, Shutdown and destruction on one
-// thread; calls run on gRPC's own.
+// thread; each call occupies one of gRPC's own until it ends.
 // Bounds: messages up to 4 MiB, headers 16 KiB, 100 calls a connection, five idle minutes. A wrong token is answered
 // after kLoginDelay; at most kLoginsDelayed such answers wait.
 // Errors of Open: InvalidArgument (socket path, certificate files), AlreadyExists names the taken port.
@@ -38,7 +38,7 @@ class GrpcFace {
     const TokenCheck* token = nullptr;
     CallCounts* counts = nullptr;
     logins::LoginWatch* logins = nullptr;  // makes addresses wait that send wrong tokens; null: none has to
-    uid_t socket_owner = ::geteuid();  // the user who may use the socket besides root
+    uid_t socket_owner = ::geteuid();      // the user who may use the socket besides root
     Clients clients = {};
   };
 
