@@ -6,6 +6,7 @@
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/failover/frames.h"
 #include "controlplane/cluster/node_db/election_thread.h"
+#include "shared/base/next_multiple.h"
 #include "shared/log/log.h"
 #include "shared/rolepage/boottime.h"
 #include "shared/rolepage/control_writer.h"
@@ -20,6 +21,7 @@ using election::Uid;
 namespace {
 
 constexpr Duration kPollEvery = Duration::Millis(25);
+constexpr Duration kCalmPollEvery = Duration::Millis(100);
 constexpr Duration kCloseLookEvery = Duration::Millis(2);
 // A data plane counts as frozen when its tick, written every 50 ms, is this old in two checks in a row. One check is
 // not enough, because this process may have been the one that paused.
@@ -27,7 +29,9 @@ constexpr uint64_t kFrozenNs = 150'000'000;
 constexpr int kFrozenLooks = 2;
 constexpr size_t kStartsKept = 8;
 
-uint64_t ToNs(Instant at) { return at <= Instant() ? 0 : static_cast<uint64_t>(at.micros()) * 1000; }
+uint64_t ToNs(Instant at) {
+  return at <= Instant() ? 0 : static_cast<uint64_t>(at.micros()) * 1000;
+}
 
 rolepage::Leader ForPage(const LeaderAddress& leader) {
   return {leader.term, leader.node_id, leader.address};
@@ -41,9 +45,13 @@ Failover::Failover(FailoverDeps deps)
       poll_(*deps_.loop, [this] { OnPoll(); }),
       closing_(*deps_.loop, [this] { LookAtClose(); }) {}
 
-Failover::~Failover() { stored_->gone = true; }
+Failover::~Failover() {
+  stored_->gone = true;
+}
 
-Instant Failover::Now() { return Instant::FromMicros(static_cast<int64_t>(rolepage::BoottimeNs() / 1000)); }
+Instant Failover::Now() {
+  return Instant::FromMicros(static_cast<int64_t>(rolepage::BoottimeNs() / 1000));
+}
 
 void Failover::Begin(election::Durable durable) {
   core_ = std::make_unique<election::Election>(deps_.settings, std::move(durable), deps_.seed);
@@ -51,7 +59,7 @@ void Failover::Begin(election::Durable durable) {
   Step([](auto& core, Instant now, Outbox& out) { core.Start(now, out); });
   // A node that joins knows no members yet, so SetMembers would forget the start of the peer that has admitted it.
   Step([this](auto& core, Instant now, Outbox& out) { core.SetMembers(now, members_, out); });
-  poll_.StartRepeating(kPollEvery);
+  poll_.Start(kPollEvery);
 }
 
 void Failover::Carry(Outbox& out) {
@@ -135,8 +143,7 @@ void Failover::SetMembers(const std::vector<election::Member>& members) {
 void Failover::OnPeerTerm(const Uid& uid, uint64_t epoch, election::Term term) {
   std::deque<uint64_t>& starts = starts_[uid];
   // The epoch is noted even before there is a core. Otherwise a later Hello of the same start would count as its first.
-  if (term > kElectionNumberMax ||
-      std::find(starts.begin(), starts.end(), epoch) != starts.end()) {
+  if (term > kElectionNumberMax || std::find(starts.begin(), starts.end(), epoch) != starts.end()) {
     return;
   }
   starts.push_back(epoch);
@@ -247,6 +254,15 @@ void Failover::MoveVote(DataPlane seen) {
   }
 }
 
+// Returns true if no request depends on the next poll, and the data plane cannot count as frozen before a slow one.
+bool Failover::IsCalm() const {
+  if (deps_.gates || is_stopping_ || stepped_down_ || leader_.empty() || data_plane_ != DataPlane::kReady) {
+    return false;
+  }
+  const uint64_t slow_poll_ns = rolepage::BoottimeNs() + ToNs(Instant() + kCalmPollEvery);
+  return deps_.page->Data().value_or(rolepage::DataState()).tick_ns + kFrozenNs >= slow_poll_ns;
+}
+
 void Failover::OnPoll() {
   const DataPlane seen = LookAtDataPlane();
   MoveVote(seen);
@@ -255,6 +271,8 @@ void Failover::OnPoll() {
     Step([&](auto& core, Instant now, Outbox& out) { core.SetDataPlane(now, seen, out); });
   }
   NoteLeader();
+  poll_.StartAt(NextMultiple(uv::Loop::Now(), IsCalm() ? kCalmPollEvery : kPollEvery));
+
   const bool over = role_ != Role::kLeader && role_ != Role::kDraining;
   if (stepped_down_ && (over || Now() >= step_down_end_)) {
     std::exchange(stepped_down_, {})();
@@ -321,7 +339,7 @@ bool Failover::UpdateLeaderAddress(Instant now, const Heard& heard) {
                       now - renewed_at_ < deps_.settings.timers.promise * 2;
   const Uid leader = silent ? page_leader_ : heard.leader;
   const election::Term term = silent ? page_term_ : heard.term;
-  std::string address = leader.empty()                  ? std::string()
+  std::string address = leader.empty()                 ? std::string()
                         : leader == deps_.settings.uid ? deps_.peer_addr
                                                        : deps_.peer_addr_of(leader);
   address = address.empty() && leader == page_leader_ ? page_address_ : address;

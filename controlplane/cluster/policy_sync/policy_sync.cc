@@ -7,6 +7,7 @@
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/policy_sync/replicate_codec.h"
 #include "controlplane/cluster/policy_sync/revocation_holder.h"
+#include "shared/base/next_multiple.h"
 #include "shared/log/log.h"
 #include "shared/schema/aurora_db.h"
 
@@ -368,13 +369,13 @@ void PolicySync::CarryReads(replication::Outbox& out) {
         });
   }
   for (replication::ReadDigest& read : out.digest_reads) {
-    deps_.store->Digest(read.level, std::move(read.kind), read.bucket,
-                        [this, later = later_,
-                         token = read.token](absl::StatusOr<std::vector<replication::DigestEntry>> entries) {
-                          later([this, token, entries = std::move(entries)] {
-                            Step([&](Instant now, auto& o) { core_->OnDigest(now, token, entries, o); });
-                          });
-                        });
+    deps_.store->Digest(
+        read.level, std::move(read.kind), read.bucket,
+        [this, later = later_, token = read.token](absl::StatusOr<std::vector<replication::DigestEntry>> entries) {
+          later([this, token, entries = std::move(entries)] {
+            Step([&](Instant now, auto& o) { core_->OnDigest(now, token, entries, o); });
+          });
+        });
   }
   for (replication::ReadRows& read : out.row_reads) {
     auto rows = std::make_shared<std::vector<replication::WireRow>>();
@@ -443,7 +444,7 @@ void PolicySync::OnLook() {
   verify_.Tick(uv::Loop::Now());
   questions_.Tick(uv::Loop::Now());
   const bool busy = !waits_.empty() || (core_ != nullptr && applied_.up && applied_.seq < core_->head());
-  look_.Start(busy ? kLookBusy : kLookIdle);
+  look_.StartAt(busy ? uv::Loop::Now() + kLookBusy : NextMultiple(uv::Loop::Now(), kLookIdle));
 }
 
 void PolicySync::Arm() {

@@ -6,6 +6,7 @@
 
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/verdicts/actions.h"
+#include "shared/base/next_multiple.h"
 #include "shared/base/status.h"
 #include "shared/rolepage/boottime.h"
 #include "shared/rolepage/control_writer.h"
@@ -31,7 +32,7 @@ void Rotation::Start() {
   if (deps_.self.Exclusive()) {
     SetCordon(CordonScope::kNone);  // the control plane before this one may have run in another mode
   }
-  poll_.StartRepeating(kRotationPoll);
+  poll_.StartAt(NextMultiple(uv::Loop::Now(), kRotationPoll));
 }
 
 template <class Request, class Response>
@@ -132,12 +133,12 @@ traffic::CordonFacts Rotation::cordon() const {
 
 void Rotation::Poll() {
   if (deps_.role.leaving()) {
-    poll_.Stop();
     if (!waiting_.empty()) {
       FinishCordons(Unavailable("it is shutting down"));
     }
     return;
   }
+  poll_.StartAt(NextMultiple(uv::Loop::Now(), kRotationPoll));
 
   // A cordoned node must be back in the balancer by the time that this one is out, so the news cannot wait.
   const rolepage::DataState data = deps_.page.Data().value_or(rolepage::DataState());

@@ -6,6 +6,7 @@
 
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/transport/stream.h"
+#include "shared/base/next_multiple.h"
 #include "shared/log/log.h"
 
 namespace aurora::streams {
@@ -39,7 +40,7 @@ Links::Links(uv::Loop& loop, LinksOptions options, LinksCallbacks callbacks)
       heartbeat_timer_(loop, [this] { OnHeartbeatTimer(); }),
       pulse_timer_(loop, [this] { OnPulse(); }) {
   heartbeat_timer_.StartRepeating(options_.heartbeat_interval);
-  pulse_timer_.StartRepeating(kPulse);
+  pulse_timer_.Start(kPulse);
 }
 
 void Links::SetTargets(const std::vector<Target>& targets) {
@@ -132,8 +133,14 @@ void Links::OnHeartbeatTimer() {
   Arm();
 }
 
-// Sends an empty frame to one peer. Writing it is the event that keeps gRPC's threads awake.
+// Sends an empty frame to one peer. Writing it is the event that keeps gRPC's threads awake, and so is a frame that
+// arrives.
 void Links::OnPulse() {
+  pulse_timer_.StartAt(NextMultiple(Now(), kPulse));
+  if (std::exchange(has_received_, false)) {
+    return;
+  }
+
   for (const auto& [id, entry] : entries_) {
     if (!entry->closing && !entry->uid.empty()) {
       (void)entry->link->Send(v1::ControlFrame());
@@ -193,8 +200,7 @@ void Links::Greet(Entry& entry) {
 
 Admission Links::Admit(const Entry& entry, const v1::Hello& hello) {
   if (!entry.outbound && !hello.dialled_node_id().empty() && hello.dialled_node_id() != options_.mesh.node_id) {
-    return {ByeReason::kWrongNode,
-            "dialled " + hello.dialled_node_id() + ", this is " + options_.mesh.node_id, ""};
+    return {ByeReason::kWrongNode, "dialled " + hello.dialled_node_id() + ", this is " + options_.mesh.node_id, ""};
   }
   // The same uid under another node id means that a state directory was copied. That must be reported.
   if (hello.node_uid() == options_.mesh.uid && hello.node_id() == options_.mesh.node_id) {
@@ -211,8 +217,7 @@ Links::Judgement Links::Judge(Entry& entry, const v1::Hello& hello) {
   Admission admission = Admit(entry, hello);
   const int64_t claimed =
       hello.heartbeat_interval_ms() == 0 ? kIntervalDefaultMs : int64_t{hello.heartbeat_interval_ms()};
-  const Duration interval =
-      std::max(options_.heartbeat_interval, Duration::Millis(std::min(claimed, kIntervalMaxMs)));
+  const Duration interval = std::max(options_.heartbeat_interval, Duration::Millis(std::min(claimed, kIntervalMaxMs)));
   Judgement judgement;
   judgement.peer.uid = hello.node_uid();
   judgement.peer.node_id = hello.node_id();
@@ -236,6 +241,7 @@ void Links::Received(Entry& entry, v1::ControlFrame& frame) {
   if (peer == peers_.end() || !known) {
     return;
   }
+  has_received_ = true;
   mesh_.Touch(Now(), entry.id);
   if (frame.has_heartbeat()) {
     peer->second.heartbeat = std::make_shared<v1::Heartbeat>(frame.heartbeat());
@@ -254,10 +260,9 @@ void Links::DialFailed(const Entry& entry, ByeReason reason, std::string_view me
   const bool first = !failures_.contains(entry.target);
   DialFailure& failure = failures_[entry.target];
   if (!IsRefusal(reason) && (first || failure.reason != reason || failure.message != message)) {
-    log::Warn("peer cannot be reached", {{"peer", entry.target},
-                                         {"address", entry.link->address()},
-                                         {"reason", Name(reason)},
-                                         {"detail", message}});
+    log::Warn(
+        "peer cannot be reached",
+        {{"peer", entry.target}, {"address", entry.link->address()}, {"reason", Name(reason)}, {"detail", message}});
   }
   failure.node_id = entry.target;
   failure.address = entry.link->address();
@@ -285,11 +290,12 @@ void Links::Refused(const Entry& entry, bool by_peer, ByeReason reason, std::str
   refusal.message = std::string(message);
   // A node without a proof dials again and again. The roster tells it once in a while.
   const auto level = reason == ByeReason::kUnproven ? log::Level::kDebug : log::Level::kWarn;
-  log::Write(level, by_peer ? "peer rejected this node" : "rejected a peer", {{"peer", refusal.node_id},
-                                                                         {"uid", refusal.uid},
-                                                                         {"address", refusal.address},
-                                                                         {"reason", Name(reason)},
-                                                                         {"detail", message}});
+  log::Write(level, by_peer ? "peer rejected this node" : "rejected a peer",
+             {{"peer", refusal.node_id},
+              {"uid", refusal.uid},
+              {"address", refusal.address},
+              {"reason", Name(reason)},
+              {"detail", message}});
   callbacks_.refused(refusal);
 }
 
@@ -309,8 +315,8 @@ void Links::IsUp(Entry& entry, const MeshAction& action) {
   if (!again) {
     peer.up = true;
     peer.since = Now();
-    log::Info("peer linked", {{"peer", peer.node_id}, {"uid", peer.uid}, {"address", peer.address},
-                              {"dialled", peer.outbound}});
+    log::Info("peer linked",
+              {{"peer", peer.node_id}, {"uid", peer.uid}, {"address", peer.address}, {"dialled", peer.outbound}});
   }
   if (inserted) {
     ForgetOldest();
@@ -329,10 +335,9 @@ void Links::IsDown(const MeshAction& action) {
   }
   found->second.up = false;
   found->second.since = Now();
-  log::Info("peer link down", {{"peer", action.node_id},
-                               {"uid", action.uid},
-                               {"reason", Name(action.reason)},
-                               {"detail", action.message}});
+  log::Info(
+      "peer link down",
+      {{"peer", action.node_id}, {"uid", action.uid}, {"reason", Name(action.reason)}, {"detail", action.message}});
   callbacks_.down(found->second, action.reason, action.message);
 }
 
