@@ -65,6 +65,8 @@ struct Deps {
   std::function<std::unique_ptr<Executor>(size_t waiting_max, Priority priority)> new_executor;
   // It blocks, so only a task of an Executor may call it.
   std::function<absl::StatusOr<std::string>(const v1::DataPlaneCall&)> call_data_plane;
+  // Returns for how long traffic.db has certainly not been written, so that a service can skip work on an idle node.
+  std::function<Duration()> log_quiet_for = [] { return Duration(); };
 
   // An empty path means that the node does not keep that file.
   std::string policy_path;

@@ -79,6 +79,17 @@ void Keeper::Stop() {
   }
 }
 
+void Keeper::Tick() {
+  if (node_ == nullptr || stopped_) {
+    return;
+  }
+  std::error_code missing;
+  const std::pair now(std::filesystem::last_write_time(source_.path(), missing), node_->store().head());
+  if (std::exchange(ticked_, now) != now && !has_changed_.exchange(true)) {
+    reloads_.Interrupt();
+  }
+}
+
 void Keeper::RequestReload(Reload reload) {
   if (node_ == nullptr || stopped_) {
     reload.reply(FailedPrecondition(stopped_ ? "the node is stopping" : "a witness has no policy; restart it instead"));
@@ -335,6 +346,8 @@ absl::StatusOr<std::vector<std::string>> Keeper::ReloadPolicy(const Declared& fi
 void Keeper::Watch() {
   constexpr int kPauseFactor = 50;
   constexpr Duration kPauseMax = Duration::Seconds(30);
+  // Tick does not see every change, such as one of a file that the settings refer to.
+  constexpr Duration kPauseWithoutChange = Duration::Seconds(10);
 
   // The first comparison is with the file of the start, because it may have to complete the record of that file.
   if (source_.policy() != nullptr) {
@@ -344,7 +357,8 @@ void Keeper::Watch() {
   Instant next_look = uv::Loop::Now() + Duration::Seconds(1);
   while (node_->Sleep({})) {
     const Duration until_review = rollout_ == nullptr ? Duration::Max() : rollout_->Step();
-    const Duration pause = std::clamp(next_look - uv::Loop::Now(), Duration(), until_review);
+    const Instant look_at = has_changed_ || rollout_ != nullptr ? next_look : next_look + kPauseWithoutChange;
+    const Duration pause = std::clamp(look_at - uv::Loop::Now(), Duration(), until_review);
     if (const std::optional<Reload> reload = reloads_.Take(std::chrono::microseconds(pause.micros()))) {
       const absl::StatusOr<std::string> result = ReloadFile(reload->path);
       reload->reply(result.ok() ? result : WithOutcome(result.status()));
@@ -352,9 +366,10 @@ void Keeper::Watch() {
     }
 
     const Instant began = uv::Loop::Now();
-    if (began < next_look || !node_->Sleep({})) {
+    if (began < look_at || !node_->Sleep({})) {
       continue;
     }
+    has_changed_ = false;
     LookAtFile();
 
     // Hundreds of leaves may share the hub that does their dry runs.

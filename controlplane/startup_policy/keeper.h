@@ -6,6 +6,7 @@
 #pragma once
 
 #include <atomic>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -33,6 +34,8 @@ class Keeper {
   // so that whoever waits for the admin API finds it. It then returns failure().
   absl::Status Start(uv::Loop& loop, admin::Handlers& handlers, const identity::OpenedIdentity& identity,
                      std::optional<Bucket> bucket);
+  // Call it on the loop once a second. It has the file compared with the stored policy if either has changed.
+  void Tick();
   // Call it on the loop, before the handlers stop.
   void Stop();
   // Call it on the loop. The reply comes on any thread, or never if the node stops first.
@@ -75,6 +78,8 @@ class Keeper {
   std::unique_ptr<RolloutNode> rollout_node_;
   std::unique_ptr<Rollout> rollout_;
   bool stopped_ = false;
+  std::pair<std::filesystem::file_time_type, schema::Position> ticked_;  // the file and the store at the last tick
+  std::atomic<bool> has_changed_ = true;                                 // since the thread has last read the file
   ReloadQueue reloads_;
   std::atomic<bool> may_serve_ = false;
   mutable std::mutex mutex_;

@@ -28,10 +28,18 @@ class ReloadQueue {
     changed_.notify_one();
   }
 
-  // Returns nothing if no reload arrives in time, or as soon as the queue is closed.
+  // Ends the current or the next wait of Take.
+  void Interrupt() {
+    const std::lock_guard lock(mutex_);
+    interrupted_ = true;
+    changed_.notify_one();
+  }
+
+  // Returns nothing if no reload arrives in time, or as soon as the queue is closed or interrupted.
   std::optional<Reload> Take(std::chrono::nanoseconds patience) {
     std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, patience, [this] { return closed_ || !waiting_.empty(); });
+    changed_.wait_for(lock, patience, [this] { return closed_ || interrupted_ || !waiting_.empty(); });
+    interrupted_ = false;
     if (closed_ || waiting_.empty()) {
       return std::nullopt;
     }
@@ -52,6 +60,7 @@ class ReloadQueue {
   std::condition_variable changed_;
   std::deque<Reload> waiting_;
   bool closed_ = false;
+  bool interrupted_ = false;
 };
 
 }  // namespace aurora::startup_policy

@@ -11,9 +11,9 @@
 namespace aurora::launcher {
 namespace {
 
-constexpr Duration kReapEvery = Duration::Seconds(1);  // SIGCHLD comes at once; this is a net under it
-constexpr Duration kPatience = Duration::Seconds(1);   // then the user is told what Ctrl-C waits for
-constexpr Duration kAtOnce = Duration::Seconds(2);     // for a process that ignores the second signal
+constexpr Duration kReapEvery = Duration::Seconds(60);  // SIGCHLD comes at once; this is a net under it
+constexpr Duration kPatience = Duration::Seconds(1);    // then the user is told what Ctrl-C waits for
+constexpr Duration kAtOnce = Duration::Seconds(2);      // for a process that ignores the second signal
 
 std::string HowItEnded(int status) {
   return WIFSIGNALED(status) ? "was ended by signal " + std::to_string(WTERMSIG(status))
@@ -34,6 +34,12 @@ Supervisor::Supervisor(uv::Loop& loop, config::Environment environment)
           std::fprintf(stderr, "aurora: waiting for running requests; press Ctrl-C again to stop now\n");
         }
       }) {
+  // The program that started this one may have left the signal blocked.
+  sigset_t child_ended;
+  sigemptyset(&child_ended);
+  sigaddset(&child_ended, SIGCHLD);
+  pthread_sigmask(SIG_UNBLOCK, &child_ended, nullptr);
+
   look_.StartRepeating(kReapEvery);
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/admin/usage/log_watch.h"
 #include "controlplane/admin/usage/worker.h"
 
 namespace aurora::admin {
@@ -75,6 +76,8 @@ service::Deps SystemDeps(const config::Config& config, store::Store& store, std:
   deps.store = std::make_shared<ThreadedStore>(store);
   deps.new_executor = NewWorker;
   deps.call_data_plane = [&config](const v1::DataPlaneCall& call) { return traffic::CallDataPlane(config, call); };
+  const auto log = std::make_shared<traffic::LogWatch>(config.storage.state_dir + "/traffic.db");
+  deps.log_quiet_for = [log] { return log->QuietFor(); };
   return deps;
 }
 

@@ -17,10 +17,19 @@ namespace aurora::traffic {
 TrafficEvents::TrafficEvents(store::Store* store, std::string traffic_path)
     : store_(store), path_(std::move(traffic_path)), worker_(1) {}
 
+// A commit becomes visible some time after its write, so the file is read again after one, and then now and again.
+bool TrafficEvents::MayHaveNews() {
+  constexpr Duration kReadAfterWrite = Duration::Seconds(3);
+  constexpr uint64_t kIdleLooksPerRead = 30;
+  return watch_.QuietFor() < kReadAfterWrite || is_behind_ || ++looks_ % kIdleLooksPerRead == 0;
+}
+
 void TrafficEvents::Look() {
-  if (busy_.exchange(true)) {
+  if (busy_ || !MayHaveNews()) {
     return;
   }
+  busy_ = true;
+  is_behind_ = true;
   Worker::Task task = [this](bool run) {
     if (run) {
       Copy().IgnoreError();  // the next call tries again, and the store tells of its own problems
@@ -56,6 +65,7 @@ absl::Status TrafficEvents::Copy() {
   }
   AURORA_ASSIGN_OR_RETURN(const std::vector<TrafficEvent> events, EventsAfter(path_, last_, kEventsPerLook));
   if (events.empty()) {
+    is_behind_ = false;
     return absl::OkStatus();
   }
   std::promise<absl::Status> done;

@@ -2,6 +2,7 @@
 // Source: docs/internals/request-log.md. Thread: Tick and Stop on one. Errors: logged once, and retried.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 
 #include "absl/status/status.h"
@@ -17,11 +18,14 @@ class IndexKeeper final : public service::Service {
   void Stop() override { worker_->Stop(); }
 
  private:
+  bool IsIdle() const;
   void Step();
 
   const service::Deps& deps_;
   service::Interval update_{Duration::Seconds(10)};
-  absl::Status last_status_;  // on the worker's thread
+  service::Interval idle_update_{Duration::Seconds(3600)};
+  std::atomic<bool> is_current_ = false;  // The last step has found nothing to do.
+  absl::Status last_status_;              // on the worker's thread
   const std::unique_ptr<service::Executor> worker_ = deps_.new_executor(1, service::Priority::kIndexing);
 };
 

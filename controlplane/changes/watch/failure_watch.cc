@@ -21,6 +21,8 @@ namespace {
 
 constexpr int64_t kRelayedSeconds = 10;
 constexpr int64_t kSourceSeconds = 120;
+constexpr Duration kIdleAfter = Duration::Seconds(30);
+constexpr int64_t kIdleReadEveryMs = 14'000;
 constexpr int64_t kAlarmsValidMs = 30'000;  // on a leaf that has lost its hubs
 constexpr size_t kRelayedBytesMax = 500'000;
 constexpr size_t kSuspectChangesMax = 200;
@@ -87,6 +89,13 @@ void FailureWatch::ReadOwn() {
   if (now_s == own_read_ms_ / 1000) {  // no further second is complete, or the last call has just timed out
     return;
   }
+
+  // Every request that is counted gets a row in the log. The rare calls remain for a disk that takes no rows.
+  const bool is_idle = deps_.log_quiet_for() >= kIdleAfter && !detector_.has_failures();
+  if (is_idle && std::abs(deps_.unix_ms() - own_read_ms_) < kIdleReadEveryMs) {
+    return;
+  }
+
   std::erase_if(sources_, [now_s](const auto& one) { return std::abs(now_s - one.second.until_s) > kSourceSeconds; });
   const std::string& self = deps_.config->cluster.node_id;
   v1::DataPlaneCall call;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-
 namespace aurora::store {
 namespace {
 
@@ -15,9 +14,9 @@ constexpr int kCorruptRetryFactor = 30;
 constexpr std::chrono::milliseconds kReadPatience(10);
 
 uint64_t SystemMs() {
-  return static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(
-                                   std::chrono::system_clock::now().time_since_epoch())
-                                   .count());
+  return static_cast<uint64_t>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
+          .count());
 }
 
 double SecondsSince(SteadyClock::time_point begin) {
@@ -33,7 +32,8 @@ Store::Thread::Thread(StoreOptions options)
         }
         return std::move(options);
       }()),
-      thread_([this] { return Turn(); }, options_.watch_every) {}
+      // The services read once a second. A timeout that is a little longer does not expire just before each read.
+      thread_([this] { return Turn(); }, options_.watch_every * 5 / 4) {}
 
 // The destructor of thread_ then finishes the queue.
 Store::Thread::~Thread() {
@@ -48,8 +48,7 @@ void Store::Thread::Push(Item item) {
     if (stop_) {
       refused = Unavailable("the store is stopping");
     } else if (queue_.size() + bulk_.size() >= kQueueMax) {
-      refused = ResourceExhausted("the store's queue is full (" + std::to_string(kQueueMax) +
-                                  " requests)");
+      refused = ResourceExhausted("the store's queue is full (" + std::to_string(kQueueMax) + " requests)");
     } else {
       queued_writes_ += !item.bulk && item.apply ? 1U : 0U;
       (item.bulk ? bulk_ : queue_).push_back(std::move(item));
@@ -164,8 +163,8 @@ bool Store::Thread::Turn() {
 
 void Store::Thread::TryOpen() {
   const auto every = std::chrono::microseconds(options_.watch_every.micros());
-  absl::StatusOr<std::unique_ptr<Writer>> writer = Writer::Open(
-      options_, options_.wall_ms(), [this](double seconds) { metrics_.checkpoint.Observe(seconds); });
+  absl::StatusOr<std::unique_ptr<Writer>> writer =
+      Writer::Open(options_, options_.wall_ms(), [this](double seconds) { metrics_.checkpoint.Observe(seconds); });
   if (writer.ok()) {
     writer_ = *std::move(writer);
     {
@@ -286,8 +285,7 @@ void Store::Thread::JoinQueued(std::deque<Item>& batch, std::vector<absl::Status
   answers.resize(batch.size());
 }
 
-absl::Status Store::Thread::ApplyBatch(std::deque<Item>& batch,
-                                       std::vector<absl::Status>& answers) {
+absl::Status Store::Thread::ApplyBatch(std::deque<Item>& batch, std::vector<absl::Status>& answers) {
   const auto until = SteadyClock::now() + std::chrono::microseconds(kCommitWindow.micros());
   absl::Status status;
   size_t i = 0;

@@ -70,18 +70,27 @@ void Sender::Stop() {
 }
 
 void Sender::Tick() {
-  if (deps_.unix_ms() < reading_until_ms_) {
+  if (deps_.unix_ms() < *reading_until_ms_) {
     return;
   }
-  reading_until_ms_ = deps_.unix_ms() + kReplyWithinMs;
+  *reading_until_ms_ = deps_.unix_ms() + kReplyWithinMs;
+
   const auto stored = std::make_shared<Stored>();
+  const bool has_work = !queue_.deliveries().empty() || unshared_ || unsaved_;
+  const bool is_idle = event_seq_.has_value() && webhooks_.empty() && !has_work;
+  auto on_read = [this, stored, is_idle, reading = reading_until_ms_](absl::Status status) {
+    // Without webhooks and events, the result is not worth waking the loop.
+    if (is_idle && stored->webhooks.empty() && stored->events.empty()) {
+      *reading = 0;
+      return;
+    }
+    (void)mailbox_.Post([this, stored, status = std::move(status)] {
+      *reading_until_ms_ = 0;
+      status.ok() ? OnRead(*stored) : Advance();
+    });
+  };
   deps_.store->Read([stored, seq = event_seq_](store::Reader& reader) { return stored->Read(reader, seq); },
-                    [this, stored](const absl::Status& status) {
-                      (void)mailbox_.Post([this, stored, status] {
-                        reading_until_ms_ = 0;
-                        status.ok() ? OnRead(*stored) : Advance();
-                      });
-                    });
+                    std::move(on_read));
 }
 
 void Sender::OnRead(Stored& stored) {

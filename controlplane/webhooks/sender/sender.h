@@ -61,13 +61,14 @@ class Sender {
   Queue queue_;
   std::optional<int64_t> event_seq_;  // of the last event that was read; absent: the stored queue is not loaded yet
   int64_t alone_after_ms_ = 0;        // until then, a node that has just started sends only after a hub has responded
-  int64_t reading_until_ms_ = 0;      // a read of the store is under way
-  int64_t merging_until_ms_ = 0;      // a merge is
+  int64_t merging_until_ms_ = 0;      // a merge is under way
   bool unshared_ = false;             // the hubs lack a change of the queue
   bool unsaved_ = false;
   bool sends_ = false;             // by the last merge
   std::set<std::string> busy_;     // the webhooks with a running attempt
   std::set<std::string> failing_;  // those whose last attempt has failed
+  // A read of the store is under way. The store's thread may clear it after this object is gone.
+  const std::shared_ptr<std::atomic<int64_t>> reading_until_ms_ = std::make_shared<std::atomic<int64_t>>(0);
   std::atomic<bool> stopping_{false};
   std::unique_ptr<traffic::Worker> requests_;  // null until the first one
 };
