@@ -8,7 +8,7 @@ import pytest
 from dashboard.test_dashboard import look, quiet, sign_in
 from support.diskless import MASTER_KEY, await_one_cluster, await_ready, kill, terminate
 from support.node import BIN, until
-from support.upstream import Upstream
+from support.upstream import Mock
 
 FILE = """
 policy:
@@ -116,19 +116,17 @@ def test_a_rollback_over_two_deployments_removes_the_keys_that_they_have_added(d
 
 
 def test_a_task_with_a_mistyped_provider_key_stays_unready_and_changes_nothing(deployment, tmp_path):
-    def serve(connection):
-        while head := connection.read_head():
-            connection.read_body(head)
-            if "bearer sk-right" not in head.lower():
-                connection.answer(status=401)
-            else:
-                connection.answer(json.dumps({"data": [{"id": "demo"}]} if head.startswith("GET") else COMPLETION))
+    def serve(connection, call):
+        if "bearer sk-right" not in call.head.lower():
+            connection.answer(status=401)
+        else:
+            connection.answer(json.dumps({"data": [{"id": "demo"}]} if call.method == "GET" else COMPLETION))
 
     def start(provider_key):
         return deployment.start(1, "--config", str(path), PROVIDER_KEY=provider_key, APP_KEY=key, **QUICK_STOP)[0]
 
-    provider, key, path = Upstream(serve), "sk_aur_" + "d" * 43, tmp_path / "aurora.yaml"
-    path.write_text(PROVIDER_FILE % f"http://{provider.host}:{provider.port}/v1")
+    provider, key, path = Mock(serve), "sk_aur_" + "d" * 43, tmp_path / "aurora.yaml"
+    path.write_text(PROVIDER_FILE % f"{provider.url}/v1")
     try:
         old = start("sk-right-1111")
         await_ready(old)

@@ -7,7 +7,7 @@ import tempfile
 from typing import Any
 
 import pytest
-from support.native_clouds import Call, Json, NativeClouds, native_clouds, without_network
+from support.native_clouds import CloudCall, Json, NativeClouds, native_clouds, without_network
 from support.polyglot import next_step
 
 from clients.soak_agents import claude_code, installed  # noqa: F401
@@ -34,7 +34,7 @@ def variables_of(mode: str, url: str) -> dict[str, str]:
     }
 
 
-def work(clouds: NativeClouds, mode: str, url: str, key: str) -> tuple[Json, list[Call]]:
+def work(clouds: NativeClouds, mode: str, url: str, key: str) -> tuple[Json, list[CloudCall]]:
     """Returns Claude Code's own report, and what the provider has received."""
     clouds.calls = []
     with tempfile.TemporaryDirectory(prefix="aurora-e2e-") as home:
@@ -51,7 +51,7 @@ def work(clouds: NativeClouds, mode: str, url: str, key: str) -> tuple[Json, lis
             timeout=180,
         )
     assert "It says: one two" in done.stdout, done.stdout + done.stderr
-    return json.loads(done.stdout), clouds.calls
+    return json.loads(done.stdout), [call for call in clouds.calls if call.route]
 
 
 def fields_of(value: Any) -> Any:
@@ -77,7 +77,7 @@ def test_claude_code_sends_and_costs_the_same_as_without_the_gateway(mode: str) 
             report, calls = work(clouds, mode, clouds.node.url, clouds.key)
 
             assert clouds.routes() == ["invoke" if cloud == "bedrock" else cloud] * 3
-            assert [fields_of(call.body) for call in calls] == [fields_of(call.body) for call in direct], cloud
+            assert [fields_of(call.json()) for call in calls] == [fields_of(call.json()) for call in direct], cloud
             if cloud in (mode, "azure"):
                 assert [call.betas for call in calls] == [call.betas for call in direct], cloud
             billed = sum(int(row["cost_nano_usd"]) for row in clouds.rows(3)) / 1e9

@@ -66,7 +66,7 @@ def start_batch(client, file):
 
 
 def vendors_called(clouds):
-    return {call.path.split("/")[1] for call in clouds.calls if not call.path.endswith("/models")}
+    return {call.provider for call in clouds.calls}
 
 
 def test_an_alias_lists_what_all_of_its_targets_offer(clouds):

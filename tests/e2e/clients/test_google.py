@@ -92,18 +92,12 @@ def send_part(rig: Rig, url: str, content: bytes = b"hi", offset: int = 0, **hea
     return request(rig.cluster.nodes[1].proxy, "POST", f"/upload/v1beta/files?{urlsplit(url).query}", content, headers)
 
 
-def relayed_calls(rig: Rig) -> int:
-    """Leaves out the calls with which a node reads a batch in the background. They have no header of the SDK."""
-    calls = rig.google.calls
-    return sum(one.method != "GET" or "/batch" not in one.path or "x-goog-api-client" in one.headers for one in calls)
-
-
 def rejected(rig: Rig, message: str, *uses: Callable[[], object]) -> None:
-    before = relayed_calls(rig)
+    before = rig.google.seen()
     for use in uses:
         with pytest.raises(Exception, match=message):
             use()
-    assert relayed_calls(rig) == before
+    assert rig.google.seen() == before
 
 
 def text_of(events: list[Any]) -> str:

@@ -2,51 +2,38 @@
 
 import json
 import signal
-import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager, suppress
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from contextlib import closing, contextmanager
 
 import pytest
 from support.elastic import PLANES, elastic, eventually
 from support.failover import ActivePassive
-from support.node import Node, free_address, until
+from support.node import Node, until
 from support.released import LATEST, Versioned, programs
 from support.sick_nodes.rig import Rig
 from support.sick_nodes.rows import reset
 from support.sick_nodes.sandbox import sandboxed
+from support.upstream import Call, Connection, Mock
 
 SUPERVISED = {"AURORA_SERVER_STOP_TIMEOUT": "660s", "AURORA_SERVER_DRAIN_GRACE": "5s"}
 
 
-class TenMinutes(BaseHTTPRequestHandler):
+def stream_ten_minutes(connection: Connection, _call: Call) -> None:
     """Streams by the clock. The many short pauses of the demo provider grow on a busy host."""
-
-    def do_POST(self) -> None:
-        self.rfile.read(int(self.headers["content-length"]))
-        self.send_response(200)
-        self.send_header("content-type", "text/event-stream")
-        self.end_headers()
-
-        ends = time.monotonic() + 600
-        with suppress(ConnectionError):
-            while (left := ends - time.monotonic()) > 0:
-                self.wfile.write(b'data: {"choices":[{"index":0,"delta":{"content":"word "}}]}\n\n')
-                time.sleep(min(left, 5))
-            self.wfile.write(b'data: {"choices":[{"index":0,"delta":{},"finish_reason":"stop"}]}\n\ndata: [DONE]\n\n')
-
-    def log_message(self, *_: object) -> None:
-        pass
+    connection.send("HTTP/1.0 200 OK\r\ncontent-type: text/event-stream\r\n\r\n")
+    ends = time.monotonic() + 600
+    while (left := ends - time.monotonic()) > 0:
+        connection.send('data: {"choices":[{"index":0,"delta":{"content":"word "}}]}\n\n')
+        time.sleep(min(left, 5))
+    connection.send('data: {"choices":[{"index":0,"delta":{},"finish_reason":"stop"}]}\n\ndata: [DONE]\n\n')
 
 
 @contextmanager
 def supervised(mode: str) -> Iterator[ActivePassive]:
-    host = free_address()
-    provider = ThreadingHTTPServer((host, 9800), TenMinutes)
-    threading.Thread(target=provider.serve_forever, daemon=True).start()
-    toml = f'[providers.slow]\ntype = "openai"\nbase_url = "http://{host}:9800/v1"\napi_key = "k"\nmodels = ["m"]\n'
+    provider = Mock(stream_ten_minutes, keep_alive=False)
+    toml = f'[providers.slow]\ntype = "openai"\nbase_url = "{provider.url}/v1"\napi_key = "k"\nmodels = ["m"]\n'
 
     cluster = ActivePassive(mode=mode, toml=toml, **SUPERVISED)
     try:
@@ -59,7 +46,7 @@ def supervised(mode: str) -> Iterator[ActivePassive]:
         yield cluster
     finally:
         cluster.stop()
-        provider.shutdown()
+        provider.stop()
         provider.server_close()
 
 

@@ -8,7 +8,7 @@ from support.browser import Browser
 from support.node import Node
 from support.plans import apply, document, key_document, rest
 from support.released import admin
-from support.upstream import Upstream
+from support.upstream import Mock
 
 from dashboard.test_dashboard import act, look, quiet, sign_in
 from dashboard.test_dashboard_usage import saved
@@ -99,11 +99,11 @@ def test_a_revoked_key_is_deleted(browser: Browser, shared: Node) -> None:
 def test_a_webhook_is_tested(browser: Browser, shared: Node) -> None:
     statuses, bodies = [200, 503], []
 
-    def serve(connection) -> None:
-        bodies.append(connection.read_body(connection.read_head()))
+    def serve(connection, call) -> None:
+        bodies.append(call.body)
         connection.answer(status=statuses.pop(0), headers="connection: close\r\n")
 
-    receiver = Upstream(serve, shared.host)
+    receiver = Mock(serve, host=shared.host, keep_alive=False)
     try:
         url = f"http://{shared.host}:{receiver.port}/hook"
         apply(shared, document("Webhook", "pager", url=url, format="slack", events=["backup_failed"]))

@@ -14,17 +14,17 @@ from urllib.parse import parse_qsl, urlencode, urlsplit
 
 import pytest
 from support.node import BIN, request, until
-from support.upstream import Certificates, ConnectProxy, Upstream
+from support.upstream import Certificates, ConnectProxy, Mock
 
 from developer.machine import BOTH, PROGRAMS, Machine, finish, shown
 
 with_windows = pytest.mark.parametrize("machine", (*BOTH, "win32"), indirect=True)
 
 
-class Gateway(Upstream):
+class Gateway(Mock):
     def __init__(self, url=None, **more):
-        super().__init__(self.respond, **more)
-        self.url = url or f"http://{self.host}:{self.port}"
+        super().__init__(keep_alive=False, **more)
+        self.url = url or self.url
         paths = {
             "authorization": "authorize",
             "revocation": "revoke",
@@ -35,9 +35,8 @@ class Gateway(Upstream):
         self.forms, self.faults, self.open = [], [], threading.Event()
         self.open.set()
 
-    def respond(self, connection):
-        head = connection.read_head()
-        path, form = head.split()[1], dict(parse_qsl(connection.read_body(head).decode()))
+    def handle(self, connection, call):
+        path, form = call.target, dict(parse_qsl(call.body.decode()))
         if path == "/.well-known/oauth-authorization-server":
             return connection.answer(json.dumps(self.metadata))
         assert form.pop("client_id") == "aurora-cli"

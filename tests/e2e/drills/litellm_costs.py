@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Any
 
 from support.node import BIN, Node, until
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 Json = dict[str, Any]
 CATALOG = Path(__file__).parents[3] / "shared/catalog/models.jsonl"
@@ -135,14 +135,12 @@ def cost_in_litellm(case: Case) -> float:
     return float(sum(costs))
 
 
-def echo(connection: Connection) -> None:
+def echo(connection: Connection, call: Call) -> None:
     """Responds with the text of the request's message."""
-    while head := connection.read_head():
-        body = connection.read_body(head)
-        if head.startswith("GET"):
-            connection.answer("{}", 404)
-        else:
-            connection.answer(json.loads(body)["messages"][0]["content"])
+    if call.method == "GET":
+        connection.answer("{}", 404)
+    else:
+        connection.answer(call.json()["messages"][0]["content"])
 
 
 def send(node: Node, key: str, case: Case) -> str:
@@ -169,7 +167,7 @@ def logged_costs(node: Node, count: int) -> dict[str, float]:
 
 def measure(cases: list[Case]) -> None:
     # The catalog is searched by the provider's name first, so one protocol serves for all services.
-    upstream = Upstream(echo)
+    upstream = Mock(echo)
     settings = f'type = "together"\nbase_url = "http://{upstream.host}:{upstream.port}/v1"\napi_key = "k"\n'
     node = Node("".join(f"[providers.{name}]\n{settings}" for name in {case.service for case in cases}))
     try:

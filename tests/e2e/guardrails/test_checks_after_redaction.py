@@ -16,18 +16,15 @@ VALUES_MAX = 1 << 20  # of a JSON document, in which a list of numbers is one va
 class Judging(Recording):
     """Its webhook blocks BAD, and masks PRIVATE."""
 
-    def serve(self, connection):
-        if (head := connection.read_head()) is None:
-            return
-        body = connection.read_body(head)
-        if head.startswith("POST /hook"):
-            texts = [text.replace(PRIVATE, "[MASK]") for text in json.loads(body)["texts"]]
-            action = "block" if BAD.encode() in body else "replace"
+    def serve(self, connection, call):
+        if call.head.startswith("POST /hook"):
+            texts = [text.replace(PRIVATE, "[MASK]") for text in call.json()["texts"]]
+            action = "block" if BAD.encode() in call.body else "replace"
             connection.answer(json.dumps({"action": action, "texts": texts}), headers=CLOSE)
-        elif head.startswith("GET"):
+        elif call.method == "GET":
             connection.answer('{"data":[]}', headers=CLOSE)
         else:
-            self.received = body
+            self.received = call.body
             self.respond(connection)
 
 

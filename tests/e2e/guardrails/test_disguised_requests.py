@@ -22,18 +22,15 @@ class Recording(Rig):
     MODELS = ["m", "z", "exempt", "c-v1:0", "c@1", "models/g", "publishers/google/models/h", "phi"]
     received = None
 
-    def serve(self, connection):
-        if (head := connection.read_head()) is None:
-            return
-        body = connection.read_body(head)
-        if head.startswith(("POST /hook/replace", "POST /hook/block")) and EMAIL in str(body):
-            texts = [text.replace(f"<{EMAIL}>", "").replace(EMAIL, "X") for text in json.loads(body)["texts"]]
-            action = head.split()[1].removeprefix("/hook/")
+    def serve(self, connection, call):
+        if call.head.startswith(("POST /hook/replace", "POST /hook/block")) and EMAIL in str(call.body):
+            texts = [text.replace(f"<{EMAIL}>", "").replace(EMAIL, "X") for text in call.json()["texts"]]
+            action = call.target.removeprefix("/hook/")
             connection.answer(json.dumps({"action": action, "texts": texts}), headers=CLOSE)
-        elif head.startswith("POST /hook") or head.startswith("GET") and "/models" in head:
+        elif call.head.startswith("POST /hook") or call.method == "GET" and "/models" in call.head:
             connection.answer('{"action":"allow","data":[]}', headers=CLOSE)
         else:
-            self.received = str(body)
+            self.received = str(call.body)
             self.respond(connection)
 
     def put(self, kind, name, **spec):

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 import pytest
 from limits.test_limits import admin, new_key
 from support.node import Node, request, until
-from support.upstream import Upstream
+from support.upstream import Mock
 from websocket_api.test_websocket import HANDSHAKE
 
 CLOSE = "connection: close\r\n"
@@ -18,17 +18,15 @@ def rig():
     """The alias `any` has the providers a, b and c, which respond with their status in `statuses`."""
     own = SimpleNamespace(tried=[], statuses=dict.fromkeys("abc", 503))
 
-    def serve(connection):
-        head = connection.read_head()
-        connection.read_body(head)
-        if "/models" in head.split()[1]:
+    def serve(connection, call):
+        if "/models" in call.target:
             return connection.answer('{"data":[]}', headers=CLOSE)
-        own.tried.append(head.split("/")[1])
+        own.tried.append(call.provider)
         status = own.statuses[own.tried[-1]]
         body = COMPLETION if status == 200 else '{"error":{"message":"no"}}'
         return connection.answer(body, status, CLOSE + ("retry-after: 4\r\n" if status == 429 else ""))
 
-    provider = Upstream(serve)
+    provider = Mock(serve, keep_alive=False)
     own.node = Node(
         "".join(
             f'[providers.{name}]\ntype = "openai"\nbase_url = "http://{provider.host}:{provider.port}/{name}/v1"\n'

@@ -6,7 +6,7 @@ import json
 import pytest
 from limits.test_limits import admin, new_key
 from support.node import Node, request, until
-from support.upstream import Upstream
+from support.upstream import Mock
 
 ERROR = {"message": 'maximum context length "failed_generation": ' + "x" * 200, "param": 'a"failed_generation'}
 
@@ -27,7 +27,7 @@ class Rig:
 
     def __init__(self, more_toml="", **env):
         self.respond, self.before_verdict = None, lambda: None
-        self.upstream = Upstream(self.serve)
+        self.upstream = Mock(self.serve, keep_alive=False)
         self.url = f"http://127.0.0.1:{self.upstream.port}"
         toml = "[admin]\nallow_private_networks = true\n"
         for name, kind in (("first", "openai"), ("second", "openai"), ("google", "gemini"), ("claude", "anthropic")):
@@ -35,15 +35,12 @@ class Rig:
             toml += f"models = {self.MODELS}\n[providers.{name}.resilience]\nmax_retries = 1\nbreaker_failures = 0\n"
         self.node = Node(toml=toml + more_toml, AURORA_SERVER_LOOPS="1", **env)
 
-    def serve(self, connection):
-        if (head := connection.read_head()) is None:
-            return
-        connection.read_body(head)
-        if head.startswith("POST /hook"):
+    def serve(self, connection, call):
+        if call.head.startswith("POST /hook"):
             self.before_verdict()
             connection.answer('{"action":"allow"}', headers="connection: close\r\n")
-        elif head.startswith("POST") or "/content" in head:
-            self.respond(connection, head.split("/")[1])
+        elif call.method == "POST" or "/content" in call.head:
+            self.respond(connection, call.provider)
         else:
             connection.answer('{"data":[]}', headers="connection: close\r\n")
 

@@ -18,7 +18,7 @@ from limits.test_limits import admin, new_key
 from support.billed_cluster import usage_rows
 from support.converse import Converse
 from support.node import Node, request, until
-from support.upstream import Connection, Scripted, Upstream
+from support.upstream import Call, Connection, Mock, Scripted, Upstream
 
 GUARDRAILS = """
 kind: Guardrail
@@ -323,7 +323,7 @@ def test_the_call_to_a_webhook_ends_at_its_timeout_while_the_request_goes_on() -
     node = Node(upstream.toml("up"))
     try:
         node.start()
-        config = {"url": f"http://{hook.host}:{hook.port}/", "timeout_ms": 1000}
+        config = {"url": f"{hook.url}/", "timeout_ms": 1000}
         spec = {"type": "webhook", "on_error": "allow", "config": config}
         apply(node, json.dumps({"kind": "Guardrail", "name": "hook", "spec": spec}))
         assert node.chat(node.create_key("k")[1], "up/m").json() == {"hook_closed": True}
@@ -336,18 +336,17 @@ def test_the_call_to_a_webhook_ends_at_its_timeout_while_the_request_goes_on() -
 def test_a_webhook_blocks_and_replaces_texts(guarded: Node, provider: Provider) -> None:
     asked: list[dict[str, Any]] = []
 
-    def check(connection: Connection) -> None:
-        while head := connection.read_head():
-            assert head.startswith("POST /v1/texts HTTP/1.1\r\n")
-            asked.append(json.loads(connection.read_body(head)))
-            texts = asked[-1]["texts"]
-            if any("forbidden" in text for text in texts):
-                connection.answer(json.dumps({"action": "block", "message": "Ask your manager."}))
-            else:
-                replaced = [text.replace("colour", "color") for text in texts]
-                connection.answer(json.dumps({"action": "replace", "texts": replaced}))
+    def check(connection: Connection, call: Call) -> None:
+        assert call.head.startswith("POST /v1/texts HTTP/1.1\r\n")
+        asked.append(call.json())
+        texts = asked[-1]["texts"]
+        if any("forbidden" in text for text in texts):
+            connection.answer(json.dumps({"action": "block", "message": "Ask your manager."}))
+        else:
+            replaced = [text.replace("colour", "color") for text in texts]
+            connection.answer(json.dumps({"action": "replace", "texts": replaced}))
 
-    hook = Upstream(check)
+    hook = Mock(check)
     apply(
         guarded,
         f"""

@@ -11,7 +11,7 @@ from support.detectors import Detectors, Json, RejectedError, completion
 from support.node import Node, Response, until
 from support.recommended import GUARDRAILS
 from support.released import admin
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 from guardrails.test_remote_detectors import Guarded, user
 
@@ -29,14 +29,12 @@ class FlakyDetectors(Detectors):
         return super().route(head, body, request)
 
 
-def serve_account(connection: Connection) -> None:
+def serve_account(connection: Connection, call: Call) -> None:
     """Stores anything. As a model it quotes an unknown placeholder, is overloaded, or never responds."""
-    while head := connection.read_head():
-        body = connection.read_body(head)
-        if b'"busy"' in body:
-            connection.answer(status=429, headers="retry-after: 60\r\n")
-        elif b'"silent"' not in body:
-            connection.answer(json.dumps({"id": f"file-{uuid.uuid4().hex}", **completion("[SECRET_0123456789AB]")}))
+    if b'"busy"' in call.body:
+        connection.answer(status=429, headers="retry-after: 60\r\n")
+    elif b'"silent"' not in call.body:
+        connection.answer(json.dumps({"id": f"file-{uuid.uuid4().hex}", **completion("[SECRET_0123456789AB]")}))
 
 
 @pytest.fixture(scope="module")
@@ -48,7 +46,7 @@ def server() -> Iterator[FlakyDetectors]:
 
 @pytest.fixture(scope="module")
 def gateway(server: Detectors) -> Iterator[Node]:
-    account = Upstream(serve_account)
+    account = Mock(serve_account)
     node = Node(
         f'{server.toml()}[providers.acct]\ntype = "openai"\nbase_url = "http://{account.host}:{account.port}/v1"\n'
         'api_key = "k"\nmodels = ["m", "busy", "silent"]\n'
@@ -167,7 +165,7 @@ def test_a_detector_uses_the_fallback_of_its_alias(
 ) -> None:
     admin(gateway, "PUT", f"aliases/{kind}", {"targets": [{"model": m, "order": n} for n, m in enumerate(targets)]})
     assert Guarded(gateway, server, kind, {"model": kind, "timeout_ms": 1500}).reply(user("Hello")) == "Hello"
-    assert len(server.calls) == 1
+    assert len(server.checks) == 1
 
 
 def test_a_pause_beyond_the_timeout_is_not_waited_for(gateway: Node, server: Detectors) -> None:
@@ -177,4 +175,4 @@ def test_a_pause_beyond_the_timeout_is_not_waited_for(gateway: Node, server: Det
 
 def test_presidio_is_asked_for_scores_as_low_as_that_of_a_phone_number(gateway: Node, server: Detectors) -> None:
     Guarded(gateway, server, "presidio").reply(user("Hello"))
-    assert json.loads(server.calls[0][1])["score_threshold"] == 0.4
+    assert server.checks[0].json()["score_threshold"] == 0.4

@@ -123,7 +123,7 @@ def test_only_the_offending_one_of_many_small_texts_is_withheld(gateway: Node, s
     guarded.reply(*messages, tools=[{"type": "function", "function": {"name": "read", "parameters": schema}}])
     changed = [(own, sent) for own, sent in zip(messages, server.prompts[0], strict=True) if own != sent]
     assert [(own["content"], sent["content"][:12]) for own, sent in changed] == [(offence, "[Withheld by")]
-    assert "option:299" in "".join(server.texts) and len(server.calls) < 40
+    assert "option:299" in "".join(server.texts) and len(server.checks) < 40
     error = guarded.error(user(offence))
     assert RULES.get(kind, "person") in error and offence not in error
 
@@ -212,7 +212,7 @@ def test_a_plain_webhook_gets_the_whole_conversation_in_every_turn(gateway: Node
         f"Accept: application/json\r\nAccept-Encoding: identity\r\nContent-Length: {len(body)}"
     )
     assert "cannot check" in guarded.error(user(prose(0, 300_000)))
-    assert server.calls == [(head, body.encode())] * 2
+    assert [(call.head, call.body) for call in server.checks] == [(head, body.encode())] * 2
 
 
 def test_explain_calls_no_detector(gateway: Node, server: Detectors) -> None:
@@ -220,7 +220,7 @@ def test_explain_calls_no_detector(gateway: Node, server: Detectors) -> None:
     path = Path(gateway.dir, "request.json")
     path.write_text(json.dumps({"model": "oai/echo", "messages": [user(NAME)]}))
     assert "guardrails check it first" in gateway.ctl("explain", "--as", guarded.name, "-f", str(path)).stdout
-    assert not server.calls
+    assert not server.checks
 
 
 def restart_with(node: Node, **environment: str) -> None:
@@ -238,10 +238,11 @@ def test_headers_reach_only_their_server(gateway: Node, server: Detectors) -> No
     assert "its server returned 401" in error
     hook = Guarded(gateway, server, "webhook", {"headers": headers, "chunk_bytes": None, "remember": None})
     hook.reply(user("Hi"))
-    assert f"\r\nAuthorization: Bearer {API_KEY}\r\n" in server.calls.pop()[0]
+    assert f"\r\nAuthorization: Bearer {API_KEY}\r\n" in server.checks[-1].head
+    server.reset()
     try:
         restart_with(gateway, AURORA_ENCRYPTION_KEY=base64.b64encode(b"x" * 32).decode())
-        assert "AURORA_ENCRYPTION_KEY does not decrypt" in hook.error(user("Hi")) and not server.calls
+        assert "AURORA_ENCRYPTION_KEY does not decrypt" in hook.error(user("Hi")) and not server.checks
     finally:
         restart_with(gateway)
     shown = gateway.log("dataplane") + gateway.log("controlplane") + gateway.ctl("guardrails", "list").stdout
@@ -252,6 +253,6 @@ def test_a_private_address_is_not_called_where_those_are_denied(gateway: Node, s
     guarded = Guarded(gateway, server, "presidio")
     try:
         restart_with(gateway, AURORA_ADMIN_ALLOW_PRIVATE_NETWORKS="false")
-        assert "private" in guarded.error(user("Hi")) and not server.calls
+        assert "private" in guarded.error(user("Hi")) and not server.checks
     finally:
         restart_with(gateway)

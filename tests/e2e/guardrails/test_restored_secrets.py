@@ -12,30 +12,29 @@ from support.detectors import completion
 from support.elastic import Elastic, elastic, new_key
 from support.node import Node, until
 from support.released import admin
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 NUMBERS = itertools.count()
 
 
-class Echo(Upstream):
+class Echo(Mock):
     """A provider that repeats the prompt, and the API key with which a developer calls it."""
 
     def __init__(self) -> None:
         self.prompt = self.key = ""
-        super().__init__(self.repeat)
+        super().__init__()
         self.toml = f'[providers.e]\ntype = "openai"\nbase_url = "http://{self.host}:{self.port}/v1"\napi_key = "k"\n'
         self.toml += 'models = ["m"]\n'
 
-    def repeat(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            request = json.loads(connection.read_body(head) or "{}")
-            self.prompt = request["messages"][0]["content"] if request else self.prompt
-            if request.get("stream"):
-                choice = {"index": 0, "delta": {"content": self.prompt}, "finish_reason": "stop"}
-                connection.sse(json.dumps({"choices": [choice]}), "[DONE]")
-                connection.send("0\r\n\r\n")
-            else:
-                connection.answer(json.dumps(completion(self.prompt)))
+    def handle(self, connection: Connection, call: Call) -> None:
+        request = call.json()
+        self.prompt = request["messages"][0]["content"] if request else self.prompt
+        if request.get("stream"):
+            choice = {"index": 0, "delta": {"content": self.prompt}, "finish_reason": "stop"}
+            connection.sse(json.dumps({"choices": [choice]}), "[DONE]")
+            connection.send("0\r\n\r\n")
+        else:
+            connection.answer(json.dumps(completion(self.prompt)))
 
     def guard(self, node: Node) -> None:
         admin(node, "PUT", "guardrails/data?wait=all", {"type": "sensitive_data"})

@@ -9,7 +9,7 @@ import re
 
 import pytest
 from support.billed_cluster import ProviderlessNode, admin, new_key
-from support.upstream import Upstream
+from support.upstream import Mock
 
 SECRET = "project x is secret"
 FILE = base64.b64encode(SECRET.encode()).decode()
@@ -104,20 +104,15 @@ def escaped(body):
 @pytest.fixture(scope="module")
 def shown():
     """Sends a request. Returns what the provider gets, if that has the secret as a text or a text file."""
-    bodies = []
-
-    def serve(connection):
-        while (head := connection.read_head()) is not None:
-            bodies.append(json.dumps(json.loads(connection.read_body(head) or "{}")))
-            connection.send("HTTP/1.1 400 Bad Request\r\ncontent-length: 2\r\n\r\n{}")
 
     def send(path, body, guarded):
-        bodies.clear()
+        provider.calls.clear()
         client.request("POST", path, body.encode(), {"authorization": f"Bearer {keys[guarded]}"})
         client.getresponse().read()
+        bodies = map(json.dumps, provider.bodies)
         return [one for one in bodies if SECRET in one or (re.search('"text/plain"|/svg', one) and f'"{FILE}"' in one)]
 
-    provider = Upstream(serve)
+    provider = Mock(lambda connection, _call: connection.answer(status=400))
     rest = f'base_url = "http://{provider.host}:{provider.port}"\napi_key = "k"\nmodels = ["m"]\n'
     node = ProviderlessNode("".join(f'[providers.{one}]\ntype = "{one}"\n{rest}' for one in ("gemini", "anthropic")))
     try:

@@ -9,7 +9,7 @@ import pytest
 from limits.test_limits import admin, new_key
 from support.detectors import NAME, Detectors
 from support.node import Node, request, until
-from support.upstream import Upstream
+from support.upstream import Mock
 
 CLOSE = "connection: close\r\n"
 CHAT = "/v1/chat/completions"
@@ -35,22 +35,15 @@ def respond(provider, body):
 
 @pytest.fixture(scope="module")
 def rig():
-    own = SimpleNamespace(calls=[])
-
-    def serve(connection):
-        if (head := connection.read_head()) is None:
-            return
-        body = connection.read_body(head)
-        if head.startswith("GET"):
+    def serve(connection, call):
+        if call.method == "GET":
             connection.answer('{"data":[]}', headers=CLOSE)
             return
-        provider = head.split("/")[1]
-        own.calls.append(SimpleNamespace(provider=provider, head=head.lower(), body=body.decode()))
-        status, response = respond(provider, body)
+        status, response = respond(call.provider, call.body)
         connection.answer(json.dumps(response), status, CLOSE)
 
-    upstream = Upstream(serve)
-    own.url = f"http://{upstream.host}:{upstream.port}"
+    upstream = Mock(serve, keep_alive=False)
+    own = SimpleNamespace(calls=upstream.calls, url=upstream.url)
     own.node = Node(
         "".join(
             f'[providers.{name}]\ntype = "{kind}"\nbase_url = "{own.url}/{name}"\napi_key = "k"\nmodels = ["m"]\n'
@@ -111,7 +104,7 @@ def test_no_address_leaves_in_a_label_or_in_the_name_of_a_file(rig, action):
     form = f'--b\r\nContent-Disposition: form-data; name="file"; filename="{EMAIL}.txt"\r\n\r\nhello\r\n--b--\r\n'
     headers = {"content-type": "multipart/form-data; boundary=b", "x-aurora-provider": "main"}
     assert send(rig, key, form.encode(), headers, "/v1/files").status == 200
-    assert f'filename="{placeholder}.txt"' in rig.calls[0].body
+    assert f'filename="{placeholder}.txt"' in rig.calls[0].body.decode()
 
 
 def test_a_guardrail_on_the_path_of_a_person_checks_that_person(rig, tmp_path):
@@ -120,10 +113,10 @@ def test_a_guardrail_on_the_path_of_a_person_checks_that_person(rig, tmp_path):
     by_body = new_key(rig.node, {}, user_path="/app", person_from_body=True)
     for person, is_checked in ((EMAIL, True), ("bob", False)):
         assert say(rig, by_header, TOKEN, {"x-person": person}).status == 200
-        assert (TOKEN not in rig.calls[0].body) == is_checked
+        assert (TOKEN not in rig.calls[0].body.decode()) == is_checked
         body = {"model": "main/m", "user": person, "messages": [{"role": "user", "content": TOKEN}]}
         response = send(rig, by_body, body)
-        assert (TOKEN not in rig.calls[0].body) == is_checked and EMAIL not in rig.calls[0].body
+        assert (TOKEN not in rig.calls[0].body.decode()) == is_checked and EMAIL not in rig.calls[0].body.decode()
         assert explained(rig, response, "user_path")["user_path"] == f"/app/{person}"
 
     (tmp_path / "body.json").write_text(json.dumps(body))
@@ -146,7 +139,7 @@ def test_a_workflow_that_exempts_a_guardrail_runs_those_that_are_added_later(rig
     put(rig, "workflows", "/#/sales", exempt_guardrails=["addresses"])
     put(rig, "guardrails", "plans", type="regex_block", user_path="/sales", config={"patterns": ["secret plan"]})
     key = new_key(rig.node, {}, user_path="/sales/emea")
-    assert say(rig, key, EMAIL).status == 200 and EMAIL in rig.calls[0].body
+    assert say(rig, key, EMAIL).status == 200 and EMAIL in rig.calls[0].body.decode()
     assert say(rig, key, "the secret plan").status == 400
 
 
@@ -170,7 +163,10 @@ def test_a_new_guardrail_that_a_list_would_shadow_is_rejected(rig):
     assert attempt(rig, "PUT", "guardrails/moved", new).status == 400
 
     assert apply({"guardrails": [{"ref": "old"}, {"ref": "new"}]}).status == 200
-    assert say(rig, new_key(rig.node, {}, user_path="/eng"), TOKEN).status == 200 and TOKEN not in rig.calls[0].body
+    assert (
+        say(rig, new_key(rig.node, {}, user_path="/eng"), TOKEN).status == 200
+        and TOKEN not in rig.calls[0].body.decode()
+    )
 
     # A stored guardrail that a list omits can still be changed, and a new one can be exempted.
     put(rig, "workflows", "/#/eng", **listed, exempt_guardrails=["later"])
@@ -200,7 +196,7 @@ def test_what_a_monitor_has_found_is_not_logged(rig):
         response = say(rig, new_key(rig.node, {}, user_path="/logged"), f"{NAME} uses {TOKEN} today")
     finally:
         detectors.stop()
-    assert TOKEN in rig.calls[0].body and TOKEN.encode() in response.body
+    assert TOKEN in rig.calls[0].body.decode() and TOKEN.encode() in response.body
     logged = explained(rig, response, "request_text")
     assert "[PERSON] uses [SECRET] today" in logged["request_text"]
     assert "[PERSON] uses [SECRET] today" in logged["answer_text"]
@@ -267,7 +263,7 @@ def test_a_hosted_provider_gets_only_the_headers_of_the_allow_list(rig, tmp_path
 
     def received(provider):
         response = send(rig, key, {"model": f"{provider}/m", "messages": HELLO}, headers)
-        return response, [name for name in headers if f"\n{name.lower()}: " in rig.calls[0].head]
+        return response, [name for name in headers if name.lower() in rig.calls[0].headers]
 
     response, names = received("main")
     assert names == received("claude")[1] == ["x-app"]

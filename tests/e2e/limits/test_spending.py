@@ -10,7 +10,7 @@ from support.billed_cluster import admin, new_key
 from support.budgets import USD, billed, put_budget, reprice, set_price, spent
 from support.elastic import CHAT, elastic, eventually, kill
 from support.node import BIN, Node, request, until
-from support.upstream import Upstream
+from support.upstream import Mock
 
 from limits.test_budgets import await_spent, spend
 from limits.test_leaf_shares import await_totals
@@ -71,19 +71,13 @@ def test_a_credit_applies_to_one_person_and_one_period(shared):
 
 
 def test_a_credit_re_arms_the_alert_and_webhooks_get_its_details(shared):
-    received = []
-
-    def receive(connection):
-        while (head := connection.read_head()) is not None:
-            received.append(json.loads(connection.read_body(head))["data"])
-            connection.answer("{}")
-
     def alerts():
+        received = [call.json()["data"] for call in endpoint.calls]
         return [one for one in received if one["details"]["auth_key_name"] == "alerted"]
 
-    endpoint = Upstream(receive)
+    endpoint = Mock(lambda connection, _call: connection.answer())
     try:
-        url, secret = f"http://{endpoint.host}:{endpoint.port}/", "whsec_" + "a" * 32
+        url, secret = f"{endpoint.url}/", "whsec_" + "a" * 32
         put(shared, "webhooks/alerts", url=url, secret=secret, events=["budget_spent"])
         key = spend([shared], "/alerted", 0, name="alerted")
         shared.ctl("budgets", "set", "alerted", "--usd", "1")
@@ -171,13 +165,12 @@ def test_a_spent_budget_stops_the_priced_fallback_of_a_free_target(guarded):
 
 
 def test_an_alias_skips_a_spent_model_that_is_priced_per_image():
-    def serve(connection):
-        if head := connection.read_head():
-            model = json.loads(connection.read_body(head) or "{}").get("model")
-            body = {"model": model, "data": [{"url": "u"}] if model else []}
-            connection.answer(json.dumps(body), headers="connection: close\r\n")
+    def serve(connection, call):
+        model = call.json().get("model")
+        body = {"model": model, "data": [{"url": "u"}] if model else []}
+        connection.answer(json.dumps(body), headers="connection: close\r\n")
 
-    provider = Upstream(serve)
+    provider = Mock(serve, keep_alive=False)
     url = f"http://127.0.0.1:{provider.port}/v1"
     node = Node(toml=f'[providers.art]\ntype = "openai"\nbase_url = "{url}"\napi_key = "k"\n')
     try:

@@ -7,7 +7,7 @@ import pytest
 from support.billed_cluster import admin
 from support.elastic import eventually
 from support.mcp_peers import LEGACY, MODERN
-from support.upstream import Upstream
+from support.upstream import Mock
 
 from mcp_gateway import test_mcp
 
@@ -43,13 +43,13 @@ def test_the_query_of_a_url_reaches_the_server_and_nothing_else(single, tmp_path
 def test_a_call_whose_token_is_rejected_is_served_with_a_new_one(single, version, merged):
     issued = []
 
-    def issue(connection):
-        issued.append(connection.read_body(connection.read_head()))
+    def issue(connection, call):
+        issued.append(call.body)
         connection.answer(json.dumps({"access_token": f"token-{len(issued)}", "expires_in": 3600}))
 
-    own, tokens = single(), Upstream(issue)
+    own, tokens = single(), Mock(issue, keep_alive=False)
     try:
-        url = f"http://{tokens.host}:{tokens.port}/token"
+        url = f"{tokens.url}/token"
         server = own.add("docs", version, "Bearer token-1", token_url=url, client_id="gateway", secret="secret")
         key = own.key("*")
         eventually(lambda: own.client(key, MODERN).text("docs__echo"), "echo: hi")

@@ -6,7 +6,7 @@ import threading
 import pytest
 from support.mcp_peers import LEGACY, text_result
 from support.node import Node, until
-from support.upstream import Upstream
+from support.upstream import Mock
 
 from mcp_gateway.test_mcp import Rig, write
 
@@ -68,16 +68,15 @@ def test_half_a_stream_is_a_failure_although_its_connection_closes_in_order(rig)
 
 
 def test_a_stream_gets_keep_alives_while_a_webhook_holds_its_result(rig):
-    def serve(connection):
-        connection.read_body(connection.read_head() or "")
+    def serve(connection, call):
         asked.set()
         go_on.wait(30)
         connection.answer('{"action":"allow"}', 200, "connection: close\r\n")
 
-    asked, go_on, hook = threading.Event(), threading.Event(), Upstream(serve)
+    asked, go_on, hook = threading.Event(), threading.Event(), Mock(serve, keep_alive=False)
     try:
         client = rig.client(rig.key("*", user_path="/held"), LEGACY, "docs", False)
-        config = {"url": f"http://{hook.host}:{hook.port}/", "timeout_ms": 30_000}
+        config = {"url": f"{hook.url}/", "timeout_ms": 30_000}
         guardrail = {"type": "webhook", "direction": "output", "user_path": "/held", "config": config}
         write(rig.node, "guardrails/hook", guardrail)
         reply = client.send("tools/call", name="flood")

@@ -16,13 +16,11 @@ class Resumable(Recording):
 
     later = ()
 
-    def serve(self, connection):
-        if (head := connection.read_head()) is None:
-            return
-        message = json.loads(connection.read_body(head) or "{}")
+    def serve(self, connection, call):
+        message = call.json()
         reply = {"jsonrpc": "2.0", "id": message.get("id")}
-        if head.startswith("GET /mcp"):
-            seen = int(re.search(r"(?i)last-event-id: (\d+)", head)[1])
+        if call.head.startswith("GET /mcp"):
+            seen = int(re.search(r"(?i)last-event-id: (\d+)", call.head)[1])
             events = [f"id: {number}\ndata: {json.dumps(one)}\n\n" for number, one in enumerate(self.later, 2)]
             connection.send(STREAM + "".join(events[seen - 1 :]))
         elif message.get("method") == "tools/call":

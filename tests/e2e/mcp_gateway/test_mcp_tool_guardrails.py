@@ -8,7 +8,7 @@ from support.detectors import NAME, Detectors
 from support.mcp_peers import LEGACY
 from support.node import request, until
 from support.released import admin
-from support.upstream import Upstream
+from support.upstream import Mock
 from support.wire import stream, whole
 
 from mcp_gateway import test_mcp
@@ -55,14 +55,14 @@ def test_calls_with_different_guardrails_never_share_an_id(rig, name, workflows)
 @pytest.mark.parametrize("padding", [0, 40_000], ids=["on the loop", "as a job"])
 @pytest.mark.parametrize("kind", ["pii", "webhook"])
 def test_a_signature_exempts_no_text_from_redaction(rig, kind, padding):
-    def replace(connection):
-        texts = json.loads(connection.read_body(connection.read_head()))["texts"]
+    def replace(connection, call):
+        texts = call.json()["texts"]
         reply = {"action": "replace", "texts": [text.replace("ann@example.org", "[EMAIL]") for text in texts]}
         connection.answer(json.dumps(reply), headers="connection: close\r\n")
 
-    hook = Upstream(replace)
+    hook = Mock(replace, keep_alive=False)
     try:
-        config = {"url": f"http://{hook.host}:{hook.port}/"}
+        config = {"url": f"{hook.url}/"}
         write(rig.node, "guardrails/webhook", {"type": "webhook", "direction": "input", "config": config})
         server, client = guarded(rig, f"signed-{kind}{padding}", {"": {"guardrails": [{"ref": kind, "step": 1}]}})
         copy = base64.b64encode(b"aurora-1\nx\nr\nsig\nann@example.org\n").decode()  # as a translation signs
@@ -107,22 +107,21 @@ def test_a_reply_passes_the_guardrails_of_the_tool_that_asked(rig):
 
 
 def test_an_exempt_tool_gets_neither_the_stream_nor_the_result_of_another_call(rig):
-    def serve(connection):
-        if head := connection.read_head():
-            message = json.loads(connection.read_body(head))
-            own = {"jsonrpc": "2.0", "id": message.get("id"), "result": {"resumed": "last-event-id" in head.lower()}}
-            other = {"jsonrpc": "2.0", "id": 6, "result": {"to": "ann@example.org"}}
-            events = stream(f"id: 1\ndata: {json.dumps(one)}\n\n".encode() for one in (other, own))
-            connection.send(events if message["method"] == "tools/call" else whole(own, more="mcp-session-id: s\r\n"))
+    def serve(connection, call):
+        message = call.json()
+        own = {"jsonrpc": "2.0", "id": message.get("id"), "result": {"resumed": "last-event-id" in call.head.lower()}}
+        other = {"jsonrpc": "2.0", "id": 6, "result": {"to": "ann@example.org"}}
+        events = stream(f"id: 1\ndata: {json.dumps(one)}\n\n".encode() for one in (other, own))
+        connection.send(events if message["method"] == "tools/call" else whole(own, more="mcp-session-id: s\r\n"))
 
     def post(method, **params):
         message = {"jsonrpc": "2.0", "id": 7, "method": method, "params": params}
         return request(rig.node.proxy, "POST", "/mcp/replays", message, headers)
 
-    server = Upstream(serve)
+    server = Mock(serve, keep_alive=False)
     try:
         guarded(rig, "replays", {"": ON, "free": OFF})
-        write(rig.node, "mcp-servers/replays", {"url": f"http://{server.host}:{server.port}/mcp"})
+        write(rig.node, "mcp-servers/replays", {"url": f"{server.url}/mcp"})
         headers = {"authorization": f"Bearer {rig.key('*').value}", "accept": "application/json, text/event-stream"}
         headers["mcp-session-id"] = post("initialize", protocolVersion=LEGACY).headers["mcp-session-id"]
         for _ in range(2):

@@ -139,7 +139,7 @@ def test_metrics_count_each_attempt(traced: Setup) -> None:
 
     assert traced.chat("m").status == 200
     failed = {"server.port": traced.first.port, "error.type": "503"}
-    asked = sum(head.startswith("POST") for head in traced.first.heads)
+    asked = traced.first.seen()
     until(lambda: counted(**failed) == asked, lambda: f"{asked} failed attempts, not {counted(**failed)}")
     tokens = [
         p for said, p in traced.collector.points("gen_ai.client.token.usage") if said["gen_ai.request.model"] == "m"

@@ -14,7 +14,7 @@ import yaml
 from support.healing import SplitNode, split
 from support.manual import ROOT, blocks
 from support.node import BIN, Node, request, until
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 from operations import test_run
 from operations.test_run import Gateway
@@ -49,22 +49,18 @@ def guide_with(openai: str, anthropic: str) -> str:
 
 
 def test_the_file_of_the_guide_serves_with_one_command(run: Run, home: str) -> None:
-    seen: list[str] = []
-
-    def provide(connection: Connection) -> None:
+    def provide(connection: Connection, call: Call) -> None:
         """OpenAI is down, and one response of Anthropic costs more than the budget."""
-        while head := connection.read_head():
-            sent = f"{head} {connection.read_body(head)}"
-            if "messages" not in sent:
-                connection.answer(b'{"data": [{"id": "gpt-6-sol"}, {"id": "claude-sonnet-5-5"}]}')
-                continue
-            seen.append(sent)
-            message = {"id": "m", "type": "message", "role": "assistant", "stop_reason": "end_turn"}
-            usage = {"input_tokens": 9, "output_tokens": 40_000_000}
-            body = json.dumps(message | {"content": [{"type": "text", "text": "from Claude"}], "usage": usage})
-            connection.answer(*((body.encode(), 200) if "/v1/messages" in sent else (b"{}", 503)))
+        sent = f"{call.head} {call.body}"
+        if "messages" not in sent:
+            connection.answer(b'{"data": [{"id": "gpt-6-sol"}, {"id": "claude-sonnet-5-5"}]}')
+            return
+        message = {"id": "m", "type": "message", "role": "assistant", "stop_reason": "end_turn"}
+        usage = {"input_tokens": 9, "output_tokens": 40_000_000}
+        body = json.dumps(message | {"content": [{"type": "text", "text": "from Claude"}], "usage": usage})
+        connection.answer(*((body.encode(), 200) if "/v1/messages" in sent else (b"{}", 503)))
 
-    provider = Upstream(provide)
+    provider = Mock(provide)
     try:
         text = guide_with(*[f"http://127.0.0.1:{provider.port}"] * 2)
         assert len(text.splitlines()) <= 25
@@ -79,6 +75,7 @@ def test_the_file_of_the_guide_serves_with_one_command(run: Run, home: str) -> N
             return request((gateway.host, 8080), "POST", "/v1/chat/completions", body, headers)
 
         assert b"from Claude" in chat().body
+        seen = [f"{call.head} {call.body}" for call in provider.calls if b"messages" in call.body]
         assert KEYS["OPENAI_API_KEY"] in seen[0] and KEYS["ANTHROPIC_API_KEY"] in seen[-1]
         assert all("Write to" in sent and "fastmail" not in sent for sent in seen)
         until(lambda: b"budget" in chat().body, "the budget is used up")

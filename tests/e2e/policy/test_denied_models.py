@@ -11,7 +11,7 @@ from urllib.parse import quote
 import pytest
 from support.node import Node
 from support.released import admin
-from support.upstream import Upstream
+from support.upstream import Mock
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
@@ -25,18 +25,14 @@ numbers = itertools.count()
 @pytest.fixture(scope="module")
 def gateway():
     """Its providers accept any model, and `sent` has the requests that reached them."""
-    sent = []
 
-    def serve(connection):
-        while (head := connection.read_head()) is not None:
-            connection.read_body(head)
-            if head.startswith("POST"):
-                sent.append(head)
-                connection.answer('{"error":{"message":"reached"}}', 422)
-            else:
-                connection.answer("{}", 404)
+    def serve(connection, call):
+        if call.method == "POST":
+            connection.answer('{"error":{"message":"reached"}}', 422)
+        else:
+            connection.answer("{}", 404)
 
-    provider = Upstream(serve)
+    provider = Mock(serve)
     kinds = {"openai": "openai", "router": "openai", "azure": "azure", "bedrock": "bedrock", "gemini": "gemini"}
     toml = "".join(
         f'[providers.{name}]\ntype = "{kind}"\nbase_url = "http://{provider.host}:{provider.port}"\napi_key = "up"\n'
@@ -44,7 +40,7 @@ def gateway():
         for name, kind in kinds.items()
     )
     node = Node(toml)
-    node.sent = sent
+    node.sent = provider.calls
     try:
         node.start()
         admin(node, "PUT", "models/azure/prod", {"upstream_id": "deployment-7", "base_model": "gpt-4o"})
@@ -143,7 +139,7 @@ def test_websocket_sessions_deny_other_names(gateway):
 def test_an_alias_the_list_of_models_and_explain_skip_other_names(gateway):
     targets = [{"model": "bedrock/smart"}, {"model": f"bedrock/{SONNET}", "order": 1}]
     admin(gateway, "PUT", "aliases/both?wait=all", {"targets": targets})
-    assert chat(gateway, "both") == "sent" and "sonnet" in gateway.sent[-1] and "opus" not in gateway.sent[-1]
+    assert chat(gateway, "both") == "sent" and "sonnet" in gateway.sent[-1].head and "opus" not in gateway.sent[-1].head
 
     listed = {model["id"] for model in gateway.models(gateway.key["value"]).json()["data"]}
     assert listed & {"prod", "smart", "small", "both"} == {"small", "both"}

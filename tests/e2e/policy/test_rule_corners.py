@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from support.upstream import Upstream
+from support.upstream import Mock
 from support.wire import Rig, events_of, request_of, stream, whole
 
 
@@ -51,13 +51,11 @@ def test_half_a_price_keeps_the_other_half_whatever_the_providers_name(rig):
 
 
 def test_a_reference_to_an_item_finds_its_account(rig):
-    def serve(connection):
-        if head := connection.read_head():
-            connection.read_body(head)
-            found = whole({"id": "resp_1", "object": "response", "status": "completed", "output": []})
-            connection.send(found if "Bearer owner" in head else whole({"error": {"message": "Item not found."}}, 404))
+    def serve(connection, call):
+        found = whole({"id": "resp_1", "object": "response", "status": "completed", "output": []})
+        connection.send(found if "Bearer owner" in call.head else whole({"error": {"message": "Item not found."}}, 404))
 
-    upstream = Upstream(serve)
+    upstream = Mock(serve, keep_alive=False)
     try:
         spec = {"type": "openai", "base_url": f"http://127.0.0.1:{upstream.port}/v1", "models": ["m"]}
         rig.admin("PUT", "providers/two", spec | {"credentials": [{"api_key": "other"}, {"api_key": "owner"}]})

@@ -20,7 +20,7 @@ from clients.test_clients import (
 )
 from support.converse import KEY_ID, REGION, SECRET, TOKEN, Converse, png
 from support.node import Node
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 CLIENTS: tuple[type[Client], ...] = (
     OpenAiChat,
@@ -106,25 +106,29 @@ def test_a_picture_arrives_and_the_tokens_are_metered(node: Node, secret: str, c
     body = {"model": "bedrock/demo", "messages": [{"role": "user", "content": content}]}
     answer = node.request(node.proxy, "POST", "/v1/chat/completions", body, {"authorization": f"Bearer {secret}"})
     assert answer.json()["usage"]["total_tokens"] == 12
-    assert converse.bodies[-1]["messages"][0]["content"][1] == {"image": {"format": "png", "source": {"bytes": png()}}}
+    assert converse.calls[-1].json()["messages"][0]["content"][1] == {
+        "image": {"format": "png", "source": {"bytes": png()}}
+    }
 
 
 def test_a_picture_is_fetched_from_its_address(node: Node, secret: str, converse: Converse) -> None:
-    def serve(connection: Connection) -> None:
-        assert connection.read_head().startswith("GET /cat.png ")
+    def serve(connection: Connection, call: Call) -> None:
+        assert call.head.startswith("GET /cat.png ")
         picture = base64.b64decode(png())
         connection.send(f"HTTP/1.1 200 OK\r\ncontent-type: image/png\r\ncontent-length: {len(picture)}\r\n\r\n")
         connection.send(picture)
 
-    files = Upstream(serve)
+    files = Mock(serve, keep_alive=False)
     try:
-        picture = {"type": "image_url", "image_url": {"url": f"http://{files.host}:{files.port}/cat.png"}}
+        picture = {"type": "image_url", "image_url": {"url": f"{files.url}/cat.png"}}
         messages: Any = [{"role": "user", "content": [{"type": "text", "text": "what is it"}, picture]}]
         client = OpenAiChat(node.url, secret).client
         client.chat.completions.create(model="bedrock/demo", messages=messages)
     finally:
         files.stop()
-    assert converse.bodies[-1]["messages"][0]["content"][1] == {"image": {"format": "png", "source": {"bytes": png()}}}
+    assert converse.calls[-1].json()["messages"][0]["content"][1] == {
+        "image": {"format": "png", "source": {"bytes": png()}}
+    }
     with pytest.raises(openai.BadRequestError, match="cat.png cannot be used: its server cannot be reached") as refused:
         client.chat.completions.create(model="bedrock/demo", messages=messages)
     assert refused.value.param == "messages[0]"
@@ -163,25 +167,24 @@ def test_requests_are_signed_with_what_the_machine_has(converse: Converse, tmp_p
     """Its role, a role that a signed token gives, and a profile. Everything is asked of a server of this test."""
     keys = {"AccessKeyId": KEY_ID, "SecretAccessKey": SECRET, "Token": TOKEN, "Expiration": "2999-01-01T00:00:00Z"}
 
-    def serve(connection: Connection) -> None:
-        while head := connection.read_head():
-            body = connection.read_body(head).decode()
-            path = head.split()[1]
-            if path == "/latest/api/token" and head.startswith("PUT"):
-                connection.answer("session")
-            elif "x-aws-ec2-metadata-token: session" in head.lower():
-                connection.answer("a-role" if path.endswith("/") else json.dumps(keys))
-            elif "Action=AssumeRoleWithWebIdentity" in body and "WebIdentityToken=a.b.c" in body:
-                tags = "".join(f"<{n}>{keys[k]}</{n}>" for n, k in (("SessionToken", "Token"), *((k, k) for k in keys)))
-                connection.answer(f"<Credentials>{tags}</Credentials>")
-            else:
-                connection.answer("no", status=403)
+    def serve(connection: Connection, call: Call) -> None:
+        body = call.body.decode()
+        path = call.target
+        if path == "/latest/api/token" and call.method == "PUT":
+            connection.answer("session")
+        elif "x-aws-ec2-metadata-token: session" in call.head.lower():
+            connection.answer("a-role" if path.endswith("/") else json.dumps(keys))
+        elif "Action=AssumeRoleWithWebIdentity" in body and "WebIdentityToken=a.b.c" in body:
+            tags = "".join(f"<{n}>{keys[k]}</{n}>" for n, k in (("SessionToken", "Token"), *((k, k) for k in keys)))
+            connection.answer(f"<Credentials>{tags}</Credentials>")
+        else:
+            connection.answer("no", status=403)
 
-    amazon = Upstream(serve)
+    amazon = Mock(serve)
     (tmp_path / "jwt").write_text("a.b.c\n")
     profile = f"aws_access_key_id={KEY_ID}\r\naws_secret_access_key={SECRET}\r\naws_session_token={TOKEN}\r\n"
     (tmp_path / "credentials").write_text(f"[dev]\r\n{profile}")
-    at = f"http://{amazon.host}:{amazon.port}"
+    at = amazon.url
     identities = {"bedrock-role": "instance", "bedrock-web": "web-identity", "bedrock-file": "profile:dev"}
     node = Node(
         "".join(converse.toml(name, identity) for name, identity in identities.items()),

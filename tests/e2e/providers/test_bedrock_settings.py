@@ -55,9 +55,9 @@ def assert_fixed(call):
     if call.route != "converse":
         assert {name: call.headers.get(name.lower()) for name in HEADERS} == HEADERS
         return
-    assert {name: call.body.get(name) for name in MEMBERS} == MEMBERS
+    assert {name: call.json().get(name) for name in MEMBERS} == MEMBERS
     shape = RUNTIME.operation_model("ConverseStream" if call.path.endswith("-stream") else "Converse").input_shape
-    report = ParamValidator().validate({"modelId": call.model, **call.body}, shape)
+    report = ParamValidator().validate({"modelId": call.model, **call.json()}, shape)
     assert not report.has_errors(), report.generate_report()
 
 
@@ -114,7 +114,7 @@ def test_no_spelling_of_the_member_replaces_the_guardrail(clouds, members):
 def test_a_client_cannot_narrow_what_the_guardrail_checks(clouds):
     marked = [{"role": "user", "content": [{"text": "unchecked"}, {"guardContent": {"text": {"text": "hello"}}}]}]
     clouds.post(f"/p/fixed/model/{CLAUDE}/converse", {"messages": marked})
-    assert clouds.calls[0].body["messages"][0]["content"] == [{"text": "unchecked"}, {"text": "hello"}]
+    assert clouds.calls[0].json()["messages"][0]["content"] == [{"text": "unchecked"}, {"text": "hello"}]
 
     body = {"max_tokens": 9, "messages": [{"role": "user", "content": "hello"}]}
     body["amazon-bedrock-guardrailConfig"] = {"tagSuffix": "xyz"}
@@ -124,19 +124,19 @@ def test_a_client_cannot_narrow_what_the_guardrail_checks(clouds):
     assert clouds.routes()[1:] == ["invoke", "invoke"]
     for call in clouds.calls[1:]:
         assert_fixed(call)
-        assert "amazon-bedrock-guardrailConfig" not in call.body
+        assert "amazon-bedrock-guardrailConfig" not in call.json()
 
 
 def test_a_client_may_add_request_metadata(clouds):
     clouds.post(f"/p/fixed/model/{CLAUDE}/converse", {"messages": MESSAGES, "requestMetadata": {"team": "a", "b": "c"}})
-    assert clouds.calls[0].body["requestMetadata"] == {"team": "search", "b": "c"}
+    assert clouds.calls[0].json()["requestMetadata"] == {"team": "search", "b": "c"}
 
 
 def test_a_targets_guardrail_takes_precedence_over_the_providers_and_the_clients(clouds):
     of_target = {"guardrailIdentifier": "target", "guardrailVersion": "2"}
     clouds.alias("strict", {"model": f"fixed/{CLAUDE}", "extra_body": {"guardrailConfig": of_target}})
     clouds.post("/model/strict/converse", {"messages": MESSAGES, "guardrailConfig": OWN_GUARDRAIL})
-    assert clouds.calls[0].body["guardrailConfig"] == of_target
+    assert clouds.calls[0].json()["guardrailConfig"] == of_target
 
 
 def test_what_would_run_without_the_guardrail_is_rejected(clouds):
@@ -168,8 +168,8 @@ def test_an_exceeded_service_quota_leads_to_the_fallback():
             admin(vendors.node, "PUT", "aliases/either?wait=all", {"targets": targets})
             vendors.begin()
             assert b"from the fallback" in vendors.send(*wire.request_of(protocol, "either", streamed=False)).body
-            assert [one.provider for one in vendors.received] == [protocol, "openai"]
+            assert [one.provider for one in vendors.calls] == [protocol, "openai"]
 
             vendors.begin()
             vendors.send(*wire.request_of(protocol, f"{protocol}/{CLAUDE}", streamed=False))
-            assert len(vendors.received) == 1, "without a fallback it is not repeated"
+            assert len(vendors.calls) == 1, "without a fallback it is not repeated"

@@ -11,7 +11,7 @@ from support.billed_cluster import ProviderlessNode, admin, new_key, set_budget,
 from support.collector import Collector
 from support.failover import ActivePassive
 from support.node import free_address, request, until
-from support.upstream import Upstream
+from support.upstream import Mock
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
@@ -20,25 +20,21 @@ OWN = f"bearer  {SECRET}"  # unusual, to show that it is not rewritten
 USAGE = {"input_tokens": 10, "output_tokens": 10}
 
 
-class Vendors(Upstream):
+class Vendors(Mock):
     """The first segment of a path is the provider's name. The header anthropic-fail says how `own` fails."""
 
     def __init__(self):
-        super().__init__(self.respond)
-        self.heads = []
+        super().__init__(keep_alive=False)
 
-    def respond(self, connection):
-        head = connection.read_head()
-        connection.read_body(head)
-        self.heads.append(head)
-        fail = re.search(r"(?m)^anthropic-fail: (\w+)", head) if head.startswith("POST /own/") else None
+    def handle(self, connection, call):
+        fail = re.search(r"(?m)^anthropic-fail: (\w+)", call.head) if call.head.startswith("POST /own/") else None
         headers = "connection: close\r\nanthropic-ratelimit-unified-status: of-the-account\r\n"
         if fail and fail[1] == "hang":
             connection.wait_closed()
         elif fail:
             error = {"type": "error", "error": {"type": "error", "message": f"The token {SECRET} is not valid."}}
             connection.answer(json.dumps(error), int(fail[1]), f"{headers}retry-after: 600\r\n")
-        elif "/responses" in head:
+        elif "/responses" in call.head:
             connection.sse(json.dumps({"type": "response.completed", "response": {"id": "r", "usage": USAGE}}))
             connection.send("0\r\n\r\n")
         else:
@@ -50,7 +46,7 @@ class Vendors(Upstream):
 
     def take(self):
         """The providers that were called since the last time, with a star if they got the secret."""
-        heads, self.heads = self.heads, []
+        heads, self.calls = self.heads, []
         for head in heads:
             assert "sk_aur_" not in head and (SECRET in head) == (f"\r\nAuthorization: {OWN}\r\n" in head)
         return [head.split("/")[1] + "*" * (SECRET in head) for head in heads]

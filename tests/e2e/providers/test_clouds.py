@@ -12,7 +12,7 @@ import pytest
 from support import converse, polyglot, replay
 from support.node import Node, Response, until
 from support.released import admin
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 Json = dict[str, Any]
 OK = polyglot.Said("", "ok", [])
@@ -68,10 +68,10 @@ def respond(head: str, body: bytes) -> tuple[int, Any]:
     }[path.split("/")[1]]
 
 
-class Clouds(Upstream):
+class Clouds(Mock):
     def __init__(self, folder: Path) -> None:
-        super().__init__(self.serve_requests)
-        self.url, self.head, self.key = f"http://{self.host}:{self.port}", "", ""
+        super().__init__()
+        self.key = ""
         profile = folder / "credentials"
         profile.write_text(
             f"[own]\naws_access_key_id={converse.KEY_ID}\naws_secret_access_key={OWN_SECRET}\naws_session_token={converse.TOKEN}\n"
@@ -83,12 +83,10 @@ class Clouds(Upstream):
             AWS_SHARED_CREDENTIALS_FILE=str(profile),
         )
 
-    def serve_requests(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            status, reply = respond(head, connection.read_body(head))
-            self.head = head if head.startswith("POST") else self.head
-            count = "x-amzn-bedrock-input-token-count: 11\r\n" if "/invoke " in head else ""
-            connection.answer(reply if isinstance(reply, str) else json.dumps(reply), status, count)
+    def handle(self, connection: Connection, call: Call) -> None:
+        status, reply = respond(call.head, call.body)
+        count = "x-amzn-bedrock-input-token-count: 11\r\n" if "/invoke " in call.head else ""
+        connection.answer(reply if isinstance(reply, str) else json.dumps(reply), status, count)
 
     def spec(self, kind: str, **more: Any) -> Json:
         return {"type": kind, "base_url": f"{self.url}/{kind}", "credentials": [{"api_key": "a-key"}], **more}
@@ -103,7 +101,7 @@ class Clouds(Upstream):
         return self.post("/v1/messages", replay.HELLO["messages"] | {"model": model}, headers)
 
     def sent(self, header: str) -> list[str]:
-        return re.findall(rf"^{header}: ([^\r]*)", self.head, re.I | re.M)
+        return re.findall(rf"^{header}: ([^\r]*)", self.calls[-1].head, re.I | re.M)
 
     def restart(self, **env: str) -> None:
         self.node.extra_env |= env

@@ -21,7 +21,7 @@ def rig() -> Iterator[Rig]:
 
 
 def sent(rig: Rig, name: str) -> list[object]:
-    return [call.body.get(name) for call in rig.vendors.calls]
+    return [call.json().get(name) for call in rig.vendors.calls]
 
 
 @pytest.mark.parametrize("stream", (False, True))
@@ -101,7 +101,7 @@ def test_a_known_mismatch_is_served_by_name_and_needs_no_retry_by_alias(
     for name in (model, rig.alias(model)):
         response = rig.send(rig.key()[1], protocol, name, body)
         assert (response.status, response.headers.get("x-aurora-dropped")) == (200, dropped), response.body
-        bodies.append(rig.vendors.calls[-1].body)
+        bodies.append(rig.vendors.calls[-1].json())
     assert len(rig.vendors.calls) == 1 and bodies[0] == bodies[1]
 
 
@@ -143,7 +143,7 @@ def test_a_server_without_namespaces_gets_plain_functions(
     rig: Rig, provider: str, errors: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def call_the_tool(_: object) -> Said:
-        return Said("", "", [("a", rig.vendors.calls[-1].body["tools"][0]["function"]["name"], {})])
+        return Said("", "", [("a", rig.vendors.calls[-1].json()["tools"][0]["function"]["name"], {})])
 
     _, key = rig.key()
     function = {"type": "function", "name": "find", "parameters": {"type": "object"}}

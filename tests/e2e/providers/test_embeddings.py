@@ -12,7 +12,8 @@ from support import converse
 from support.billed_cluster import ProviderlessNode, admin, new_key, set_budget, spent, usage_rows
 from support.google_client import gemini_client, vertex_client
 from support.node import until
-from support.strict.google import PROJECT, Call, Json, JsonServer, only, require
+from support.strict.google import PROJECT, Json, JsonServer, only, require
+from support.upstream import Call
 
 GEMINI, TITAN = "gemini/gemini-embedding-001", "bedrock/amazon.titan-embed-text-v2:0"
 VERTEX = ["vertex/text-embedding-005", "vertex/gemini-embedding-001", "vertex/gemini-embedding-2"]

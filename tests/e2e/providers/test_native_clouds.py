@@ -49,7 +49,7 @@ def test_claude_gets_what_the_client_sent(clouds: NativeClouds, model: str, stre
     assert (b"event: message_stop\n" in response.body) == stream
 
     (call,) = clouds.calls
-    assert {name: call.body[name] for name in fields} == fields and call.betas == betas
+    assert {name: call.json()[name] for name in fields} == fields and call.betas == betas
     (row,) = clouds.rows(1)
     at_list_price = 7 * 3000 + 5 * 15000 + 1000 * 300 + 100 * 3750
     assert int(row["cost_nano_usd"]) == round(at_list_price * (1.1 if model == BEDROCK else 1))
@@ -82,7 +82,7 @@ def test_model_and_client_select_the_route(
     response = clouds.post(path, body | {"stream": stream})
     assert b"hello" in response.body and clouds.routes() == [route]
     if stream and route == "chat":
-        assert clouds.calls[0].body["stream_options"] == {"include_usage": True} and b"usage" not in response.body
+        assert clouds.calls[0].json()["stream_options"] == {"include_usage": True} and b"usage" not in response.body
 
 
 @pytest.mark.parametrize(
@@ -135,7 +135,7 @@ def test_a_bedrock_guardrail_is_never_lost(clouds: NativeClouds) -> None:
     clouds.post("/v1/messages", ask(BEDROCK), headers)
 
     assert clouds.calls.pop(2).headers["x-amzn-bedrock-guardrailidentifier"] == "g1"
-    assert [(call.route, call.body.get("guardrailConfig")) for call in clouds.calls] == [("converse", GUARDRAIL)] * 3
+    assert [(call.route, call.json().get("guardrailConfig")) for call in clouds.calls] == [("converse", GUARDRAIL)] * 3
 
 
 def test_guardrails_read_the_stream_of_invoke_model(clouds: NativeClouds) -> None:
@@ -150,7 +150,7 @@ def test_a_response_that_bedrock_stores_belongs_to_its_team(clouds: NativeClouds
     body = {"model": GPT, "input": "hello"}
     body["previous_response_id"] = clouds.post("/v1/responses", body).json()["id"]
     assert clouds.post("/v1/responses", body).status == 200
-    assert clouds.calls[1].body["previous_response_id"] == "resp_1"
+    assert clouds.calls[1].json()["previous_response_id"] == "resp_1"
     response = clouds.post("/v1/responses", body, {"x-api-key": new_key(clouds.node, "/other")})
     assert response.status in (400, 404) and len(clouds.calls) == 2
 
@@ -174,19 +174,19 @@ def test_the_effort_of_a_target_turns_thinking_on(clouds: NativeClouds) -> None:
     clouds.post("/v1/messages", ask("budget", max_tokens=30_000, temperature=0))
 
     budget = {"type": "enabled", "budget_tokens": 4096}
-    assert clouds.calls.pop().body["additionalModelRequestFields"]["thinking"] == budget
-    sent = [(call.body.get("thinking"), call.body.get("output_config")) for call in clouds.calls]
+    assert clouds.calls.pop().json()["additionalModelRequestFields"]["thinking"] == budget
+    sent = [(call.json().get("thinking"), call.json().get("output_config")) for call in clouds.calls]
     assert sent == [(budget, None), (None, None), ({"type": "adaptive"}, {"effort": "high"})]
 
 
 @pytest.mark.parametrize("model", ["bedrock/us.anthropic.claude-opus-5-5", "anthropic/claude-opus-5-5"])
 def test_a_rejected_budget_becomes_an_effort(clouds: NativeClouds, model: str, monkeypatch: pytest.MonkeyPatch) -> None:
     errors = {"enabled": '"thinking.type.enabled" is not supported for this model.', "adaptive": ""}
-    monkeypatch.setattr("support.native_clouds.problem_of", lambda call: errors[call.body["thinking"]["type"]])
+    monkeypatch.setattr("support.native_clouds.problem_of", lambda call: errors[call.json()["thinking"]["type"]])
     body = ask(model, max_tokens=30_000, thinking={"type": "enabled", "budget_tokens": 1024})
     for more, effort in (({}, "low"), ({"output_config": {}}, "low"), ({"output_config": {"effort": "high"}}, "high")):
         assert clouds.post("/v1/messages", body | more).status == 200
-        assert clouds.calls[-1].body["output_config"] == {"effort": effort}
+        assert clouds.calls[-1].json()["output_config"] == {"effort": effort}
 
 
 def test_a_stream_of_invoke_model_is_billed_on_passthrough(clouds: NativeClouds) -> None:
@@ -207,7 +207,7 @@ def test_a_clients_guardrail_holds_unless_the_operator_has_one(clouds: NativeClo
     add_bedrock(clouds, "fixed", headers=[{"name": f"X-Amzn-Bedrock-{name}", "value": "9"} for name in GUARDRAIL])
     body = ({"input": "hello"} if path == "/v1/responses" else ask("")) | {"guardrailConfig": GUARDRAIL}
     responses = [clouds.post(path, body | {"model": model}) for model in (BEDROCK, f"fixed/{PROFILE}")]
-    assert [call.body["guardrailConfig"] for call in clouds.calls] == [GUARDRAIL, dict.fromkeys(GUARDRAIL, "9")]
+    assert [call.json()["guardrailConfig"] for call in clouds.calls] == [GUARDRAIL, dict.fromkeys(GUARDRAIL, "9")]
     assert [response.headers.get("x-aurora-dropped") for response in responses] == [None, "guardrailConfig"]
 
 
@@ -216,7 +216,7 @@ def test_a_response_that_the_gateway_stores_continues_on_another_model() -> None
         first = clouds.post("/v1/responses", {"model": GPT, "input": "hello"}).json()["id"]
         clouds.post("/v1/responses", {"model": BEDROCK, "input": "more", "previous_response_id": first})
         clouds.post("/v1/responses", {"model": GPT, "input": "hello", "store": False})
-        assert clouds.routes() == ["converse", "converse", "responses"] and len(clouds.calls[1].body["messages"]) == 3
+        assert clouds.routes() == ["converse", "converse", "responses"] and len(clouds.calls[1].json()["messages"]) == 3
 
 
 def test_the_betas_of_target_and_client_are_united(clouds: NativeClouds) -> None:
@@ -304,7 +304,7 @@ def test_a_name_of_mantle_finds_an_alias_or_a_listed_inference_profile(clouds: N
 
     assert [status_of("anthropic.claude-opus-4-5"), status_of("anthropic.claude-sonnet-4-6")] == [200, 200]
     assert [(call.route, call.model) for call in clouds.calls] == [("invoke", profile), ("azure", CLAUDE)]
-    assert "a@example.org" not in json.dumps([call.body for call in clouds.calls])
+    assert "a@example.org" not in json.dumps([call.json() for call in clouds.calls])
     assert [status_of(profile.replace("us.", "eu.", 1)), status_of("anthropic.claude-unknown")] == [404, 404]
 
 

@@ -6,7 +6,7 @@ import threading
 
 import pytest
 from support.node import Node, until
-from support.upstream import Upstream
+from support.upstream import Mock, Upstream
 
 PAGE = "https://app.example.com"
 
@@ -39,11 +39,10 @@ def test_a_key_without_an_endpoint_stops_neither_process_and_is_told_once(start)
 def test_a_list_of_models_that_fails_is_told_once_and_again_when_it_works(start):
     works: list[bool] = []
 
-    def serve(connection):
-        while connection.read_head():
-            connection.answer('[{"id":"listed-alone"}]' if works else "{}", 200 if works else 500)
+    def serve(connection, call):
+        connection.answer('[{"id":"listed-alone"}]' if works else "{}", 200 if works else 500)
 
-    provider = Upstream(serve)
+    provider = Mock(serve)
     url = f"http://127.0.0.1:{provider.port}/v1"
     try:
         node = start(f'[providers.together]\nbase_url = "{url}"\napi_key = "secret-key"\n')
@@ -65,12 +64,11 @@ def test_a_list_of_models_that_fails_is_told_once_and_again_when_it_works(start)
 
 
 def test_a_provider_is_tested_with_each_key_and_a_silent_one_keeps_nobody_waiting(start):
-    def serve(connection):
-        while head := connection.read_head():
-            if "silent" not in head:
-                connection.answer('{"data":[{"id":"m"}]}', 200 if "good" in head else 401)
+    def serve(connection, call):
+        if "silent" not in call.head:
+            connection.answer('{"data":[{"id":"m"}]}', 200 if "good" in call.head else 401)
 
-    provider = Upstream(serve)
+    provider = Mock(serve)
     try:
         node = start()
         admin = {"authorization": f"Bearer {node.token}"}
@@ -114,12 +112,10 @@ def test_a_provider_that_goes_and_returns_leaves_one_line_and_one_event_each(sta
         assert node.chat(key, model="up/m").status >= 500
     until(lambda: events("provider_unreachable"), "the event")
 
-    def serve(connection):
-        while head := connection.read_head():
-            connection.read_body(head)
-            connection.answer('{"id":"1","choices":[]}')
+    def serve(connection, call):
+        connection.answer('{"id":"1","choices":[]}')
 
-    back = Upstream(serve, host=node.host, port=port)
+    back = Mock(serve, host=node.host, port=port)
     try:
         until(lambda: node.chat(key, model="up/m").status == 200, "it answers again")
         until(lambda: events("provider_reachable"), "the second event")
@@ -146,12 +142,10 @@ def test_a_provider_that_returns_while_the_data_plane_restarts_is_told_too(start
     while not events("provider_unreachable"):
         assert node.chat(key, model="up/m").status >= 500
 
-    def serve(connection):
-        while head := connection.read_head():
-            connection.read_body(head)
-            connection.answer('{"id":"1","choices":[]}')
+    def serve(connection, call):
+        connection.answer('{"id":"1","choices":[]}')
 
-    back = Upstream(serve, host=node.host, port=port)
+    back = Mock(serve, host=node.host, port=port)
     try:
         node.kill("dataplane")
         node.spawn("dataplane")
@@ -213,11 +207,10 @@ def test_a_provider_that_hangs_holds_up_no_test_of_another(start):
             asked.set()
             over.wait(60)
 
-    def well(connection):
-        while connection.read_head():
-            connection.answer('{"data": [{"id": "m"}]}')
+    def well(connection, call):
+        connection.answer('{"data": [{"id": "m"}]}')
 
-    upstreams = {"mute": Upstream(mute), "well": Upstream(well)}
+    upstreams = {"mute": Upstream(mute), "well": Mock(well)}
     toml = "".join(
         f'[providers.{name}]\ntype = "openai"\napi_key = "k"\nmodels = ["m"]\n'
         f'base_url = "http://127.0.0.1:{upstream.port}/v1"\n'

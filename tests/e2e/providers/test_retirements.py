@@ -9,7 +9,7 @@ from observability.test_webhooks import SECRET, Receiver
 from support.node import Node, until
 from support.plans import apply, await_logged, csv_rows, document
 from support.released import admin
-from support.upstream import Upstream
+from support.upstream import Mock
 from usage.test_prices import TOOL
 
 USAGE = {"prompt_tokens": 1000, "completion_tokens": 100}
@@ -19,20 +19,19 @@ def in_days(days):
     return time.strftime("%Y-%m-%d", time.gmtime(time.time() + days * 86400))
 
 
-class Vendor(Upstream):
+class Vendor(Mock):
     """`pages`: the responses to GET, by path. A prompt is the finish_reason; the model "shaky" fails on "fail"."""
 
     def __init__(self, pages):
         self.pages = pages
-        super().__init__(self.serve_all)
+        super().__init__()
 
-    def serve_all(self, connection):
-        while head := connection.read_head():
-            method, path = head.split()[:2]
-            if method == "GET":
-                connection.answer(json.dumps(self.pages.get(path, {})), 200 if path in self.pages else 404)
-            else:
-                self.complete(connection, json.loads(connection.read_body(head)))
+    def handle(self, connection, call):
+        path = call.target
+        if call.method == "GET":
+            connection.answer(json.dumps(self.pages.get(path, {})), 200 if path in self.pages else 404)
+        else:
+            self.complete(connection, call.json())
 
     def complete(self, connection, body):
         reason = body["messages"][0]["content"]

@@ -9,7 +9,7 @@ import pytest
 from support import polyglot
 from support.billed_cluster import admin
 from support.node import Node
-from support.upstream import Upstream
+from support.upstream import Mock
 
 OK = polyglot.Said("", "ok", [])
 HI = [{"role": "user", "content": "hi"}]
@@ -40,19 +40,18 @@ class Gateway:
 
     def __init__(self, **env):
         self.script, self.arrivals, self.bodies = [], [], []
-        self.provider = Upstream(self.serve)
+        self.provider = Mock(self.serve)
         self.node = Node(TOML.format(f"{self.provider.host}:{self.provider.port}"), **env)
 
-    def serve(self, connection):
-        while head := connection.read_head():
-            if not (body := connection.read_body(head)):
-                connection.answer(status=404)
-            elif "Bearer limited" in head:
-                connection.send(response_of(429, {"error": LIMIT}, "x-should-retry: false\r\n"))
-            else:
-                self.arrivals.append(time.monotonic())
-                self.bodies.append(body)
-                connection.send(self.script.pop(0) if self.script else response_of(200, polyglot.chat_whole(OK)))
+    def serve(self, connection, call):
+        if not call.body:
+            connection.answer(status=404)
+        elif "Bearer limited" in call.head:
+            connection.send(response_of(429, {"error": LIMIT}, "x-should-retry: false\r\n"))
+        else:
+            self.arrivals.append(time.monotonic())
+            self.bodies.append(call.body)
+            connection.send(self.script.pop(0) if self.script else response_of(200, polyglot.chat_whole(OK)))
 
 
 @pytest.fixture
@@ -60,7 +59,7 @@ def gateway(request):
     own = Gateway(**getattr(request, "param", {}))
     try:
         key = own.node.start().create_key()[1]
-        two = {"type": "openai", "base_url": f"http://{own.provider.host}:{own.provider.port}/v1"}
+        two = {"type": "openai", "base_url": f"{own.provider.url}/v1"}
         two |= {"credentials": [{"api_key": "limited"}, {"api_key": "free"}], "models": ["m", "unpriced"]}
         admin(own.node, "PUT", "providers/two?wait=all", two)
         price = {"input_per_mtok": 0, "output_per_mtok": 0, "per_request": 1.0025}

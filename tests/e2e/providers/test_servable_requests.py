@@ -46,10 +46,10 @@ class Rig:
         return name
 
     def called(self) -> list[str]:
-        return [call["model"] for call in self.servers.calls]
+        return [call["model"] for call in self.servers.bodies]
 
     def limits(self) -> list[int]:
-        return [limit_of(call) for call in self.servers.calls]
+        return [limit_of(call) for call in self.servers.bodies]
 
 
 @pytest.fixture(scope="module")
@@ -92,7 +92,7 @@ def test_a_prompt_that_fits_is_served_whatever_its_token_limit(rig: Rig, server:
 @pytest.mark.parametrize("server", ("vllm-8", "vllm-11", "tgi"))
 def test_the_retry_has_the_room_that_the_error_states_and_the_next_request_its_own_limit(rig: Rig, server: str) -> None:
     response = rig.send("messages", f"{server}/m", long_request("messages", 20_000, 32_000))
-    assert rig.limits() == [32_000, CONTEXT - tokens_of(rig.servers.calls[0])]
+    assert rig.limits() == [32_000, CONTEXT - tokens_of(rig.servers.bodies[0])]
     assert "max_" in response.headers["x-aurora-dropped"]
     assert rig.send("messages", f"{server}/m", {"max_tokens": 32_000}).status == 200 and rig.limits() == [32_000]
 
@@ -176,14 +176,14 @@ def test_nulls_are_omitted_where_they_are_rejected_and_only_the_first_request_is
     body = {"tools": function_tools(count, strict=None)}
     for calls in (2, 1):
         assert rig.send("chat", f"sglang/m{count}", body).status == 200
-        assert len(rig.servers.calls) == calls and rig.servers.calls[-1]["tools"] == function_tools(count)
-    assert rig.send("chat", "vllm/m", body).status == 200 and rig.servers.calls[0]["tools"] == body["tools"]
+        assert len(rig.servers.calls) == calls and rig.servers.bodies[-1]["tools"] == function_tools(count)
+    assert rig.send("chat", "vllm/m", body).status == 200 and rig.servers.bodies[0]["tools"] == body["tools"]
 
 
 def test_one_request_may_need_every_kind_of_correction(rig: Rig) -> None:
     body = long_request("chat", 20_000, 64_000) | {"tools": function_tools(1, strict=None)}
     assert rig.send("chat", "sglang/all", body).status == 200
-    assert rig.limits() == [64_000, 64_000, CONTEXT, CONTEXT - tokens_of(rig.servers.calls[-1]) - 1]
+    assert rig.limits() == [64_000, 64_000, CONTEXT, CONTEXT - tokens_of(rig.servers.bodies[-1]) - 1]
 
 
 def test_a_target_does_not_get_the_fields_that_it_drops(rig: Rig) -> None:
@@ -192,17 +192,17 @@ def test_a_target_does_not_get_the_fields_that_it_drops(rig: Rig) -> None:
 
     body = {"tools": function_tools(2, strict=True), "parallel_tool_calls": False, "top_k": 9, "seed": 1}
     response = rig.send("chat", alias, body, stream=True)
-    (sent,) = rig.servers.calls
+    (sent,) = rig.servers.bodies
     assert (sent["tools"], sent["top_k"], sent["seed"]) == (function_tools(2), 5, 1)
     assert "parallel_tool_calls" not in sent and sent["stream_options"] == {"include_usage": True}
     assert response.headers["x-aurora-dropped"] == "tools.function.strict, parallel_tool_calls, top_k"
 
     assert rig.send("messages", alias, {"stop_sequences": ["END"]}).headers["x-aurora-dropped"] == "stop"
-    assert "stop" not in rig.servers.calls[0]
+    assert "stop" not in rig.servers.bodies[0]
 
     embed = {"model": alias, "input": "a", "dimensions": 2}
     assert rig.node.request(rig.node.proxy, "POST", "/v1/embeddings", embed, {"x-api-key": rig.key}).status == 200
-    assert rig.servers.calls[-1] == {"model": "sees", "input": "a", "top_k": 5}
+    assert rig.servers.bodies[-1] == {"model": "sees", "input": "a", "top_k": 5}
 
 
 def test_a_cached_response_is_not_used_after_the_dropped_fields_have_changed() -> None:
@@ -251,9 +251,9 @@ def test_thinking_is_turned_off_in_the_way_that_the_server_reads(rig: Rig, model
     for protocol, body in requests.items():
         response = rig.send(protocol, model, body)
         assert (response.status, response.headers.get("x-aurora-dropped")) == (200, None), protocol
-        assert switch.items() <= rig.servers.calls[0].items(), protocol
+        assert switch.items() <= rig.servers.bodies[0].items(), protocol
         rig.send(protocol, model, {})
-        assert not switch.keys() & rig.servers.calls[0].keys(), protocol
+        assert not switch.keys() & rig.servers.bodies[0].keys(), protocol
 
 
 def test_a_server_that_rejects_the_switch_for_thinking_still_serves(request: pytest.FixtureRequest) -> None:
@@ -269,4 +269,4 @@ def test_a_server_that_rejects_the_switch_for_thinking_still_serves(request: pyt
     for model in ("devstral-small", "own-name"):
         response = node.chat(key, f"up/{model}", thinking={"type": "disabled"})
         assert response.status == 200, response.body
-    assert sum(head.startswith("POST") for head in server.heads) == 3
+    assert server.seen() == 3

@@ -194,7 +194,7 @@ def test_a_chat_client_is_translated_only_where_chat_completions_would_reject_it
 
 @pytest.mark.parametrize("stream", (False, True))
 def test_a_404_of_responses_falls_back_to_chat_completions(gateway, providers, stream):
-    providers.paths.clear()
+    providers.calls.clear()
     response = send(gateway, "responses", "qwen", replay.HELLO["responses"], stream)
     assert outcome_of("responses", response.status, response.body).text == "hi"
     assert providers.paths[:-1] in ([], ["/qwen/v1/responses"])  # each event loop remembers the 404
@@ -202,7 +202,7 @@ def test_a_404_of_responses_falls_back_to_chat_completions(gateway, providers, s
 
 
 def test_a_404_for_a_stored_object_does_not_fall_back(gateway, providers):
-    providers.paths.clear()
+    providers.calls.clear()
     assert send(gateway, "responses", "qwen", {"input": "hi", "previous_response_id": "resp_1"}).status == 404
     assert providers.paths == ["/qwen/v1/responses"]
 

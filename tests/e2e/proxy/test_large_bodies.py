@@ -11,7 +11,8 @@ import pytest
 from support import converse
 from support.billed_cluster import ProviderlessNode
 from support.node import request, until
-from support.strict.google import Call, Json, JsonServer, require
+from support.strict.google import Json, JsonServer, require
+from support.upstream import Call
 
 ENCODINGS = {"zlib": ("deflate", 15), "raw": ("deflate", -15)}  # by model, with the window that selects the format
 FILLER = " ".join(random.Random(1).choices(["red", "green", "blue", "grey"], k=1_300_000))
@@ -111,7 +112,7 @@ def test_a_request_of_6_mb_gets_its_prompt_and_defaults_and_is_logged_and_cached
         return response
 
     first = send("one")
-    sent = [call for call in node.calls if call.method == "POST"][-1].json()
+    sent = node.calls[-1].json()
     assert [message["content"] for message in sent["messages"]] == ["Be brief.", f"{FILLER} one"]
     assert (sent["model"], sent["max_completion_tokens"], sent["metadata"]) == ("gpt-4o", 77, {"team": "a"})
     assert [one.headers["x-aurora-cache"] for one in (first, send("one"), send("two"))] == ["miss", "hit", "miss"]

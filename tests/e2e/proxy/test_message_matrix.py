@@ -14,7 +14,7 @@ from support.billed_cluster import set_budget
 from support.mcp_peers import LEGACY, Client
 from support.node import until
 from support.realtime_provider import Realtime
-from support.upstream import Upstream
+from support.upstream import Mock
 from websocket_api.test_websocket import VOICE, new_key, session, started, write
 from websockets.exceptions import ConnectionClosed
 
@@ -43,20 +43,19 @@ METHODS, EVENTS = matrix("MCP method"), matrix("Realtime event of the provider")
 
 @pytest.fixture(scope="module")
 def rig():
-    def serve(connection):
-        while (head := connection.read_head()) is not None:
-            message = json.loads(connection.read_body(head))
-            params = message.get("params", {})
-            own.marks.add(params.get("mark"))
-            result = {"protocolVersion": LEGACY, "tools": [{"name": "ask"}], "task": {"taskId": "t"}}
-            result["text"] = SAID if "mark" in params else ""
-            connection.answer(json.dumps({"jsonrpc": "2.0", "id": message.get("id"), "result": result}))
+    def serve(connection, call):
+        message = call.json()
+        params = message.get("params", {})
+        own.marks.add(params.get("mark"))
+        result = {"protocolVersion": LEGACY, "tools": [{"name": "ask"}], "task": {"taskId": "t"}}
+        result["text"] = SAID if "mark" in params else ""
+        connection.answer(json.dumps({"jsonrpc": "2.0", "id": message.get("id"), "result": result}))
 
-    own = SimpleNamespace(marks=set(), voice=Realtime(), server=Upstream(serve))
+    own = SimpleNamespace(marks=set(), voice=Realtime(), server=Mock(serve))
     try:
         for node in started(own.voice):
             own.node = node
-            write(node, "mcp-servers/s", {"url": f"http://{own.server.host}:{own.server.port}/mcp"})
+            write(node, "mcp-servers/s", {"url": f"{own.server.url}/mcp"})
             write(node, "model-pricing/%2F", {"per_request": 1, "input_per_mtok": 1, "output_per_mtok": 1})
             for direction, pattern in (("input", ASKED), ("output", SAID)):
                 spec = {"type": "regex_block", "direction": direction, "config": {"patterns": [pattern]}}

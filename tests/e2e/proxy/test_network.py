@@ -43,12 +43,12 @@ def test_https_proxy_is_used_by_traffic_and_discovery_and_no_proxy_is_not(certif
     try:
         key = node.start().create_key()[1]
         asked = lambda: [h.split("\r\n")[0] for h in proxy.asked]
-        until(lambda: any(h.startswith("GET /v1/models ") for h in far.heads), "discovery asks through the proxy")
+        until(lambda: any(call.target == "/v1/models" for call in far.own_calls), "discovery asks through the proxy")
         before = len(proxy.asked)
         assert node.chat(key, "far/m").status == 200
         assert asked()[before:] == [f"CONNECT provider.test:{far.port} HTTP/1.1"], "provider.test has no address but through the proxy"
         assert "proxy-authorization: basic dxnlcjpwyxnz" in proxy.asked[-1].lower()
-        assert "proxy-authorization" not in far.heads[-1].lower() and "up-secret" not in "".join(proxy.asked)
+        assert all("proxy-authorization" not in call.headers for call in far.calls + far.own_calls) and "up-secret" not in "".join(proxy.asked)
         if near:
             before = len(proxy.asked)
             assert node.chat(key, "near/m").status == 200

@@ -14,7 +14,7 @@ from types import SimpleNamespace
 import pytest
 from support.billed_cluster import ProviderlessNode, admin, new_key, set_budget
 from support.node import Response, request, until
-from support.upstream import Upstream
+from support.upstream import Mock
 from websockets.exceptions import InvalidStatus
 from websockets.frames import Frame
 from websockets.server import ServerProtocol
@@ -73,8 +73,8 @@ def reply_to(path):
 class Gateway:
     def __init__(self):
         self.received = 0
-        self.provider = Upstream(self.serve)
-        url = f"http://{self.provider.host}:{self.provider.port}"
+        self.provider = Mock(self.serve)
+        url = self.provider.url
         toml = "".join(
             f'[providers.{kind}]\ntype = "{kind}"\nbase_url = "{url}{"/v1" if kind == "openai" else ""}"\n'
             f'api_key = "up"\nmodels = ["{kind}-model"]\n' + ('region = "us-east-1"\n' if kind == "bedrock" else "")
@@ -82,25 +82,24 @@ class Gateway:
         )
         self.node = ProviderlessNode(toml, AURORA_CACHE_MAX_BYTES="8MiB")
 
-    def serve(self, connection):
-        while (head := connection.read_head()) is not None:
-            path = head.split(" ")[1].split("?")[0]
-            if path == "/v1/realtime":
-                return self.talk(connection, head)
-            body = connection.read_body(head)
-            if path == "/mcp":
-                self.serve_tool(connection, json.loads(body))
-                continue
-            self.received += "aurora-jobs" not in head  # The node polls earlier jobs at any time.
-            if b'"stream":true' not in body or path.endswith("/messages"):
-                connection.answer(json.dumps(reply_to(path)))
-                continue
-            delta = {"type": "response.output_text.delta", "output_index": 0, "content_index": 0, "delta": SAID}
-            events = [delta, {"type": "response.completed", "response": reply_to(path)}]
-            text = "".join(f"event: {event['type']}\ndata: {json.dumps(event)}\n\n" for event in events)
-            connection.send("HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\n")
-            connection.send(f"content-length: {len(text)}\r\n\r\n{text}")
-        return None
+    def serve(self, connection, call):
+        path = call.path
+        if path == "/v1/realtime":
+            self.talk(connection, call.head)
+            connection.close()
+            return
+        if path == "/mcp":
+            self.serve_tool(connection, call.json())
+            return
+        self.received += not call.is_own
+        if b'"stream":true' not in call.body or path.endswith("/messages"):
+            connection.answer(json.dumps(reply_to(path)))
+            return
+        delta = {"type": "response.output_text.delta", "output_index": 0, "content_index": 0, "delta": SAID}
+        events = [delta, {"type": "response.completed", "response": reply_to(path)}]
+        text = "".join(f"event: {event['type']}\ndata: {json.dumps(event)}\n\n" for event in events)
+        connection.send("HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\n")
+        connection.send(f"content-length: {len(text)}\r\n\r\n{text}")
 
     def serve_tool(self, connection, message):
         self.received += message["method"] == "tools/call"
@@ -323,7 +322,7 @@ def gateway():
     own = Gateway()
     try:
         own.node.start()
-        url = f"http://{own.provider.host}:{own.provider.port}/mcp"
+        url = f"{own.provider.url}/mcp"
         admin(own.node, "PUT", "mcp-servers/tools", {"url": url, "grants": [{"user_path": "/", "tools": ["*"]}]})
         yield own
     finally:

@@ -6,7 +6,7 @@ import hashlib
 import html
 import json
 import struct
-from urllib.parse import quote
+from urllib.parse import quote, unquote
 
 import pytest
 from botocore.eventstream import EventStreamBuffer
@@ -15,7 +15,7 @@ from support import converse, mcp_peers, polyglot, wire
 from support.billed_cluster import admin, usage_rows
 from support.node import request, until
 from support.scripted_vendors import cut, event, response, scripted_vendors
-from support.upstream import Upstream
+from support.upstream import Mock
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
@@ -39,22 +39,21 @@ CREDENTIAL_HEADERS = ("authorization", "x-api-key", "x-goog-api-key", "x-amz-sec
 
 @pytest.fixture(scope="module")
 def running():
-    def issue(connection):
-        connection.read_body(connection.read_head())
+    def issue(connection, call):
         connection.answer(json.dumps({"access_token": TOKEN, "expires_in": 3600}))
 
-    tokens = Upstream(issue)
+    tokens = Mock(issue, keep_alive=False)
     with scripted_vendors() as vendors:
         headers = [{"name": "X-Gateway-Key", "value": HEADER}]
         for kind in ("openai", "anthropic", "gemini"):
             vendors.add(kind, kind, KEY, headers=headers)
         vendors.add("bedrock", "bedrock", f"{ACCESS_KEY_ID}:signing-secret:{SESSION}", headers=headers)
-        vendors.add("azure", "azure", "tenant:app:secret", token_url=f"http://{tokens.host}:{tokens.port}/token")
+        vendors.add("azure", "azure", "tenant:app:secret", token_url=f"{tokens.url}/token")
         vendors.begin()
 
         def has_token():
             vendors.send(*wire.request_of("chat", MODELS["azure"], streamed=False))
-            return any(TOKEN in one.headers.get("authorization", "") for one in vendors.received)
+            return any(TOKEN in one.headers.get("authorization", "") for one in vendors.calls)
 
         until(has_token, "Azure's access token")
         yield vendors
@@ -341,7 +340,7 @@ def test_the_errors_and_the_close_reason_of_a_realtime_session_are_masked(vendor
 def serve_tools(received):
     """A server of the stateless protocol, whose tools say how they fail."""
     message = json.loads(received.body)
-    text = f"{echo(received)} {received.path} {quote(QUERY, safe='')}"
+    text = f"{echo(received)} {unquote(received.target)} {quote(QUERY, safe='')}"
     reply = {"jsonrpc": "2.0", "id": message.get("id")}
     error = reply | {"error": {"code": -32000, "message": text, "data": {"sent": text}}}
     result = {"resultType": "complete", "content": [{"type": "text", "text": text}]}

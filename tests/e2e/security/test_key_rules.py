@@ -27,16 +27,6 @@ class TuningProvider(BillingProvider):
         url = f"http://{self.host}:{self.port}/v1"
         return f'[providers.oa]\ntype = "openai"\nbase_url = "{url}"\napi_key = "up"\nstamp = true\n'
 
-    def serve_connection(self, connection):
-        read_head = connection.read_head
-
-        def with_request_id():
-            head = read_head()
-            return head if head is None or "x-request-id" in head.lower() else head + "\r\nx-request-id: own"
-
-        connection.read_head = with_request_id
-        super().serve_connection(connection)
-
     def account(self, line, path, body):
         return {"value": "ek_1"} if path == "/realtime/client_secrets" else super().account(line, path, body)
 
@@ -153,8 +143,10 @@ def test_a_limit_on_the_root_counts_a_key_without_a_team(fresh, command, code):
 
 def test_a_budget_on_the_root_includes_what_such_a_key_has_spent_before(fresh):
     intern = fresh.client("")
-    assert intern.chat().status == 200
-    until(lambda: admin(fresh.node, "GET", "usage/log")["entries"], "the request is logged")
+    served = intern.chat()
+    assert served.status == 200
+    log = f"usage/log?request_id={served.headers['x-request-id']}"
+    until(lambda: admin(fresh.node, "GET", log)["entries"], "the request is logged")
     cost = sum(fresh.provider.bill.values())
     set_budget(fresh.node, "/", 1000 * cost)
     until(lambda: int(admin(fresh.node, "GET", "limits")["limits"][0]["left"]) == 999 * cost, "it is counted", 60)
@@ -177,12 +169,12 @@ def test_a_team_uses_an_older_object_by_its_id_but_manages_it_only_once_it_is_as
 
     changes = [("POST", f"/vector_stores/{store}"), ("POST", f"/vector_stores/{store}/files")]
     changes += [("DELETE", f"/vector_stores/{store}"), ("DELETE", f"/files/{old}")]
-    sent = len(rig.provider.seen)
+    sent = len(rig.provider.calls)
     for prefix in ("/v1", "/p/oa/v1"):
         for method, path in changes:
             response = sales.call(method, prefix + path, {})
             assert response.status == 404 and b"aurora-ctl objects assign" in response.body
-    assert len(rig.provider.seen) == sent
+    assert len(rig.provider.calls) == sent
 
     assert json.loads(assign(rig, old, store, "--team", "sales").stdout)["assigned"] == 2
     assert sales.reaches(old) and not legal.reaches(old)

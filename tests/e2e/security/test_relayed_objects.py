@@ -255,22 +255,22 @@ def test_googles_client_gets_googles_routes(rig, version):
     rig.vendor.fixed["/voices"] = {}
     for collection in ("agents", "environments", "triggers", "credentials", "voices"):
         getattr(client, collection).list()
-        assert (rig.vendor.calls[-1].vendor, rig.vendor.calls[-1].path) == ("gemini", f"/{collection}")
+        assert (rig.vendor.calls[-1].provider, rig.vendor.calls[-1].resource) == ("gemini", f"/{collection}")
 
 
 def test_each_vendors_client_gets_its_own_vaults(rig):
     team = rig.team()
     openai.OpenAI(base_url=f"{rig.node.url}/v1", api_key=team.key, max_retries=0).beta.agents.vaults.list()
-    assert rig.vendor.calls[-1].vendor == "openai"
+    assert rig.vendor.calls[-1].provider == "openai"
     claude(team).beta.vaults.list()
-    assert rig.vendor.calls[-1].vendor == "anthropic"
+    assert rig.vendor.calls[-1].provider == "anthropic"
 
 
 @pytest.mark.parametrize("path", ["/v1/messages", "/p/anthropic/v1/messages?$userProject=theirs"])
 def test_a_client_does_not_choose_the_operators_workspace_or_project(rig, path):
     assert rig.team().call("POST", path, HELLO, **ACCOUNT_HEADERS).status == 200
     assert not set(ACCOUNT_HEADERS) & set(rig.vendor.calls[-1].headers)
-    assert rig.vendor.calls[-1].query == ""
+    assert "?" not in rig.vendor.calls[-1].target
 
 
 def test_a_client_chooses_the_workspace_of_its_own_credential(rig):

@@ -133,11 +133,11 @@ def clients(node, key, direct):
 
 def assert_hidden(made, node, key, provider, direct=True):
     client, other, model = clients(node, key, direct)
-    sent = len(provider.seen)
+    sent = len(provider.calls)
     for name, use in {**uses_of(made, client, other, model), **deletes_of(made, client, other)}.items():
         with pytest.raises((openai.NotFoundError, anthropic.NotFoundError)):
             use()
-        assert len(provider.seen) == sent, name
+        assert len(provider.calls) == sent, name
     assert not listed(client, other) & set(vars(made).values())
 
 
@@ -332,10 +332,10 @@ def test_owners_outlast_a_restart_of_all_nodes_and_a_dead_control_plane(rig):
     first.kill("controlplane")
     assert_hidden(made, first, rig.keys["/ab"], rig.provider)
     assert sdk(first, rig.keys["/a"]).responses.create(model="oa/m", input="on", previous_response_id=made.response)
-    sent = len(rig.provider.seen)
+    sent = len(rig.provider.calls)
     refused = call(first, rig.keys["/a"], "POST", "/v1/vector_stores", {})
     assert (refused.status, refused.json()["error"]["code"]) == (503, "object_registry_unavailable")
-    assert len(rig.provider.seen) == sent
+    assert len(rig.provider.calls) == sent
 
 
 @pytest.mark.parametrize("setting", ["share_objects", "deny_unowned_objects"])

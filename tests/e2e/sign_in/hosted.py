@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
 from support.issuer import encoded
 from support.sign_in import query_of
-from support.upstream import Upstream
+from support.upstream import Call, Connection, Mock
 
 Form = dict[str, str]
 Json = dict[str, Any]
@@ -38,7 +38,7 @@ class Rejection(Exception):
         return {"error": self.error} | ({"error_description": self.description} if self.description else {})
 
 
-class Provider(Upstream):
+class Provider(Mock):
     """The person ann is signed in, and is a member of `groups`."""
 
     path = ""  # of the issuer
@@ -60,17 +60,15 @@ class Provider(Upstream):
         self.grants: dict[str, Form] = {}  # the authorization request of each code and token
         self.used: list[str] = []  # methods of authentication
         self.assertions: set[str] = set()
-        super().__init__(self.respond)
-        self.url = f"http://{self.host}:{self.port}"
+        super().__init__(keep_alive=False)
 
     @property
     def issuer(self) -> str:
         return self.url + self.path
 
-    def respond(self, connection: Any) -> None:
-        head = connection.read_head()
-        target, form = urlsplit(head.split()[1]), query_of("?" + connection.read_body(head).decode())
-        credential = next((line.split()[2] for line in head.splitlines() if line.startswith("Authorization:")), "")
+    def handle(self, connection: Connection, call: Call) -> None:
+        target, form = urlsplit(call.target), query_of("?" + call.body.decode())
+        credential = next((line.split()[2] for line in call.head.splitlines() if line.startswith("Authorization:")), "")
         if target.path == "/authorize":
             return self.authorize(connection, query_of(f"?{target.query}"))
         modulus = encoded(self.key.public_key().public_numbers().n.to_bytes(256, "big"))

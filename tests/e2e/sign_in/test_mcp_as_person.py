@@ -6,7 +6,7 @@ from support.node import until
 from support.openid import NONE
 from support.personal_mcp import personal_servers, put_server
 from support.sign_in import CALLBACK, Visitor, direct, query_of, running_company
-from support.upstream import Upstream
+from support.upstream import Mock
 
 pytestmark = pytest.mark.skipif(bool(NONE), reason=NONE)
 MODES = pytest.mark.parametrize("mode", ["exchange", "relay"])
@@ -135,12 +135,12 @@ def test_a_server_s_code_is_not_accepted_at_the_callback_of_another(company):
 
 
 def test_the_grant_of_entra_id_has_its_own_parameters(company, servers):
-    def token_endpoint(connection):
-        forms.append(query_of("?" + connection.read_body(connection.read_head()).decode()))
+    def token_endpoint(connection, call):
+        forms.append(query_of("?" + call.body.decode()))
         connection.sock.sendall(b'HTTP/1.1 400 Bad\r\ncontent-length: 25\r\n\r\n{"error":"invalid_grant"}')
 
-    forms, entra = [], Upstream(token_endpoint)
-    spec = {"token_url": f"http://{entra.host}:{entra.port}/token", "client_id": "a", "secret": "s" * 20}
+    forms, entra = [], Mock(token_endpoint, keep_alive=False)
+    spec = {"token_url": f"{entra.url}/token", "client_id": "a", "secret": "s" * 20}
     put_server(company, "entra", url=servers["exchange"].url, as_person="on_behalf_of", oauth_scope="api://w/x", **spec)
     try:
         assert "exchange failed: invalid_grant" in connect(company, "ann", "/mcp").text("entra__whoami")

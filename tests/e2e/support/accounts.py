@@ -6,12 +6,11 @@ import json
 import re
 import subprocess
 import tempfile
-import threading
 import time
 from typing import Any
 from urllib.parse import parse_qs
 
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 GRANT = "urn:ietf:params:oauth:grant-type:jwt-bearer"
 
@@ -53,7 +52,7 @@ class ServiceAccount:
         return base64.urlsafe_b64decode(text + "=" * (-len(text) % 4))
 
 
-class TokenServer(Upstream):
+class TokenServer(Mock):
     """Gives tokens that live as long as `lives_s`, and refuses while `broken`."""
 
     def __init__(self, lives_s: int) -> None:
@@ -61,12 +60,8 @@ class TokenServer(Upstream):
         self.account: ServiceAccount | None = None
         self.given: list[str] = []
         self.faults: list[str] = []
-        self.lock = threading.Lock()
-        super().__init__(self.serve_tokens)
-
-    @property
-    def url(self) -> str:
-        return f"http://{self.host}:{self.port}/token"
+        super().__init__()
+        self.url += "/token"
 
     def fault(self, head: str, form: dict[str, list[str]]) -> str:
         if not head.startswith("POST /token "):
@@ -84,45 +79,43 @@ class TokenServer(Upstream):
         }
         return "" if form == wanted else str(form)
 
-    def serve_tokens(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            form = parse_qs(connection.read_body(head).decode())
-            if self.broken:
-                connection.answer('{"error":"unavailable"}', 503)
-                continue
-            fault = self.fault(head, form)
-            with self.lock:
-                self.faults += [fault] if fault else []
-                self.given.append(f"token-{len(self.given) + 1}")
-                token = self.given[-1]
-            connection.answer(json.dumps({"access_token": token, "expires_in": self.lives_s, "token_type": "Bearer"}))
+    def handle(self, connection: Connection, call: Call) -> None:
+        form = parse_qs(call.body.decode())
+        if self.broken:
+            connection.answer('{"error":"unavailable"}', 503)
+            return
+        fault = self.fault(call.head, form)
+        with self.lock:
+            self.faults += [fault] if fault else []
+            self.given.append(f"token-{len(self.given) + 1}")
+            token = self.given[-1]
+        connection.answer(json.dumps({"access_token": token, "expires_in": self.lives_s, "token_type": "Bearer"}))
 
 
-class Guarded(Upstream):
+class Guarded(Mock):
     """A provider that answers with the text "PATH TOKEN MODEL", in the protocol that the path shows."""
 
     def __init__(self, tokens: TokenServer) -> None:
         self.tokens = tokens
-        super().__init__(self.serve_models)
+        super().__init__()
 
-    def serve_models(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            body = json.loads(connection.read_body(head))
-            token = (re.search(r"(?im)^authorization: bearer (\S+)", head) or ["", ""])[1]
-            if token not in self.tokens.given:
-                connection.answer('{"error":{"message":"who are you"}}', 401)
-                continue
-            text = f"{head.split(' ')[1]} {token} {body.get('model', '-')}"
-            if "/publishers/google/" in head:
-                part = {"content": {"role": "model", "parts": [{"text": text}]}, "finishReason": "STOP", "index": 0}
-                connection.answer(json.dumps({"candidates": [part], "usageMetadata": {"promptTokenCount": 1}}))
-            elif "/publishers/anthropic/" in head:
-                assert body["anthropic_version"] == "vertex-2023-10-16"
-                message = {"id": "msg_1", "type": "message", "role": "assistant", "model": "m"}
-                usage = {"input_tokens": 1, "output_tokens": 1}
-                content = [{"type": "text", "text": text}]
-                more = {"content": content, "stop_reason": "end_turn", "stop_sequence": None, "usage": usage}
-                connection.answer(json.dumps({**message, **more}))
-            else:
-                choice = {"index": 0, "finish_reason": "stop", "message": {"role": "assistant", "content": text}}
-                connection.answer(json.dumps({"id": "1", "object": "chat.completion", "choices": [choice]}))
+    def handle(self, connection: Connection, call: Call) -> None:
+        body = call.json()
+        token = (re.search(r"(?im)^authorization: bearer (\S+)", call.head) or ["", ""])[1]
+        if token not in self.tokens.given:
+            connection.answer('{"error":{"message":"who are you"}}', 401)
+            return
+        text = f"{call.target} {token} {body.get('model', '-')}"
+        if "/publishers/google/" in call.head:
+            part = {"content": {"role": "model", "parts": [{"text": text}]}, "finishReason": "STOP", "index": 0}
+            connection.answer(json.dumps({"candidates": [part], "usageMetadata": {"promptTokenCount": 1}}))
+        elif "/publishers/anthropic/" in call.head:
+            assert body["anthropic_version"] == "vertex-2023-10-16"
+            message = {"id": "msg_1", "type": "message", "role": "assistant", "model": "m"}
+            usage = {"input_tokens": 1, "output_tokens": 1}
+            content = [{"type": "text", "text": text}]
+            more = {"content": content, "stop_reason": "end_turn", "stop_sequence": None, "usage": usage}
+            connection.answer(json.dumps({**message, **more}))
+        else:
+            choice = {"index": 0, "finish_reason": "stop", "message": {"role": "assistant", "content": text}}
+            connection.answer(json.dumps({"id": "1", "object": "chat.completion", "choices": [choice]}))

@@ -11,7 +11,7 @@ from typing import Any
 from support import polyglot
 from support.billed_cluster import ProviderlessNode, admin, usage_rows
 from support.node import Response, request, until
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 Json = dict[str, Any]
 VENDORS = ("openai", "anthropic", "gemini", "bedrock")
@@ -22,50 +22,38 @@ COLLECTIONS = re.compile(
 SAID = polyglot.Said("", "hello", [])
 
 
-@dataclass
-class Call:
-    vendor: str
-    method: str
-    path: str  # without the vendor and the version
-    query: str
-    headers: dict[str, str]
-    body: bytes
+class VendorCall(Call):
+    def __init__(self, head: str) -> None:
+        super().__init__(head)
+        self.resource = re.sub(r"^/[^/]+(/v1(beta)?(?=/))?", "", self.path)  # without the vendor and the version
 
     def json(self) -> Json:
-        return dict(json.loads(self.body)) if self.body.startswith(b"{") else {}
+        return super().json() if self.body.startswith(b"{") else {}
 
 
-class AnyVendor(Upstream):
+class AnyVendor(Mock):
+    call_type = VendorCall
+
     def __init__(self) -> None:
-        self.calls: list[Call] = []
         self.objects: dict[tuple[str, str], dict[str, Json]] = {}  # by vendor and collection, then by id
         self.threads: dict[str, str] = {}  # the API key that has stored each message
         self.fixed: dict[str, Json | Callable[[Connection], None]] = {}  # the responses at these paths
         self.numbers = itertools.count(1000)
-        super().__init__(self.serve_calls)
+        super().__init__()
 
-    def serve_calls(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            method, target, _ = head.split("\r\n")[0].split(" ")
-            path, _, query = target.partition("?")
-            _, vendor, rest = path.split("/", 2)
-            lines = (line.split(": ", 1) for line in head.split("\r\n")[1:])
-            headers = {name.lower(): value for name, value in lines}
-            path = re.sub(r"^/v1(beta)?(?=/)", "", f"/{rest}")
-            self.calls.append(call := Call(vendor, method, path, query, headers, connection.read_body(head)))
+    def handle(self, connection: Connection, call: VendorCall) -> None:
+        fixed = self.fixed.get(call.resource)
+        if callable(fixed):
+            fixed(connection)
+        elif fixed is not None:
+            connection.answer(json.dumps(fixed))
+        elif call.resource == "/messages":
+            self.respond_to_message(connection, call)
+        else:
+            status, body = self.stored(call)
+            connection.answer(json.dumps(body), status)
 
-            fixed = self.fixed.get(path)
-            if callable(fixed):
-                fixed(connection)
-            elif fixed is not None:
-                connection.answer(json.dumps(fixed))
-            elif path == "/messages":
-                self.respond_to_message(connection, call)
-            else:
-                status, body = self.stored(call)
-                connection.answer(json.dumps(body), status)
-
-    def respond_to_message(self, connection: Connection, call: Call) -> None:
+    def respond_to_message(self, connection: Connection, call: VendorCall) -> None:
         """A thread exists only in the workspace of the key that has created it."""
         thread, key = call.json().get("thread") or {}, call.headers.get("x-api-key", "")
         if thread.get("type") == "continue" and self.threads.get(thread["previous_message_id"]) != key:
@@ -86,23 +74,25 @@ class AnyVendor(Upstream):
         ]
         send_text(connection, "".join(f"event: {e['type']}\ndata: {json.dumps(e)}\n\n" for e in events), "event-stream")
 
-    def stored(self, call: Call) -> tuple[int, Json]:
-        if COLLECTIONS.fullmatch(call.path):
-            objects = self.objects.setdefault((call.vendor, call.path), {})
+    def stored(self, call: VendorCall) -> tuple[int, Json]:
+        if COLLECTIONS.fullmatch(call.resource):
+            objects = self.objects.setdefault((call.provider, call.resource), {})
             if call.method == "GET":
-                return 200, {call.path.split("/")[-1] if call.vendor != "openai" else "data": list(objects.values())}
+                return 200, {
+                    call.resource.split("/")[-1] if call.provider != "openai" else "data": list(objects.values())
+                }
             name = call.json().get("id") or f"obj{next(self.numbers)}x"
-            if call.vendor == "bedrock":
+            if call.provider == "bedrock":
                 objects[name] = {"thingArn": f"arn:aws:bedrock:us-east-1:1:thing/{name}"}
-            elif call.path == "/cachedContents":
+            elif call.resource == "/cachedContents":
                 objects[name] = {"name": f"cachedContents/{name}", "usageMetadata": {"totalTokenCount": 10_000}}
             else:
                 objects[name] = {"id": name}
             return 200, objects[name]
 
         for (vendor, collection), objects in self.objects.items():
-            name, _, below = call.path.removeprefix(f"{collection}/").partition("/")
-            if vendor == call.vendor and name in objects:
+            name, _, below = call.resource.removeprefix(f"{collection}/").partition("/")
+            if vendor == call.provider and name in objects:
                 return 200, objects.pop(name) if call.method == "DELETE" and not below else objects[name]
         return 404, {"error": {"message": "There is no such object."}}
 
@@ -153,7 +143,7 @@ class Gateway:
 @contextmanager
 def gateway() -> Iterator[Gateway]:
     vendor = AnyVendor()
-    url = f"http://{vendor.host}:{vendor.port}"
+    url = vendor.url
     node = ProviderlessNode(
         f"""
 [providers.openai]

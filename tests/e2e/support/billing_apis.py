@@ -23,7 +23,7 @@ from openai.types.admin import organization
 from openai.types.admin.organization import projects
 
 from support.sdk_types import class_shape, shapes_of
-from support.upstream import Upstream
+from support.upstream import Call, Connection, Mock
 
 Json = dict[str, Any]
 DAY = 86400
@@ -117,7 +117,7 @@ def rfc3339(seconds: float) -> str:
     return datetime.fromtimestamp(int(seconds), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-class Vendor(Upstream):
+class Vendor(Mock):
     """The content of a request's first message is a JSON object, which says what the request uses."""
 
     NAME: typing.ClassVar[str]
@@ -130,8 +130,7 @@ class Vendor(Upstream):
         self.served: list[Use] = []
         self.admin_requests = 0
         self.reset_terms()
-        super().__init__(self.serve_connection)
-        self.url = f"http://{self.host}:{self.port}"
+        super().__init__()
 
     def reset_terms(self) -> None:
         self.terms = Terms({model: dict(rates) for model, rates in self.PRICES.items()})
@@ -152,21 +151,18 @@ class Vendor(Upstream):
     def hint(self, key_id: str, form: str) -> str:
         return self.terms.hints.get(key_id, form + self.secrets[key_id][-4:])
 
-    def serve_connection(self, connection: Any) -> None:
-        while (head := connection.read_head()) is not None:
-            body = connection.read_body(head)
-            headers = {name.lower(): value for name, value in re.findall(r"\r\n([^:]+): ([^\r]*)", head)}
-            url = urlsplit(head.split(" ")[1])
-            try:
-                if url.path == self.MODEL_PATH:
-                    response = self.generate(self.secret_in(headers), json.loads(body))
-                else:
-                    response = self.terms.edit(self.administer(url.path, url.query, headers))
-                connection.answer(json.dumps(response))
-            except Rejected as error:
-                # OpenAI's errors repeat a part of the key. These repeat all of it.
-                message = f"{error}; your key is {self.secret_in(headers)}"
-                connection.answer(json.dumps({"error": {"message": message}}), error.status, "retry-after: 0\r\n")
+    def handle(self, connection: Connection, call: Call) -> None:
+        headers, url = call.headers, urlsplit(call.target)
+        try:
+            if url.path == self.MODEL_PATH:
+                response = self.generate(self.secret_in(headers), call.json())
+            else:
+                response = self.terms.edit(self.administer(url.path, url.query, headers))
+            connection.answer(json.dumps(response))
+        except Rejected as error:
+            # OpenAI's errors repeat a part of the key. These repeat all of it.
+            message = f"{error}; your key is {self.secret_in(headers)}"
+            connection.answer(json.dumps({"error": {"message": message}}), error.status, "retry-after: 0\r\n")
 
     def generate(self, secret: str, body: Json) -> Json:
         wanted = json.loads(body["messages"][0]["content"])

@@ -13,7 +13,7 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from urllib.parse import parse_qs, urlsplit
 
-from support.upstream import Upstream
+from support.upstream import Mock
 
 MODEL = "m"
 PRICE = {
@@ -151,18 +151,16 @@ OTHER_MODEL_CALLS = {
 }
 
 
-class BillingProvider(Upstream):
+class BillingProvider(Mock):
     def __init__(self):
-        self.lock = threading.RLock()
         self.objects = defaultdict(dict)  # collection -> id -> object, the oldest first
         self.contents = {}
         self.plans = defaultdict(Plan)
         self.bill = defaultdict(int)  # request id -> micro-USD
         self.started_by = {}  # id of a job -> request id
-        self.seen = []  # (method, target, body)
         self.batches_report_usage = True
         self.serves_polls = True  # Otherwise only the read of a client can charge a job.
-        super().__init__(self.serve_connection)
+        super().__init__()
 
     def toml(self, extra=""):
         kinds = (("oa", "openai", "/v1"), ("an", "anthropic", ""), ("ge", "gemini", ""))
@@ -184,22 +182,18 @@ class BillingProvider(Upstream):
         with self.lock:
             self.bill[request_id] += (2 * tokens[0] + 8 * tokens[1]) // (2 if batch else 1)
 
-    def serve_connection(self, connection):
-        while (head := connection.read_head()) is not None:
-            method, target = head.split(" ")[:2]
-            raw = connection.read_body(head)
-            is_poll = "\r\nUser-Agent: aurora-jobs" in head
-            if is_poll and not self.serves_polls:
-                connection.answer('{"error":{"message":"overloaded"}}', 503)
-                continue
-            if not is_poll:
-                self.seen.append((method, target, raw))
-            request_id = "poll" if is_poll else re.search(r"(?im)^x-request-id: (\S+)", head)[1]
-            try:
-                if not self.serve_request(connection, (method, target, request_id), self.parse(head, raw)):
-                    return
-            except NotFound as missing:
-                connection.answer(json.dumps({"error": {"message": f"No such object: {missing}"}}), 404)
+    def handle(self, connection, call):
+        if call.is_poll and not self.serves_polls:
+            connection.answer('{"error":{"message":"overloaded"}}', 503)
+            return
+        request_id = "own" if call.is_own else call.headers["x-request-id"]
+        try:
+            if not self.serve_request(
+                connection, (call.method, call.target, request_id), self.parse(call.head, call.body)
+            ):
+                connection.close()
+        except NotFound as missing:
+            connection.answer(json.dumps({"error": {"message": f"No such object: {missing}"}}), 404)
 
     @staticmethod
     def parse(head, raw):

@@ -13,7 +13,7 @@ import time
 from typing import Any
 
 from support.day.accounting import Cache, Prefix, Usage
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 JOB, SUBJOB = "Count the lines.", "Count for your parent."
 MODELS = ["claude-sonnet-4-5", "claude-opus-4-5", "claude-haiku-4-5"]
@@ -78,29 +78,27 @@ class CachingClaude:
         end = {"stop_reason": "tool_use" if calls else "end_turn"}
         return [*events, {"type": "message_delta", "delta": end, "usage": counts}, {"type": "message_stop"}]
 
-    def serve(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            data = connection.read_body(head)
-            if not head.startswith(("POST /v1/messages ", "POST /v1/messages?")):
-                connection.answer('{"type": "error", "error": {"type": "not_found_error", "message": "No."}}', 404)
-                continue
-            body = json.loads(data)
-            with self.lock:
-                prompt = prefixes_of(body)
-                events = self.events(body, self.cache.usage(prompt, 20, time.monotonic()))
-                self.cache.store(prompt, time.monotonic())
-            if not body.get("stream"):
-                content = {"content": [{"type": "text", "text": "Yes."}], "stop_reason": "end_turn"}
-                connection.answer(json.dumps(events[0]["message"] | content))
-                continue
-            connection.sse()
-            for event in events:
-                text = f"event: {event['type']}\ndata: {json.dumps(event)}\n\n"
-                connection.send(f"{len(text):x}\r\n{text}\r\n")
-            connection.send("0\r\n\r\n")
+    def serve(self, connection: Connection, call: Call) -> None:
+        if not call.head.startswith(("POST /v1/messages ", "POST /v1/messages?")):
+            connection.answer('{"type": "error", "error": {"type": "not_found_error", "message": "No."}}', 404)
+            return
+        body = call.json()
+        with self.lock:
+            prompt = prefixes_of(body)
+            events = self.events(body, self.cache.usage(prompt, 20, time.monotonic()))
+            self.cache.store(prompt, time.monotonic())
+        if not body.get("stream"):
+            content = {"content": [{"type": "text", "text": "Yes."}], "stop_reason": "end_turn"}
+            connection.answer(json.dumps(events[0]["message"] | content))
+            return
+        connection.sse()
+        for event in events:
+            text = f"event: {event['type']}\ndata: {json.dumps(event)}\n\n"
+            connection.send(f"{len(text):x}\r\n{text}\r\n")
+        connection.send("0\r\n\r\n")
 
 
 if __name__ == "__main__":
-    Upstream(CachingClaude().serve, port=int(sys.argv[1]))
+    Mock(CachingClaude().serve, port=int(sys.argv[1]))
     print("ready", flush=True)
     sys.stdin.read()

@@ -8,7 +8,6 @@ import datetime
 import json
 import re
 import struct
-import threading
 from collections.abc import Iterator
 from typing import Any
 from urllib.parse import unquote
@@ -19,7 +18,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from botocore.validate import ParamValidator
 
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 KEY_ID, SECRET, TOKEN, REGION = "AKIDEXAMPLE", "wJalrXUtnFEMI/K7MDENG", "session/token==", "eu-west-1"
 
@@ -62,7 +61,7 @@ def signature_fault(head: str, body: bytes, service: str = "bedrock", secret: st
     return "" if given.endswith(f"Signature={wanted}") else f"the signature is not {wanted} of {text!r}"
 
 
-class Converse(Upstream):
+class Converse(Mock):
     """Its models do as those of the demo provider: they repeat, call a tool, or fail on purpose."""
 
     TITAN = "amazon.titan-embed-text-v2:0"
@@ -77,9 +76,7 @@ class Converse(Upstream):
         model = botocore.session.get_session().get_service_model("bedrock-runtime")
         self.shapes = {name: model.operation_model(name).input_shape for name in self.OPERATIONS.values()}
         self.faults: list[str] = []
-        self.bodies: list[dict[str, Any]] = []
-        self.lock = threading.Lock()
-        super().__init__(self.serve_requests)
+        super().__init__()
 
     def toml(self, name: str = "bedrock", key: str = f"{KEY_ID}:{SECRET}:{TOKEN}") -> str:
         return (
@@ -87,31 +84,26 @@ class Converse(Upstream):
             f'api_key = "{key}"\nmodels = {json.dumps(self.MODELS)}\n[providers.{name}.resilience]\nmax_retries = 0\n'
         )
 
-    def serve_requests(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            body = connection.read_body(head)
-            path = re.match(r"POST /model/([^/]+)/(converse|converse-stream|count-tokens|invoke) ", head)
-            fault = signature_fault(head, body)
-            if fault or not path:
-                with self.lock:
-                    self.faults.append(fault or f"there is no {head.splitlines()[0]}")
-                kind = "InvalidSignatureException" if fault else "UnknownOperationException"
-                connection.answer(json.dumps({"message": "no"}), 403, f"x-amzn-ErrorType: {kind}\r\n")
-                continue
-            model = unquote(path[1])
-            request = json.loads(body)
-            if path[2] == "invoke":
-                self.embed(connection, request)
-                continue
-            report = ParamValidator().validate({**request, "modelId": model}, self.shapes[self.OPERATIONS[path[2]]])
-            with self.lock:
-                self.bodies.append(request)
-                if report.has_errors():
-                    self.faults.append(report.generate_report())
-            if path[2] == "count-tokens":
-                connection.answer('{"inputTokens":7}')
-            else:
-                self.answer_for(connection, model, request, path[2] == "converse-stream")
+    def handle(self, connection: Connection, call: Call) -> None:
+        path = re.match(r"POST /model/([^/]+)/(converse|converse-stream|count-tokens|invoke) ", call.head)
+        fault = signature_fault(call.head, call.body)
+        if fault or not path:
+            self.faults.append(fault or f"there is no {call.head.splitlines()[0]}")
+            kind = "InvalidSignatureException" if fault else "UnknownOperationException"
+            connection.answer(json.dumps({"message": "no"}), 403, f"x-amzn-ErrorType: {kind}\r\n")
+            return
+        model = unquote(path[1])
+        request = call.json()
+        if path[2] == "invoke":
+            self.embed(connection, request)
+            return
+        report = ParamValidator().validate({**request, "modelId": model}, self.shapes[self.OPERATIONS[path[2]]])
+        if report.has_errors():
+            self.faults.append(report.generate_report())
+        if path[2] == "count-tokens":
+            connection.answer('{"inputTokens":7}')
+        else:
+            self.answer_for(connection, model, request, path[2] == "converse-stream")
 
     @staticmethod
     def embed(connection: Connection, request: dict[str, Any]) -> None:

@@ -5,7 +5,6 @@ Each finds the person NAME or objects to THREAT. It is also a provider whose mod
 
 import json
 import re
-import threading
 from collections.abc import Callable
 from typing import Any
 from urllib.parse import unquote
@@ -16,7 +15,7 @@ from openai.types import ModerationCreateResponse
 from openai.types.moderation import Categories
 
 from support.converse import KEY_ID, REGION, SECRET, TOKEN, signature_fault
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 NAME, THREAT, API_KEY = "Zoë Müller", "burn it down", "sk-detector-0123456789"
 ARN = "arn:aws:bedrock:eu-west-1:123456789012:guardrail/abc123"
@@ -36,21 +35,24 @@ def completion(text: str) -> Json:
     return {"choices": [{"index": 0, "finish_reason": "stop", "message": {"role": "assistant", "content": text}}]}
 
 
-class Detectors(Upstream):
+class Detectors(Mock):
     def __init__(self) -> None:
         service = botocore.session.get_session().get_service_model("bedrock-runtime")
         self.operation = service.operation_model("ApplyGuardrail")
-        self.lock = threading.Lock()
+        super().__init__()
         self.reset()
-        super().__init__(self.serve_requests)
-        self.url = f"http://{self.host}:{self.port}"
 
     def reset(self) -> None:
-        self.calls: list[tuple[str, bytes]] = []  # to a detector
+        self.calls.clear()
         self.texts: list[str] = []
         self.prompts: list[list[Json]] = []  # of the model `echo`
         self.running = self.most_running = 0
         self.before_response: Callable[[Connection, bytes], object] = lambda _connection, _body: None
+
+    @property
+    def checks(self) -> list[Call]:
+        """The calls to a detector."""
+        return [call for call in self.calls if call.json().get("model") != "echo"]
 
     def toml(self) -> str:
         return (
@@ -60,25 +62,22 @@ class Detectors(Upstream):
             f'api_key = "{KEY_ID}:{SECRET}:{TOKEN}"\nmodels = ["judge"]\n'
         )
 
-    def serve_requests(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            body = connection.read_body(head)
-            request = json.loads(body.decode() or "{}")
-            if request.get("model") == "echo":
-                self.prompts.append(request["messages"])
-                connection.answer(json.dumps(completion(request["messages"][-1]["content"])))
-                continue
-            with self.lock:
-                self.calls.append((head, body))
-                self.running += 1
-                self.most_running = max(self.most_running, self.running)
-            self.before_response(connection, body)
-            with self.lock:
-                self.running -= 1
-            try:
-                connection.answer(json.dumps(self.route(head, body, request)))
-            except RejectedError as error:
-                connection.answer(json.dumps({"error": error.args[1]}), error.args[0])
+    def handle(self, connection: Connection, call: Call) -> None:
+        request = call.json()
+        if request.get("model") == "echo":
+            self.prompts.append(request["messages"])
+            connection.answer(json.dumps(completion(request["messages"][-1]["content"])))
+            return
+        with self.lock:
+            self.running += 1
+            self.most_running = max(self.most_running, self.running)
+        self.before_response(connection, call.body)
+        with self.lock:
+            self.running -= 1
+        try:
+            connection.answer(json.dumps(self.route(call.head, call.body, request)))
+        except RejectedError as error:
+            connection.answer(json.dumps({"error": error.args[1]}), error.args[0])
 
     def route(self, head: str, body: bytes, request: Json) -> object:
         path = head.split(" ")[1]

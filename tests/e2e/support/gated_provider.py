@@ -8,13 +8,13 @@ from contextlib import contextmanager
 from support.billed_cluster import admin
 from support.elastic import elastic
 from support.node import Node
-from support.upstream import Upstream
+from support.upstream import Mock
 
 MODEL = "gated/m"
 USD_PER_MTOK = {"input_per_mtok": 10, "cached_input_per_mtok": 1, "output_per_mtok": 75}
 
 
-class GatedProvider(Upstream):
+class GatedProvider(Mock):
     """A response has as many tokens as the number at the start of its prompt says, and at most `max_tokens`."""
 
     def __init__(self):
@@ -22,7 +22,7 @@ class GatedProvider(Upstream):
         self.open.set()
         self.stream_seconds = 0
         self.bill = []  # USD for each request that has arrived
-        super().__init__(self.serve_connection)
+        super().__init__()
 
     def toml(self):
         return (
@@ -30,13 +30,11 @@ class GatedProvider(Upstream):
             'api_key = "up"\nmodels = ["m"]\n'
         )
 
-    def serve_connection(self, connection):
-        while (head := connection.read_head()) is not None:
-            raw = connection.read_body(head)
-            if head.startswith("GET"):
-                connection.answer('{"object":"list","data":[{"id":"m","object":"model"}]}')
-            else:
-                self.generate(connection, json.loads(raw))
+    def handle(self, connection, call):
+        if call.method == "GET":
+            connection.answer('{"object":"list","data":[{"id":"m","object":"model"}]}')
+        else:
+            self.generate(connection, call.json())
 
     def generate(self, connection, body):
         text = body["messages"][0]["content"]

@@ -4,28 +4,26 @@ from __future__ import annotations
 
 import base64
 import json
-import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
 
 from support.node import free_address
+from support.upstream import Call, Connection, Mock
 
 
 def encoded(data: bytes) -> str:
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
 
-class Issuer:
+class Issuer(Mock):
     def __init__(self) -> None:
         self.key = rsa.generate_private_key(65537, 2048)
-        host = free_address()
-        self.url = f"http://{host}:9500"
+        super().__init__(host=free_address(), port=9500)
         modulus = encoded(self.key.public_key().public_numbers().n.to_bytes(256, "big"))
-        pages = {
+        self.pages = {
             "/.well-known/openid-configuration": {
                 "issuer": self.url,
                 "jwks_uri": f"{self.url}/keys",
@@ -35,19 +33,8 @@ class Issuer:
             "/keys": {"keys": [{"kty": "RSA", "kid": "k", "alg": "RS256", "use": "sig", "n": modulus, "e": "AQAB"}]},
         }
 
-        class Handler(BaseHTTPRequestHandler):
-            def do_GET(self) -> None:
-                body = json.dumps(pages[self.path]).encode()
-                self.send_response(200)
-                self.send_header("content-length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-
-            def log_message(self, *args: Any) -> None:
-                pass
-
-        self.server = ThreadingHTTPServer((host, 9500), Handler)
-        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
+    def handle(self, connection: Connection, call: Call) -> None:
+        connection.answer(json.dumps(self.pages.get(call.target, {})), 200 if call.target in self.pages else 404)
 
     def settings(self, keys: str) -> dict[str, str]:
         return {
@@ -61,7 +48,3 @@ class Issuer:
         claims = {"iss": self.url, "aud": "api", "sub": "s", "exp": int(time.time()) + 3600, **claims}
         signed = ".".join(encoded(json.dumps(part).encode()) for part in ({"alg": "RS256", "kid": "k"}, claims))
         return f"{signed}.{encoded(self.key.sign(signed.encode(), padding.PKCS1v15(), hashes.SHA256()))}"
-
-    def stop(self) -> None:
-        self.server.shutdown()
-        self.server.server_close()

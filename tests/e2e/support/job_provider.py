@@ -19,7 +19,8 @@ from support.billed_cluster import admin, usage_rows
 from support.billing_provider import PRICE
 from support.clock import shifted_clock
 from support.node import Node, until
-from support.strict.google import EMBEDDER, MODEL, PROJECT, Call, Google, Json, RejectedError, require
+from support.strict.google import EMBEDDER, MODEL, PROJECT, Google, Json, RejectedError, require
+from support.upstream import Call
 
 AZURE_VERSION = "2025-04-01-preview"
 TOKENS = {"input_tokens": 100, "output_tokens": 20}  # of each request
@@ -67,6 +68,10 @@ class JobProvider(Google):  # type: ignore[misc]
         account, key = self.find(batch)
         file = account[key].get("output_file_id")
         account[f"files/{file}/content" if file else f"{key}/results"] = content
+
+    @property
+    def polls(self) -> list[Call]:
+        return [call for call in self.own_calls if call.is_poll]
 
     def polls_of(self, name: str) -> list[Call]:
         return [call for call in self.polls if name in call.path]

@@ -28,8 +28,8 @@ from googleapiclient.discovery_cache import get_static_doc  # type: ignore[impor
 from support import converse, strict
 from support.billed_cluster import ProviderlessNode, admin, new_key, usage_rows
 from support.node import until
-from support.strict.google import PROJECT, PUBLIC, Call, Json, JsonServer, RejectedError, only, require
-from support.upstream import Connection
+from support.strict.google import PROJECT, PUBLIC, Json, JsonServer, RejectedError, only, require
+from support.upstream import Call, Connection
 
 PNG = base64.b64decode(
     "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg=="
@@ -235,10 +235,8 @@ class MediaClouds(JsonServer):  # type: ignore[misc]
             )
         )
 
-    def serve_calls(self, connection: Connection) -> None:
-        read_whole = connection.read_body
-        connection.read_body = lambda head: self.read_chunks(connection) if "chunked" in head else read_whole(head)
-        super().serve_calls(connection)
+    def read_body(self, connection: Connection, call: Call) -> bytes:
+        return self.read_chunks(connection) if "chunked" in call.head else super().read_body(connection, call)
 
     def read_chunks(self, connection: Connection) -> bytes:
         """Keeps only a digest of the file's lines, and returns a form with the first one."""

@@ -12,7 +12,6 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
 from typing import Any
 from urllib.parse import unquote
 
@@ -21,7 +20,7 @@ import pytest
 from support import converse, polyglot, strict
 from support.billed_cluster import ProviderlessNode, admin, new_key, usage_rows
 from support.node import Response, request, until
-from support.upstream import Connection
+from support.upstream import Call, Connection
 
 Json = dict[str, Any]
 FRAMES = "application/vnd.amazon.eventstream"
@@ -44,30 +43,40 @@ BEDROCK_BETAS = (
 )
 
 
-@dataclass
-class Call:
-    route: str
-    path: str
-    headers: dict[str, str]
-    body: Json
-    model: str
-    status: int = 200
+class CloudCall(Call):
+    """Its route is "" if no cloud has its path."""
+
+    def __init__(self, head: str) -> None:
+        super().__init__(head)
+        matches = ((name, match) for name, form in ROUTES.items() if (match := re.fullmatch(form, self.path)))
+        self.route, self.match = next(matches, ("", None))
+        self.status = 200
+
+    def json(self) -> Json:
+        """For Bedrock's counter, this is the request that it counts."""
+        body = super().json()
+        return json.loads(base64.b64decode(body["input"]["invokeModel"]["body"])) if self.route == "count" else body
+
+    @property
+    def model(self) -> str:
+        return unquote(self.match[1]) if self.match.groups() else self.json()["model"]
 
     @property
     def version(self) -> str | None:
         in_header = self.route in ("azure", "anthropic")
-        return self.headers.get("anthropic-version") if in_header else self.body.get("anthropic_version")
+        return self.headers.get("anthropic-version") if in_header else self.json().get("anthropic_version")
 
     @property
     def betas(self) -> list[str]:
         in_header = re.findall(r"[^, ]+", self.headers.get("anthropic-beta", ""))
-        return list(self.body.get("anthropic_beta", [])) if self.route in ("invoke", "count") else in_header
+        return list(self.json().get("anthropic_beta", [])) if self.route in ("invoke", "count") else in_header
 
 
-def problem_of(call: Call) -> str:
+def problem_of(call: CloudCall) -> str:
     """Why the cloud would return 400; "" if it would not."""
+    body = call.json()
     if call.route in ("converse", "chat", "responses"):
-        return str(strict.problem_of(strict.Request(call.route, "bedrock", call.model, call.body)) or "")
+        return str(strict.problem_of(strict.Request(call.route, "bedrock", call.model, body)) or "")
 
     bedrock = call.route in ("invoke", "count")
     if bedrock:
@@ -77,18 +86,18 @@ def problem_of(call: Call) -> str:
     else:
         own, first_version = {"model", "stream", "cache_control"}, "2023-06-01"
 
-    extra = set(call.body) - MEMBERS - own
-    if "context_management" in call.body and not any(beta.startswith(("context-m", "compact")) for beta in call.betas):
+    extra = set(body) - MEMBERS - own
+    if "context_management" in body and not any(beta.startswith(("context-m", "compact")) for beta in call.betas):
         extra.add("context_management")
     problems = {
         "Invalid API version": call.version not in (first_version, "2026-10-21"),
         f"{min(extra, default='')}: Extra inputs are not permitted": bool(extra),
-        "max_tokens: only a counter takes none": ("max_tokens" in call.body) == call.path.endswith("/count_tokens"),
+        "max_tokens: only a counter takes none": ("max_tokens" in body) == call.path.endswith("/count_tokens"),
         "invalid beta flag": bedrock and not all(beta.startswith(BEDROCK_BETAS) for beta in call.betas),
         "The provided Accept Type is invalid.": bedrock and call.headers.get("accept") != "application/json",
         "The provided model identifier is invalid.": call.route == "count" and call.model.startswith("us."),
     }
-    of_model = strict.problem_of(strict.Request("messages", "anthropic", call.model, call.body))
+    of_model = strict.problem_of(strict.Request("messages", "anthropic", call.model, body))
     return next((text for text, found in problems.items() if found), str(of_model or ""))
 
 
@@ -100,7 +109,7 @@ def send_stream(connection: Connection, kind: str, data: bytes) -> None:
     connection.send("0\r\n\r\n")
 
 
-def claude_events(call: Call, said: polyglot.Said) -> Iterator[bytes]:
+def claude_events(call: CloudCall, said: polyglot.Said) -> Iterator[bytes]:
     for event in map(json.loads, polyglot.messages_events(said)):
         if event["type"] == "message_start":
             event["message"] |= {"model": call.model, "usage": USAGE | {"output_tokens": 1}}
@@ -117,11 +126,11 @@ def claude_events(call: Call, said: polyglot.Said) -> Iterator[bytes]:
 
 
 class NativeClouds(polyglot.Polyglot):  # type: ignore[misc]
+    call_type = CloudCall
+
     def __init__(self, respond: Callable[[polyglot.Asked], polyglot.Said]) -> None:
-        self.calls: list[Call] = []
         self.closed: dict[str, int] = {}  # the status with which a policy rejects a route
         super().__init__(respond=respond)
-        self.url = f"http://{self.host}:{self.port}"
         signing = f"{converse.KEY_ID}:{converse.SECRET}:{converse.TOKEN}"
         bases = {
             "bedrock": "",
@@ -139,45 +148,37 @@ class NativeClouds(polyglot.Polyglot):  # type: ignore[misc]
             )
         )
 
-    def serve_requests(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            data, path = connection.read_body(head), head.split()[1].partition("?")[0]
-            found = [(name, match) for name, form in ROUTES.items() if (match := re.fullmatch(form, path))]
-            if not found:
-                connection.answer("{}", 404)
-                continue
+    def handle(self, connection: Connection, call: CloudCall) -> None:
+        route, headers = call.route, call.headers
+        if not route:
+            connection.answer("{}", 404)
+            return
 
-            (route, match), body = found[0], json.loads(data)
-            if route == "count":
-                body = json.loads(base64.b64decode(body["input"]["invokeModel"]["body"]))
-            headers = {name.lower(): value for name, value in re.findall(r"\n([^:]+): ([^\r]*)", head)}
-            call = Call(route, path, headers, body, unquote(match[1]) if match.groups() else body["model"])
-            self.calls.append(call)
-
-            has_key = headers.get("x-api-key") == "a-key" or headers.get("authorization") == "Bearer a-key"
-            has_key = has_key or (route == "chat" and headers.get("api-key") == "a-key")
-            if route in self.closed or (not has_key and converse.signature_fault(head, data)):
-                self.reject(connection, call, self.closed.get(route, 401), "not authorized to perform this action")
-            elif problem := problem_of(call):
-                self.reject(connection, call, 400, problem)
-            elif route in ("converse", "chat", "responses"):
-                self.serve_one(connection, route, path, body)
-            else:
-                self.serve_claude(connection, call)
+        has_key = headers.get("x-api-key") == "a-key" or headers.get("authorization") == "Bearer a-key"
+        has_key = has_key or (route == "chat" and headers.get("api-key") == "a-key")
+        if route in self.closed or (not has_key and converse.signature_fault(call.head, call.body)):
+            self.reject(connection, call, self.closed.get(route, 401), "not authorized to perform this action")
+        elif problem := problem_of(call):
+            self.reject(connection, call, 400, problem)
+        elif route in ("converse", "chat", "responses"):
+            self.serve_one(connection, route, call.path, call.json())
+        else:
+            self.serve_claude(connection, call)
 
     @staticmethod
-    def reject(connection: Connection, call: Call, status: int, message: str) -> None:
+    def reject(connection: Connection, call: CloudCall, status: int, message: str) -> None:
         call.status = status
         error = {"type": "error", "error": {"type": "invalid_request_error", "message": message}}
         connection.answer(json.dumps({"message": message} if call.path.startswith("/bedrock") else error), status)
 
-    def serve_claude(self, connection: Connection, call: Call) -> None:
-        said = self.respond(polyglot.read_messages(call.body))
+    def serve_claude(self, connection: Connection, call: CloudCall) -> None:
+        body = call.json()
+        said = self.respond(polyglot.read_messages(body))
         if call.path.endswith("tokens"):
             connection.answer('{"inputTokens":42}' if call.route == "count" else '{"input_tokens":42}')
         elif said.text == "fail context":
             self.reject(connection, call, 400, "Input is too long for requested model.")
-        elif call.body.get("stream") or call.path.endswith("-stream"):
+        elif body.get("stream") or call.path.endswith("-stream"):
             kind = FRAMES if call.route == "invoke" else "text/event-stream"
             send_stream(connection, kind, b"".join(claude_events(call, said)))
         else:

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from support.polyglot import Asked, Polyglot, Said, next_step
-from support.upstream import Connection
+from support.upstream import Call, Connection
 
 Json = dict[str, Any]
 CONTEXT = 40_000
@@ -116,7 +116,6 @@ def invalid_at(server: str, body: Json) -> str:
 
 class OwnServers(Polyglot):
     def __init__(self, port: int = 0, respond: Callable[[Asked], Said] | None = None) -> None:
-        self.calls: list[Json] = []  # The bodies, also those that were rejected.
         super().__init__(port, respond)
 
     @staticmethod
@@ -127,23 +126,21 @@ class OwnServers(Polyglot):
             for name, kind in SERVERS.items()
         )
 
-    def serve_requests(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            body = json.loads(connection.read_body(head) or "{}")
-            _, server, path = head.split(" ")[1].split("/", 2)
-            if path not in ("v1/chat/completions", "v1/embeddings"):
-                connection.answer("{}", 404)
-                continue
+    def handle(self, connection: Connection, call: Call) -> None:
+        body = call.json()
+        _, server, path = call.target.split("/", 2)
+        if path not in ("v1/chat/completions", "v1/embeddings"):
+            connection.answer("{}", 404)
+            return
 
-            self.calls.append(body)
-            if path == "v1/embeddings":
-                connection.answer(json.dumps({"data": [{"index": 0, "embedding": [1]}], "usage": {"prompt_tokens": 1}}))
-            elif message := invalid_at(server, body):
-                self.reject(connection, server, message, in_stream=False)
-            elif message := overflow_at(server, tokens_of(body), limit_of(body)):
-                self.reject(connection, server, message, bool(body.get("stream")) and server in REJECT_IN_STREAM)
-            else:
-                self.serve_one(connection, "chat", path, body)
+        if path == "v1/embeddings":
+            connection.answer(json.dumps({"data": [{"index": 0, "embedding": [1]}], "usage": {"prompt_tokens": 1}}))
+        elif message := invalid_at(server, body):
+            self.reject(connection, server, message, in_stream=False)
+        elif message := overflow_at(server, tokens_of(body), limit_of(body)):
+            self.reject(connection, server, message, bool(body.get("stream")) and server in REJECT_IN_STREAM)
+        else:
+            self.serve_one(connection, "chat", path, body)
 
     @staticmethod
     def reject(connection: Connection, server: str, message: str, in_stream: bool) -> None:

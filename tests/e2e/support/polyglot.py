@@ -15,7 +15,6 @@ import base64
 import json
 import re
 import sys
-import threading
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -23,7 +22,7 @@ from urllib.parse import unquote
 
 from support import strict
 from support.converse import frame
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 MODELS = {
     "chat": ("together", "/v1", "openai/gpt-oss-120b"),  # this type has no Responses API of its own
@@ -497,16 +496,14 @@ PATHS = {
 }
 
 
-class Polyglot(Upstream):
+class Polyglot(Mock):
     def __init__(self, port: int = 0, respond: Callable[[Asked], Said] | None = answer_to) -> None:
         """Without `respond` a request is only checked, and gets the same text whatever it says."""
         self.respond = respond
         self.asked: list[Asked] = []
-        self.paths: list[str] = []
         # By protocol, how it fails from now on: "status", "event" (the first one of a stream), "silent".
         self.faults: dict[str, str] = {}
-        self.lock = threading.Lock()
-        super().__init__(self.serve_requests, port=port)
+        super().__init__(port=port)
 
     @staticmethod
     def toml(address: str, first_byte: str = "1s") -> str:
@@ -521,22 +518,22 @@ class Polyglot(Upstream):
             for name, (kind, base, model) in ALL_MODELS.items()
         )
 
-    def serve_requests(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            data = connection.read_body(head)
-            method, target, _ = head.split(" ", 2)
-            self.paths += [target] if method == "POST" else []
-            _, name, path = target.split("/", 2)
-            found = [(protocol, m) for protocol, form in PATHS.items() if (m := re.fullmatch(form, f"/{path}"))]
-            if not found or (name == "qwen" and found[0][0] == "responses"):
-                connection.answer('{"error":{"message":"File Not Found","type":"not_found_error","code":404}}', 404)
-                continue
-            (protocol, match), body = found[0], json.loads(data)
-            model = unquote(match[1]) if match.groups() else body["model"]
-            if problem := strict.problem_of(strict.Request(protocol, ALL_MODELS[name][0], model, body)):
-                connection.answer(error_of(protocol, problem), 400)
-            else:
-                self.serve_one(connection, protocol, path, body)
+    @property
+    def paths(self) -> list[str]:
+        return [call.target for call in self.calls if call.method == "POST"]
+
+    def handle(self, connection: Connection, call: Call) -> None:
+        _, name, path = call.target.split("/", 2)
+        found = [(protocol, m) for protocol, form in PATHS.items() if (m := re.fullmatch(form, f"/{path}"))]
+        if not found or (name == "qwen" and found[0][0] == "responses"):
+            connection.answer('{"error":{"message":"File Not Found","type":"not_found_error","code":404}}', 404)
+            return
+        (protocol, match), body = found[0], call.json()
+        model = unquote(match[1]) if match.groups() else body["model"]
+        if problem := strict.problem_of(strict.Request(protocol, ALL_MODELS[name][0], model, body)):
+            connection.answer(error_of(protocol, problem), 400)
+        else:
+            self.serve_one(connection, protocol, path, body)
 
     def serve_one(self, connection: Connection, protocol: str, path: str, body: dict[str, Any]) -> None:
         readers = {"messages": read_messages, "gemini": read_gemini, "converse": read_converse}
@@ -546,8 +543,7 @@ class Polyglot(Upstream):
         else:
             asked = readers[protocol](body) if protocol in readers else read_chat(body, protocol == "cohere")
         asked.protocol = protocol
-        with self.lock:
-            self.asked.append(asked)
+        self.asked.append(asked)
         streams = bool(body.get("stream")) or "stream" in path
         fault = self.faults.get(protocol)
         if fault == "silent":

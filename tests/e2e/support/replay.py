@@ -32,7 +32,7 @@ from support.outcomes import TOOL_STOPS, outcome_of
 from support.polyglot import ALL_MODELS, Polyglot
 from support.recommended import GUARDRAILS
 from support.released import admin
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 PASS_MIN = 0.995
 GUARDED_PASS_MIN = 0.997
@@ -126,21 +126,19 @@ def send(node: Node, key: str, protocol: str, model: str, body: dict[str, Any], 
     return node.request(node.proxy, "POST", paths.get(protocol, f"/v1/{protocol}"), body, {"x-api-key": key})
 
 
-class Player(Upstream):
+class Player(Mock):
     """Responds with `recording`, whatever it is sent."""
 
     recording: Recording
 
     def __init__(self) -> None:
-        super().__init__(self.play)
+        super().__init__()
 
-    def play(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            connection.read_body(head)
-            r = self.recording
-            kind = "application/vnd.amazon.eventstream" if r.request.protocol == "converse" else "text/event-stream"
-            headers = f"content-type: {kind if r.stream else 'application/json'}\r\ncontent-length: {len(r.response)}"
-            connection.send(f"HTTP/1.1 {r.status} X\r\n{headers}\r\n\r\n".encode() + r.response)
+    def handle(self, connection: Connection, call: Call) -> None:
+        r = self.recording
+        kind = "application/vnd.amazon.eventstream" if r.request.protocol == "converse" else "text/event-stream"
+        headers = f"content-type: {kind if r.stream else 'application/json'}\r\ncontent-length: {len(r.response)}"
+        connection.send(f"HTTP/1.1 {r.status} X\r\n{headers}\r\n\r\n".encode() + r.response)
 
     def toml(self) -> str:
         return "".join(
@@ -192,7 +190,7 @@ def send_everywhere(recordings: Iterator[Recording]) -> Iterator[tuple[Recording
         for recording in (r for r in recordings if r.status == 200 and r.request.body):
             client = recording.request.protocol
             for name, (_, _, model) in ALL_MODELS.items():
-                providers.paths.clear()
+                providers.calls.clear()
                 response = send(node, key, client, f"{name}/{model}", recording.request.body, False)
                 yield recording, name, "".join(providers.paths[-1:]).partition("?")[0], response
     finally:

@@ -27,7 +27,6 @@ class RoundRobin(Upstream):
         self.nodes, self.key, self.turn = nodes, key, itertools.count()
         self.relayed: list[Relayed] = []
         super().__init__(self.relay)
-        self.url = f"http://{self.host}:{self.port}"
 
     def relay(self, client: Connection) -> None:
         if not (head := client.read_head()):

@@ -2,28 +2,17 @@
 
 import json
 import os
-import re
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
 from typing import Any
-from urllib.parse import unquote
 
 from support import wire
 from support.billed_cluster import ProviderlessNode, admin, new_key, usage_rows
 from support.node import Response, request, until
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 Json = dict[str, Any]
 BASES = {"openai": "/v1", "anthropic": "", "gemini": "", "bedrock": "", "azure": ""}
-
-
-@dataclass
-class Received:
-    provider: str
-    path: str  # without the provider's name
-    headers: dict[str, str]
-    body: bytes
 
 
 def response(status: int, parts: Iterable[bytes], content_type: str = "application/json", lines: str = "") -> bytes:
@@ -41,27 +30,17 @@ def event(data: Json, name: str = "") -> bytes:
     return ((f"event: {name}\n" if name else "") + f"data: {json.dumps(data)}\n\n").encode()
 
 
-class ScriptedVendors(Upstream):  # type: ignore[misc]
+class ScriptedVendors(Mock):  # type: ignore[misc]
     def __init__(self) -> None:
-        self.script: Callable[[Received], bytes] = lambda received: wire.whole({}, 404)
-        self.list_models: Callable[[Received], bytes] = lambda received: wire.whole({"data": [], "models": []})
-        self.received: list[Received] = []
+        self.script: Callable[[Call], bytes] = lambda _call: wire.whole({}, 404)
+        self.list_models: Callable[[Call], bytes] = lambda _call: wire.whole({"data": [], "models": []})
         self.node = ProviderlessNode("")
-        super().__init__(self.serve_request)
-        self.url = f"http://{self.host}:{self.port}"
+        super().__init__(keep_alive=False)
 
-    def serve_request(self, connection: Connection) -> None:
-        if not (head := connection.read_head()):
-            return
-        _, provider, path = unquote(head.split()[1]).split("/", 2)
-        headers = {name.lower(): value for name, value in re.findall(r"\n([^:]+): ([^\r]*)", head)}
-        received = Received(provider, f"/{path}", headers, connection.read_body(head))
-        if received.path.partition("?")[0].endswith("/models"):
-            connection.send(self.list_models(received))
-            return
-        self.received.append(received)
-        connection.send(self.script(received))
-        if "upgrade" in headers:
+    def handle(self, connection: Connection, call: Call) -> None:
+        script = self.list_models if call.path.endswith("/models") else self.script
+        connection.send(script(call))
+        if "upgrade" in call.headers:
             connection.wait_closed(5)
 
     def add(self, name: str, kind: str, api_key: str = "a-provider-key", **more: Any) -> None:
@@ -77,11 +56,11 @@ class ScriptedVendors(Upstream):  # type: ignore[misc]
 
     def begin(self) -> None:
         """Makes a key that has no history."""
-        self.received, self.user_path = [], f"/{os.urandom(4).hex()}"
+        self.calls, self.user_path = [], f"/{os.urandom(4).hex()}"
         self.key = new_key(self.node, self.user_path, tools=["*"])
 
     def always(self, data: bytes) -> None:
-        self.script = lambda received: data
+        self.script = lambda _call: data
 
     def send(self, path: str, body: Json | bytes | None = None, **headers: str) -> Response:
         lines = {"x-api-key": self.key} | {name.replace("_", "-"): value for name, value in headers.items()}

@@ -1,9 +1,11 @@
 """A provider that does as a test says, down to the byte, and remembers what it was sent.
 
 Upstream(serve): each connection runs serve(connection) on a thread of its own until it returns.
+Mock(handle): the server of every mock that speaks HTTP. It reads and records each call, and then runs handle(connection, call).
 Scripted(behaviours): picks the behaviour by the request's model; plugs into Node(toml=...).
 """
-import json, os, re, socket, ssl, struct, subprocess, tempfile, threading, time
+import collections, functools, json, re, socket, ssl, struct, subprocess, tempfile, threading, time
+from urllib.parse import parse_qsl, urlsplit
 
 
 class Connection:
@@ -25,13 +27,11 @@ class Connection:
 
     def read_body(self, head):
         length = int((re.search(r"(?im)^content-length: *(\d+)", head) or [0, 0])[1])
-        while len(self.buffer) < length:
-            chunk = self.sock.recv(65536)
-            if not chunk:
-                break
-            self.buffer += chunk
-        body, self.buffer = self.buffer[:length], self.buffer[length:]
-        return body
+        data = bytearray(self.buffer)
+        while len(data) < length and (chunk := self.sock.recv(65536)):
+            data += chunk
+        self.buffer = bytes(data[length:])
+        return bytes(data[:length])
 
     def send(self, data):
         self.sock.sendall(data if isinstance(data, bytes) else data.encode())
@@ -48,6 +48,9 @@ class Connection:
     def event(self, text):
         data = f"data: {text}\n\n"
         self.send(f"{len(data):x}\r\n{data}\r\n")
+
+    def close(self):
+        self.sock.close()
 
     def reset(self):
         self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -72,6 +75,7 @@ class Upstream:
         self.serve, self.context, self.over = serve, context, False
         self.listener = socket.create_server((host, port), backlog=512)
         self.host, self.port = self.listener.getsockname()[:2]
+        self.url = f"http://{self.host}:{self.port}"
         self.connections = 0
         threading.Thread(target=self.accept, daemon=True).start()
 
@@ -102,35 +106,109 @@ class Upstream:
         self.listener.close()
 
 
-class Scripted(Upstream):
+class Call:
+    """One HTTP request that a mock has received."""
+
+    # A node ends the headers of its discovery and of its token requests like this. It never relays a Connection header.
+    OWN_HEADERS = "\r\nAccept: application/json\r\nAccept-Encoding: identity\r\nConnection: close"
+
+    def __init__(self, head):
+        self.head, self.body, self.at = head, b"", time.monotonic()
+        self.method, self.target = head.split(" ", 2)[:2]
+        self.path = urlsplit(self.target).path
+        self.is_poll = "\r\nUser-Agent: aurora-jobs" in head
+        self.is_own = self.is_poll or self.OWN_HEADERS in head
+
+    @functools.cached_property
+    def headers(self):
+        return {name.lower(): value for name, value in re.findall(r"\n([^:]+): ?([^\r]*)", self.head)}
+
+    @property
+    def query(self):
+        return dict(parse_qsl(urlsplit(self.target).query))
+
+    @property
+    def provider(self):
+        """Where one mock plays several providers, the first segment of the path names them."""
+        return self.path.split("/")[1]
+
+    def json(self):
+        return json.loads(self.body or "{}")
+
+
+class Mock(Upstream):
+    """`calls` has what a client's request has caused, and `own_calls` what a node sends on its own schedule: polls of jobs,
+    discovery and token requests. A call is recorded before it is handled, so it is there when the client has its response."""
+
+    call_type = Call
+    KEPT_BYTES = 128 << 20  # Beyond this the oldest calls lose their bodies, so that a soak run does not fill the memory.
+
+    def __init__(self, handle=None, keep_alive=True, **more):
+        self.handle, self.keep_alive = handle or self.handle, keep_alive
+        self.calls, self.own_calls = [], []
+        self.lock = threading.RLock()
+        self.kept, self.kept_bytes = collections.deque(), 0
+        super().__init__(self.serve_calls, **more)
+
+    def handle(self, connection, call):
+        raise NotImplementedError
+
+    def read_body(self, connection, call):
+        return connection.read_body(call.head)
+
+    def serve_calls(self, connection):
+        while head := connection.read_head():
+            call = self.call_type(head)
+            call.body = self.read_body(connection, call)
+            (self.own_calls if call.is_own else self.calls).append(call)
+            self.handle(connection, call)
+            self.limit_bodies(call)
+            if not self.keep_alive:
+                return
+
+    def limit_bodies(self, handled):
+        with self.lock:
+            self.kept.append(handled)
+            self.kept_bytes += len(handled.body)
+            while self.kept_bytes > self.KEPT_BYTES and len(self.kept) > 1:
+                oldest = self.kept.popleft()
+                self.kept_bytes -= len(oldest.body)
+                oldest.body = b""
+
+    @property
+    def heads(self):
+        return [call.head for call in self.calls]
+
+    @property
+    def bodies(self):
+        return [call.json() for call in self.calls]
+
+    def seen(self):
+        return len(self.calls)
+
+
+class Scripted(Mock):
     """behaviours: model -> f(connection, head, body); a truthy answer keeps the connection."""
 
     def __init__(self, behaviours, **more):
-        self.behaviours, self.heads, self.lock = behaviours, [], threading.Lock()
-        super().__init__(self.dispatch, **more)
+        self.behaviours = behaviours
+        super().__init__(**more)
 
-    def dispatch(self, connection):
-        while True:
-            head = connection.read_head()
-            if head is None:
-                return
-            early = re.search(r"(?im)^x-title: early:(\S+)", head)  # the behaviour that answers before the body
-            with self.lock:
-                self.heads.append(head)
-            if early:
-                self.behaviours[early[1]](connection, head, None)
-                return
-            body = connection.read_body(head)
-            try:
-                model = json.loads(body).get("model", "default")
-            except ValueError:
-                model = "default"
-            if not self.behaviours.get(model, lambda c, h, b: c.answer() or True)(connection, head, body):
-                return
+    def read_body(self, connection, call):
+        """A call is recorded without its body, which some behaviours never read."""
+        return b""
 
-    def seen(self):
-        with self.lock:
-            return len(self.heads)
+    def handle(self, connection, call):
+        if early := re.search(r"(?im)^x-title: early:(\S+)", call.head):  # the behaviour that answers before the body
+            self.behaviours[early[1]](connection, call.head, None)
+            return connection.close()
+        body = connection.read_body(call.head)
+        try:
+            model = json.loads(body).get("model", "default")
+        except ValueError:
+            model = "default"
+        if not self.behaviours.get(model, lambda c, h, b: c.answer() or True)(connection, call.head, body):
+            connection.close()
 
     def toml(self, name="up", retries=0, kind="openai", base="/v1", extra="", scheme="http", host=None):
         models = json.dumps(sorted(self.behaviours))

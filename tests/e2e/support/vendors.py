@@ -12,7 +12,7 @@ from support import polyglot, replay, strict
 from support.node import Node, Response, until
 from support.polyglot import Polyglot, error_of
 from support.released import admin
-from support.upstream import Connection
+from support.upstream import Call, Connection
 
 Json = dict[str, Any]
 URLS = replay.URLS | {"messages": r"/v1/messages$|/models/([^/:]+):\w*[rR]awPredict$"}
@@ -36,44 +36,40 @@ PROVIDERS: dict[str, tuple[str, str, list[str]]] = {
 }
 
 
-@dataclass
-class Call:
-    protocol: str
-    body: Json
-    betas: list[str]
+class VendorCall(Call):
+    """Its protocol is "" if no vendor has its path."""
+
+    def __init__(self, head: str) -> None:
+        super().__init__(head)
+        matches = ((protocol, match) for protocol, form in URLS.items() if (match := re.search(form, self.path)))
+        self.protocol, self.match = next(matches, ("", None))
+        self.betas = re.findall(r"[\w-]+", ",".join(re.findall(r"(?im)^anthropic-beta:(.*)", head)))
 
 
 class Vendors(Polyglot):
+    call_type = VendorCall
+
     def __init__(self) -> None:
-        self.calls: list[Call] = []
         self.behaves_as: dict[str, str] = {}  # for a model that the rules of strict/ do not know
         self.errors: list[str] = []  # The next requests get these as a 400.
         self.input_tokens = 0  # that every response reports; 0: a few
         super().__init__(respond=None)
 
-    def serve_requests(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            body = json.loads(connection.read_body(head) or "{}")
-            path = head.split(" ")[1].partition("?")[0]
-            found = [(protocol, m) for protocol, form in URLS.items() if (m := re.search(form, path))]
-            if not found:
-                connection.answer("{}", 404)
-                continue
+    def handle(self, connection: Connection, call: VendorCall) -> None:
+        protocol, body = call.protocol, call.json()
+        if not protocol:
+            connection.answer("{}", 404)
+            return
 
-            protocol, match = found[0]
-            model = unquote(match[1]) if match.lastindex else body["model"]
-            betas = re.findall(r"[\w-]+", ",".join(re.findall(r"(?im)^anthropic-beta:(.*)", head)))
-            self.calls.append(Call(protocol, body, betas))
-            request = strict.Request(
-                protocol, PROVIDERS[path.split("/")[1]][0], self.behaves_as.get(model, model), body
-            )
-            if problem := self.errors.pop(0) if self.errors else strict.problem_of(request):
-                connection.answer(error_of(protocol, problem.partition(" [strict")[0]), 400)
-            elif self.input_tokens:
-                usage = rf'\1": {self.input_tokens}'
-                connection.answer(re.sub(r'(_tokens|TokenCount)": (7|12)\b', usage, json.dumps(WHOLE[protocol])))
-            else:
-                self.serve_one(connection, protocol, path, body)
+        model = unquote(call.match[1]) if call.match.lastindex else body["model"]
+        request = strict.Request(protocol, PROVIDERS[call.provider][0], self.behaves_as.get(model, model), body)
+        if problem := self.errors.pop(0) if self.errors else strict.problem_of(request):
+            connection.answer(error_of(protocol, problem.partition(" [strict")[0]), 400)
+        elif self.input_tokens:
+            usage = rf'\1": {self.input_tokens}'
+            connection.answer(re.sub(r'(_tokens|TokenCount)": (7|12)\b', usage, json.dumps(WHOLE[protocol])))
+        else:
+            self.serve_one(connection, protocol, call.path, body)
 
 
 @dataclass

@@ -7,7 +7,7 @@ from contextlib import closing, contextmanager
 
 from support import polyglot
 from support.node import Node, Response, until
-from support.upstream import Upstream
+from support.upstream import Mock
 
 PROTOCOLS = tuple(polyglot.MODELS)
 EVENT_STREAM = "text/event-stream"
@@ -145,7 +145,7 @@ class Rig:
     def __init__(self, more, **env):
         self.respond, self.before_verdict = None, lambda: None
         self.verdict = lambda _texts: {"action": "allow"}
-        self.upstream = Upstream(self.serve)
+        self.upstream = Mock(self.serve, keep_alive=False)
         self.url = f"http://127.0.0.1:{self.upstream.port}"
         self.models, self.keys = {}, 0
         toml = "[admin]\nallow_private_networks = true\n"
@@ -161,15 +161,12 @@ class Rig:
         self.node.stop()
         self.upstream.stop()
 
-    def serve(self, connection):
-        if (head := connection.read_head()) is None:
-            return
-        body = connection.read_body(head)
-        if head.startswith("POST /hook"):
+    def serve(self, connection, call):
+        if call.head.startswith("POST /hook"):
             self.before_verdict()
-            connection.send(whole(self.verdict(json.loads(body)["texts"])))
-        elif head.startswith("POST") or "/content " in head:
-            self.respond(connection, head.split("/")[1], body)
+            connection.send(whole(self.verdict(call.json()["texts"])))
+        elif call.method == "POST" or "/content " in call.head:
+            self.respond(connection, call.provider, call.body)
         else:
             connection.send(whole({"data": []}))
 

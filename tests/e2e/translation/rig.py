@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from support import polyglot, replay, strict
 from support.node import Node
 from support.polyglot import ALL_MODELS, MODELS, Polyglot, Said
-from support.upstream import Upstream
+from support.upstream import Mock
 
 PAIRS = [(client, provider) for client in MODELS for provider in MODELS if client != provider]
 OK = Said("", "ok", [])
@@ -29,7 +29,7 @@ def stream_of(protocol, said):
 
 class Rig:
     def __init__(self, **env):
-        self.provider = Upstream(self.serve)
+        self.provider = Mock(self.serve)
         toml = Polyglot.toml(f"{self.provider.host}:{self.provider.port}", "60s")
         self.node = Node(toml.replace("max_retries = 3", "max_retries = 0"), AURORA_SERVER_FETCH_FILES="none", **env)
         self.key, self.path, self.sent, self.reply = "", "", None, {}
@@ -42,20 +42,19 @@ class Rig:
             self.node.stop()
             self.provider.stop()
 
-    def serve(self, connection):
-        while head := connection.read_head():
-            if not (body := connection.read_body(head)):
-                connection.answer(status=404)
-                continue
-            self.path, self.sent = head.split()[1], json.loads(body)
-            if isinstance(self.reply, dict):
-                connection.answer(json.dumps(self.reply))
-                continue
-            data = b"".join(e if isinstance(e, bytes) else f"data: {e}\n\n".encode() for e in self.reply)
-            kind = "text/event-stream" if data.startswith(b"data") else "application/vnd.amazon.eventstream"
-            connection.send(
-                f"HTTP/1.1 200 OK\r\ncontent-type: {kind}\r\ncontent-length: {len(data)}\r\n\r\n".encode() + data
-            )
+    def serve(self, connection, call):
+        if not call.body:
+            connection.answer(status=404)
+            return
+        self.path, self.sent = call.target, call.json()
+        if isinstance(self.reply, dict):
+            connection.answer(json.dumps(self.reply))
+            return
+        data = b"".join(e if isinstance(e, bytes) else f"data: {e}\n\n".encode() for e in self.reply)
+        kind = "text/event-stream" if data.startswith(b"data") else "application/vnd.amazon.eventstream"
+        connection.send(
+            f"HTTP/1.1 200 OK\r\ncontent-type: {kind}\r\ncontent-length: {len(data)}\r\n\r\n".encode() + data
+        )
 
     def send(self, client, provider, body, reply=OK, stream=False):
         """`body` adds to a minimal request. `reply` may also be a document, or a list of events."""

@@ -4,7 +4,7 @@ import json
 
 import pytest
 from support.node import Node
-from support.upstream import Upstream
+from support.upstream import Mock
 
 LIST = {
     "sample_spec": {"litellm_provider": "one of many", "max_input_tokens": "a number", "padding": "x" * (5 << 20)},
@@ -22,13 +22,13 @@ def node():
 
 @pytest.fixture(scope="module")
 def site():
-    def serve(connection):
+    def serve(connection, call):
         pages = {"/latest": ("", 302, "location: v2/list.json\r\n"), "/v2/list.json": (json.dumps(LIST),)}
         pages |= {"/loop": ("", 302, "location: /loop\r\n"), "/cut": (json.dumps(LIST)[:99],)}
-        connection.answer(*pages.get(connection.read_head().split()[1], ("", 404)))
+        connection.answer(*pages.get(call.target, ("", 404)))
 
-    server = Upstream(serve)
-    yield f"http://{server.host}:{server.port}"
+    server = Mock(serve, keep_alive=False)
+    yield server.url
     server.stop()
 
 

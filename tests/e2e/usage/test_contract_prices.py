@@ -8,7 +8,7 @@ import pytest
 from support.litellm_proxy import MASTER_KEY, LiteLlmProxy, serving
 from support.node import BIN, Node, until
 from support.released import admin
-from support.upstream import Upstream
+from support.upstream import Mock
 
 PLAIN = {"usage": {"prompt_tokens": 100_000, "completion_tokens": 10_000}}
 TURN = {"usage": {"input_tokens": 1000, "cache_read_input_tokens": 150_000, "output_tokens": 200}}
@@ -26,16 +26,14 @@ class Gateway:
 
     def __init__(self, paths):
         self.response = {}
-        self.upstream = Upstream(self.serve)
-        self.url = f"http://{self.upstream.host}:{self.upstream.port}"
+        self.upstream = Mock(self.serve)
+        self.url = self.upstream.url
         self.node = Node(
             "".join(f'[providers.{n}]\napi_key = "k"\nbase_url = "{self.url}{p}"\n' for n, p in paths.items())
         )
 
-    def serve(self, connection):
-        while head := connection.read_head():
-            connection.read_body(head)
-            connection.answer(*(("{}", 404) if head.startswith("GET") else (json.dumps(self.response),)))
+    def serve(self, connection, call):
+        connection.answer(*(("{}", 404) if call.method == "GET" else (json.dumps(self.response),)))
 
     def send(self, model, response, path=None):
         """Returns the id of the request."""

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from support.node import BIN, Node, request, until
-from support.upstream import Upstream
+from support.upstream import Mock
 
 ROOT = Path(__file__).resolve().parents[3]
 IN, OUT = 100_000, 10_000
@@ -32,22 +32,19 @@ class Rig:
     """One node, whose providers all lead to one server. `respond` maps a request's head and body to (status, JSON)."""
 
     def __init__(self):
-        self.respond, self.bodies = None, []
-        self.upstream = Upstream(self.serve)
+        self.respond = None
+        self.upstream = Mock(self.serve)
         self.url = f"http://127.0.0.1:{self.upstream.port}"
         self.node = Node(
             "".join(f'[providers.{n}]\napi_key = "k"\n{t.replace("URL", self.url)}\n' for n, t in PROVIDERS.items())
         )
 
-    def serve(self, connection):
-        while head := connection.read_head():
-            body = connection.read_body(head)
-            if head.startswith("GET"):
-                connection.answer("{}", 404)
-                continue
-            self.bodies.append(json.loads(body))
-            status, response = self.respond(head, self.bodies[-1])
-            connection.answer(json.dumps(response, separators=(",", ":")), status)
+    def serve(self, connection, call):
+        if call.method == "GET":
+            connection.answer("{}", 404)
+            return
+        status, response = self.respond(call.head, call.json())
+        connection.answer(json.dumps(response, separators=(",", ":")), status)
 
     def post(self, path, body):
         return request(self.node.proxy, "POST", path, body, {"authorization": f"Bearer {self.key}"})
@@ -170,9 +167,14 @@ def test_every_model_name_in_the_manual_has_a_price(rig):
     for page in [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("deploy/**/*.md")]:
         # In "gpt-4o@2026-08-01" the date belongs to a Pricing.
         names |= {re.sub(r"@\d{4}-.*|:$", "", found) for found in name.findall(page.read_text("utf-8"))}
-    assert {"gpt-4o", "claude-sonnet-4-5@20250929", "us.anthropic.claude-sonnet-4-6"} <= names
-    assert any(n.startswith("arn:") for n in names)
-    assert any(n.startswith("ft:") for n in names)
+    assert "gpt-4o" in names
+    # The pattern finds each form of a name, and each form has a price, whether or not a page shows it.
+    profile = "us.anthropic.claude-sonnet-4-6"
+    arn = f"arn:aws:bedrock:us-east-1:123456789012:inference-profile/{profile}"
+    forms = [profile, arn, "claude-sonnet-4-5@20250929", "ft:gpt-4o-2024-08-06:acme::abc123"]
+    assert name.findall(" ".join(forms)) == forms
+    examples_of_estimates = ("claude-opus-5-9", "us.anthropic.claude-opus-5-9-v1:0")
+    names.update(forms, examples_of_estimates)
     sent = {}
     for model in names:
         if "anthropic." in model or "amazon." in model:
@@ -185,7 +187,6 @@ def test_every_model_name_in_the_manual_has_a_price(rig):
             rig.respond = lambda head, body: (200, RESPONSE if "/responses " in head else CHAT)
             sent[model] = rig.post(*chat(f"openai/{model}"))
     sources = {model: rig.row(response)["cost_source"] for model, response in sent.items()}
-    examples_of_estimates = ("claude-opus-5-9", "us.anthropic.claude-opus-5-9-v1:0")
     assert sources == dict.fromkeys(names, "catalog") | dict.fromkeys(examples_of_estimates, "estimate")
 
 
@@ -231,19 +232,19 @@ def test_an_alias_places_cache_marks_for_every_client(rig):
     for route in (chat, messages, gemini, converse):
         for model in ("marked", claude):
             assert rig.send(*route(model), MESSAGE).status == 200
-            assert ("cache_control" in json.dumps(rig.bodies[-1])) == (model == "marked")
+            assert ("cache_control" in json.dumps(rig.upstream.calls[-1].json())) == (model == "marked")
 
 
 def test_the_catalog_limits_a_model_that_is_not_listed(rig):
     path, body = messages("bedrock/us.amazon.nova-pro-v1:0")
     rig.send(path, body | {"max_tokens": 32000}, CONVERSE)
-    assert rig.bodies[-1]["inferenceConfig"] == {"maxTokens": 10000}
+    assert rig.upstream.calls[-1].json()["inferenceConfig"] == {"maxTokens": 10000}
 
 
 def test_base_model_decides_the_form_of_embeddings_on_bedrock(rig):
     assert rig.apply("Model", "bedrock/profile", {"base_model": "cohere.embed-v4:0"}).returncode == 0
     rig.send("/v1/embeddings", {"model": "bedrock/profile", "input": ["a", "b"]}, {"embeddings": [[1], [2]]})
-    assert rig.bodies[-1]["texts"] == ["a", "b"]
+    assert rig.upstream.calls[-1].json()["texts"] == ["a", "b"]
 
 
 @pytest.mark.parametrize(
@@ -269,8 +270,12 @@ def test_an_alias_has_defaults_and_a_fallback_for_long_prompts(rig):
     too_long = 400, {"message": "Please reduce the length.", "code": "context_length_exceeded"}
     rig.respond = lambda head, body: too_long if body["model"] == "small" else (200, CHAT)
     assert "cerebras (context window exceeded)" in rig.row(rig.post(*chat("fits")))["error"]
-    assert rig.bodies[-2] == chat("small")[1] | {"reasoning_effort": "low", "max_tokens": 77, "a": {"b": [1]}}
-    assert rig.bodies[-1] == chat("large")[1]
+    assert rig.upstream.calls[-2].json() == chat("small")[1] | {
+        "reasoning_effort": "low",
+        "max_tokens": 77,
+        "a": {"b": [1]},
+    }
+    assert rig.upstream.calls[-1].json() == chat("large")[1]
 
 
 @pytest.mark.parametrize(

@@ -112,7 +112,7 @@ def test_requests_for_a_newer_generation_arrive_unchanged_and_budgets_stop_them(
                 response = rig.send(key, protocol, alias, body)
                 assert response.status == 200 and "x-aurora-dropped" not in response.headers, (model, response.body)
                 (call,) = rig.vendors.calls
-                assert all(call.body[name] == body[name] for name in body.keys() - {"model"}), model
+                assert all(call.json()[name] == body[name] for name in body.keys() - {"model"}), model
 
                 stopped = rig.send(key, protocol, alias, body)
                 assert stopped.status >= 400 and b"budget" in stopped.body and not rig.vendors.calls, model

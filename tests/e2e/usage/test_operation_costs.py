@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from support.billed_cluster import ProviderlessNode, admin
 from support.node import request, until
-from support.upstream import Upstream
+from support.upstream import Mock
 
 TABLE = Path(__file__).parents[3] / "dataplane/http/operations/table.cc"
 TYPE_OF_TABLE = {
@@ -42,17 +42,15 @@ def routes_of(table):
             yield method, "/".join(path), billing
 
 
-def serve(connection):
+def serve(connection, call):
     """No response to a call has any usage. Only the status of a job does."""
-    while head := connection.read_head():
-        connection.read_body(head)
-        job = re.match(r"GET \S*/(job\d+x)\b", head)
-        connection.answer(json.dumps(FINISHED | {"id": job[1]} if job else {"id": f"job{next(numbers)}x"}))
+    job = re.match(r"GET \S*/(job\d+x)\b", call.head)
+    connection.answer(json.dumps(FINISHED | {"id": job[1]} if job else {"id": f"job{next(numbers)}x"}))
 
 
 @pytest.fixture(scope="module")
 def node():
-    vendor = Upstream(serve)
+    vendor = Mock(serve)
     settings = "".join(
         f'[providers.{kind}]\ntype = "{kind}"\nbase_url = "http://{vendor.host}:{vendor.port}"\napi_key = "k"\n'
         'models = ["unheard-of"]\nself_hosted = false\n' + ('region = "us-east-1"\n' if kind == "bedrock" else "")

@@ -8,44 +8,20 @@ import json
 import subprocess
 from collections.abc import Iterator
 from datetime import datetime
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from threading import Thread
 
 import pytest
 from support.cluster import NAMES, Cluster
 from support.node import BIN, Node, Response, request, until
+from support.upstream import Call, Connection, Mock
 
 CHAT = {"model": "demo/demo", "messages": [{"role": "user", "content": "hi"}]}
 
 
-class Refusing:
-    """A provider that answers every request with an error that repeats its key and the prompt."""
-
-    def __init__(self) -> None:
-        class Handler(BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-
-            def do_POST(self) -> None:
-                prompt = self.rfile.read(int(self.headers["content-length"])).decode()
-                key = self.headers["authorization"].removeprefix("Bearer ")
-                error = {"message": f"{key} may not ask {prompt}", "code": "no_permission"}
-                body = json.dumps({"error": error}).encode()
-                self.send_response(400)
-                self.send_header("content-type", "application/json")
-                self.send_header("content-length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-
-            def log_message(self, format: str, *args: object) -> None:
-                pass
-
-        self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server.server_port}/v1"
-        Thread(target=self.server.serve_forever, daemon=True).start()
-
-    def stop(self) -> None:
-        self.server.shutdown()
-        self.server.server_close()
+def refuse(connection: Connection, call: Call) -> None:
+    """The error repeats the provider's key and the prompt."""
+    key = call.headers["authorization"].removeprefix("Bearer ")
+    error = {"message": f"{key} may not ask {call.body.decode()}", "code": "no_permission"}
+    connection.answer(json.dumps({"error": error}), 400)
 
 
 def rest(node: Node, path: str) -> Response:
@@ -128,12 +104,12 @@ def test_a_request_is_found_wherever_it_was_served(trio: Cluster, served: dict[s
 
 def test_a_failure_says_why_without_key_or_prompt(trio: Cluster, served: dict[str, str]) -> None:
     made = json.loads(ctl(trio.nodes[1], "keys", "create", "--name", "failing", "--wait", "all").stdout)
-    refusing = Refusing()
+    refusing = Mock(refuse)
     try:
         provider = {
             "name": "refusing",
             "type": "openai",
-            "base_url": refusing.url,
+            "base_url": f"{refusing.url}/v1",
             "credentials": [{"api_key": "sk-very-secret-1"}],
         }
         assert (

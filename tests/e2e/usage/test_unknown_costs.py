@@ -18,7 +18,7 @@ from support import polyglot
 from support.any_vendor import SAID, Gateway, send_text
 from support.billed_cluster import ProviderlessNode, admin, spent, usage_rows
 from support.node import request, until
-from support.upstream import Upstream
+from support.upstream import Mock
 
 HELLO = [{"role": "user", "content": "hello"}]
 USAGE = {"prompt_tokens": 100_000, "completion_tokens": 10_000}  # It costs $0.35 at gpt-4o.
@@ -26,20 +26,18 @@ GPT_4O = 350_000_000
 numbers = itertools.count()
 
 
-class Vendor(Upstream):
+class Vendor(Mock):
     """The first segment of a path names the provider."""
 
     def __init__(self):
         self.fixed, self.jobs, self.owners = {}, {}, {"gpu": "vllm", "reseller": "acme"}
         self.release = threading.Event()
-        super().__init__(self.serve_calls)
+        super().__init__()
 
-    def serve_calls(self, connection):
-        while head := connection.read_head():
-            provider, path = re.match(r"\w+ /(\w+)(?:/openai)?(?:/v1)?([^? ]*)", head).groups()
-            body = connection.read_body(head)
-            response = self.fixed.get(path) or self.respond(provider, path, body)
-            response(connection) if callable(response) else connection.answer(json.dumps(response))
+    def handle(self, connection, call):
+        provider, path = re.match(r"\w+ /(\w+)(?:/openai)?(?:/v1)?([^? ]*)", call.head).groups()
+        response = self.fixed.get(path) or self.respond(provider, path, call.body)
+        response(connection) if callable(response) else connection.answer(json.dumps(response))
 
     def respond(self, provider, path, body):
         if path == "/models":
@@ -80,7 +78,7 @@ def shared():
         "ollama": 'type = "ollama"\nmodels = ["house-model"]',
         "rented": 'type = "ollama"\nmodels = ["house-model"]\nself_hosted = false',
     }
-    url = f"http://{vendor.host}:{vendor.port}"
+    url = vendor.url
     settings = "".join(
         f'[providers.{name}]\n{spec}\napi_key = "k"\nbase_url = "{url}/{name}"\n' for name, spec in providers.items()
     )
@@ -191,7 +189,7 @@ def test_a_known_server_stays_free_after_a_restart_during_which_its_list_fails(r
 
 def test_a_new_stored_provider_gets_estimates_until_it_is_declared_self_hosted(rig):
     team = rig.team("--usd", "0")
-    url = f"http://{rig.vendor.host}:{rig.vendor.port}/stored/v1"
+    url = f"{rig.vendor.url}/stored/v1"
     spec = {"type": "openai", "base_url": url, "models": ["house-model"]}
     admin(rig.node, "PUT", "providers/stored?wait=all", spec)
     assert chat(team, "stored/house-model").status == 429

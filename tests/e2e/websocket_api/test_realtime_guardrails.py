@@ -7,7 +7,7 @@ import threading
 import pytest
 from support.node import request, until
 from support.realtime_provider import KEY, Realtime
-from support.upstream import Upstream
+from support.upstream import Mock
 
 from websocket_api.test_websocket import (
     VOICE,
@@ -128,20 +128,19 @@ def test_a_transcription_is_checked(gateway, voice):
 def webhook(node, name, **config):
     """Checks both directions. It blocks "no", deletes "<cut>", and responds about output only while `go_on` is set."""
 
-    def serve(connection):
-        while head := connection.read_head():
-            hook.calls.append(call := json.loads(connection.read_body(head)))
-            if call["direction"] == "output":
-                hook.go_on.wait(30)
-            texts = [text.replace("<cut>", "") for text in call["texts"]]
-            action = "block" if "no" in texts else "allow" if texts == call["texts"] else "replace"
-            with contextlib.suppress(OSError):
-                connection.answer(json.dumps({"action": action, "texts": texts}))
+    def serve(connection, call):
+        check = call.json()
+        if check["direction"] == "output":
+            hook.go_on.wait(30)
+        texts = [text.replace("<cut>", "") for text in check["texts"]]
+        action = "block" if "no" in texts else "allow" if texts == check["texts"] else "replace"
+        with contextlib.suppress(OSError):
+            connection.answer(json.dumps({"action": action, "texts": texts}))
 
-    hook = Upstream(serve)
-    hook.calls, hook.go_on = [], threading.Event()
+    hook = Mock(serve)
+    hook.go_on = threading.Event()
     try:
-        config["url"] = f"http://{hook.host}:{hook.port}/"
+        config["url"] = f"{hook.url}/"
         hook.key = guarded_key(node, name, {"type": "webhook", "direction": "both", "config": config})
         yield hook
     finally:
@@ -152,13 +151,13 @@ def webhook(node, name, **config):
 def test_a_webhook_reads_a_whole_response_while_the_client_goes_on_typing(gateway, voice):
     with webhook(gateway, "hook") as hook, session(gateway, hook.key, VOICE) as ws:
         play(ws, voice, response("a", "n", "o") + response("b", "y", "es"))
-        until(lambda: any(call["direction"] == "output" for call in hook.calls), "the webhook is called")
+        until(lambda: any(call["direction"] == "output" for call in hook.bodies), "the webhook is called")
         update(ws, instructions="typed meanwhile")
         hook.go_on.set()
         events = events_until(ws, "session.updated")
         assert [event["type"] for event in events[1:4]] == ["error", "response.done", "response.created"]
         assert (text_of(events, "a"), text_of(events, "b")) == ("", "yes")
-        assert [call["texts"] for call in hook.calls if call["direction"] == "output"] == [["no"], ["yes"]]
+        assert [call["texts"] for call in hook.bodies if call["direction"] == "output"] == [["no"], ["yes"]]
         assert [row["guardrails"] for row in rows(gateway, hook.key, 2)] == ["blocked by hook", "passed"]
 
 
@@ -170,7 +169,7 @@ def test_a_detector_checks_events_and_responses_in_chunks(gateway, voice):
         assert text_of(events_until(ws), "a") == words + "end"
         update(ws, instructions="no")
         assert events_until(ws, "error")[-1]["error"]["code"] == "guardrail_violation"
-        assert max(len("".join(call["texts"])) for call in hook.calls) <= 1024
+        assert max(len("".join(call["texts"])) for call in hook.bodies) <= 1024
 
 
 def test_an_event_is_admitted_as_a_webhook_has_left_it(gateway):
@@ -191,7 +190,7 @@ def test_a_webhook_that_does_not_respond_blocks_the_turn(gateway, voice):
 def test_a_session_that_ends_while_a_webhook_waits_meters_its_turn(gateway, voice):
     with webhook(gateway, "slow", timeout_ms=30_000) as hook, session(gateway, hook.key, VOICE) as ws:
         play(ws, voice, response("a", "yes"))
-        until(lambda: any(call["direction"] == "output" for call in hook.calls), "the webhook is called")
+        until(lambda: any(call["direction"] == "output" for call in hook.bodies), "the webhook is called")
         gateway.ctl("keys", "deactivate", hook.key["id"])
         assert read_until(ws, "response.created")["error"]["code"] == "deactivated_api_key"
         assert int(rows(gateway, hook.key, 1)[0]["output_tokens"]) == USAGE["output_tokens"]

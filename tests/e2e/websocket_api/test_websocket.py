@@ -17,7 +17,7 @@ from support.mcp_peers import LEGACY, Client, Server
 from support.node import Node, free_address, request, until
 from support.polyglot import Said, responses_events
 from support.realtime_provider import KEY, PRICE, Realtime
-from support.upstream import Upstream
+from support.upstream import Mock
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 from websockets.sync.client import connect
 
@@ -453,15 +453,14 @@ def test_a_session_cannot_keep_conversations_without_a_bound(small):
 
 
 def test_another_lane_can_continue_before_the_stream_of_a_response_has_ended():
-    def serve(connection):
-        while head := connection.read_head():
-            if head.startswith("POST"):
-                requests.append((head, json.loads(connection.read_body(head))))
-                connection.sse(*responses_events(Said("", "hello", [])))
-            else:
-                connection.answer()
+    def serve(connection, call):
+        if call.method == "POST":
+            requests.append((call.head, call.json()))
+            connection.sse(*responses_events(Said("", "hello", [])))
+        else:
+            connection.answer()
 
-    requests, provider = [], Upstream(serve)
+    requests, provider = [], Mock(serve)
     node = Node(
         f'[providers.p]\ntype = "openai"\nbase_url = "http://{provider.host}:{provider.port}/v1"\nmodels = ["gpt-5"]\n'
     )
@@ -563,16 +562,15 @@ def test_the_model_of_a_client_secret_may_have_escapes(gateway):
 
 
 def test_a_provider_that_rejects_its_credential_leaves_the_session_open(gateway):
-    def serve(connection):
-        connection.read_body(connection.read_head() or "")
+    def serve(connection, call):
         connection.answer('{"error":{"message":"Incorrect API key"}}', 401, "connection: close\r\n")
 
-    provider = Upstream(serve)
+    provider = Mock(serve, keep_alive=False)
     try:
         write(
             gateway,
             "providers/locked",
-            {"type": "openai", "base_url": f"http://{provider.host}:{provider.port}/v1", "models": ["gpt-5"]},
+            {"type": "openai", "base_url": f"{provider.url}/v1", "models": ["gpt-5"]},
         )
         with session(gateway, new_key(gateway)) as ws:
             assert turn(ws, "locked/gpt-5", input="hi")["status"] == 401

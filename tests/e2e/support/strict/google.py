@@ -6,13 +6,10 @@ Each API key is a project of its own. A request that google-genai 3.12 would not
 import json
 import re
 import secrets
-import time
 from collections import defaultdict
-from dataclasses import dataclass, field
 from typing import Any
-from urllib.parse import parse_qsl, urlsplit
 
-from support.upstream import Connection, Upstream
+from support.upstream import Call, Connection, Mock
 
 Json = dict[str, Any]
 MODEL, EMBEDDER = "gemini-test", "gemini-embedding-test"
@@ -38,48 +35,24 @@ def only(value: Json, names: str) -> None:
     require(set(value) <= set(names.split()), f"Unknown name among {list(value)}")
 
 
-@dataclass
-class Call:
-    head: str
-    body: bytes
-    reply_headers: Json = field(default_factory=dict)
-
-    def __post_init__(self) -> None:
-        self.method, target = self.head.split()[:2]
-        self.path, self.query = urlsplit(target).path, dict(parse_qsl(urlsplit(target).query))
-        self.headers = {name.lower(): value for name, value in re.findall(r"\n([^:]+): ([^\r]*)", self.head)}
-        self.is_poll, self.at = self.headers.get("user-agent") == "aurora-jobs", time.monotonic()
-
-    def json(self) -> Any:
-        return json.loads(self.body)
-
-
-class JsonServer(Upstream):
-    def __init__(self) -> None:
-        self.calls: list[Call] = []
-        self.polls: list[Call] = []  # The gateway sends these on its own schedule.
-        super().__init__(self.serve_calls)
-        self.url = f"http://{self.host}:{self.port}"
-
+class JsonServer(Mock):
     def respond(self, call: Call) -> Json | list[Json] | bytes:
         """A list is a stream of events."""
         raise NotImplementedError
 
-    def serve_calls(self, connection: Connection) -> None:
-        while head := connection.read_head():
-            call = Call(head, connection.read_body(head))
-            (self.polls if call.is_poll else self.calls).append(call)
-            try:
-                status, reply = 200, self.respond(call)
-            except RejectedError as error:
-                status, message = error.args
-                reply = {"error": {"code": status, "message": message}, "message": message}
-            if isinstance(reply, list):
-                connection.sse(*map(json.dumps, reply))
-                connection.send("0\r\n\r\n")
-            else:
-                headers = "".join(f"{name}: {value}\r\n" for name, value in call.reply_headers.items())
-                connection.answer(reply if isinstance(reply, bytes) else json.dumps(reply), status, headers)
+    def handle(self, connection: Connection, call: Call) -> None:
+        call.reply_headers = {}  # `respond` may add some.
+        try:
+            status, reply = 200, self.respond(call)
+        except RejectedError as error:
+            status, message = error.args
+            reply = {"error": {"code": status, "message": message}, "message": message}
+        if isinstance(reply, list):
+            connection.sse(*map(json.dumps, reply))
+            connection.send("0\r\n\r\n")
+        else:
+            headers = "".join(f"{name}: {value}\r\n" for name, value in call.reply_headers.items())
+            connection.answer(reply if isinstance(reply, bytes) else json.dumps(reply), status, headers)
 
 
 class Project:
