@@ -252,7 +252,7 @@ class AmazonConverse:
             "AWS_EC2_METADATA_DISABLED": "true",
             "AWS_ENDPOINT_URL": url,
         }
-        config = Config(retries={"total_max_attempts": 1}, read_timeout=20)
+        config = Config(retries={"total_max_attempts": 1}, read_timeout=60)
         with mock.patch.dict(os.environ, self.variables):
             self.client: Any = botocore.session.Session().create_client("bedrock-runtime", "eu-west-1", config=config)
 

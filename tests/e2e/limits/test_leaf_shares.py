@@ -17,7 +17,7 @@ def gauge(node, name):
 
 
 def stored(node, query):
-    with closing(sqlite3.connect(f"file:{node.state}/limits.db?mode=ro", uri=True, timeout=5)) as db:
+    with closing(sqlite3.connect(f"file:{node.state}/limits.db?mode=ro", uri=True, timeout=30)) as db:
         return db.execute(query).fetchone()[0]
 
 

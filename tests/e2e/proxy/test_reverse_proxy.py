@@ -102,7 +102,9 @@ def check_stream(site, key):
     words = []
     with closing(http.client.HTTPSConnection(site.host, context=context, timeout=30)) as connection:
         headers = bearer(key["value"]) | FORGED | {"content-type": "application/json"}
-        connection.request("POST", f"{site.path}/v1/chat/completions", json.dumps(body), headers)
+        # Caddy 2.6 reads a body of known length once more after it has passed it on, and cuts the stream if the
+        # response has begun by then. It passes on the end of a chunked body only after its last read.
+        connection.request("POST", f"{site.path}/v1/chat/completions", [json.dumps(body).encode()], headers)
         for line in connection.getresponse():
             if line.startswith(b"data: {"):
                 words.append(json.loads(line.removeprefix(b"data: "))["choices"][0]["delta"]["content"])

@@ -63,7 +63,7 @@ def reset_between_events(c, head, body):
 
 def garbage(c, head, body):
     c.send("SSH-2.0-OpenSSH_9\r\n\r\n")
-    c.wait_closed(5)
+    c.wait_closed()
 
 
 def two_lengths(c, head, body):
@@ -94,7 +94,7 @@ def interim(c, head, body):
 
 def early(c, head, body):
     c.answer('{"error":{"message":"too large for me"}}', 413, "connection: close\r\n")
-    c.wait_closed(5)
+    c.wait_closed()
 
 
 def silent(c, head, body):

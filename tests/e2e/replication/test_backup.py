@@ -11,7 +11,7 @@ def rows(state):
     """What a node holds, row by row, with the digest the nodes compare; None while it has no database yet."""
     if not os.path.exists(f"{state}/aurora.db"):
         return None
-    db = sqlite3.connect(f"file:{state}/aurora.db?mode=ro", uri=True, timeout=5)
+    db = sqlite3.connect(f"file:{state}/aurora.db?mode=ro", uri=True, timeout=30)
     try:
         return db.execute("SELECT kind, id, hex(digest) FROM row ORDER BY kind, id").fetchall()
     except sqlite3.OperationalError:

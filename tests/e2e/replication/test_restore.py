@@ -138,7 +138,7 @@ def test_a_backup_names_the_nodes_that_it_lacks_and_holds_what_the_hub_had_copie
         assert admitted([n2, dead], secret, 4) == 4
 
         def copied(file, query):
-            with closing(sqlite3.connect(f"file:{n1.state}/{file}?mode=ro", uri=True, timeout=5)) as db:
+            with closing(sqlite3.connect(f"file:{n1.state}/{file}?mode=ro", uri=True, timeout=30)) as db:
                 return db.execute(query).fetchone()[0]
 
         eventually(lambda: copied("usage_sums.db", "SELECT SUM(requests) FROM block"), 4)

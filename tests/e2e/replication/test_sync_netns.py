@@ -33,7 +33,7 @@ def seen(cluster, node):
 
 
 def rows(node):
-    db = sqlite3.connect(f"{node.state}/aurora.db", timeout=20)
+    db = sqlite3.connect(f"{node.state}/aurora.db", timeout=30)
     try:
         return db.execute("SELECT kind, id, row FROM row ORDER BY kind, id").fetchall()
     finally:

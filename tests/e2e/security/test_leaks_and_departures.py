@@ -4,6 +4,7 @@ import json
 import random
 import string
 import subprocess
+from datetime import datetime
 from pathlib import Path
 
 import pytest
@@ -113,7 +114,8 @@ def test_a_secret_is_one_entry_and_one_event_on_three_nodes(trio, receiver):
     reached, kept = until(listed, "both secrets are listed, the one that has left first")
     assert (reached["providers"], kept["reached_provider"]) == (["demo"], False)
     assert kept["senders"][0]["user_path"] == "/eng/bob@example.com"
-    assert kept["kind"].startswith("github") and kept["first_seen_at"] <= kept["last_seen_at"]
+    assert kept["kind"].startswith("github")
+    assert datetime.fromisoformat(kept["first_seen_at"]) <= datetime.fromisoformat(kept["last_seen_at"])
 
     lookup = with_stdin(trio.nodes[2], f"export TOKEN={hidden}\r\n", "secrets", "find")
     assert [one["fingerprint"] for one in json.loads(lookup.stdout)["secrets"]] == [kept["fingerprint"]]

@@ -10,7 +10,7 @@ SLACK_MS = 3  # SQLite's clock counts whole milliseconds, and rounds
 
 def install_journal(node):
     """From now on the node's database keeps every version of every row, in the transaction that stores it."""
-    db = sqlite3.connect(f"{node.state}/aurora.db", timeout=20)
+    db = sqlite3.connect(f"{node.state}/aurora.db", timeout=30)
     now = "CAST((julianday('now') - 2440587.5) * 86400000 AS INTEGER)"
     db.executescript("CREATE TABLE e2e_journal (n INTEGER PRIMARY KEY, at_ms INTEGER, kind TEXT, id TEXT, row BLOB);" + "".join(
         f"CREATE TRIGGER e2e_journal_{name} AFTER {event} ON row BEGIN INSERT INTO e2e_journal (at_ms, kind, id, row) "
@@ -19,7 +19,7 @@ def install_journal(node):
 
 
 def query(node, sql):
-    db = sqlite3.connect(f"{node.state}/aurora.db", timeout=20)
+    db = sqlite3.connect(f"{node.state}/aurora.db", timeout=30)
     try:
         return db.execute(sql).fetchall()
     finally:

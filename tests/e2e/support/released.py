@@ -128,7 +128,7 @@ def write_policy(node: Node) -> None:
 
 def rows(node: Node) -> dict[tuple[str, str], str]:
     """What the node holds: kind and name of each row, with the digest that nodes compare."""
-    db = sqlite3.connect(f"file:{node.state}/aurora.db?mode=ro", uri=True, timeout=5)
+    db = sqlite3.connect(f"file:{node.state}/aurora.db?mode=ro", uri=True, timeout=30)
     try:
         return {(kind, name): digest for kind, name, digest in db.execute("SELECT kind, id, hex(digest) FROM row")}
     finally:

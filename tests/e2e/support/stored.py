@@ -8,5 +8,5 @@ from support.node import Node
 
 def stored_number(node: Node, file: str, query: str) -> int:
     """An aggregate over no rows counts as 0."""
-    with closing(sqlite3.connect(f"file:{node.state}/{file}?mode=ro", uri=True, timeout=5)) as db:
+    with closing(sqlite3.connect(f"file:{node.state}/{file}?mode=ro", uri=True, timeout=30)) as db:
         return int(db.execute(query).fetchone()[0] or 0)

@@ -17,15 +17,18 @@ from support.released import chat_in_session
 
 ROWS = 15_000
 # No index covers the latency, so this search reads the whole log.
-HURRIED = "min_latency_ms=600000&time_limit_ms=1"
-# Shortens the dashboard's calls, and holds those that continue a search until the test resumes them.
+UNINDEXED = "min_latency_ms=600000"
+HURRIED = f"{UNINDEXED}&time_limit_ms=1"
+# Turns the dashboard's search for 418 into that one, which finds the same rows. It shortens the first call, and holds
+# those that continue the search until the test resumes them.
 HOLD_SEARCH = """{
   const real = window.fetch, held = new Promise((resume) => (window.resume = resume));
   window.fetch = async (url, options) => {
+    if (url.includes('usage/log')) url = url.replace(/\\w+=418\\b/, 'UNINDEXED');
     if (url.includes('page_token')) return held.then(() => real(url, options));
     return real(url.replace('time_limit_ms=1000', 'time_limit_ms=1'), options);
   };
-}"""
+}""".replace("UNINDEXED", UNINDEXED)
 
 
 @pytest.fixture(scope="module")
