@@ -202,6 +202,14 @@ absl::StatusOr<Edits> Applier::PrepareEdits(const Baseline& applied, const Decla
     AURORA_RETURN_IF_ERROR(CheckNotTruncated(applied, current, file, plan));
   }
   AURORA_ASSIGN_OR_RETURN(Edits edits, EditsSince(applied, file, plan));
+
+  // Edits that neither add nor remove an entity have nothing to prune, and no secret to generate before a check. The
+  // plan has further rows for the budgets of teams, which the edits describe only if they have changed.
+  const auto stays = [](const auto& row) { return row.result() == "unchanged" || row.result() == "changed"; };
+  const bool has_all_rows = std::cmp_equal(edits.documents.size(), plan.documents_size());
+  if (has_all_rows && std::ranges::all_of(plan.documents(), stays)) {
+    return edits;
+  }
   AURORA_ASSIGN_OR_RETURN(const v1::ApplyResponse merged, Send(file, edits, /*dry_run=*/true));
   AURORA_RETURN_IF_ERROR(SpareFromPruning(applied, current, merged, edits));
   return edits;

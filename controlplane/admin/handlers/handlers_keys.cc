@@ -37,8 +37,7 @@ v1::KeyPriority StoredPriority(const v1::AuthKey& key) {
 }
 
 // Copies the named fields (JSON names) from a request's key into a spec. Unknown names are refused.
-absl::Status ApplyFields(const v1::AuthKey& in,
-                         const google::protobuf::RepeatedPtrField<std::string>& fields,
+absl::Status ApplyFields(const v1::AuthKey& in, const google::protobuf::RepeatedPtrField<std::string>& fields,
                          v1::AuthKeySpec* spec) {
   const std::vector<std::string> settable = fields::SettableFields(schema::kAuthKey);
   for (const std::string& field : fields) {
@@ -138,12 +137,13 @@ struct KeyOwner {
   std::string name;
   bool enables_own_keys = false;
   bool is_team = false;  // the caller has that role
+  std::shared_ptr<DisablesOfApplies> disables;
 };
 
 // For the document of a disabled key, unless it says `enabled: false`. The document may be older than the disable, so
 // it enables the key only if the same files have said `enabled: false` or have pruned the key since.
 absl::Status DecideEnabled(const store::EditContext& ctx, const KeyOwner& owner, v1::AuthKey& in, PutState& state) {
-  AURORA_ASSIGN_OR_RETURN(const ApplySet::Disable disable, ApplySet::DisableOf(ctx.reader, ctx.current));
+  AURORA_ASSIGN_OR_RETURN(const DisablesOfApplies::Disable disable, owner.disables->Of(ctx.reader, ctx.current));
   const bool own = !owner.name.empty() && disable.owner == owner.name;
   if (own && (disable.pruned || owner.enables_own_keys || in.enabled())) {
     in.set_enabled(true);
@@ -173,8 +173,8 @@ void KeepPastExpiry(const store::EditContext& ctx, const v1::AuthKeySpec& stored
 
 // The edit of a document. A new key gets no secret, because the answer to an apply is often kept in a log. A key that
 // was ended by hand stays ended, and does not keep the other documents from being applied.
-MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, v1::AuthKey in, const KeyOwner& owner,
-                           int64_t now_ms, SecretsInUse& in_use, PutState& state) {
+MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, v1::AuthKey in, const KeyOwner& owner, int64_t now_ms,
+                           SecretsInUse& in_use, PutState& state) {
   if (ctx.current.row.empty()) {
     v1::AuthKeySpec spec;
     AURORA_RETURN_IF_ERROR(ApplyFields(in, EveryField(), &spec));
@@ -210,8 +210,7 @@ store::Edit Guarded(const Deps& deps, const Caller& caller, store::Edit edit) {
   return RequireUpgradedNodes(deps.cluster, team::ProtectJwtNames(caller, deps.config->server.jwt, std::move(edit)));
 }
 
-store::WriteRequest Request(const Caller& caller, std::string_view action, const std::string& id,
-                            store::Edit edit) {
+store::WriteRequest Request(const Caller& caller, std::string_view action, const std::string& id, store::Edit edit) {
   return team::BoundWrite(caller, {std::string(schema::kAuthKey), id, std::move(edit), AuditOf(caller, action)});
 }
 
@@ -251,8 +250,9 @@ absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
   AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
   auto state = std::make_shared<PutState>();
   state->disables_key = key.has_enabled() && !key.enabled();
-  store::Edit edit = [key, state, owner = KeyOwner{std::string(in.owner), in.enable_own_keys, in.caller.role == "team"},
-                      in_use = in.secrets_in_use, now = in.now_ms](const store::EditContext& ctx) -> MaybeKeyWrite {
+  store::Edit edit =
+      [key, state, owner = KeyOwner{std::string(in.owner), in.enable_own_keys, in.caller.role == "team", in.disables},
+       in_use = in.secrets_in_use, now = in.now_ms](const store::EditContext& ctx) -> MaybeKeyWrite {
     if (owner.is_team) {
       AURORA_RETURN_IF_ERROR(CheckSecretOfNewKey(ctx, key, *in_use));
     }
@@ -323,8 +323,7 @@ void AccessCalls::Handle(const Caller& c, const v1::GetAuthKeyRequest& r, Reply<
       [id = r.id(), c](store::Reader& reader, v1::GetAuthKeyResponse* out) -> absl::Status {
         AURORA_ASSIGN_OR_RETURN(store::Entry entry, GetLive(reader, schema::kAuthKey, id));
         if (!team::MayRead(c, reader, entry)) {
-          return NotFound("no AuthKey " + kinds::Quote(id) + " at or below " +
-                          access::TeamPathsText(c.user_path));
+          return NotFound("no AuthKey " + kinds::Quote(id) + " at or below " + access::TeamPathsText(c.user_path));
         }
         return ToKeyView(entry, out->mutable_auth_key());
       });
@@ -408,8 +407,7 @@ void AccessCalls::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r, Rep
 
 void AccessCalls::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,
                          Reply<v1::DeactivateAuthKeyResponse> reply) {
-  store::Edit edit =
-      [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+  store::Edit edit = [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
     if (resolved.has_deactivated_at()) {
       return std::nullopt;
@@ -418,22 +416,20 @@ void AccessCalls::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,
     write.facts.ended_at = ctx.hlc;
     return write;
   };
-  ReplyToWrite<v1::DeactivateAuthKeyResponse>(
-      deps_, c, Request(c, "deactivate", r.id(), std::move(edit)), r.options(), v1::WAIT_FOR_ALL,
-      std::move(reply), FillKey<v1::DeactivateAuthKeyResponse>());
+  ReplyToWrite<v1::DeactivateAuthKeyResponse>(deps_, c, Request(c, "deactivate", r.id(), std::move(edit)), r.options(),
+                                              v1::WAIT_FOR_ALL, std::move(reply),
+                                              FillKey<v1::DeactivateAuthKeyResponse>());
 }
 
 void AccessCalls::Handle(const Caller& c, const v1::RotateAuthKeyRequest& r, Reply<v1::RotateAuthKeyResponse> reply) {
-  if (absl::Status s =
-          kinds::CheckRange("overlap_seconds", r.overlap_seconds(), 0, kOverlapMaxSeconds);
-      !s.ok()) {
+  if (absl::Status s = kinds::CheckRange("overlap_seconds", r.overlap_seconds(), 0, kOverlapMaxSeconds); !s.ok()) {
     reply(s);
     return;
   }
   NewSecret secret = MakeSecret(kKeyPrefix);
   store::Edit edit =
-      [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000, now = deps_.unix_ms(), seen = r.replaces()](
-          const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+      [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000, now = deps_.unix_ms(),
+       seen = r.replaces()](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
     AURORA_RETURN_IF_ERROR(RefuseEnded(resolved));
     v1::AuthKeySpec spec = resolved.spec();
@@ -460,8 +456,7 @@ void AccessCalls::Handle(const Caller& c, const v1::RotateAuthKeyRequest& r, Rep
 }
 
 void AccessCalls::Handle(const Caller& c, const v1::DeleteAuthKeyRequest& r, Reply<v1::DeleteAuthKeyResponse> reply) {
-  store::Edit edit =
-      [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+  store::Edit edit = [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
     replication::Write write;
     write.spec = "";

@@ -89,10 +89,17 @@ store::Entry AfterWrite(const Plan& plan, const std::optional<store::Entry>& bef
 absl::Status WriteDocument(const Deps& deps, const store::Transaction& tx, const Plan& plan, Job& job) {
   AURORA_ASSIGN_OR_RETURN(std::optional<store::Entry> before, FindRow(tx.reader, plan.kind, plan.id));
   v1::AppliedDocument* const out = job.response.add_documents();
-  if (before.has_value()) {
+
+  // The view of another kind may depend on rows that the write changes. That of a key can wait until it is needed.
+  const bool is_key = plan.kind == schema::kAuthKey;
+  if (before.has_value() && !is_key) {
     AURORA_RETURN_IF_ERROR(ShowInto(deps, job, plan.kind, tx.reader, *before, out->mutable_before()));
   }
   AURORA_ASSIGN_OR_RETURN(const store::WriteResult result, tx.write(plan.write));
+  if (before.has_value() && is_key && result.changed) {
+    AURORA_RETURN_IF_ERROR(ShowInto(deps, job, plan.kind, tx.reader, *before, out->mutable_before()));
+  }
+
   const store::Entry after = AfterWrite(plan, before, result);
   out->set_kind(plan.kind);
   out->set_name(plan.kind == schema::kWorkflow && job.request.dry_run() ? plan.id : after.id);
@@ -299,11 +306,12 @@ absl::Status PlanDocuments(const Deps& deps, Job& job) {
   const v1::ApplyRequest& r = job.request;
   AURORA_RETURN_IF_ERROR(CheckApply(r));
   const auto in_use = std::make_shared<SecretsInUse>();
+  const auto disables = std::make_shared<DisablesOfApplies>();
   job.plans.reserve(static_cast<size_t>(r.documents_size()));
   for (int i = 0; i < r.documents_size(); ++i) {
     const v1::ApplyDocument& document = r.documents(i);
     absl::StatusOr<Plan> plan = PlanOf({deps, job.caller, document.name(), document.spec(), job.now_ms, r.owner(),
-                                        r.enable_own_keys(), in_use, r.unread_secrets()},
+                                        r.enable_own_keys(), in_use, r.unread_secrets(), disables},
                                        document.kind());
     AURORA_RETURN_IF_ERROR(AtDocument(i, plan.status()));
     job.plans.push_back(*std::move(plan));

@@ -54,12 +54,6 @@ EntityName SubjectOf(const std::string& kind, const std::string& id) {
   return {kind, HasTimedIds(kind) ? id.substr(0, id.rfind('@')) : id};
 }
 
-template <class Rows>
-auto FindIn(const Rows& rows, std::string_view kind, std::string_view id) {
-  return std::find_if(rows.begin(), rows.end(),
-                      [&](const v1::ApplySetRow& r) { return r.kind() == kind && r.id() == id; });
-}
-
 std::string DisablesDigest(const store::Entry& key) {
   std::string text;
   for (const auto& [origin, counter] : key.row.facts.disables.counters) {
@@ -69,25 +63,26 @@ std::string DisablesDigest(const store::Entry& key) {
   return crypto::HexLower({reinterpret_cast<const char*>(digest.data()), 8});
 }
 
-absl::StatusOr<v1::ApplySetSpec> ReadSet(const store::Entry& entry) {
-  return DecodeStored<v1::ApplySetSpec>(*entry.resolved);
-}
-
 }  // namespace
 
-absl::StatusOr<ApplySet::Disable> ApplySet::DisableOf(store::Reader& reader, const store::Entry& key) {
+absl::StatusOr<DisablesOfApplies::Disable> DisablesOfApplies::Of(store::Reader& reader, const store::Entry& key) {
   if (!key.row.facts.Disabled()) {
     return Disable();
   }
-  AURORA_ASSIGN_OR_RETURN(const auto sets, reader.List(schema::kApplySet, "", store::kListMax));
-  for (const store::Entry& entry : sets) {
-    AURORA_ASSIGN_OR_RETURN(const v1::ApplySetSpec set, ReadSet(entry));
-    const auto row = FindIn(set.rows(), key.kind, key.id);
-    if (row != set.rows().end() && row->disables() == DisablesDigest(key)) {
-      return Disable{entry.id, row->pruned()};
+
+  if (!known_.has_value()) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<v1::ApplySetSpec> sets, ReadApplySets(reader));
+    known_.emplace();
+    for (const v1::ApplySetSpec& set : sets) {
+      for (const v1::ApplySetRow& row : set.rows()) {
+        if (row.kind() == schema::kAuthKey && !row.disables().empty()) {
+          known_->try_emplace({row.id(), row.disables()}, Disable{set.owner(), row.pruned()});
+        }
+      }
     }
   }
-  return Disable();
+  const auto found = known_->find({key.id, DisablesDigest(key)});
+  return found == known_->end() ? Disable() : found->second;
 }
 
 absl::Status ApplySet::Load(store::Reader& reader) {

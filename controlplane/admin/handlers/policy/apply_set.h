@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -49,13 +50,6 @@ class ApplySet {
   // The keys that Update would have pruned if they had not been disabled already.
   const std::vector<store::Entry>& pruned_earlier() const { return pruned_earlier_; }
 
-  struct Disable {
-    std::string owner;  // empty if the key is enabled, or was also disabled in another way
-    bool pruned = false;
-  };
-  // The apply that has disabled the key.
-  static absl::StatusOr<Disable> DisableOf(store::Reader& reader, const store::Entry& key);
-
  private:
   struct Claim {
     std::string owner;
@@ -80,6 +74,22 @@ class ApplySet {
   v1::ApplySetSpec next_;
   std::vector<Pruned> pruned_;
   std::vector<store::Entry> pruned_earlier_;
+};
+
+// Finds the apply that has disabled a key. It reads the sets once for all documents of a transaction, and only if one
+// of them is that of a disabled key.
+class DisablesOfApplies {
+ public:
+  struct Disable {
+    std::string owner;  // empty if the key is enabled, or was also disabled in another way
+    bool pruned = false;
+  };
+  absl::StatusOr<Disable> Of(store::Reader& reader, const store::Entry& key);
+
+ private:
+  using ByKeyAndDigest = std::map<std::pair<std::string, std::string>, Disable>;
+
+  std::optional<ByKeyAndDigest> known_;
 };
 
 }  // namespace aurora::admin

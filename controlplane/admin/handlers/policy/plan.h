@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/admin/handlers/policy/apply_set.h"
 #include "controlplane/admin/handlers/policy/declared_secret.h"
 #include "controlplane/policy/store/store.h"
 
@@ -27,6 +28,7 @@ struct DocumentIn {
   bool enable_own_keys = false;  // a key is enabled if, and only if, the owner has disabled it
   std::shared_ptr<SecretsInUse> secrets_in_use = std::make_shared<SecretsInUse>();
   bool unread_secrets = false;  // of a dry run: a secret may be schema::kUnreadSecret
+  std::shared_ptr<DisablesOfApplies> disables = std::make_shared<DisablesOfApplies>();
 };
 
 struct Plan {
