@@ -134,6 +134,8 @@ Reach Survey::Of(const model::KeySecret& secret, const std::string& person) {
     return reach;
   }
 
+  FindBudgets(key, reach.user_path);
+
   // A provider with `client_credential` serves only the requests that bring one.
   const bool needs_only_one = !wanted_.provider.empty() && wanted_.model.empty();
   const ModelNames own_names = wanted_.model.empty() ? NamesInRules(catalog_, key) : ModelNames();
@@ -232,29 +234,39 @@ Grant& Survey::GrantAt(const model::AuthKey& key, std::string_view provider, std
     grant.guardrails.push_back(choice.plan->missing + " (missing, so requests fail)");
   }
 
-  const model::SharedLimits* const shared = environment_.snapshot->shared_limits.get();
-  if (shared == nullptr || (choice.workflow != nullptr && !choice.workflow->budget)) {
+  if (choice.workflow != nullptr && !choice.workflow->budget) {
     return grant;
   }
-  charges::ForEachShared(
-      *shared, key.id, reach.user_path, [&](const model::CountedLimit& limit, std::string_view child) {
-        if (limit.unit == model::LimitUnit::kMicroUsd && charges::CountsModel(limit, provider, model)) {
-          grant.budgets.push_back(
-              DescribeBudget(child.empty() ? limit : charges::InstanceOf(*shared, limit, child), child));
-        }
-      });
+  for (const auto& [limit, description] : budgets_) {
+    if (charges::CountsModel(*limit, provider, model)) {
+      grant.budgets.push_back(description);
+    }
+  }
+  return grant;
+}
+
+void Survey::FindBudgets(const model::AuthKey& key, const std::string& user_path) {
+  budgets_.clear();
+  const model::SharedLimits* const shared = environment_.snapshot->shared_limits.get();
+  if (shared == nullptr) {
+    return;
+  }
+  charges::ForEachShared(*shared, key.id, user_path, [&](const model::CountedLimit& limit, std::string_view child) {
+    if (limit.unit == model::LimitUnit::kMicroUsd) {
+      budgets_.emplace_back(&limit,
+                            DescribeBudget(child.empty() ? limit : charges::InstanceOf(*shared, limit, child), child));
+    }
+  });
 
   // The budget that each person of a shared key has by default.
-  if (reach.user_path == key.user_path && IsSharedByPeople(key)) {
+  if (user_path == key.user_path && IsSharedByPeople(key)) {
     const std::string anyone = model::PersonPath(key.user_path, "*");
     charges::ForEachShared(*shared, key.id, anyone, [&](const model::CountedLimit& limit, std::string_view child) {
-      if (child == anyone && limit.unit == model::LimitUnit::kMicroUsd &&
-          charges::CountsModel(limit, provider, model)) {
-        grant.budgets.push_back(DescribeBudget(limit, "each person"));
+      if (child == anyone && limit.unit == model::LimitUnit::kMicroUsd) {
+        budgets_.emplace_back(&limit, DescribeBudget(limit, "each person"));
       }
     });
   }
-  return grant;
 }
 
 bool Survey::IsSharedByPeople(const model::AuthKey& key) const {

@@ -59,6 +59,7 @@ class Survey {
   void TryName(const admission::Admission& admission, const std::string& name, Reach& reach);
   void TryRequest(const admission::Admission& admission, const std::string& name, int64_t input_tokens, Reach& reach);
   void AddTools(const model::AuthKey& key, Reach& reach) const;
+  void FindBudgets(const model::AuthKey& key, const std::string& user_path);
   Grant& GrantAt(const model::AuthKey& key, std::string_view provider, std::string_view model, Reach& reach) const;
 
   const model::Catalog& catalog_;
@@ -66,6 +67,7 @@ class Survey {
   const bool wants_alias_;
   ModelNames names_;
   std::set<std::string> paths_with_rules_;
+  std::vector<std::pair<const model::CountedLimit*, std::string>> budgets_;  // of the latest caller, each described
   memory::Arena arena_;
   health::Health health_{Rng(1)};
   guard::Source workflows_;
