@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import re
 import sqlite3
 import time
@@ -29,19 +30,15 @@ def reload(company: Company, _: Values) -> None:
 
 
 def edit_repository(company: Company, values: Values) -> str:
-    """A repository has the whole policy, and a commit changes one line of it."""
+    """A commit changes one line."""
     file = Path(company.node.dir, "repository.yaml")
-    text = file.read_text() if file.exists() else company.run("aurora-ctl", "-o", "yaml", "export")
-    edited, count = re.subn(
-        r"requests_per_minute: \d{7,}", f"requests_per_minute: {10**6 + values['n']}", text, count=1
-    )
-    assert count == 1
-    file.write_text(edited)
+    company.repository[0]["spec"]["description"] = f"edit {values['n']}"
+    file.write_text("\n---\n".join(map(json.dumps, company.repository)))
     return str(file)
 
 
 def from_repository(verb: str, code: int) -> Load:
-    run = ctl(f"{verb} -f {{made}} --exact", codes=(code,)).run
+    run = ctl(f"{verb} -f {{made}} --exact --owner repository-0", codes=(code,)).run
     return Load(f"aurora-ctl {verb} --exact, of one line", run, before=edit_repository)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import itertools
 import json
 import os
 import resource
@@ -26,7 +27,7 @@ Json = dict[str, Any]
 
 # The usual size.
 KEYS, PEOPLE, REQUESTS, BODY_BYTES = 1000, 300, 100_000, 20_000
-KEYS_IN_SETTINGS = 180
+DOCUMENTS_IN_FILE = 180  # the settings file, or a repository
 PEOPLE_PER_TEAM = 30
 MODELS = ("demo/demo", "demo-anthropic/demo", "demo-gemini/demo")
 LEAKED = "ghp_" + "Zq8rT2vLx9Wm4Kd7Hs3Bn6Yc1Fj5Pa0UeGiO"
@@ -52,6 +53,7 @@ class Company:
         self.node: Node = Cluster(names=("n1",)).nodes[0]
         self.node.extra_env["AURORA_SERVER_LOOPS"] = "1"
         self.values: dict[str, str] = {}  # These fill the placeholders of the loads.
+        self.repository: list[Json] = []
 
     def key(self, number: int) -> Json:
         person = number % (PEOPLE * self.scale)
@@ -65,7 +67,7 @@ class Company:
             f'[providers.{name}]\ntype = "{name}"\nbase_url = "{url}{path}"\napi_key = "k"\nmodels = ["m", "claude-m"]\n'
             for name, path in VENDORS.items()
         )
-        for number in range(KEYS_IN_SETTINGS * self.scale):
+        for number in range(DOCUMENTS_IN_FILE * self.scale):
             spec = self.key(number)["spec"] | ({"description": f"edit {edit}"} if number == 0 else {})
             fields = ", ".join(f"{name} = {json.dumps(value)}" for name, value in spec.items())
             text += f'[[policy]]\nkind = "AuthKey"\nname = "key-{number}"\nspec = {{{fields}}}\n'
@@ -82,7 +84,7 @@ class Company:
         teams = PEOPLE * self.scale // PEOPLE_PER_TEAM
         retires_at = f"{datetime.now(UTC) + timedelta(20):%Y-%m-%dT00:00:00Z}"
         documents = [
-            *(self.key(number) for number in range(KEYS_IN_SETTINGS * self.scale, KEYS * self.scale)),
+            *(self.key(number) for number in range(DOCUMENTS_IN_FILE * self.scale, KEYS * self.scale)),
             *(document("Team", f"/team{n}", budget_usd=10**6, person_budget_usd=10**5) for n in range(teams)),
             *(document("Budget", f"key:key-{n}@month", limit_usd=10**5) for n in range(1, KEYS * self.scale, 5)),
             *(document("Model", f"demo/m{n}", provider="demo", id=f"m{n}", upstream_id="demo") for n in range(50)),
@@ -101,8 +103,14 @@ class Company:
                 "Webhook", "hook", url=f"http://{self.vendor.host}:{self.vendor.port}/hook", secret=WEBHOOK_SECRET
             ),
         ]
-        growth_policy.apply(self.node, documents)
+        # The files of one owner may have 2000 documents, so the policy is in several repositories.
+        for number, part in enumerate(itertools.batched(documents, DOCUMENTS_IN_FILE * self.scale, strict=False)):
+            apply(self.node, *part, owner=f"repository-{number}")
+        self.repository = documents[: DOCUMENTS_IN_FILE * self.scale]
+
         apply(self.node, document("Capacity", "demo", models=["demo/*"], requests_per_minute=10**6))
+        spec = {"name": "generated", "user_path": "/team1", "owner": person_of(40)}
+        self.values["key"] = admin(self.node, "POST", "auth-keys?wait=all", spec)["id"]
 
     def fill_log(self) -> None:
         """The rows are copies of a hundred real ones, of which two have failed and one has had a secret."""
@@ -115,6 +123,7 @@ class Company:
         until(lambda: self.stored("traffic.db", "SELECT total(row_count) FROM usage_batch") == 100, "they are logged")
 
         keys = json.loads(node.ctl("keys", "list").stdout)["auth_keys"]
+        keys.sort(key=lambda key: key["id"] != self.values["key"])  # Its requests are equally old at both sizes.
         callers = "".join(f"{key['id']} {key['user_path']}/{key['owner']}\n" for key in keys if key["owner"])
         planes, rows = ("dataplane", "controlplane"), REQUESTS * self.scale
         for plane in planes:
@@ -124,7 +133,6 @@ class Company:
         for plane in planes:
             node.spawn(plane)
         node.wait_ready(120)
-        self.values["key"] = next(key["id"] for key in keys if key["name"] == f"key-{KEYS - 4}")
 
     def await_indexed(self) -> None:
         node, rows = self.node, REQUESTS * self.scale
