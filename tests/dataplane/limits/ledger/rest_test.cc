@@ -16,7 +16,7 @@ TEST_CASE("a keeper with members rests until the end of its slot, but not while 
   cluster.Run(1000);
   CHECK(keeper.NextDeadlineAtRest() == keeper.NextDeadline());
 
-  cluster.Run(70'000);
+  cluster.Run(70'200);  // Neither a heartbeat nor the end of a slot is near.
   CHECK(keeper.NextDeadlineAtRest() > keeper.NextDeadline());
 }
 
