@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from support.growth_idle import idle
 from support.growth_policy import Report, budget_edit, cpu_ms, key_search, people, running_node
 from support.node import Node, until
 from support.plans import apply, document, key_document, secret_of
@@ -117,6 +118,7 @@ LOADS: dict[str, Callable[[Report, int], None]] = {
     "models": models,
     "fullest-budgets": fullest_budgets,
     "writes": writes,
+    "idle": idle,
     "people": people,
     "budget-edit": budget_edit,
     "key-search": key_search,
