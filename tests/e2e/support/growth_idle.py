@@ -73,7 +73,7 @@ class Sample:
     modified: dict[Path, int]
 
     @staticmethod
-    def of(node: Node) -> "Sample":
+    def of(node: Node) -> Sample:
         pids = processes_of(node)
         cpu_ms = sum(time.clock_gettime((~pid << 3) | 2) * 1000 for pid in pids)
         return Sample(switches_by_thread(node), cpu_ms, sum(map(written_bytes, pids)), modification_times(node))
@@ -87,7 +87,7 @@ class Cost:
     files: list[str]
 
     @staticmethod
-    def between(before: Sample, after: Sample) -> "Cost":
+    def between(before: Sample, after: Sample) -> Cost:
         switches = sum(count - before.switches.get(thread, 0) for thread, count in after.switches.items())
         return Cost(
             switches / WATCH_SECONDS,
