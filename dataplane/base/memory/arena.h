@@ -5,10 +5,12 @@
 // AddressSanitizer: all other bytes are poisoned, and each step uses other addresses than the step before it.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstring>
 #include <initializer_list>
 #include <memory>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -29,8 +31,7 @@ class Arena {
   // Returns uninitialised bytes without alignment.
   char* Allocate(size_t n) {
     if (n > bytes_ - used_) [[unlikely]] {
-      overflow_.push_back(std::make_unique<char[]>(n + kPaddingBytes));
-      return overflow_.back().get();
+      return AllocateOverflow(n);
     }
     char* p = front() + used_;
     used_ += n;
@@ -78,11 +79,31 @@ class Arena {
     used_ = 0;
     if (!overflow_.empty()) [[unlikely]] {
       overflow_.clear();
+      spare_ = {};
     }
   }
   size_t used() const { return used_; }
 
  private:
+  // Small allocations share a block, so that they still join. Otherwise AddJoining would copy the output again and
+  // again.
+  [[gnu::noinline]] char* AllocateOverflow(size_t n) {
+    if (n > spare_.size()) {
+      const size_t bytes = std::max(n, bytes_);
+      char* const block = overflow_.emplace_back(std::make_unique_for_overwrite<char[]>(bytes + kPaddingBytes)).get();
+      if (n == bytes) {
+        return block;
+      }
+      Poison(block, bytes + kPaddingBytes);
+      spare_ = {block, bytes};
+    }
+
+    char* const begin = spare_.data();
+    spare_ = spare_.subspan(n);
+    Unpoison(begin, n + kPaddingBytes);
+    return begin;
+  }
+
   static size_t BlockBytes(size_t bytes) { return (kPoisons ? 2 * bytes : bytes) + kPaddingBytes; }
 #ifdef AURORA_ADDRESS_SANITIZER
   char* front() const { return block_.get() + front_; }
@@ -103,6 +124,7 @@ class Arena {
   size_t bytes_;
   size_t used_ = 0;
   std::vector<std::unique_ptr<char[]>> overflow_;
+  std::span<char> spare_;  // the unused end of an overflow block
 };
 
 }  // namespace aurora::memory

@@ -42,6 +42,23 @@ class Pieces {
     pieces_[0] = replacement;
     bytes_ = bytes_ - prefix.size() + replacement.size();
   }
+  // Copies the last pieces into one. A piece that is longer than all behind it stays, or a step with thousands of
+  // events would copy its beginning again and again.
+  [[gnu::noinline]] void JoinLast(Arena& arena) {
+    size_t first = 0;
+    size_t size = bytes_;
+    for (; first < count_ / 2 && 2 * pieces_[first].size() > size; ++first) {
+      size -= pieces_[first].size();
+    }
+
+    char* const joined = arena.Allocate(size);
+    char* end = joined;
+    for (size_t i = first; i < count_; ++i) {
+      end += pieces_[i].copy(end, pieces_[i].size());
+    }
+    pieces_[first] = {joined, size};
+    count_ = first + 1;
+  }
   void Clear() {
     count_ = 0;
     bytes_ = 0;
@@ -61,14 +78,7 @@ class Pieces {
 inline void AddJoining(Pieces& pieces, Arena& arena, std::string_view bytes) {
   constexpr size_t kFull = 22;
   if (pieces.count() >= kFull) [[unlikely]] {
-    char* joined = arena.Allocate(pieces.bytes());
-    size_t size = 0;
-    for (size_t i = 0; i < pieces.count(); ++i) {
-      std::memcpy(joined + size, pieces[i].data(), pieces[i].size());
-      size += pieces[i].size();
-    }
-    pieces.Clear();
-    pieces.Add({joined, size});
+    pieces.JoinLast(arena);
   }
   pieces.Add(bytes);
 }
