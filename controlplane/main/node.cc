@@ -135,7 +135,7 @@ class Node::Impl {
   std::unique_ptr<traffic::TrafficEvents> traffic_events_;
   std::unique_ptr<backup::BackupThread> backups_;
   const std::shared_ptr<sync::HeadSignal> head_signal_ = std::make_shared<sync::HeadSignal>();
-  std::unique_ptr<cluster::Cluster> cluster_;        // null: clustering is off
+  std::unique_ptr<cluster::Cluster> cluster_;  // null: clustering is off
   std::unique_ptr<enrollment::Service> enrollment_;  // likewise
   std::shared_ptr<bucket::Service> bucket_;          // null: there is no bucket
   channel::Server channel_{loop_};
@@ -194,8 +194,9 @@ absl::Status Node::Impl::OpenState() {
   const config::Storage& storage = config_.storage;
   AURORA_ASSIGN_OR_RETURN(rolepage::LockFile lock, TakeDirectories(storage));
   lock_.emplace(std::move(lock));
-  AURORA_ASSIGN_OR_RETURN(page_,
-                          TakeOver([&] { return rolepage::ControlPage::Open(storage.runtime_dir + "/role.page"); }));
+  AURORA_ASSIGN_OR_RETURN(page_, TakeOver([&] {
+                            return rolepage::ControlPage::Open(storage.runtime_dir + "/role.page");
+                          }));
   if (!page_->rewritten().empty()) {
     log::Info("role page header rewritten", {{"why", page_->rewritten()}});
   }
@@ -427,10 +428,11 @@ admin::Deps Node::Impl::HandlerDeps() {
 absl::Status Node::Impl::OpenFaces() {
   streams::RouteGrpcLog();  // needed without a cluster too, because the admin API also uses gRPC
   const config::HostPort& rest = config_.admin.rest_listen;
-  AURORA_ASSIGN_OR_RETURN(ops_, TakeOver([&] {
-                            return OpsServer::Open(loop_, mailbox_, config_.metrics.controlplane_listen,
-                                                   {store_.get(), &registry_, metrics_, [this] { return NotReady(); }});
-                          }));
+  AURORA_ASSIGN_OR_RETURN(
+      ops_, TakeOver([&] {
+        return OpsServer::Open(loop_, mailbox_, config_.metrics.controlplane_listen,
+                               {store_.get(), &registry_, metrics_, [this] { return NotReady(); }});
+      }));
   AURORA_ASSIGN_OR_RETURN(rest_, TakeOver([&] {
                             admin::RestFace::Options options;
                             options.http.host = rest.host;
@@ -449,13 +451,13 @@ absl::Status Node::Impl::OpenFaces() {
                             options.record_client_addresses = config_.server.record_client_addresses;
                             return admin::RestFace::Open(loop_, mailbox_, std::move(options));
                           }));
-  AURORA_ASSIGN_OR_RETURN(grpc_, TakeOver([&] {
-                            admin::GrpcFace::Options options{config_.admin, handlers_.get(), &token_, counts_.get(),
-                                                             logins_.get()};
-                            options.clients = {config::TrustedProxies(config_.server.trusted_proxies),
-                                               config_.server.record_client_addresses};
-                            return admin::GrpcFace::Open(options);
-                          }));
+  AURORA_ASSIGN_OR_RETURN(
+      grpc_, TakeOver([&] {
+        admin::GrpcFace::Options options{config_.admin, handlers_.get(), &token_, counts_.get(), logins_.get()};
+        options.clients = {config::TrustedProxies(config_.server.trusted_proxies),
+                           config_.server.record_client_addresses};
+        return admin::GrpcFace::Open(options);
+      }));
   faces_open_ = cluster_ == nullptr ? 2 : 3;
   return absl::OkStatus();
 }
@@ -494,7 +496,8 @@ std::vector<std::string> Node::Impl::NotReady() const {
 // Nothing waits for this write: with an older mark the next start only detects fewer rollbacks.
 void Node::Impl::NoteFeedMark() {
   const schema::Position head = store_->head();
-  if (--mark_in_ > 0 || identity_.election == nullptr || !*rollback_noted_ || head.epoch != epoch_ || head == marked_) {
+  if (--mark_in_ > 0 || identity_.election == nullptr || !*rollback_noted_ || head.epoch != epoch_ ||
+      head == marked_) {
     return;
   }
   mark_in_ = kMarkEvery;

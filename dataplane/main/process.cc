@@ -89,12 +89,15 @@ loop::ServerOptions OptionsFrom(const config::Config& config, upstream::Outbound
   if (config.server.tls.enabled()) {
     options.exchange.announced_idle_s = static_cast<uint8_t>(std::min(options.idle_timeout.seconds(), 50.0));
   }
-  options.connections_max = std::max<size_t>(1, static_cast<size_t>(config.server.limits.connections_max) / loops);
+  options.connections_max =
+      std::max<size_t>(1, static_cast<size_t>(config.server.limits.connections_max) / loops);
   options.proxy = std::make_shared<const upstream::OutboundProxy>(std::move(proxy));
   if (config.admin.ForwardOn(config.server.listen)) {
     model::Provider admin;
     admin.name = "admin";
-    admin.host = config::IsWildcardHost(config.admin.rest_listen.host) ? "127.0.0.1" : config.admin.rest_listen.host;
+    admin.host = config::IsWildcardHost(config.admin.rest_listen.host)
+                     ? "127.0.0.1"
+                     : config.admin.rest_listen.host;
     admin.port = config.admin.rest_listen.port;
     options.admin = std::move(admin);
     options.admin_relay_proof = config::RelayProof(config.admin.master_key);
@@ -124,7 +127,8 @@ size_t LoopCount(const config::Server& server) {
 
 Process::Process(config::Config config) : config_(std::move(config)) {}
 
-absl::StatusOr<std::unique_ptr<Process>> Process::Create(config::Config config, std::string_view version) {
+absl::StatusOr<std::unique_ptr<Process>> Process::Create(config::Config config,
+                                                         std::string_view version) {
   std::unique_ptr<Process> process(new Process(std::move(config)));
   AURORA_RETURN_IF_ERROR(process->Open(version));
   return process;
@@ -167,8 +171,9 @@ absl::Status Process::OpenDirectories() {
     std::error_code error;
     std::filesystem::create_directories(directory, error);
     if (error) {
-      return InvalidArgument(directory + ": " + error.message() +
-                             ": create it for this user or set storage.state_dir and storage.runtime_dir");
+      return InvalidArgument(
+          directory + ": " + error.message() +
+          ": create it for this user or set storage.state_dir and storage.runtime_dir");
     }
   }
 
@@ -195,8 +200,9 @@ bool Process::MustReleaseFiles() const {
 }
 
 absl::Status Process::TakeLocks() {
-  auto lock = WithPatience(absl::StatusCode::kUnavailable,
-                           [&] { return rolepage::LockFile::Acquire(config_.storage.state_dir + "/dataplane.lock"); });
+  auto lock = WithPatience(absl::StatusCode::kUnavailable, [&] {
+    return rolepage::LockFile::Acquire(config_.storage.state_dir + "/dataplane.lock");
+  });
   AURORA_RETURN_IF_ERROR(lock.status());
   lock_.emplace(*std::move(lock));
   auto page = WithPatience(absl::StatusCode::kUnavailable, [&] {
@@ -241,8 +247,9 @@ Worker::Options Process::WorkerOptions(size_t index, const loop::ServerOptions& 
 
 absl::Status Process::StartWorkers() {
   AURORA_ASSIGN_OR_RETURN(upstream::OutboundProxy proxy, upstream::OutboundProxy::Create(config_.proxy));
-  AURORA_ASSIGN_OR_RETURN(Listeners listeners,
-                          BindListeners(config_.server.listen, static_cast<int>(loops_), kPatience, "server.listen"));
+  AURORA_ASSIGN_OR_RETURN(
+      Listeners listeners,
+      BindListeners(config_.server.listen, static_cast<int>(loops_), kPatience, "server.listen"));
   std::optional<Listeners> peers;
   if (config_.cluster.enabled) {
     auto bound = BindListeners(config_.cluster.peer_listen, static_cast<int>(loops_), kPatience, "cluster.peer_listen");
@@ -273,7 +280,8 @@ absl::Status Process::StartWorkers() {
   for (const auto& worker : workers_.all()) {
     worker->Start();
   }
-  log::Info("listening", {{"address", config_.server.listen.host}, {"port", listeners.port}, {"loops", loops_}});
+  log::Info("listening",
+            {{"address", config_.server.listen.host}, {"port", listeners.port}, {"loops", loops_}});
   return absl::OkStatus();
 }
 
@@ -288,9 +296,9 @@ absl::Status Process::OpenOps() {
   options.host = config_.metrics.dataplane_listen.host;
   options.port = config_.metrics.dataplane_listen.port;
   auto server = WithPatience(absl::StatusCode::kAlreadyExists, [&] {
-    return httpd::Server::Open(loop_, options, [this](httpd::Request request, httpd::Responder responder) {
-      routes_->Respond(request, responder);
-    });
+    return httpd::Server::Open(
+        loop_, options,
+        [this](httpd::Request request, httpd::Responder responder) { routes_->Respond(request, responder); });
   });
   if (!server.ok()) {
     return WithContext("metrics.dataplane_listen: stop the process that listens there or choose another address",
@@ -480,7 +488,7 @@ Process::~Process() {
   }
   plans_.reset();
   workers_.Clear();
-  restored_.reset();   // It saves now, because the export may outlast the grace period.
+  restored_.reset();  // It saves now, because the export may outlast the grace period.
   telemetry_.reset();  // sends what the workers recorded
   if (capacity_ != nullptr) {
     capacity_->Stop();

@@ -55,7 +55,8 @@ size_t LoopCount(const config::Server& server);
 
 class Process {
  public:
-  static absl::StatusOr<std::unique_ptr<Process>> Create(config::Config config, std::string_view version);
+  static absl::StatusOr<std::unique_ptr<Process>> Create(config::Config config,
+                                                         std::string_view version);
   ~Process();
 
   // When the node switches to another cluster, this object is destroyed and created again.

@@ -37,7 +37,8 @@ class DataPage {
  public:
   // `fresh_nonce`: random, not 0. It is used if no control plane runs or the page has no nonce; otherwise the old nonce
   // stays.
-  static absl::StatusOr<std::unique_ptr<DataPage>> Open(std::string_view path, size_t loops, uint64_t fresh_nonce,
+  static absl::StatusOr<std::unique_ptr<DataPage>> Open(std::string_view path, size_t loops,
+                                                        uint64_t fresh_nonce,
                                                         std::optional<BootId> boot_id = {});
 
   std::string_view problem() const { return HeaderProblem(mapped_.page().header, boot_id_); }

@@ -18,7 +18,7 @@ namespace aurora::ctl {
 struct TextFile {
   std::string path;
   std::string text;
-  size_t documents = 0;                             // how many are in it
+  size_t documents = 0;  // how many are in it
   std::optional<yaml::Node> policy = std::nullopt;  // the list of documents, if this is a settings file
   bool is_short = false;                            // that list was expanded from the short form
 };

@@ -112,8 +112,8 @@ void Apply(const WriteFlags& flags, v1::WriteOptions* options) {
                     : flags.wait == "local" ? v1::WAIT_FOR_LOCAL
                                             : v1::WAIT_FOR_UNSPECIFIED);
   options->set_timeout_ms(flags.timeout_ms);
-  options->set_revert_on_errors_seconds(config::ParseDuration(flags.revert_on_errors).value_or(Duration()).millis() /
-                                        1000);
+  options->set_revert_on_errors_seconds(
+      config::ParseDuration(flags.revert_on_errors).value_or(Duration()).millis() / 1000);
   options->set_no_history(flags.no_history);
 }
 

@@ -97,7 +97,8 @@ class Peers {
   std::optional<uid_t> Find(std::string_view peer) const {
     int fd = -1;
     if (!peer.starts_with(kPrefix) ||
-        std::from_chars(peer.data() + kPrefix.size(), peer.data() + peer.size(), fd).ec != std::errc()) {
+        std::from_chars(peer.data() + kPrefix.size(), peer.data() + peer.size(), fd).ec !=
+            std::errc()) {
       return std::nullopt;
     }
     const std::lock_guard lock(mutex_);
@@ -164,8 +165,9 @@ class Service final : public RawService {
     }
     const auto& metadata = context.client_metadata();
     const auto found = metadata.find("authorization");
-    const std::string_view authorization =
-        found == metadata.end() ? std::string_view() : std::string_view(found->second.data(), found->second.size());
+    const std::string_view authorization = found == metadata.end()
+                                               ? std::string_view()
+                                               : std::string_view(found->second.data(), found->second.size());
     const IpAddress peer = config::ParseAddress(logins::AddressOf(context.peer()));
     const std::vector<std::string_view> forwarded_for = ForwardedFor(context);
     const std::string client = config::AddressText(clients_.trusted_proxies.ClientOf(peer, forwarded_for));
@@ -334,13 +336,14 @@ absl::Status GrpcFace::State::OpenTcp(const Options& options) {
               {{"socket", options.admin.socket}, {"not_served", listen.ToString()}});
     return absl::OkStatus();
   }
-  if (!options.admin.tls.enabled() && !config::IsLoopbackHost(listen.host) && !options.admin.allow_insecure) {
+  if (!options.admin.tls.enabled() && !config::IsLoopbackHost(listen.host) &&
+      !options.admin.allow_insecure) {
     return InvalidArgument("admin.grpc_listen = " + listen.ToString() +
                            " is not loopback: set admin.tls, or admin.allow_insecure = true");
   }
   // gRPC only says that binding failed; this probe finds out why.
-  AURORA_RETURN_IF_ERROR(
-      WithContext("admin.grpc_listen " + listen.ToString(), uv::TcpListener::Probe(listen.host, listen.port)));
+  AURORA_RETURN_IF_ERROR(WithContext("admin.grpc_listen " + listen.ToString(),
+                                     uv::TcpListener::Probe(listen.host, listen.port)));
   if (options.admin.tls.enabled()) {
     auto watched = key_pair::CheckedPair::Watch(options.admin.tls.cert, options.admin.tls.key);
     AURORA_RETURN_IF_ERROR(WithContext("admin.tls", watched.status()));
@@ -353,7 +356,8 @@ absl::Status GrpcFace::State::OpenTcp(const Options& options) {
   builder.AddListeningPort(listen.ToString(), Credentials(pair.get()), &port);
   tcp = builder.BuildAndStart();
   if (tcp == nullptr || port == 0) {
-    return AlreadyExists("admin.grpc_listen " + listen.ToString() + ": cannot listen (is the port in use?)");
+    return AlreadyExists("admin.grpc_listen " + listen.ToString() +
+                         ": cannot listen (is the port in use?)");
   }
   return absl::OkStatus();
 }
@@ -366,11 +370,11 @@ absl::Status GrpcFace::State::OpenSocket(const Options& options) {
   if (socket == nullptr) {
     return InvalidArgument("admin.socket: gRPC cannot serve it");
   }
-  AURORA_ASSIGN_OR_RETURN(listener,
-                          OwnSocket::Open(options.admin.socket, options.socket_owner, [this](int fd, uid_t uid) {
-                            peers.Set(fd, uid);
-                            grpc::AddInsecureChannelFromFd(socket.get(), fd);
-                          }));
+  AURORA_ASSIGN_OR_RETURN(
+      listener, OwnSocket::Open(options.admin.socket, options.socket_owner, [this](int fd, uid_t uid) {
+        peers.Set(fd, uid);
+        grpc::AddInsecureChannelFromFd(socket.get(), fd);
+      }));
   return absl::OkStatus();
 }
 

@@ -38,7 +38,7 @@ class GrpcFace {
     const TokenCheck* token = nullptr;
     CallCounts* counts = nullptr;
     logins::LoginWatch* logins = nullptr;  // makes addresses wait that send wrong tokens; null: none has to
-    uid_t socket_owner = ::geteuid();      // the user who may use the socket besides root
+    uid_t socket_owner = ::geteuid();  // the user who may use the socket besides root
     Clients clients = {};
   };
 

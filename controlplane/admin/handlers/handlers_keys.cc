@@ -37,7 +37,8 @@ v1::KeyPriority StoredPriority(const v1::AuthKey& key) {
 }
 
 // Copies the named fields (JSON names) from a request's key into a spec. Unknown names are refused.
-absl::Status ApplyFields(const v1::AuthKey& in, const google::protobuf::RepeatedPtrField<std::string>& fields,
+absl::Status ApplyFields(const v1::AuthKey& in,
+                         const google::protobuf::RepeatedPtrField<std::string>& fields,
                          v1::AuthKeySpec* spec) {
   const std::vector<std::string> settable = fields::SettableFields(schema::kAuthKey);
   for (const std::string& field : fields) {
@@ -173,8 +174,8 @@ void KeepPastExpiry(const store::EditContext& ctx, const v1::AuthKeySpec& stored
 
 // The edit of a document. A new key gets no secret, because the answer to an apply is often kept in a log. A key that
 // was ended by hand stays ended, and does not keep the other documents from being applied.
-MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, v1::AuthKey in, const KeyOwner& owner, int64_t now_ms,
-                           SecretsInUse& in_use, PutState& state) {
+MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, v1::AuthKey in, const KeyOwner& owner,
+                           int64_t now_ms, SecretsInUse& in_use, PutState& state) {
   if (ctx.current.row.empty()) {
     v1::AuthKeySpec spec;
     AURORA_RETURN_IF_ERROR(ApplyFields(in, EveryField(), &spec));
@@ -210,7 +211,8 @@ store::Edit Guarded(const Deps& deps, const Caller& caller, store::Edit edit) {
   return RequireUpgradedNodes(deps.cluster, team::ProtectJwtNames(caller, deps.config->server.jwt, std::move(edit)));
 }
 
-store::WriteRequest Request(const Caller& caller, std::string_view action, const std::string& id, store::Edit edit) {
+store::WriteRequest Request(const Caller& caller, std::string_view action, const std::string& id,
+                            store::Edit edit) {
   return team::BoundWrite(caller, {std::string(schema::kAuthKey), id, std::move(edit), AuditOf(caller, action)});
 }
 
@@ -323,7 +325,8 @@ void AccessCalls::Handle(const Caller& c, const v1::GetAuthKeyRequest& r, Reply<
       [id = r.id(), c](store::Reader& reader, v1::GetAuthKeyResponse* out) -> absl::Status {
         AURORA_ASSIGN_OR_RETURN(store::Entry entry, GetLive(reader, schema::kAuthKey, id));
         if (!team::MayRead(c, reader, entry)) {
-          return NotFound("no AuthKey " + kinds::Quote(id) + " at or below " + access::TeamPathsText(c.user_path));
+          return NotFound("no AuthKey " + kinds::Quote(id) + " at or below " +
+                          access::TeamPathsText(c.user_path));
         }
         return ToKeyView(entry, out->mutable_auth_key());
       });
@@ -407,7 +410,8 @@ void AccessCalls::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r, Rep
 
 void AccessCalls::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,
                          Reply<v1::DeactivateAuthKeyResponse> reply) {
-  store::Edit edit = [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+  store::Edit edit =
+      [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
     if (resolved.has_deactivated_at()) {
       return std::nullopt;
@@ -416,20 +420,22 @@ void AccessCalls::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,
     write.facts.ended_at = ctx.hlc;
     return write;
   };
-  ReplyToWrite<v1::DeactivateAuthKeyResponse>(deps_, c, Request(c, "deactivate", r.id(), std::move(edit)), r.options(),
-                                              v1::WAIT_FOR_ALL, std::move(reply),
-                                              FillKey<v1::DeactivateAuthKeyResponse>());
+  ReplyToWrite<v1::DeactivateAuthKeyResponse>(
+      deps_, c, Request(c, "deactivate", r.id(), std::move(edit)), r.options(), v1::WAIT_FOR_ALL,
+      std::move(reply), FillKey<v1::DeactivateAuthKeyResponse>());
 }
 
 void AccessCalls::Handle(const Caller& c, const v1::RotateAuthKeyRequest& r, Reply<v1::RotateAuthKeyResponse> reply) {
-  if (absl::Status s = kinds::CheckRange("overlap_seconds", r.overlap_seconds(), 0, kOverlapMaxSeconds); !s.ok()) {
+  if (absl::Status s =
+          kinds::CheckRange("overlap_seconds", r.overlap_seconds(), 0, kOverlapMaxSeconds);
+      !s.ok()) {
     reply(s);
     return;
   }
   NewSecret secret = MakeSecret(kKeyPrefix);
   store::Edit edit =
-      [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000, now = deps_.unix_ms(),
-       seen = r.replaces()](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+      [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000, now = deps_.unix_ms(), seen = r.replaces()](
+          const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
     AURORA_RETURN_IF_ERROR(RefuseEnded(resolved));
     v1::AuthKeySpec spec = resolved.spec();
@@ -456,7 +462,8 @@ void AccessCalls::Handle(const Caller& c, const v1::RotateAuthKeyRequest& r, Rep
 }
 
 void AccessCalls::Handle(const Caller& c, const v1::DeleteAuthKeyRequest& r, Reply<v1::DeleteAuthKeyResponse> reply) {
-  store::Edit edit = [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+  store::Edit edit =
+      [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
     replication::Write write;
     write.spec = "";

@@ -262,9 +262,8 @@ absl::Status ForRequestId(RequestLog& log, const std::string& request_id, LogQue
   const auto matching = [&](const schema::UsageRow& row) { return row.request_id != request_id || visit(row); };
   AURORA_ASSIGN_OR_RETURN(const int64_t unread_id, log.ForEach(query, matching));
   return unread_id == 0 ? absl::OkStatus()
-                        : ResourceExhausted(
-                              "the lookup takes too long while the request log is being indexed or "
-                              "fetched; try again, or use `aurora-ctl requests list --search ID`");
+                        : ResourceExhausted("the lookup takes too long while the request log is being indexed or "
+                                            "fetched; try again, or use `aurora-ctl requests list --search ID`");
 }
 
 // Visits the row with this log id, if it is in this log.
@@ -438,8 +437,9 @@ absl::Status FillDiscovered(const std::string& path, v1::GetProviderStatusRespon
   if (db == nullptr) {
     return absl::OkStatus();
   }
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
-                          db->Prepare("SELECT COUNT(*), MAX(fetched_at_ms) FROM discovered_model WHERE provider = ?1"));
+  AURORA_ASSIGN_OR_RETURN(
+      sqlite::Statement s,
+      db->Prepare("SELECT COUNT(*), MAX(fetched_at_ms) FROM discovered_model WHERE provider = ?1"));
   for (v1::ProviderStatus& provider : *out->mutable_providers()) {
     sqlite::ResetGuard guard(s);
     s.BindText(1, provider.name());
@@ -509,8 +509,9 @@ absl::StatusOr<std::vector<TrafficEvent>> EventsAfter(const std::string& path, i
   if (db == nullptr) {
     return events;
   }
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db->Prepare("SELECT id, started_at_us, event, detail FROM request_audit "
-                                                           "WHERE id > ?1 AND request_id = '' ORDER BY id LIMIT ?2"));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          db->Prepare("SELECT id, started_at_us, event, detail FROM request_audit "
+                                      "WHERE id > ?1 AND request_id = '' ORDER BY id LIMIT ?2"));
   s.Bind(1, after).Bind(2, static_cast<int64_t>(limit));
   while (true) {
     AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());

@@ -29,9 +29,7 @@ constexpr uint64_t kFrozenNs = 150'000'000;
 constexpr int kFrozenLooks = 2;
 constexpr size_t kStartsKept = 8;
 
-uint64_t ToNs(Instant at) {
-  return at <= Instant() ? 0 : static_cast<uint64_t>(at.micros()) * 1000;
-}
+uint64_t ToNs(Instant at) { return at <= Instant() ? 0 : static_cast<uint64_t>(at.micros()) * 1000; }
 
 rolepage::Leader ForPage(const LeaderAddress& leader) {
   return {leader.term, leader.node_id, leader.address};
@@ -45,13 +43,9 @@ Failover::Failover(FailoverDeps deps)
       poll_(*deps_.loop, [this] { OnPoll(); }),
       closing_(*deps_.loop, [this] { LookAtClose(); }) {}
 
-Failover::~Failover() {
-  stored_->gone = true;
-}
+Failover::~Failover() { stored_->gone = true; }
 
-Instant Failover::Now() {
-  return Instant::FromMicros(static_cast<int64_t>(rolepage::BoottimeNs() / 1000));
-}
+Instant Failover::Now() { return Instant::FromMicros(static_cast<int64_t>(rolepage::BoottimeNs() / 1000)); }
 
 void Failover::Begin(election::Durable durable) {
   core_ = std::make_unique<election::Election>(deps_.settings, std::move(durable), deps_.seed);
@@ -143,7 +137,8 @@ void Failover::SetMembers(const std::vector<election::Member>& members) {
 void Failover::OnPeerTerm(const Uid& uid, uint64_t epoch, election::Term term) {
   std::deque<uint64_t>& starts = starts_[uid];
   // The epoch is noted even before there is a core. Otherwise a later Hello of the same start would count as its first.
-  if (term > kElectionNumberMax || std::find(starts.begin(), starts.end(), epoch) != starts.end()) {
+  if (term > kElectionNumberMax ||
+      std::find(starts.begin(), starts.end(), epoch) != starts.end()) {
     return;
   }
   starts.push_back(epoch);
@@ -339,7 +334,7 @@ bool Failover::UpdateLeaderAddress(Instant now, const Heard& heard) {
                       now - renewed_at_ < deps_.settings.timers.promise * 2;
   const Uid leader = silent ? page_leader_ : heard.leader;
   const election::Term term = silent ? page_term_ : heard.term;
-  std::string address = leader.empty()                 ? std::string()
+  std::string address = leader.empty()                  ? std::string()
                         : leader == deps_.settings.uid ? deps_.peer_addr
                                                        : deps_.peer_addr_of(leader);
   address = address.empty() && leader == page_leader_ ? page_address_ : address;

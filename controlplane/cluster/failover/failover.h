@@ -126,7 +126,7 @@ class Failover {
     std::atomic<uint64_t> version{0};
     std::atomic<bool> ok{true};
     std::atomic<int64_t> took_ms{0};  // of the latest write
-    bool gone = false;                // read on the control loop; true: the object is destroyed
+    bool gone = false;  // read on the control loop; true: the object is destroyed
   };
 
   static Instant Now();
@@ -202,7 +202,7 @@ class Failover {
   election::Role role_ = election::Role::kHoldoff;
   bool active_ = false;
   Instant leaderless_since_;
-  Instant asked_at_;  // the first pre-vote since a node last led
+  Instant asked_at_;           // the first pre-vote since a node last led
   // The last Renew received. While the core holds off it ignores Renews, but our data plane needs to know the leader.
   election::Uid renewed_by_;
   election::Term renewed_term_ = 0;
@@ -212,7 +212,7 @@ class Failover {
   election::Uid page_leader_;
   election::Term page_term_ = 0;
   std::string disk_problem_;
-  std::string complaint_;  // the last reported problem of the kind that every frame may repeat
+  std::string complaint_;      // the last reported problem of the kind that every frame may repeat
 
   std::function<void()> stepped_down_;
   Instant step_down_end_;

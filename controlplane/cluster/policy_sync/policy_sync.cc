@@ -369,13 +369,13 @@ void PolicySync::CarryReads(replication::Outbox& out) {
         });
   }
   for (replication::ReadDigest& read : out.digest_reads) {
-    deps_.store->Digest(
-        read.level, std::move(read.kind), read.bucket,
-        [this, later = later_, token = read.token](absl::StatusOr<std::vector<replication::DigestEntry>> entries) {
-          later([this, token, entries = std::move(entries)] {
-            Step([&](Instant now, auto& o) { core_->OnDigest(now, token, entries, o); });
-          });
-        });
+    deps_.store->Digest(read.level, std::move(read.kind), read.bucket,
+                        [this, later = later_,
+                         token = read.token](absl::StatusOr<std::vector<replication::DigestEntry>> entries) {
+                          later([this, token, entries = std::move(entries)] {
+                            Step([&](Instant now, auto& o) { core_->OnDigest(now, token, entries, o); });
+                          });
+                        });
   }
   for (replication::ReadRows& read : out.row_reads) {
     auto rows = std::make_shared<std::vector<replication::WireRow>>();

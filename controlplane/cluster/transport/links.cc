@@ -200,7 +200,8 @@ void Links::Greet(Entry& entry) {
 
 Admission Links::Admit(const Entry& entry, const v1::Hello& hello) {
   if (!entry.outbound && !hello.dialled_node_id().empty() && hello.dialled_node_id() != options_.mesh.node_id) {
-    return {ByeReason::kWrongNode, "dialled " + hello.dialled_node_id() + ", this is " + options_.mesh.node_id, ""};
+    return {ByeReason::kWrongNode,
+            "dialled " + hello.dialled_node_id() + ", this is " + options_.mesh.node_id, ""};
   }
   // The same uid under another node id means that a state directory was copied. That must be reported.
   if (hello.node_uid() == options_.mesh.uid && hello.node_id() == options_.mesh.node_id) {
@@ -217,7 +218,8 @@ Links::Judgement Links::Judge(Entry& entry, const v1::Hello& hello) {
   Admission admission = Admit(entry, hello);
   const int64_t claimed =
       hello.heartbeat_interval_ms() == 0 ? kIntervalDefaultMs : int64_t{hello.heartbeat_interval_ms()};
-  const Duration interval = std::max(options_.heartbeat_interval, Duration::Millis(std::min(claimed, kIntervalMaxMs)));
+  const Duration interval =
+      std::max(options_.heartbeat_interval, Duration::Millis(std::min(claimed, kIntervalMaxMs)));
   Judgement judgement;
   judgement.peer.uid = hello.node_uid();
   judgement.peer.node_id = hello.node_id();
@@ -260,9 +262,10 @@ void Links::DialFailed(const Entry& entry, ByeReason reason, std::string_view me
   const bool first = !failures_.contains(entry.target);
   DialFailure& failure = failures_[entry.target];
   if (!IsRefusal(reason) && (first || failure.reason != reason || failure.message != message)) {
-    log::Warn(
-        "peer cannot be reached",
-        {{"peer", entry.target}, {"address", entry.link->address()}, {"reason", Name(reason)}, {"detail", message}});
+    log::Warn("peer cannot be reached", {{"peer", entry.target},
+                                         {"address", entry.link->address()},
+                                         {"reason", Name(reason)},
+                                         {"detail", message}});
   }
   failure.node_id = entry.target;
   failure.address = entry.link->address();
@@ -290,12 +293,11 @@ void Links::Refused(const Entry& entry, bool by_peer, ByeReason reason, std::str
   refusal.message = std::string(message);
   // A node without a proof dials again and again. The roster tells it once in a while.
   const auto level = reason == ByeReason::kUnproven ? log::Level::kDebug : log::Level::kWarn;
-  log::Write(level, by_peer ? "peer rejected this node" : "rejected a peer",
-             {{"peer", refusal.node_id},
-              {"uid", refusal.uid},
-              {"address", refusal.address},
-              {"reason", Name(reason)},
-              {"detail", message}});
+  log::Write(level, by_peer ? "peer rejected this node" : "rejected a peer", {{"peer", refusal.node_id},
+                                                                         {"uid", refusal.uid},
+                                                                         {"address", refusal.address},
+                                                                         {"reason", Name(reason)},
+                                                                         {"detail", message}});
   callbacks_.refused(refusal);
 }
 
@@ -315,8 +317,8 @@ void Links::IsUp(Entry& entry, const MeshAction& action) {
   if (!again) {
     peer.up = true;
     peer.since = Now();
-    log::Info("peer linked",
-              {{"peer", peer.node_id}, {"uid", peer.uid}, {"address", peer.address}, {"dialled", peer.outbound}});
+    log::Info("peer linked", {{"peer", peer.node_id}, {"uid", peer.uid}, {"address", peer.address},
+                              {"dialled", peer.outbound}});
   }
   if (inserted) {
     ForgetOldest();
@@ -335,9 +337,10 @@ void Links::IsDown(const MeshAction& action) {
   }
   found->second.up = false;
   found->second.since = Now();
-  log::Info(
-      "peer link down",
-      {{"peer", action.node_id}, {"uid", action.uid}, {"reason", Name(action.reason)}, {"detail", action.message}});
+  log::Info("peer link down", {{"peer", action.node_id},
+                               {"uid", action.uid},
+                               {"reason", Name(action.reason)},
+                               {"detail", action.message}});
   callbacks_.down(found->second, action.reason, action.message);
 }
 

@@ -42,8 +42,8 @@ struct PeerState {
   std::string node_id;
   std::string address;  // the remote end of the stream, or the dialled address
   bool up = false;
-  bool outbound = false;                           // this node dialled
-  Instant since;                                   // time of the last change between up and down
+  bool outbound = false;  // this node dialled
+  Instant since;          // time of the last change between up and down
   std::shared_ptr<const v1::Hello> hello;          // the latest Hello
   joining::Introduction introduction;              // what the peer proved with it
   std::shared_ptr<const v1::Heartbeat> heartbeat;  // the latest heartbeat; null: none yet
@@ -182,7 +182,7 @@ class Links final : public LinkDriver<ControlFrames> {
   bool has_received_ = false;  // since the last pulse
   std::vector<Target> targets_;
   std::vector<Target> extra_targets_;
-  std::map<std::string, PeerState, std::less<>> peers_;       // by uid
+  std::map<std::string, PeerState, std::less<>> peers_;  // by uid
   std::map<std::string, DialFailure, std::less<>> failures_;  // by node id, targets only
   std::map<LinkId, Meeting> meetings_;
   std::unique_ptr<v1::Heartbeat> heartbeat_;

@@ -14,9 +14,9 @@ constexpr int kCorruptRetryFactor = 30;
 constexpr std::chrono::milliseconds kReadPatience(10);
 
 uint64_t SystemMs() {
-  return static_cast<uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-          .count());
+  return static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(
+                                   std::chrono::system_clock::now().time_since_epoch())
+                                   .count());
 }
 
 double SecondsSince(SteadyClock::time_point begin) {
@@ -48,7 +48,8 @@ void Store::Thread::Push(Item item) {
     if (stop_) {
       refused = Unavailable("the store is stopping");
     } else if (queue_.size() + bulk_.size() >= kQueueMax) {
-      refused = ResourceExhausted("the store's queue is full (" + std::to_string(kQueueMax) + " requests)");
+      refused = ResourceExhausted("the store's queue is full (" + std::to_string(kQueueMax) +
+                                  " requests)");
     } else {
       queued_writes_ += !item.bulk && item.apply ? 1U : 0U;
       (item.bulk ? bulk_ : queue_).push_back(std::move(item));
@@ -163,8 +164,8 @@ bool Store::Thread::Turn() {
 
 void Store::Thread::TryOpen() {
   const auto every = std::chrono::microseconds(options_.watch_every.micros());
-  absl::StatusOr<std::unique_ptr<Writer>> writer =
-      Writer::Open(options_, options_.wall_ms(), [this](double seconds) { metrics_.checkpoint.Observe(seconds); });
+  absl::StatusOr<std::unique_ptr<Writer>> writer = Writer::Open(
+      options_, options_.wall_ms(), [this](double seconds) { metrics_.checkpoint.Observe(seconds); });
   if (writer.ok()) {
     writer_ = *std::move(writer);
     {
@@ -285,7 +286,8 @@ void Store::Thread::JoinQueued(std::deque<Item>& batch, std::vector<absl::Status
   answers.resize(batch.size());
 }
 
-absl::Status Store::Thread::ApplyBatch(std::deque<Item>& batch, std::vector<absl::Status>& answers) {
+absl::Status Store::Thread::ApplyBatch(std::deque<Item>& batch,
+                                       std::vector<absl::Status>& answers) {
   const auto until = SteadyClock::now() + std::chrono::microseconds(kCommitWindow.micros());
   absl::Status status;
   size_t i = 0;

@@ -86,17 +86,17 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
     // It lives longer than the worker. Null: usage is dated by this node's clock.
     const model::UsageClock* usage_clock = nullptr;
     capacity::Scheduler* capacity = nullptr;  // of all loops; lives longer than the worker. Null: nothing is paced
-    cache::Answers* cache = nullptr;          // of all loops; lives longer than the worker. Null: none
-    restored::Memory* restored = nullptr;     // likewise
+    cache::Answers* cache = nullptr;  // of all loops; lives longer than the worker. Null: none
+    restored::Memory* restored = nullptr;  // likewise
     const telemetry::Recorder* recorder = nullptr;  // of this loop; lives longer than the worker. Null: none
     policy::JwtReader* jwt = nullptr;  // of this loop; lives longer than the worker. Null: clients send API keys only
-    Duration park;                     // charges::Charges::Options
+    Duration park;  // charges::Charges::Options
     // Where translated answers of /v1/responses are kept; null: nowhere. It lives longer than the worker.
     responses::Store* responses = nullptr;
-    bool clustered = false;     // other nodes may have such responses
-    std::string runtime_dir;    // "": the owners of stored objects are not recorded
-    objects::JobServices jobs;  // It is required with runtime_dir.
-    model::TextKeeper texts;    // for workflows that keep the texts of their requests
+    bool clustered = false;      // other nodes may have such responses
+    std::string runtime_dir;     // "": the owners of stored objects are not recorded
+    objects::JobServices jobs;   // It is required with runtime_dir.
+    model::TextKeeper texts;  // for workflows that keep the texts of their requests
     Handlers::Options handlers;
     // used by this loop only; null: other nodes are dialled without TLS
     std::shared_ptr<tls::ClientContext> peer_trust;

@@ -46,16 +46,17 @@ struct ServerOptions {
   exchange::Options exchange;
   Duration head_timeout = Duration::Seconds(10);
   Duration idle_timeout = Duration::Seconds(75);
-  Duration flush_timeout = Duration::Seconds(30);  // limit for a closing connection whose client does not read
+  Duration flush_timeout =
+      Duration::Seconds(30);  // limit for a closing connection whose client does not read
   Duration linger_timeout = Duration::Seconds(2);
   size_t connections_max = 100000;  // per loop
   size_t high_watermark_bytes = 256 * 1024;
   size_t low_watermark_bytes = 64 * 1024;
   Duration upstream_idle_timeout = Duration::Seconds(50);
   size_t upstream_idle_max = 256;  // per provider
-  std::string spill_directory;     // for large bodies beyond exchange.kept_bytes_max; "" = they stay in memory
-  std::shared_ptr<memory::BodyBudget> bodies;            // of all loops; null: bodies in flight are not counted
-  std::shared_ptr<WorkMemory> work_memory;               // of all loops; null: the memory of jobs is not bounded
+  std::string spill_directory;  // for large bodies beyond exchange.kept_bytes_max; "" = they stay in memory
+  std::shared_ptr<memory::BodyBudget> bodies;  // of all loops; null: bodies in flight are not counted
+  std::shared_ptr<WorkMemory> work_memory;     // of all loops; null: the memory of jobs is not bounded
   std::shared_ptr<const upstream::OutboundProxy> proxy;  // null: every provider is reached directly
   // The control plane's address for /admin; absent = /admin is an unknown path.
   std::optional<model::Provider> admin;
@@ -75,14 +76,16 @@ struct RejectedRequests {
 };
 
 struct LoopState {
-  LoopState(uv::Loop& uv_loop, const ServerOptions& server_options, LoopMetrics& loop_metrics, probes::Ops& loop_ops,
-            UsageSink usage_sink, uint64_t seed)
+  LoopState(uv::Loop& uv_loop, const ServerOptions& server_options, LoopMetrics& loop_metrics,
+            probes::Ops& loop_ops, UsageSink usage_sink, uint64_t seed)
       : loop(uv_loop),
         options(server_options),
         metrics(loop_metrics),
         ops(loop_ops),
         usage(std::move(usage_sink)),
-        wires{uv_loop, server_options.high_watermark_bytes, server_options.low_watermark_bytes,
+        wires{uv_loop,
+              server_options.high_watermark_bytes,
+              server_options.low_watermark_bytes,
               server_options.bodies.get()},
         spill(server_options.spill_directory),
         health(Rng(seed)),
@@ -251,7 +254,7 @@ struct LoopState {
   // Who may serve instead of this node; null unless there is a cluster. If a lease decides who serves, it is equal to
   // context.gate.
   LoopFailover* failover = nullptr;
-  LoopDetours* detours = nullptr;                   // set together with context.detours
+  LoopDetours* detours = nullptr;  // set together with context.detours
   std::map<std::string, RejectedRequests> refused;  // of this second, by address
   bool draining = false;                            // answers say Connection: close
   std::function<void()> on_next_refresh;            // It is set while the loop rests.

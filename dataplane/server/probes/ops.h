@@ -29,8 +29,8 @@ struct OpsAnswer {
 // Which node serves, as the role page says now.
 struct Role {
   bool clustered = false;
-  bool gated = false;      // active_passive: this node may serve only with a lease
-  bool open = true;        // this node holds the lease now
+  bool gated = false;  // active_passive: this node may serve only with a lease
+  bool open = true;    // this node holds the lease now
   bool stands_in = false;  // it serves without one, because there is no leader
   uint64_t term = 0;
   std::string leader_id;  // "" = there is no leader
@@ -114,9 +114,9 @@ class Ops {
   std::atomic<exchange::Admission> admission_{exchange::Admission::kOpen};
   mutable std::mutex mutex_;
   std::string policy_problem_ = "starting: policy is not loaded yet";  // guarded by mutex_
-  std::string policy_warning_;                                         // guarded by mutex_
-  std::string provider_problem_;                                       // guarded by mutex_
-  UnsyncedCause unsynced_cause_;                                       // guarded by mutex_
+  std::string policy_warning_;  // guarded by mutex_
+  std::string provider_problem_;  // guarded by mutex_
+  UnsyncedCause unsynced_cause_;  // guarded by mutex_
   std::function<Role()> role_;
 };
 

@@ -33,8 +33,8 @@ class UpstreamPool {
 
   // Returns a connection for `user`. `*reused`: it can be written at once; otherwise OnUpstreamReady/Failed follows.
   // Null: TLS cannot be set up, and `*problem` says why. `address`: the server of a pool; "": any.
-  UpstreamConnection* Take(const model::Provider& provider, bool fresh, UpstreamUser& user, bool* reused,
-                           std::string* problem, std::string_view address = {});
+  UpstreamConnection* Take(const model::Provider& provider, bool fresh, UpstreamUser& user,
+                           bool* reused, std::string* problem, std::string_view address = {});
   void Release(UpstreamConnection& connection);
   void Close(UpstreamConnection& connection);
 

@@ -37,7 +37,7 @@ struct Stamp {
 
   static Stamp Of(const std::string& path) {
     Stamp stamp;
-    struct stat s{};
+    struct stat s {};
     if (::stat(path.c_str(), &s) == 0) {
       stamp.modified_ns = int64_t{s.st_mtim.tv_sec} * 1'000'000'000 + s.st_mtim.tv_nsec;
     }
@@ -256,7 +256,8 @@ class Reader::Thread {
     AURORA_ASSIGN_OR_RETURN(std::string uid, file.NodeUid());
     AURORA_ASSIGN_OR_RETURN(schema::Position head, schema::HeadPosition(file.db()));
     if (uid.empty()) {
-      return Unavailable("aurora.db has no node identity yet; waiting for the control plane to finish its start");
+      return Unavailable(
+          "aurora.db has no node identity yet; waiting for the control plane to finish its start");
     }
     if (loaded_ && !Continues(uid, head)) {
       return false;
@@ -399,8 +400,9 @@ class Reader::Thread {
   void Announce(ReaderState next) {
     {
       const std::lock_guard lock(mu_);
-      if (next.file == state_.file && next.detail == state_.detail && next.problems == state_.problems &&
-          next.decrypt_errors == state_.decrypt_errors && next.sealed_with_other == state_.sealed_with_other) {
+      if (next.file == state_.file && next.detail == state_.detail &&
+          next.problems == state_.problems && next.decrypt_errors == state_.decrypt_errors &&
+          next.sealed_with_other == state_.sealed_with_other) {
         return;
       }
       state_ = next;
@@ -429,9 +431,9 @@ class Reader::Thread {
 
   mutable std::mutex mu_;
   std::condition_variable wake_;
-  bool stop_ = false;                                            // guarded by mu_
-  bool look_ = false;                                            // guarded by mu_
-  ReaderState state_;                                            // guarded by mu_
+  bool stop_ = false;                                                             // guarded by mu_
+  bool look_ = false;                                                             // guarded by mu_
+  ReaderState state_;                                                             // guarded by mu_
   std::vector<std::function<void(Builder&)>> changes_;           // of what no file holds; guarded by mu_
   std::vector<std::shared_ptr<const model::Snapshot>> retired_;  // guarded by mu_
   std::vector<Hold> holds_;                                      // guarded by mu_

@@ -30,9 +30,10 @@ std::string_view ToString(FileState state);
 
 struct ReaderState {
   FileState file = FileState::kOpening;
-  std::string detail;                                         // why, and what to do
-  std::vector<std::pair<std::string, std::string>> problems;  // the parts of the policy that are left out, and why
-  uint64_t decrypt_errors = 0;                                // failed attempts to decrypt a credential since the start
+  std::string detail;  // why, and what to do
+  std::vector<std::pair<std::string, std::string>>
+      problems;  // the parts of the policy that are left out, and why
+  uint64_t decrypt_errors = 0;     // failed attempts to decrypt a credential since the start
   uint64_t sealed_with_other = 0;  // credentials encrypted with another key than the present one
 };
 
@@ -40,9 +41,9 @@ struct ReaderOptions {
   std::string path;
   std::vector<config::ProviderConfig> environment;
   crypto::SealKeys encryption_key;
-  bool stored_public_only = false;    // see Builder
-  LimitPlacer* placer = nullptr;      // the same
-  std::string region;                 // the same
+  bool stored_public_only = false;  // see Builder
+  LimitPlacer* placer = nullptr;    // the same
+  std::string region;               // the same
   std::vector<std::string> jwt_keys;  // Builder::SetJwtKeys
   HostingFindings hosting;            // Builder::SetHosting
   Duration poll_every = Duration::Millis(25);
@@ -63,7 +64,7 @@ class Reader {
   void Look();
   void SetDiscovered(std::string provider, std::vector<DiscoveredModel> models);
   void SetHosting(HostingFindings findings);
-  void SetToken(std::string account, std::string token);     // see Builder
+  void SetToken(std::string account, std::string token);  // see Builder
   void SetApiKey(std::string provider, crypto::Secret key);  // see Builder
   // Enforces revocations that the file lacks. `done` runs on the reader's thread after the snapshot was published; they
   // are not `enforced` while the file cannot be read.

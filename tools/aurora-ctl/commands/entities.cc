@@ -21,22 +21,22 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 // NOLINTBEGIN: one macro for all four kinds keeps them the same, and the generated names require a macro.
-#define TRAITS(Kind, Plural, list_field, entity_field, id_setter)               \
-  struct Kind##Traits {                                                         \
-    using Entity = v1::Kind;                                                    \
-    using ListRequest = v1::List##Plural##Request;                              \
-    using ListResponse = v1::List##Plural##Response;                            \
-    using GetRequest = v1::Get##Kind##Request;                                  \
-    using GetResponse = v1::Get##Kind##Response;                                \
-    using DeleteRequest = v1::Delete##Kind##Request;                            \
-    using DeleteResponse = v1::Delete##Kind##Response;                          \
-    static constexpr std::string_view kListName = #list_field;                  \
-    static const auto& Rows(const ListResponse& r) { return r.list_field(); }   \
-    static const Entity& Get(const GetResponse& r) { return r.entity_field(); } \
-    template <class R>                                                          \
-    static void SetId(R& r, const std::string& id) {                            \
-      r.set_##id_setter(id);                                                    \
-    }                                                                           \
+#define TRAITS(Kind, Plural, list_field, entity_field, id_setter)                \
+  struct Kind##Traits {                                                          \
+    using Entity = v1::Kind;                                                     \
+    using ListRequest = v1::List##Plural##Request;                               \
+    using ListResponse = v1::List##Plural##Response;                             \
+    using GetRequest = v1::Get##Kind##Request;                                   \
+    using GetResponse = v1::Get##Kind##Response;                                 \
+    using DeleteRequest = v1::Delete##Kind##Request;                             \
+    using DeleteResponse = v1::Delete##Kind##Response;                           \
+    static constexpr std::string_view kListName = #list_field;                   \
+    static const auto& Rows(const ListResponse& r) { return r.list_field(); }    \
+    static const Entity& Get(const GetResponse& r) { return r.entity_field(); }  \
+    template <class R>                                                           \
+    static void SetId(R& r, const std::string& id) {                             \
+      r.set_##id_setter(id);                                                     \
+    }                                                                            \
   }
 TRAITS(Provider, Providers, providers, provider, name);
 TRAITS(Model, Models, models, model, id);
@@ -150,7 +150,8 @@ int PrintEntityTag(Session& session, const std::function<int(Session&)>& get) {
   return kOk;
 }
 
-int EntityDelete(Session& session, const std::string& kind, const std::string& id, const WriteFlags& write) {
+int EntityDelete(Session& session, const std::string& kind, const std::string& id,
+                 const WriteFlags& write) {
   if (IsShared(kind)) {
     return SharedDelete(session, kind, id, write);
   }
@@ -303,8 +304,8 @@ grpc::Status ResealSharedKinds(Session& session, const WriteFlags& write, Json& 
       Apply(write, request.mutable_options());
       v1::PutEntityResponse response;
       status = session.Call(request, &response);
-      rows.push_back(
-          {{"name", kind + "/" + response.name()}, {"result", response.changed() ? "resealed" : "unchanged"}});
+      rows.push_back({{"name", kind + "/" + response.name()},
+                      {"result", response.changed() ? "resealed" : "unchanged"}});
     }
     if (!status.ok()) {
       return status;

@@ -55,7 +55,9 @@ class Face {
         grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments));
   }
   std::unique_ptr<AdminStub> Socket() const { return Stub("unix:" + socket()); }
-  std::unique_ptr<AdminStub> Tcp() const { return Stub("127.0.0.1:" + std::to_string(face_->port())); }
+  std::unique_ptr<AdminStub> Tcp() const {
+    return Stub("127.0.0.1:" + std::to_string(face_->port()));
+  }
   const std::string& socket() const { return options_.admin.socket; }
   GrpcFace& face() { return *face_; }
   uint16_t port() const { return face_->port(); }
@@ -88,7 +90,7 @@ grpc::Status Status(AdminStub& stub, const std::string& authorization = "") {
 
 TEST_CASE("the socket is the owner's alone, asks for no token and serves a write and its reading") {
   const Face face;
-  struct stat found{};
+  struct stat found {};
   REQUIRE(::stat(face.socket().c_str(), &found) == 0);
   CHECK((found.st_mode & 07777) == 0600);
   REQUIRE(::stat(std::filesystem::path(face.socket()).parent_path().c_str(), &found) == 0);
@@ -258,7 +260,8 @@ TEST_CASE("a taken port is an error that names it") {
   second.admin.socket += "2";
   const auto opened = GrpcFace::Open(second);
   REQUIRE(absl::IsAlreadyExists(opened.status()));
-  CHECK(Std(opened.status().message()).find(second.admin.grpc_listen.ToString()) != std::string_view::npos);
+  CHECK(Std(opened.status().message()).find(second.admin.grpc_listen.ToString()) !=
+        std::string_view::npos);
 }
 
 TEST_CASE("an address off loopback without TLS is refused unless it is allowed") {
@@ -284,9 +287,7 @@ TEST_CASE("a file that is no socket is not deleted to make place for one") {
   Face face;
   GrpcFace::Options other = face.options();
   other.admin.socket = face.socket() + ".file";
-  {
-    std::ofstream(other.admin.socket) << "precious";
-  }
+  { std::ofstream(other.admin.socket) << "precious"; }
   CHECK(absl::IsInvalidArgument(GrpcFace::Open(other).status()));
   CHECK(std::filesystem::file_size(other.admin.socket) == 8);
 }
@@ -351,7 +352,8 @@ constexpr uid_t kOther = 65534;
 
 // Opens the file permissions, so that only the check of the user is left.
 void OpenUp(const std::string& socket) {
-  for (std::filesystem::path p = socket; p != std::filesystem::temp_directory_path(); p = p.parent_path()) {
+  for (std::filesystem::path p = socket; p != std::filesystem::temp_directory_path();
+       p = p.parent_path()) {
     REQUIRE(::chmod(p.c_str(), 0777) == 0);
   }
 }
@@ -390,7 +392,8 @@ TEST_CASE("the audit names the user behind the socket's call, not the process's 
   };
   const int fd = ConnectAs(kOther, face.socket());
   REQUIRE(fd >= 0);
-  const auto as_other = std::make_unique<AdminStub>(grpc::CreateInsecureChannelFromFd("socket", fd));
+  const auto as_other =
+      std::make_unique<AdminStub>(grpc::CreateInsecureChannelFromFd("socket", fd));
   create(*as_other);
   CHECK(LastActor(face.store()) == "socket uid 65534");
   create(*face.Socket());
@@ -421,23 +424,26 @@ TEST_CASE("renewed certificates serve the next connection, and a pair that does 
   aurora::testing::Certs second;
   const auto served = first.Issue("served", "DNS:localhost,IP:127.0.0.1");
   const auto renewed = second.Issue("renewed", "DNS:localhost,IP:127.0.0.1");
-  Face face(testing::kMasterKey,
-            [&](GrpcFace::Options& o) { o.admin.tls = {served.certificate_file, served.key_file, ""}; });
+  Face face(testing::kMasterKey, [&](GrpcFace::Options& o) {
+    o.admin.tls = {served.certificate_file, served.key_file, ""};
+  });
   const auto ask = [&](const std::string& ca_file) {
     grpc::SslCredentialsOptions trust;
     trust.pem_root_certs = PemOf(ca_file);
     grpc::ChannelArguments arguments;
     arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-    const auto stub = std::make_unique<AdminStub>(grpc::CreateCustomChannel(
-        "127.0.0.1:" + std::to_string(face.face().port()), grpc::SslCredentials(trust), arguments));
+    const auto stub = std::make_unique<AdminStub>(
+        grpc::CreateCustomChannel("127.0.0.1:" + std::to_string(face.face().port()),
+                                  grpc::SslCredentials(trust), arguments));
     return Status(*stub, "Bearer " + std::string(testing::kMasterKey));
   };
   CHECK(ask(first.ca_file()).ok());
   CHECK(ask(second.ca_file()).error_code() == grpc::StatusCode::UNAVAILABLE);
   std::filesystem::copy_file(renewed.certificate_file, served.certificate_file,
                              std::filesystem::copy_options::overwrite_existing);
-  std::filesystem::copy_file(renewed.key_file, served.key_file, std::filesystem::copy_options::overwrite_existing);
+  std::filesystem::copy_file(renewed.key_file, served.key_file,
+                             std::filesystem::copy_options::overwrite_existing);
   const auto until = Clock::now() + std::chrono::seconds(20);
   while (!ask(second.ca_file()).ok() && Clock::now() < until) {
   }
