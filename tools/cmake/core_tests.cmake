@@ -1,5 +1,5 @@
-# Which tests run under the sanitizers. CI has the label `parsers` and the target `parser_tests`, and the soak rows
-# asan-core and tsan-core have `core` and `core_tests`. The rows asan and tsan run all tests.
+# Which tests run under the sanitizers. CI has the label `parsers` and the target `parser_tests`. The label `core`
+# and the target `core_tests` are for a quick run by hand. The soak rows asan and tsan run all tests.
 include_guard()
 
 # The tests of the modules that parse what clients, providers, peers and files supply. Every fuzzer's corpus joins them.

@@ -28,6 +28,8 @@ constexpr size_t kHurryFrom = UsageRing::kCapacity / 4;
 // Records of one ring in one transaction. Committed records free their places in the ring.
 constexpr size_t kBatch = 256;
 constexpr size_t kKeepWhileFailing = UsageRing::kCapacity / 2;
+// An idle writer has no rows to lose, and looks at its disk again before it writes the next one.
+constexpr int kIdleWatchesSkipped = 3;
 
 using Clock = std::chrono::steady_clock;
 
@@ -192,7 +194,7 @@ class Writer::Thread {
     std::unique_lock lock(mu_);
     if (file_ != nullptr && file_->eraser().is_idle() && erasures_.empty()) {
       idle_.store(true);
-      wake_.wait_until(lock, std::min(next_watch_, next_upkeep_),
+      wake_.wait_until(lock, std::min(next_watch_ + kIdleWatchesSkipped * Chrono(options_.retry_every), next_upkeep_),
                        [&] { return !idle_.load() || HasRecords() || is_urgent(); });
       idle_.store(false);
     }
@@ -230,7 +232,7 @@ class Writer::Thread {
     return std::ranges::any_of(rings_, [](const UsageRing* ring) { return ring->Readable() > 0; });
   }
 
-  // The writer looks at its disk every `retry_every`, even if it is idle.
+  // The writer looks at its disk even without rows.
   bool HasWork() const {
     const std::lock_guard lock(mu_);
     return HasRecords() || HasNews() || file_ == nullptr || Clock::now() >= std::min(next_watch_, next_upkeep_);

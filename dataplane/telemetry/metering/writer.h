@@ -80,7 +80,7 @@ class Writer {
   // repeatedly.
   void Stop();
 
-  // Call it after each push into a ring. An idle writer otherwise finds the record only after `retry_every`.
+  // Call it after each push into a ring. An idle writer otherwise finds the record only seconds later.
   void OnPushed();
 
   // Replaces the stored list of `provider`. The list is kept in memory until it is written.
