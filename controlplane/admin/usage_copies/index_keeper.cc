@@ -3,7 +3,6 @@
 #include <filesystem>
 #include <utility>
 
-#include "controlplane/admin/usage/index/indexer.h"
 #include "shared/log/log.h"
 #include "shared/schema/traffic_index_db.h"
 
@@ -18,7 +17,7 @@ bool IndexKeeper::IsIdle() const {
 }
 
 void IndexKeeper::Tick(int64_t now_ms) {
-  if (!update_.TakeTurn(now_ms)) {
+  if (!update_.TakeTurn(now_ms) && !is_waiting_.exchange(false)) {
     return;
   }
   if (idle_update_.TakeTurn(now_ms) || !IsIdle()) {
@@ -28,8 +27,9 @@ void IndexKeeper::Tick(int64_t now_ms) {
 
 void IndexKeeper::Step() {
   const absl::StatusOr<bool> done =
-      traffic::UpdateIndex({deps_.traffic_path, deps_.config->storage.min_free_bytes}, deps_.unix_ms());
-  is_current_ = done.value_or(false);
+      traffic::UpdateIndex({deps_.traffic_path, deps_.config->storage.min_free_bytes}, deps_.unix_ms(), &rewrites_);
+  is_current_ = done.value_or(false) && !rewrites_.is_under_way;
+  is_waiting_ = done.ok() && rewrites_.is_under_way;
   if (std::exchange(last_status_, done.status()) != done.status() && !done.ok()) {
     log::Warn("the request log cannot be indexed, so lookups are slower", {{"error", done.status()}});
   }

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "controlplane/admin/usage/index/indexer.h"
 #include "controlplane/service/service.h"
 
 namespace aurora::admin {
@@ -25,7 +26,9 @@ class IndexKeeper final : public service::Service {
   service::Interval update_{Duration::Seconds(10)};
   service::Interval idle_update_{Duration::Seconds(3600)};
   std::atomic<bool> is_current_ = false;  // The last step has found nothing to do.
+  std::atomic<bool> is_waiting_ = false;  // It has waited for a repricing or an erasure, so the next one follows soon.
   absl::Status last_status_;              // on the worker's thread
+  traffic::Rewrites rewrites_;            // likewise
   const std::unique_ptr<service::Executor> worker_ = deps_.new_executor(1, service::Priority::kIndexing);
 };
 

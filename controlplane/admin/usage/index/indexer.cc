@@ -24,6 +24,7 @@ constexpr int64_t kPauseUs = 60 * kSecondUs;
 constexpr size_t kSessionCellsMax = 100'000;
 // The data plane stops recording usage at min_free_bytes, so the index stops growing earlier.
 constexpr int64_t kSpareBytes = int64_t{64} << 20;
+constexpr int64_t kPauseAfterRewriteMs = 2000;
 
 void Extend(const schema::UsageRow& row, Segment* segment) {
   segment->first_id = segment->rows == 0 ? row.id : segment->first_id;
@@ -40,18 +41,36 @@ class IndexStep {
   IndexStep(const IndexOptions& options, int64_t now_ms, sqlite::Database& log, sqlite::Database& index)
       : options_(options), now_us_(now_ms * 1000), log_(log), index_(index) {}
 
-  absl::StatusOr<bool> Run() {
+  absl::StatusOr<bool> Run(Rewrites* rewrites) {
     AURORA_ASSIGN_OR_RETURN(const std::vector<Segment> segments, ReadSegments(index_, log_));
     if (const auto invalid = std::ranges::find(segments, false, &Segment::valid); invalid != segments.end()) {
       AURORA_RETURN_IF_ERROR(DeleteSegment(index_, *invalid));
       return true;
     }
+    AURORA_ASSIGN_OR_RETURN(const bool must_wait, rewrites == nullptr ? false : IsBeingRewritten(*rewrites));
+    if (must_wait) {
+      return false;
+    }
+
     AURORA_RETURN_IF_ERROR(CheckFreeSpace());
     AURORA_ASSIGN_OR_RETURN(const bool summed, SumAnySegment(segments));
     return summed ? true : IndexAnyGap(segments);
   }
 
  private:
+  absl::StatusOr<bool> IsBeingRewritten(Rewrites& seen) {
+    // The stamps are random, and their whole sum would overflow.
+    AURORA_ASSIGN_OR_RETURN(const int64_t stamp,
+                            log_.QueryInt64("SELECT sum(coalesce(inserted >> 24, 0) + coalesce(updated >> 24, 0)) "
+                                            "FROM usage_stamp"));
+    const int64_t now_ms = now_us_ / 1000;
+    if (std::exchange(seen.stamp, stamp).value_or(stamp) != stamp) {
+      seen.changed_ms = now_ms;
+    }
+    seen.is_under_way = seen.changed_ms.has_value() && std::abs(now_ms - *seen.changed_ms) < kPauseAfterRewriteMs;
+    return seen.is_under_way;
+  }
+
   absl::Status CheckFreeSpace() const {
     std::error_code error;
     const std::filesystem::space_info space = std::filesystem::space(index_.path(), error);
@@ -164,11 +183,11 @@ class IndexStep {
 };
 
 absl::StatusOr<bool> RunIndexStep(const IndexOptions& options, int64_t now_ms, sqlite::Database& log,
-                                  const std::string& path) {
+                                  const std::string& path, Rewrites* rewrites) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Database index, schema::OpenTrafficIndex(path));
   AURORA_ASSIGN_OR_RETURN(const sqlite::Transaction snapshot, sqlite::Transaction::BeginRead(log));
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(index));
-  AURORA_ASSIGN_OR_RETURN(const bool changed, IndexStep(options, now_ms, log, index).Run());
+  AURORA_ASSIGN_OR_RETURN(const bool changed, IndexStep(options, now_ms, log, index).Run(rewrites));
   AURORA_RETURN_IF_ERROR(std::move(tx).Commit());
   // Each query opens the file, and would have to read the whole journal first.
   AURORA_RETURN_IF_ERROR(changed ? index.Execute("PRAGMA wal_checkpoint(TRUNCATE)") : absl::OkStatus());
@@ -187,13 +206,13 @@ void DeleteIndexIfDamaged(const std::string& path) {
 
 }  // namespace
 
-absl::StatusOr<bool> UpdateIndex(const IndexOptions& options, int64_t now_ms) {
+absl::StatusOr<bool> UpdateIndex(const IndexOptions& options, int64_t now_ms, Rewrites* rewrites) {
   AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(options.traffic_path, std::nullopt));
   if (log.db() == nullptr) {
     return true;
   }
   const std::string path = schema::TrafficIndexPath(options.traffic_path);
-  absl::StatusOr<bool> done = RunIndexStep(options, now_ms, *log.db(), path);
+  absl::StatusOr<bool> done = RunIndexStep(options, now_ms, *log.db(), path, rewrites);
   if (absl::IsDataLoss(done.status())) {
     DeleteIndexIfDamaged(path);
   }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -19,10 +20,19 @@ struct IndexOptions {
   int64_t step_rows = 32'768;
 };
 
+// What the steps have seen of repricings and erasures.
+struct Rewrites {
+  std::optional<int64_t> stamp;
+  std::optional<int64_t> changed_ms;
+  bool is_under_way = false;
+};
+
 // Takes one step. False: there is more to do.
 // It is called every 10 s. The newest batches wait until they have 1024 rows, or traffic pauses for a minute. Repricing
 // makes it add up a day's sessions again. A segment is rebuilt if a batch was inserted out of order, its last batch is
 // gone, or traffic.db was replaced.
-absl::StatusOr<bool> UpdateIndex(const IndexOptions& options, int64_t now_ms);
+// With `rewrites`, it builds nothing until old rows have not changed for two seconds, because each change would undo
+// that work. It still deletes the segments that are outdated.
+absl::StatusOr<bool> UpdateIndex(const IndexOptions& options, int64_t now_ms, Rewrites* rewrites = nullptr);
 
 }  // namespace aurora::traffic

@@ -40,6 +40,8 @@ std::string CallerTerm(std::string_view key, std::string_view path) {
 
 // The term of a result is this letter, a ResultHead, and the three names. It is never shortened.
 constexpr char kResultLetter = 'k';
+// With this letter, a segment has each of its results once more without rows. So one page lists them all.
+constexpr char kListedResultLetter = 'l';
 
 constexpr uint16_t kResultFailed = 1;
 constexpr uint16_t kResultHasFindings = 2;
@@ -150,6 +152,15 @@ absl::Status PostingWriter::Write(sqlite::Database& index, const Segment& segmen
       const std::span<const int64_t> more = ids.subspan(at + 1, std::min(kIdsPerPosting, ids.size() - at) - 1);
       insert.Bind(1, segment.id).BindBlob(2, term).Bind(3, ids[at]);
       AURORA_RETURN_IF_ERROR(insert.BindBlob(4, {reinterpret_cast<const char*>(more.data()), more.size_bytes()}).Run());
+    }
+  }
+
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement list,
+                          index.Prepare("INSERT OR IGNORE INTO posting VALUES (?1, ?2, 0, x'')"));
+  for (const auto& [term, ids] : sorted) {
+    if (term.front() == kResultLetter) {
+      const std::string listed = kListedResultLetter + std::string(term.substr(1));
+      AURORA_RETURN_IF_ERROR(list.Bind(1, segment.id).BindBlob(2, listed).Run());
     }
   }
   for (const std::string_view term : {kRowsWithPathsTerm, kRowsWithCallersTerm}) {
@@ -263,21 +274,21 @@ absl::StatusOr<std::vector<int64_t>> PostingReader::Find(sqlite::Database& index
 
 absl::StatusOr<Terms> PostingReader::TermsOfResults(sqlite::Database& index, const Segment& segment,
                                                     absl::FunctionRef<bool(const RowResult&)> is_wanted) {
-  if (!next_term_.prepared()) {
-    AURORA_ASSIGN_OR_RETURN(
-        next_term_, index.Prepare("SELECT term FROM posting WHERE segment = ?1 AND term > ?2 ORDER BY term LIMIT 1"));
+  if (!terms_from_.prepared()) {
+    AURORA_ASSIGN_OR_RETURN(terms_from_,
+                            index.Prepare("SELECT term FROM posting WHERE segment = ?1 AND term > ?2 ORDER BY term"));
   }
+  const sqlite::ResetGuard guard(terms_from_);
+  terms_from_.Bind(1, segment.id).BindBlob(2, {&kListedResultLetter, 1});
 
   Terms terms;
-  for (std::string term(1, kResultLetter);;) {
-    const std::string previous = std::move(term);
-    const sqlite::ResetGuard guard(next_term_);
-    AURORA_ASSIGN_OR_RETURN(const bool found, next_term_.Bind(1, segment.id).BindBlob(2, previous).Step());
-    if (!found || !next_term_.Blob(0).starts_with(kResultLetter)) {
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const bool found, terms_from_.Step());
+    if (!found || !terms_from_.Blob(0).starts_with(kListedResultLetter)) {
       return terms;
     }
 
-    term = next_term_.Blob(0);
+    const std::string term = kResultLetter + std::string(terms_from_.Blob(0).substr(1));
     AURORA_ASSIGN_OR_RETURN(const RowResult result, ResultOfTerm(term));
     if (is_wanted(result)) {
       terms.ranges.emplace_back(term, term);

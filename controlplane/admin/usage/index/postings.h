@@ -77,7 +77,7 @@ class PostingReader {
 
  private:
   sqlite::Statement select_;
-  sqlite::Statement next_term_;
+  sqlite::Statement terms_from_;
 };
 
 }  // namespace aurora::traffic

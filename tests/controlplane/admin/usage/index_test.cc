@@ -275,6 +275,27 @@ TEST_CASE("queries are exact when the log changes behind the index, and the inde
   CHECK(log.Visited({.take_sessions = [](std::string_view) { return true; }}) <= 96 * days_with_deletions);
 }
 
+TEST_CASE("the index adds nothing up while a repricing goes on, and does so afterwards", "[usage]") {
+  IndexedLog log;
+  Rewrites rewrites;
+  const auto rows_without_sums_at = [&](int64_t now_ms) {
+    for (int steps = 0; !Must(UpdateIndex({log.path(), 0, 70, 40}, now_ms, &rewrites)); ++steps) {
+      REQUIRE(steps < 200);
+    }
+    return log.Visited({.take_sessions = [](std::string_view) { return true; }});
+  };
+  CHECK(rows_without_sums_at(kNow) == 0);
+
+  for (const int64_t after_ms : {0, 1500, 3000}) {
+    log.Reprice(kLogStartUs);
+    CHECK(rows_without_sums_at(kNow + after_ms) == 400);
+    CHECK(rewrites.is_under_way);
+    CheckQueries(log);
+  }
+  CHECK(rows_without_sums_at(kNow + 5000) == 0);
+  CHECK_FALSE(rewrites.is_under_way);
+}
+
 TEST_CASE("a search without time advances and finds each row once", "[usage]") {
   IndexedLog log;
   for (int i = 0; i < 8; ++i) {
