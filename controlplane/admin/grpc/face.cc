@@ -41,6 +41,8 @@ constexpr int kCallsPerConnection = 100;
 constexpr int kIdleMs = 300'000;
 constexpr int kHandshakeMs = 10'000;
 constexpr size_t kMemoryMax = size_t{128} << 20;
+// Each call holds a thread until its handler replies, even if its client has left. Further calls are rejected.
+constexpr int kThreadsMax = 1024;
 constexpr unsigned kCertificateSeconds = 1;
 
 // Adds a google.rpc.Status with the code as details. So a client can tell this node's "unavailable" from its own, which
@@ -306,7 +308,7 @@ void Common(grpc::ServerBuilder& builder, Service* service, Health* health) {
   // Keepalive frees what a peer holds that has disappeared without closing its connection.
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kIdleMs);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kHandshakeMs);
-  builder.SetResourceQuota(grpc::ResourceQuota("admin").Resize(kMemoryMax));
+  builder.SetResourceQuota(grpc::ResourceQuota("admin").Resize(kMemoryMax).SetMaxThreads(kThreadsMax));
   // Without this, two control planes on one port would silently share its calls.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
 }

@@ -252,6 +252,9 @@ void Driver::With(F&& call) {
       return;
     }
     const quota::Moment now = clock_.Now();
+    if (resting_) {  // A leaf's claim would be booked into an old slot, and lose its refund.
+      keeper_->Resume(now);
+    }
     std::forward<F>(call)(*keeper_, now, out_);
     UpdateReady(now);
     server_->restoration().Mark(out_);

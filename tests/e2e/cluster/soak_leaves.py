@@ -15,7 +15,8 @@ from security.test_audit_archive import add_former_writers
 from support.elastic import PLANES, admitted, elastic, eventually, kill, new_key, shut_down
 from support.failover import ActivePassive
 from support.load import Load
-from support.node import BIN, request, until
+from support.node import BIN, Node, request, until
+from support.upstream import Mock
 
 PATIENT = ("--wait-timeout-ms", "9000")
 IDLE_SECONDS = 30
@@ -241,6 +242,22 @@ def test_what_a_leaf_has_spent_outlasts_a_kill_of_all_nodes():
             for node in nodes:
                 node.wait_ready(60)
             until(lambda spent=spent: cluster.limit(first, key_id)["left"] <= 100 - spent, "it is counted", 30)
+
+
+def test_an_idle_hub_refunds_the_tokens_of_a_leafs_failed_request():
+    provider = Mock(lambda connection, _: connection.answer('{"error":{"message":"bad"}}', 400))
+    toml = f'[providers.bad]\ntype = "openai"\nbase_url = "{provider.url}/v1"\napi_key = "x"\nmodels = ["m"]\n'
+    try:
+        with elastic(lambda **more: Node(toml=toml, **more), names=("n1",)) as cluster:
+            hub, leaf = cluster.nodes[0], cluster.join("l1", CLUSTER_HUB="never")
+            key_id, key = new_key(hub, "agent", "--tpm", "10000")
+            until(lambda: leaf.models(key).status == 200, "the leaf knows the key")
+            for trial in range(10):
+                time.sleep(2 + trial / 10)  # The hub rests, and each claim comes at another moment of its second.
+                assert leaf.chat(key, "bad/m", "word " * 6000, max_tokens=1000).status == 400
+                eventually(lambda: cluster.limit(hub, key_id)["left"], 10_000)
+    finally:
+        provider.stop()
 
 
 def test_a_leaf_that_loses_both_hubs_finds_the_third_in_time():

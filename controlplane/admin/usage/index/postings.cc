@@ -88,7 +88,7 @@ absl::StatusOr<RowResult> ResultOfTerm(std::string_view term) {
 
 // These two count the rows that were indexed with the terms of paths, and with those of callers and results.
 constexpr std::string_view kRowsWithPathsTerm = "n";
-constexpr std::string_view kRowsWithCallersTerm = "m";
+constexpr std::string_view kRowsWithCallersTerm = "mr";
 
 absl::StatusOr<bool> CountsAllRows(sqlite::Database& index, const Segment& segment, std::string_view term) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
