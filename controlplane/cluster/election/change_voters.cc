@@ -316,7 +316,12 @@ absl::Status VoterChanges::PassVoteOn(Instant now, Outbox& out) {
   const Peer* const successor = Successor(now, hands_back ? predecessor->node_id : "");
   if (successor == nullptr) {
     // A node that has just become ready says so only with its next acknowledgement.
-    const auto stays = [&](const auto& entry) { return entry.first != node_.settings.uid && Stays(now, entry.first); };
+    // After a restart, that may be its first one.
+    const bool has_just_begun = node_.stopping_since && now - *node_.stopping_since < node_.settings.timers.renew * 2;
+    const auto stays = [&](const auto& entry) {
+      const auto& [uid, peer] = entry;
+      return uid != node_.settings.uid && (Stays(now, uid) || (has_just_begun && peer.member && !Fresh(now, uid)));
+    };
     return std::ranges::any_of(node_.peers, stays) ? Unavailable("no other node is ready to serve yet")
                                                    : FailedPrecondition("no other node stays");
   }
