@@ -33,7 +33,7 @@ void ReadKind(const Running& job);
 
 // `entities`: turns the response into an array.
 template <class Request, class Response, class Entities>
-void ReadPage(const Running& job, Request request, Entities entities) {
+void ReadPage(const Running& job, Request request, const Entities& entities) {
   request.set_page_size(kWalkPage);
   Serve(*job->handlers, job->caller, request,
         Reply<Response>([job, request, entities](absl::StatusOr<Response> page) mutable {

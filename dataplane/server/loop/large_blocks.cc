@@ -15,7 +15,7 @@ namespace {
 // A conversation grows with each turn, and should still fit the block of the previous one. Unused pages cost nothing.
 size_t RoundedUp(size_t bytes) {
   const size_t step = std::bit_floor(bytes) / 8;
-  return std::max(bytes, (bytes + step - 1) / step * step);
+  return std::max(bytes, (bytes + step - 1) & ~(step - 1));
 }
 
 // A page fault for each 4 KiB of a new mapping costs more than clearing it. A kernel without huge pages ignores this.

@@ -378,8 +378,12 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
   v1::GetUsageSummaryRequest request = r;
   request.mutable_filter()->set_user_path(kinds::AskedUserPath(r.filter().user_path()));
   const absl::StatusOr<sums::Grouping> grouping = sums::Grouping::Parse(r.group_by(), "");
-  if (!grouping.ok() || r.top() < 0) {
-    reply(grouping.ok() ? InvalidArgument("top: " + std::to_string(r.top()) + " is negative") : grouping.status());
+  if (!grouping.ok()) {
+    reply(grouping.status());
+    return;
+  }
+  if (r.top() < 0) {
+    reply(InvalidArgument("top: " + std::to_string(r.top()) + " is negative"));
     return;
   }
   if (!r.filter().session().empty() && !grouping->by_session()) {
