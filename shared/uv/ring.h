@@ -58,9 +58,7 @@ class Ring {
     return true;
   }
 
-  size_t Readable() const {
-    return static_cast<size_t>(tail_.load() - head_.load(std::memory_order_relaxed));
-  }
+  size_t Readable() const { return static_cast<size_t>(tail_.load() - head_.load(std::memory_order_relaxed)); }
   // The i-th oldest value, which may be moved from. `i` must be less than an earlier result of Readable().
   T& At(size_t i) const { return SlotAt(head_.load(std::memory_order_relaxed) + i); }
   void Consume(size_t n) {

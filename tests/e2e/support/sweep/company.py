@@ -64,7 +64,8 @@ class Company:
         """Each `edit` changes one line of the file."""
         url = f"http://{self.vendor.host}:{self.vendor.port}"
         text = "".join(
-            f'[providers.{name}]\ntype = "{name}"\nbase_url = "{url}{path}"\napi_key = "k"\nmodels = ["m", "claude-m"]\n'
+            f'[providers.{name}]\ntype = "{name}"\nbase_url = "{url}{path}"\n'
+            'api_key = "k"\nmodels = ["m", "claude-m"]\n'
             for name, path in VENDORS.items()
         )
         for number in range(DOCUMENTS_IN_FILE * self.scale):
